@@ -36,7 +36,7 @@ writer = (
     .option("addr", os.environ.get("QUESTDB_ADDR", "localhost:9000"))
     .option("table", "rides")
     .option("json_column", "value")
-    .option("json_schema", "at TIMESTAMP, city STRING, fare DOUBLE")
+    .option("json_schema", "at TIMESTAMP NOT NULL, city STRING, fare DOUBLE")
     .option("timestamp", "at")
     .option("symbols", "city,topic")
     .option("create_table", "on")

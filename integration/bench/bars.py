@@ -40,6 +40,7 @@ BARS = {
         Bar("symbols_vs_floor", "Sending 75,000 symbols, against the floor", 0.7),
         Bar("wide_vs_floor", "Sending 300 columns, against the floor", 0.7),
         Bar("json_vs_from_json", "Sending JSON messages, against Spark's parser", 2),
+        Bar("json_rows_vs_explode", "Sending arrays in JSON, against Spark's explode", 2),
         Bar("store_vs_ack", "A stream with store, against one with ack", 0.95),
         Bar("arrow_vs_released", "Arrow without Spark, against the Python client", 3),
         Bar("row_vs_released", "Single rows, against the Python client", 0.4),

@@ -134,6 +134,22 @@ def messages(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     return _compare(rig, sink, {"json_vs_from_json": other}, keys, new_jvm=False)
 
 
+def arrays(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
+    """The same rows, ten to a message, which the sink or ``from_json`` with ``explode`` splits."""
+    data, directory = rig.trades(rig.effort.rows // 4), str(rig.work / "arrays")
+    typed = rig.spark.read.parquet(str(data.directory))
+    numbered = typed.selectExpr("monotonically_increasing_id() div 10 AS n", "struct(*) AS row")
+    lists = numbered.groupBy("n").agg({"row": "collect_list"}).toDF("n", "data").sort("n")
+    lists.selectExpr("binary(to_json(struct(data))) AS value").write.parquet(directory)
+    frame, schema = rig.spark.read.parquet(directory), typed.schema.simpleString()
+    rows = f"explode(from_json(string(value), 'data array<{schema}>').data) AS m"
+    parsing = partial(_sink, json_column="value", json_schema=schema, json_rows="data")
+    sink = partial(_acknowledged, rig, "sink", parsing, frame, data)
+    exploded = frame.selectExpr(rows).select("m.*")
+    other = partial(_acknowledged, rig, "explode", _sink, exploded, data)
+    return _compare(rig, sink, {"json_rows_vs_explode": other}, keys, new_jvm=False)
+
+
 def database(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     """Into a new table of the database, until all rows are visible."""
     data = rig.trades(rig.effort.rows // 4)

@@ -6,7 +6,7 @@ import json
 import random
 import re
 from datetime import datetime, timedelta, timezone
-from decimal import Decimal
+from decimal import Context, Decimal
 
 import pytest
 
@@ -92,7 +92,7 @@ BAD = [
     (CLEAN.replace("12.5", "true"), "fare", "true is not a number"),
     (CLEAN.replace("12.5", "9007199254740993"), "fare", "more digits"),
     (CLEAN.replace("12.5", "Infinity"), "fare", "sentinel_values"),
-    (CLEAN.replace("12.5", '1, "Fare": 2'), "fare", "'Fare' is repeated"),
+    (CLEAN.replace("12.5", '1, "fare": 2'), "fare", "'fare' is repeated"),
     (CLEAN.replace("ü", "\\ud83d"), "city", "surrogate"),
     (CLEAN.replace("00Z", "00.0000001Z"), "at", "lose precision"),
     ('{"at": "03/02/2026"}', "at", "ambiguous"),
@@ -160,7 +160,7 @@ def test_options_plan_and_replay_treat_fields_as_columns(spark, server, table, o
         "decimals_double": "value",
     }
     nested = {"at": "2026-01-01 08:00:00.000000001", "A-B": "x"}
-    message = json.dumps({"to": table, "M": nested, "old": -5, "value": "0.10000000000000001"})
+    message = json.dumps({"to": table, "M": nested, "old": -5, "value": "0.100000000000000001"})
     rows = frame(spark, [message, message + "oops"]).selectExpr("n", "string(value) AS value")
     assert [f"{c.name} {c.questdb_type}" for c in plan(rows, options).columns] == [
         *("n INT", "m_at TIMESTAMP_NS", "m_a_b SYMBOL", "old TIMESTAMP", "value DOUBLE")
@@ -221,16 +221,26 @@ def damaged(draw):
     return bytes(message)
 
 
+def is_a_printed_double(number):
+    digits = Context(prec=len(number.normalize(Context(prec=99)).as_tuple().digits))
+    return number in (Decimal(repr(float(number))), digits.create_decimal(float(number)))
+
+
 def judged(message):
     """The row by Python's json and decimal. Raises if there must be none. A cell that it cannot judge is ``...``."""
     pairs = json.loads(message.decode(), parse_float=Decimal, object_pairs_hook=tuple)
     assert isinstance(pairs, tuple)
     names = ("at", "seen", "city", "fare", "id")
-    found = [[value for key, value in pairs if key.lower() == name] or [None] for name in names]
+    found = [
+        [value for key, value in pairs if key == name]
+        or [value for key, value in pairs if key.lower() == name]
+        or [None]
+        for name in names
+    ]
     (at,), (seen,), (city,), (fare,), (number,) = found
     (seconds,) = [s for power in range(4) if 10**8 <= (s := Decimal(at) / 1000**power) < 10**10]
     assert seconds * 10**6 % 1 == 0
-    assert fare is None or Decimal(fare) in (Decimal(repr(float(fare))), Decimal(float(fare)))
+    assert fare is None or is_a_printed_double(Decimal(fare))
     assert number is None or (abs(Decimal(number)) < 2**63 and Decimal(number) % 1 == 0)
     if re.fullmatch(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ", str(seen)):
         since = datetime.fromisoformat(seen[:-1] + "+00:00") - datetime.fromtimestamp(

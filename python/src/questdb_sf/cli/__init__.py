@@ -285,6 +285,12 @@ def _add_dlq(dlq: _Topics) -> None:
             help=f"the write's option {option}, for lines that do not record it",
         )
     _add_timestamp_unit(replay)
+    replay.add_argument(
+        "--time-precision",
+        choices=("exact", "truncate"),
+        default="exact",
+        help="truncate cuts the digits of a time in a .jsonl file that its column cannot hold",
+    )
 
 
 def _add_timestamp_unit(command: argparse.ArgumentParser) -> None:

@@ -146,6 +146,7 @@ def replay_letters(options: argparse.Namespace) -> int:
         timestamp=options.timestamp,
         table_column=options.table_column,
         timestamp_unit=options.timestamp_unit,
+        time_precision=options.time_precision,
     )
     if options.json:
         print(json.dumps([asdict(one) for one in outcomes]))

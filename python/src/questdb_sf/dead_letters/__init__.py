@@ -19,7 +19,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from datetime import datetime, timezone
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Literal, Final
 
 from questdb_sf import frames, slots
 from questdb_sf._engine import commands
@@ -218,6 +218,7 @@ def replay(
     timestamp: str | None = None,
     table_column: str | None = None,
     timestamp_unit: str | None = None,
+    time_precision: Literal["exact", "truncate"] = "exact",
 ) -> list[Replay]:
     """Sends the dead letters in a directory to a server, oldest first. Returns the outcome for each file.
 
@@ -230,6 +231,7 @@ def replay(
     :param timestamp: the write's option ``timestamp``, for lines that do not record it
     :param table_column: the write's option ``table_column``, likewise
     :param timestamp_unit: ``s``, ``ms``, ``us`` or ``ns``: the unit of integers that go to a column of times
+    :param time_precision: ``truncate`` cuts the digits of a time in a ``.jsonl`` file that its column cannot hold
     :raises ~questdb_sf.errors.DeliveryError: if the server cannot be used; nothing was sent
     :raises ~questdb_sf.errors.SetupError: if Java or the jar is missing
     :raises ~questdb_sf.errors.StorageError: if another process is replaying the directory
@@ -239,6 +241,7 @@ def replay(
         "timestamp": timestamp,
         "table_column": table_column,
         "timestamp_unit": timestamp_unit,
+        "time_precision": time_precision,
     }
     with _files.exclusive(_place.of(directory)) as check:
         letters = find(directory)

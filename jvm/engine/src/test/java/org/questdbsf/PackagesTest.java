@@ -31,6 +31,7 @@ class PackagesTest {
       qwp.result     error qwp
       convert        error qwp qwp.encode qwp.frame
       slot.io
+      message        convert error qwp
       runtime        slot.io
       slot.log       error runtime slot.io
       slot.files     runtime slot.io slot.log
@@ -56,7 +57,7 @@ class PackagesTest {
       orphan         config deliver error convert net net.sql reject runtime slot.dir slot.io slot.log slot.recovery status table target
       sender         config deliver error convert metadata net.sql orphan qwp qwp.encode qwp.frame reject replay runtime status table target
       arrow          error convert qwp qwp.encode sender status
-      deadletter     config deliver error convert metadata net net.sql qwp qwp.encode reject sender status table
+      deadletter     config deliver error convert message metadata net net.sql qwp qwp.encode reject sender status table
       command        check config convert deadletter deliver error net net.sql orphan reject runtime slot.dir slot.io slot.log slot.recovery status table target
       """;
 

@@ -5,6 +5,7 @@ import java.math.BigInteger;
 import java.math.RoundingMode;
 import java.nio.ByteBuffer;
 import java.time.Instant;
+import java.time.temporal.ChronoField;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.UUID;
@@ -257,7 +258,7 @@ public final class ColumnConverter {
       case BOOLEAN -> out.putBoolean(TextValues.bool(utf8, off, len));
       case INTEGER, DECIMAL -> putDecimal(TextValues.number(utf8, off, len), out);
       case FLOAT, DOUBLE -> putSpelled(TextValues.number(utf8, off, len), utf8[off] == '-', out);
-      case TIME -> putTime(TextValues.time(utf8, off, len), out);
+      case TIME -> putTime(TextValues.time(utf8, off, len, rules.cutsTimes()), out);
       default -> throw TextValues.malformed(utf8, off, len, target.ddl());
     }
   }
@@ -318,22 +319,40 @@ public final class ColumnConverter {
     if (time == Long.MIN_VALUE) {
       throw invalid("value " + time + " is read by QuestDB as a null time");
     }
-    return TimeValues.convert(time, TimeValues.unit(unit), columnUnit);
+    return inColumnUnit(time, TimeValues.unit(unit));
+  }
+
+  private long inColumnUnit(long time, long unit) {
+    return unit < columnUnit && time % (columnUnit / unit) != 0
+        ? time(TimeValues.instant(time, unit))
+        : TimeValues.convert(time, unit, columnUnit);
   }
 
   /** As {@link #time(long, QwpType)}. */
   public long time(Instant time) {
-    return TimeValues.convert(time, columnUnit);
+    long surplus = time.get(ChronoField.NANO_OF_SECOND) % columnUnit;
+    if (surplus != 0 && !rules.cutsTimes()) {
+      throw new LostPrecision(
+          "time %s would lose precision in %s; %s"
+              .formatted(
+                  time,
+                  TimeValues.name(columnUnit),
+                  remedy(
+                      "set time_precision=truncate to cut the digits, or give a new table"
+                          + " TIMESTAMP_NS in column_types",
+                      "cut the digits, or use a column of TIMESTAMP_NS")));
+    }
+    return TimeValues.convert(time.minusNanos(surplus), columnUnit);
   }
 
   /** As {@link #time(long, QwpType)}, from ISO 8601 with an offset. */
   public long timeOfText(byte[] utf8, int off, int len) {
-    return time(TextValues.time(utf8, off, len));
+    return time(TextValues.time(utf8, off, len, rules.cutsTimes()));
   }
 
   /** The time that ISO 8601 text with an offset names. */
   public static Instant instantOfText(byte[] utf8) {
-    return TextValues.time(utf8, 0, utf8.length);
+    return TextValues.time(utf8, 0, utf8.length, false);
   }
 
   /** As {@link #time(long, QwpType)}, from a number in the unit that the rules give. */
@@ -357,9 +376,7 @@ public final class ColumnConverter {
                   TimeValues.name(numberUnit),
                   remedy("set this column's unit in timestamp_units", "give it as a time")));
     }
-    return number == Long.MIN_VALUE
-        ? time(number, type)
-        : TimeValues.convert(number, numberUnit, columnUnit);
+    return number == Long.MIN_VALUE ? time(number, type) : inColumnUnit(number, numberUnit);
   }
 
   /** Writes a UUID, or its text. */

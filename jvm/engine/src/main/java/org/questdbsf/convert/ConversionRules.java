@@ -25,6 +25,7 @@ import org.questdbsf.qwp.QwpType;
  * @param namesOptions whether refusals may advise the sink's options
  * @param givenAsNull folded names of the columns that a plain sender was told to leave null. A
  *     DEDUP key may be set to null but not omitted, and a frame encodes both alike
+ * @param cutsTimes whether a time loses the digits that its column cannot hold
  */
 public record ConversionRules(
     String unit,
@@ -35,8 +36,12 @@ public record ConversionRules(
     boolean refusesNewColumns,
     boolean dropsRows,
     boolean namesOptions,
-    Set<String> givenAsNull) {
-  /** The only key of the stored form that is left out while it is empty. */
+    Set<String> givenAsNull,
+    boolean cutsTimes) {
+  /** A key of the stored form that is left out while it is false. */
+  public static final String CUTS_TIMES = "cuts_times";
+
+  /** A key of the stored form that is left out while it is empty. */
   public static final String GIVEN_AS_NULL = "given_as_null";
 
   /** Microseconds, unless the number looks like a time in a coarser unit. */
@@ -80,7 +85,8 @@ public record ConversionRules(
         refusesNewColumns,
         dropsRows,
         namesOptions,
-        Set.of());
+        Set.of(),
+        false);
   }
 
   /** The unit of one column's integers. */
@@ -99,7 +105,8 @@ public record ConversionRules(
         refusesNewColumns,
         dropsRows,
         namesOptions,
-        givenAsNull);
+        givenAsNull,
+        cutsTimes);
   }
 
   /** Returns a copy with more columns, by folded name, that were given as null. */
@@ -113,7 +120,23 @@ public record ConversionRules(
         refusesNewColumns,
         dropsRows,
         namesOptions,
-        union(givenAsNull, columns));
+        union(givenAsNull, columns),
+        cutsTimes);
+  }
+
+  /** Returns a copy that cuts times if asked to. */
+  public ConversionRules cuttingTimes(boolean cuts) {
+    return new ConversionRules(
+        unit,
+        units,
+        sentinelsAreNull,
+        zeroForNull,
+        asDouble,
+        refusesNewColumns,
+        dropsRows,
+        namesOptions,
+        givenAsNull,
+        cutsTimes || cuts);
   }
 
   /** Returns a copy for an interface that lacks the sink's options. */
@@ -127,7 +150,8 @@ public record ConversionRules(
         refusesNewColumns,
         dropsRows,
         false,
-        givenAsNull);
+        givenAsNull,
+        cutsTimes);
   }
 
   /** Adds what later rules allow, so that a corrected option also frees the stored rows. */
@@ -143,7 +167,8 @@ public record ConversionRules(
         refusesNewColumns && later.refusesNewColumns,
         dropsRows || later.dropsRows,
         later.namesOptions,
-        union(givenAsNull, later.givenAsNull));
+        union(givenAsNull, later.givenAsNull),
+        cutsTimes || later.cutsTimes);
   }
 
   private static <T> Set<T> union(Set<T> some, Set<T> others) {
@@ -163,6 +188,9 @@ public record ConversionRules(
     map.put("names_options", Boolean.toString(namesOptions));
     if (!givenAsNull.isEmpty()) {
       map.put(GIVEN_AS_NULL, list(givenAsNull.stream()));
+    }
+    if (cutsTimes) {
+      map.put(CUTS_TIMES, "true");
     }
     return map;
   }
@@ -187,7 +215,8 @@ public record ConversionRules(
         Boolean.parseBoolean(map.get("refuses_new_columns")),
         Boolean.parseBoolean(map.get("drops_rows")),
         Boolean.parseBoolean(map.get("names_options")),
-        Set.copyOf(entries(map, GIVEN_AS_NULL)));
+        Set.copyOf(entries(map, GIVEN_AS_NULL)),
+        Boolean.parseBoolean(map.get(CUTS_TIMES)));
   }
 
   private static String known(String unit) {

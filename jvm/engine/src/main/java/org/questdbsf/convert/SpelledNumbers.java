@@ -12,7 +12,7 @@ import org.questdbsf.error.Escaping;
 
 /**
  * Reads numbers from their digits. A DOUBLE or FLOAT takes a number if it is that number exactly,
- * or prints as that number.
+ * or prints as that number with as many digits.
  */
 public final class SpelledNumbers {
   /** The powers of ten that a double holds exactly. */
@@ -79,6 +79,14 @@ public final class SpelledNumbers {
   static boolean fits(BigDecimal value, double nearest, boolean single) {
     if (!Double.isFinite(nearest)) {
       return false;
+    }
+    // As with %.17g, the digits may be any rounding of the number that still reads back.
+    if (nearest != 0
+        && new BigDecimal(nearest)
+                .round(new MathContext(value.precision(), RoundingMode.HALF_EVEN))
+                .compareTo(value)
+            == 0) {
+      return true;
     }
     String printed = single ? Float.toString((float) nearest) : Double.toString(nearest);
     return new BigDecimal(printed).compareTo(value) == 0

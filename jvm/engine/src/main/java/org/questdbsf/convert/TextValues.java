@@ -50,8 +50,8 @@ final class TextValues {
     return new BigDecimal(text);
   }
 
-  static Instant time(byte[] b, int off, int len) {
-    Instant time = TimeValues.parse(ascii(b, off, len));
+  static Instant time(byte[] b, int off, int len, boolean cuts) {
+    Instant time = TimeText.withOffset(ascii(b, off, len), cuts);
     if (time == null) {
       throw malformed(b, off, len, "a time with an offset, such as 2024-03-01T10:00:00+01:00");
     }

@@ -3,43 +3,21 @@ package org.questdbsf.convert;
 import static org.questdbsf.convert.ColumnConverter.invalid;
 
 import java.math.BigInteger;
-import java.time.DateTimeException;
 import java.time.Instant;
-import java.time.OffsetDateTime;
-import java.time.format.DateTimeFormatter;
-import java.time.format.DateTimeFormatterBuilder;
-import java.time.format.ResolverStyle;
-import java.util.Locale;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpType;
 
-/** Converts times between units, and from and to text. A unit is given in nanoseconds. */
-final class TimeValues {
-  static final long SECOND = 1_000_000_000;
+/** Converts times between units. A unit is given in nanoseconds. */
+public final class TimeValues {
+  public static final long SECOND = 1_000_000_000;
   private static final long MILLI = 1_000_000;
   private static final long MICRO = 1_000;
-  static final long YEAR_10000 = 253_402_300_800L;
+  public static final long YEAR_10000 = 253_402_300_800L;
 
   /** Seconds of the years 1973 to 2286: a number in this range is probably a time. */
-  static final long PLAUSIBLE_FROM = 100_000_000L;
+  public static final long PLAUSIBLE_FROM = 100_000_000L;
 
-  static final long PLAUSIBLE_TO = 10_000_000_000L;
-
-  private static final DateTimeFormatter ISO =
-      new DateTimeFormatterBuilder()
-          .parseCaseInsensitive()
-          .append(DateTimeFormatter.ISO_LOCAL_DATE_TIME)
-          .parseLenient()
-          .appendOffset("+HH", "Z")
-          .toFormatter(Locale.ROOT)
-          .withResolverStyle(ResolverStyle.STRICT);
-
-  private static final DateTimeFormatter ISO_COMPACT_OFFSET =
-      new DateTimeFormatterBuilder()
-          .append(DateTimeFormatter.ISO_LOCAL_DATE_TIME)
-          .appendOffset("+HHMM", "Z")
-          .toFormatter(Locale.ROOT)
-          .withResolverStyle(ResolverStyle.STRICT);
+  public static final long PLAUSIBLE_TO = 10_000_000_000L;
 
   private TimeValues() {}
 
@@ -47,7 +25,8 @@ final class TimeValues {
     return column == QwpType.DATE ? MILLI : column == QwpType.TIMESTAMP_NANOS ? 1 : MICRO;
   }
 
-  static long unit(String name) {
+  /** The unit of a name in {@link ConversionRules#UNITS}. */
+  public static long unit(String name) {
     return switch (name) {
       case "s" -> SECOND;
       case "ms" -> MILLI;
@@ -106,31 +85,22 @@ final class TimeValues {
     return number / (SECOND / unit) >= YEAR_10000;
   }
 
-  static Instant instant(long time, long unit) {
+  /** The time of a count since 1970. */
+  public static Instant instant(long time, long unit) {
     long perSecond = SECOND / unit;
     return Instant.ofEpochSecond(
         Math.floorDiv(time, perSecond), Math.floorMod(time, perSecond) * unit);
   }
 
-  /** Parses ISO 8601 with an offset; null for any other text. A space may stand for the T. */
-  static Instant parse(String text) {
-    String iso = text.replace(' ', 'T');
-    boolean compact = iso.length() > 5 && "+-".indexOf(iso.charAt(iso.length() - 5)) >= 0;
-    try {
-      return OffsetDateTime.parse(iso, compact ? ISO_COMPACT_OFFSET : ISO).toInstant();
-    } catch (DateTimeException e) {
-      return null;
-    }
-  }
-
-  static String name(long unit) {
+  /** A unit in words. */
+  public static String name(long unit) {
     return unit == SECOND
         ? "seconds"
         : unit == MILLI ? "milliseconds" : unit == MICRO ? "microseconds" : "nanoseconds";
   }
 
   private static SfException losesPrecision(Instant time, long unit) {
-    return invalid("time %s would lose precision in %s".formatted(time, name(unit)));
+    return new LostPrecision("time %s would lose precision in %s".formatted(time, name(unit)));
   }
 
   private static SfException outOfRange(Object time, long unit) {

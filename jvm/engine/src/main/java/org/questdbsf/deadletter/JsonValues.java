@@ -5,9 +5,7 @@ import static org.questdbsf.convert.ColumnConverter.invalid;
 
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
-import java.time.DateTimeException;
 import java.time.Instant;
-import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
@@ -18,6 +16,7 @@ import java.util.regex.Pattern;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.convert.NestedLists;
 import org.questdbsf.convert.SpelledNumbers;
+import org.questdbsf.convert.TimeText;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
@@ -45,7 +44,12 @@ record JsonValues(ColumnConverter converter, ColumnBuffer out, ZoneId zone, Reco
   /** Writes a value that is not null. */
   void put(Object value, String kind) {
     byte[] bytes = bytesOfText(value);
-    if (bytes != null) {
+    if (value instanceof MessageFields.Unfit unfit) {
+      if (!converter.target().isText()) {
+        throw unfit.fault();
+      }
+      converter.putText(unfit.text(), out);
+    } else if (bytes != null) {
       converter.putText(bytes, 0, bytes.length, out);
     } else if ("JSON".equals(kind) || value instanceof Map) {
       converter.putText(json(value), out);
@@ -145,21 +149,23 @@ record JsonValues(ColumnConverter converter, ColumnBuffer out, ZoneId zone, Reco
     }
   }
 
-  /** Reads the three forms in which the sink writes times; null for any other text. */
+  /** Null if the text is no time. A date is its midnight in UTC, as the sink stores it. */
   private Instant time(String text) {
+    TimeText parser = new TimeText(false, "");
+    LocalDateTime wall;
     try {
-      if (text.endsWith("Z")) {
-        return cast == null ? Instant.parse(text) : cast.ofInstant(Instant.parse(text));
-      }
-      if (cast != null && cast.isLocal()) {
-        return cast.ofWallClock(LocalDateTime.parse(text.contains("T") ? text : text + "T00:00"));
-      }
-      return text.contains("T")
-          ? inZone(LocalDateTime.parse(text))
-          : LocalDate.parse(text).atStartOfDay(ZoneOffset.UTC).toInstant();
-    } catch (DateTimeException e) {
+      wall = parser.read(text.toCharArray(), 0, text.length());
+    } catch (SfException e) {
       return null;
     }
+    if (parser.offset() != null) {
+      Instant time = wall.toInstant(parser.offset());
+      return cast == null ? time : cast.ofInstant(time);
+    }
+    if (cast != null && cast.isLocal()) {
+      return cast.ofWallClock(wall);
+    }
+    return text.contains(":") || text.contains("T") ? inZone(wall) : wall.toInstant(ZoneOffset.UTC);
   }
 
   private Instant inZone(LocalDateTime wallClock) {
@@ -179,6 +185,9 @@ record JsonValues(ColumnConverter converter, ColumnBuffer out, ZoneId zone, Reco
 
   /** A fraction counts as the double that prints as the same number, if there is one. */
   private static Object elements(Object value) {
+    if (value instanceof MessageFields.Unfit unfit) {
+      throw unfit.fault();
+    }
     if (value instanceof List<?> list) {
       return list.stream().map(JsonValues::elements).toList();
     }
@@ -197,6 +206,9 @@ record JsonValues(ColumnConverter converter, ColumnBuffer out, ZoneId zone, Reco
   }
 
   static String json(Object value) {
+    if (value instanceof MessageFields.Unfit unfit) {
+      throw unfit.fault();
+    }
     if (value instanceof Map<?, ?> map) {
       if (map.containsKey(NOT_UTF8)) {
         throw invalid("a nested text is not UTF-8; correct it");

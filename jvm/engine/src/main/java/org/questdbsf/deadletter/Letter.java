@@ -35,11 +35,11 @@ record Letter(
     ZoneId session) {
 
   /**
-   * Reads a line of {@code ReplayCommand}'s input.
+   * Reads a line of {@code ReplayCommand}'s input. A JSON message may have any number of rows.
    *
    * @throws org.questdbsf.error.SfException if the line is malformed, or names no table
    */
-  static Letter parse(int index, String text) {
+  static List<Letter> parse(int index, String text) {
     try {
       List<?> pair = (List<?>) JsonReader.readExactly(text);
       return of(index, (Map<?, ?>) pair.get(0), (Map<?, ?>) pair.get(1));
@@ -50,21 +50,35 @@ record Letter(
     }
   }
 
-  private static Letter of(int index, Map<?, ?> flags, Map<?, ?> line) {
-    Map<String, String> types = texts(line.get("types"));
+  private static List<Letter> of(int index, Map<?, ?> flags, Map<?, ?> line) {
     Map<String, Object> fields = new LinkedHashMap<>();
     ((Map<?, ?>) line.get("row")).forEach((name, value) -> fields.put((String) name, value));
     ConversionRules rules = ConversionRules.fromMap(texts(line.get("rules"))).withoutOptions();
     if (flags.get("timestamp_unit") instanceof String unit) {
       rules = rules.amendedBy(ConversionRules.fromMap(Map.of("unit", unit)));
     }
-    if (line.get("json") instanceof Map<?, ?> layout) {
-      MessageFields.expand(layout, fields, rules);
-    }
+    ConversionRules amended = rules.cuttingTimes("truncate".equals(flags.get("time_precision")));
+    List<Map<String, Object>> rows =
+        line.get("json") instanceof Map<?, ?> layout
+            ? MessageFields.expand(layout, fields, amended)
+            : List.of(fields);
+    return rows.stream().map(row -> of(index, flags, line, row, amended)).toList();
+  }
+
+  private static Letter of(
+      int index,
+      Map<?, ?> flags,
+      Map<?, ?> line,
+      Map<String, Object> fields,
+      ConversionRules rules) {
+    Map<String, String> types = texts(line.get("types"));
     Object ofRow = fields.remove(option("table_column", flags, line));
     fields.keySet().removeIf(name -> "SKIPPED".equals(types.get(name)));
-    // The sink cannot tell the table of a message that it could not parse.
-    boolean rowNamesIt = line.containsKey("json") && line.get("table") == null && ofRow != null;
+    // The sink cannot tell the table of a message that it could not parse, or that has several.
+    boolean rowNamesIt =
+        line.get("json") instanceof Map<?, ?> layout
+            && (line.get("table") == null || layout.containsKey("rows"))
+            && ofRow != null;
     if (!((rowNamesIt ? ofRow : flags.get("table")) instanceof String table)) {
       throw invalid("the line names no table; name it with --table NAME");
     }

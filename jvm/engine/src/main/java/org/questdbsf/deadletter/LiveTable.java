@@ -119,7 +119,10 @@ final class LiveTable {
         ColumnType.find(type).orElseThrow(() -> invalid("rows cannot carry the type " + type));
     ConversionRules rules = key.rules();
     if (key.column().equals(designated)) { // no rule may make it null
-      rules = ConversionRules.STRICT.withUnit(rules.unitOf(key.field()));
+      rules =
+          ConversionRules.STRICT
+              .withUnit(rules.unitOf(key.field()))
+              .cuttingTimes(rules.cutsTimes());
     }
     return new ColumnConverter(
         key.field(), target, rules, RecordedCast.lengthOf(recorded.get(key.column())));

@@ -4,185 +4,183 @@ import static org.questdbsf.convert.ColumnConverter.invalid;
 
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
-import java.time.ZoneId;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.questdbsf.convert.ConversionRules;
-import org.questdbsf.convert.MessageBytes;
-import org.questdbsf.convert.MessageTimes;
 import org.questdbsf.convert.SpelledNumbers;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
-import org.questdbsf.net.sql.JsonReader;
+import org.questdbsf.message.FieldFault;
+import org.questdbsf.message.MessageLayout;
+import org.questdbsf.message.MessageParser;
+import org.questdbsf.message.MessageValues;
 import org.questdbsf.net.sql.JsonReader.Digits;
-import org.questdbsf.net.sql.JsonReader.MalformedJsonException;
-import org.questdbsf.qwp.Names;
 
 /**
- * Turns the fields of a letter's JSON message into values as any other letter has them. A number
- * that is too large or too fine for its declared type is left to the table, which may have been
- * widened for it.
- *
- * @param rounds whether {@code decimals_double} names the column
+ * Gives the fields of a letter's JSON message as values like those of any other letter. A value
+ * that its declared type does not take is left to the table, which may have been widened for it.
  */
-record MessageFields(MessageTimes times, boolean rounds) {
+final class MessageFields implements MessageValues {
+  /** A value that only a column of texts can take. */
+  record Unfit(String text, SfException fault) {}
+
   /**
-   * Replaces the message in a row with its fields. A value that was added to the row wins.
+   * Replaces the message in a row with its fields, for each of its rows that is still to be sent. A
+   * value that was added to the row wins.
    *
-   * @param layout the letter's key {@code json}
+   * @param stored the letter's key {@code json}
    */
-  static void expand(Map<?, ?> layout, Map<String, Object> row, ConversionRules rules) {
-    Object message = parse(row.remove(part(layout, "column", String.class)));
-    ZoneId zone = ZoneId.of(part(layout, "zone", String.class));
-    for (Object field : part(layout, "fields", List.class)) {
-      String name = part(field, "name", String.class);
-      var reader =
-          new MessageFields(
-              new MessageTimes(zone, rules.unitOf(name)),
-              rules.asDouble().contains(Names.fold(name)));
-      try {
-        Object value =
-            row.containsKey(name) ? row.get(name) : find(message, part(field, "path", List.class));
-        row.put(name, reader.field(value, field));
-      } catch (SfException e) {
-        throw SfException.at(e.code(), "field " + name, e.fault());
-      }
+  static List<Map<String, Object>> expand(
+      Map<?, ?> stored, Map<String, Object> given, ConversionRules rules) {
+    if (!(stored.get("column") instanceof String column)) {
+      throw new IllegalArgumentException("\"json\" lacks a valid \"column\"");
     }
+    MessageLayout layout = MessageLayout.ofStored(stored);
+    int width = layout.columns().size();
+    List<Object[]> parsed =
+        new MessageParser(
+                layout,
+                IntStream.range(0, width).toArray(),
+                width,
+                rules,
+                new MessageFields(),
+                Instant.EPOCH)
+            .parse(bytes(given.remove(column)));
+    List<Map<String, Object>> rows = new ArrayList<>();
+    for (int position : unsent(stored, parsed.size())) {
+      Map<String, Object> row = new LinkedHashMap<>(given);
+      for (int i = 0; i < width; i++) {
+        String name = layout.columns().get(i).name();
+        Object value = given.containsKey(name) ? given.get(name) : parsed.get(position)[i];
+        if (value instanceof FieldFault fault) {
+          String place = layout.rows() == null ? "" : "position " + position + ", ";
+          throw SfException.at(fault.code(), place + "field " + name, fault.fault());
+        }
+        row.put(name, value);
+      }
+      rows.add(row);
+    }
+    return rows;
   }
 
-  private static <T> T part(Object object, String key, Class<T> type) {
-    if (object instanceof Map<?, ?> map && type.isInstance(map.get(key))) {
-      return type.cast(map.get(key));
+  /** The sink has stored a message's other rows, so its array must still have them all. */
+  private static List<Integer> unsent(Map<?, ?> stored, int count) {
+    if (!(stored.get("positions") instanceof List<?> positions)) {
+      return IntStream.range(0, count).boxed().toList();
     }
-    throw new IllegalArgumentException("\"json\" lacks a valid \"" + key + "\"");
+    int before = number(stored.get("count"));
+    List<Integer> unsent = positions.stream().map(MessageFields::number).distinct().toList();
+    if (before != count
+        || unsent.stream().anyMatch(position -> position < 0 || position >= count)) {
+      throw invalid(
+          ("the message had %s rows, of which those at the positions %s were not stored, and now"
+               + " has %s. Correct those rows in their places, or change count and positions under"
+               + " json")
+              .formatted(before, Escaping.value(unsent), count));
+    }
+    return unsent;
+  }
+
+  private static int number(Object value) {
+    return Integer.parseInt(value instanceof Digits digits ? digits.text() : String.valueOf(value));
   }
 
   /** A user may also put the corrected object itself in place of its text. */
-  private static Map<?, ?> parse(Object saved) {
-    byte[] bytes =
-        saved instanceof String text
-            ? text.getBytes(StandardCharsets.UTF_8)
-            : JsonValues.bytesOfText(saved);
-    if (bytes == null) {
-      return object(saved);
-    }
-    try {
-      String text = new String(MessageBytes.utf8(bytes), StandardCharsets.UTF_8);
-      return object(JsonReader.readMessage(text));
-    } catch (MalformedJsonException e) {
-      throw invalid("the message is not valid JSON (" + e.getMessage() + "); correct it");
-    }
+  private static byte[] bytes(Object saved) {
+    byte[] bytes = JsonValues.bytesOfText(saved);
+    return bytes != null
+        ? bytes
+        : (saved instanceof String text ? text : JsonValues.json(saved))
+            .getBytes(StandardCharsets.UTF_8);
   }
 
-  private static Object find(Object value, List<?> path) {
-    if (value == null || path.isEmpty()) {
-      return value;
-    }
-    String name = Names.fold(String.valueOf(path.get(0)));
-    Map<?, ?> object = object(value);
-    List<?> keys =
-        object.keySet().stream().filter(key -> Names.fold((String) key).equals(name)).toList();
-    if (keys.size() > 1) {
-      throw invalid("the key is repeated as " + keys + "; keep one");
-    }
-    return keys.isEmpty() ? null : find(object.get(keys.get(0)), path.subList(1, path.size()));
+  @Override
+  public Object whole(long value, int bytes) {
+    return new Digits(Long.toString(value));
   }
 
-  private Object field(Object value, Object field) {
-    if (value == null && !part(field, "nullable", Boolean.class)) {
-      throw invalid("the message has no value for it; add one");
-    }
-    return typed(value, part(field, "type", Object.class));
+  @Override
+  public Object ofFloat(float value) {
+    return Float.isFinite(value) ? new Digits(Float.toString(value)) : Float.toString(value);
   }
 
-  /** The type is in Spark's JSON form. */
-  private Object typed(Object value, Object type) {
-    if (value == null) {
-      return null;
-    }
-    if (type instanceof String name) {
-      return scalar(value instanceof String text ? text : JsonValues.json(value), name, value);
-    }
+  @Override
+  public Object ofDouble(double value) {
+    return Double.isFinite(value) ? new Digits(Double.toString(value)) : Double.toString(value);
+  }
+
+  @Override
+  public Object decimal(BigDecimal value, int precision) {
+    return new Digits(value.toPlainString());
+  }
+
+  @Override
+  public Object text(byte[] utf8, int length) {
+    return new String(utf8, 0, length, StandardCharsets.UTF_8);
+  }
+
+  @Override
+  public Object binary(byte[] bytes) {
+    return Base64.getEncoder().encodeToString(bytes);
+  }
+
+  @Override
+  public Object time(Instant time) {
+    return time.toString();
+  }
+
+  @Override
+  public Object wallClock(LocalDateTime time) {
+    return time.toString();
+  }
+
+  @Override
+  public Object day(LocalDate day) {
+    return day.toString();
+  }
+
+  @Override
+  public Object array(Object[] elements) {
+    return Arrays.asList(elements);
+  }
+
+  @Override
+  public Object map(Object[] keys, Object[] values) {
     Map<Object, Object> members = new LinkedHashMap<>();
-    switch (part(type, "type", String.class)) {
-      case "array" -> {
-        if (!(value instanceof List<?> list)) {
-          throw isNot("an array", value);
-        }
-        Object element = part(type, "elementType", Object.class);
-        return list.stream().map(each -> typed(each, element)).toList();
-      }
-      case "map" -> {
-        Object element = part(type, "valueType", Object.class);
-        object(value).forEach((key, each) -> members.put(key, typed(each, element)));
-      }
-      default -> {
-        for (Object field : part(type, "fields", List.class)) {
-          String name = part(field, "name", String.class);
-          members.put(name, field(find(value, List.of(name)), field));
-        }
-      }
+    for (int i = 0; i < keys.length; i++) {
+      members.put(keys[i], values[i]);
     }
     return members;
   }
 
-  private Object scalar(String text, String type, Object value) {
-    char[] chars = text.toCharArray();
-    String[] words = type.split("[(,)]");
-    return switch (words[0]) {
-      case "timestamp" -> times.instant(chars, 0, chars.length).toString();
-      case "timestamp_ntz" -> times.wallClock(chars, 0, chars.length).toString();
-      case "date" -> times.date(chars, 0, chars.length).toString();
-      case "byte", "short", "integer", "long" -> withScale(text, 0);
-      case "decimal" -> withScale(text, Integer.parseInt(words[words.length - 1]));
-      case "float", "double" -> floating(text, type.equals("float"));
-      case "boolean" -> {
-        if (!text.equalsIgnoreCase("true") && !text.equalsIgnoreCase("false")) {
-          throw isNot("true or false", value);
-        }
-        yield Boolean.valueOf(text);
-      }
-      case "binary" -> {
-        if (!(value instanceof String)) {
-          throw isNot("Base64 text", value);
-        }
-        yield text;
-      }
-      default -> text;
-    };
+  @Override
+  public Object struct(List<String> names, Object[] values) {
+    return map(names.toArray(), values);
   }
 
-  private static Digits withScale(String text, int scale) {
-    BigDecimal number = SpelledNumbers.exact(text).stripTrailingZeros();
-    return new Digits(number.setScale(Math.max(scale, number.scale())).toPlainString());
+  @Override
+  public boolean keepsUnfit() {
+    return true;
   }
 
-  private Object floating(String text, boolean single) {
-    if (SpelledNumbers.isNotFinite(text)) {
-      return text;
-    }
+  @Override
+  public Object unfit(String text, boolean isNumber, SfException fault) {
     try {
-      return new Digits(
-          single
-              ? Float.toString(SpelledNumbers.toFloat(text))
-              : Double.toString(
-                  SpelledNumbers.toDouble(text.toCharArray(), 0, text.length(), rounds)));
-    } catch (SfException e) {
-      return withScale(text, 0);
+      if (isNumber) {
+        SpelledNumbers.exact(text);
+        return new Digits(text);
+      }
+    } catch (SfException notANumber) {
+      return new Unfit(text, fault);
     }
-  }
-
-  private static Map<?, ?> object(Object value) {
-    if (value instanceof Map<?, ?> map) {
-      return map;
-    }
-    throw isNot("a JSON object", value);
-  }
-
-  private static SfException isNot(String expected, Object value) {
-    return invalid(
-        "value %s is not %s; correct the message"
-            .formatted(Escaping.value(JsonValues.json(value)), expected));
+    return new Unfit(text, fault);
   }
 }

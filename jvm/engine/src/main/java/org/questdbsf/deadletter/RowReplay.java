@@ -1,12 +1,14 @@
 package org.questdbsf.deadletter;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.ConnectString;
 import org.questdbsf.config.SenderConfig;
@@ -66,10 +68,12 @@ public final class RowReplay implements AutoCloseable {
     Map<Group, List<Letter>> groups = new LinkedHashMap<>();
     for (int i = 0; i < lines.size(); i++) {
       try {
-        Letter letter = Letter.parse(i, lines.get(i));
-        LiveTable table = table(letter.table());
-        Group group = new Group(table.name(), table.hasTime(letter));
-        groups.computeIfAbsent(group, key -> new ArrayList<>()).add(letter);
+        List<Letter> rows = Letter.parse(i, lines.get(i));
+        for (Letter letter : rows.size() > 1 && !allFit(rows) ? List.<Letter>of() : rows) {
+          LiveTable table = table(letter.table());
+          Group group = new Group(table.name(), table.hasTime(letter));
+          groups.computeIfAbsent(group, key -> new ArrayList<>()).add(letter);
+        }
       } catch (SfException e) {
         reasons[i] = e.detail();
       }
@@ -78,6 +82,19 @@ public final class RowReplay implements AutoCloseable {
       send(group.getKey().table(), group.getValue());
     }
     return reasons;
+  }
+
+  /** A line stays if one of its rows is refused, so none of them may be sent then. */
+  private boolean allFit(List<Letter> rows) throws InterruptedException {
+    Map<String, TableBlock> blocks = new HashMap<>();
+    for (Letter row : rows) {
+      LiveTable table = table(row.table());
+      Sender open = open();
+      if (!add(row, table, blocks.computeIfAbsent(table.name(), open::newBlock))) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private LiveTable table(String name) throws InterruptedException {
@@ -183,8 +200,15 @@ public final class RowReplay implements AutoCloseable {
   }
 
   private void sendHalves(String name, List<Letter> letters) throws InterruptedException {
-    send(name, letters.subList(0, letters.size() / 2));
-    send(name, letters.subList(letters.size() / 2, letters.size()));
+    int half = letters.size() / 2;
+    int cut = // between two lines if there are several, so that each arrives whole or not at all
+        IntStream.range(1, letters.size())
+            .filter(at -> letters.get(at).index() != letters.get(at - 1).index())
+            .boxed()
+            .min(Comparator.comparingInt(at -> Math.abs(at - half)))
+            .orElse(half);
+    send(name, letters.subList(0, cut));
+    send(name, letters.subList(cut, letters.size()));
   }
 
   private void publish(TableBlock block, List<Letter> letters) throws InterruptedException {
@@ -204,7 +228,7 @@ public final class RowReplay implements AutoCloseable {
                   .isPresent();
       close();
       tables.remove(Names.fold(block.table())); // it may have changed
-      if (aboutRows && letters.size() > 1) {
+      if (aboutRows && letters.get(0).index() != letters.get(letters.size() - 1).index()) {
         sendHalves(block.table(), letters);
       } else {
         refuse(letters, e.detail());

@@ -16,6 +16,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.qwp.frame.FramePeek;
 import org.questdbsf.qwp.frame.StoredFrame;
 import org.questdbsf.reject.Category;
+import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.Refusal.Retryability;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.status.TerminalFailure;
@@ -152,11 +153,18 @@ final class FrameConverter {
     context.inbox().offer(error.withDeadLetter(keptIn));
   }
 
-  private String store(Replacement replacement, BitSet rows, SenderError error) throws Disconnect {
+  private String store(Replacement replacement, BitSet rows, SenderError error)
+      throws Disconnect, TerminalFailure {
     byte[] letter = replacement.converted.original(rows);
     try {
       SenderError whole = error.withMessage(describe(replacement, Integer.MAX_VALUE));
       return context.deadLetters().store(context.name(), replacement.fsn, letter, whole);
+    } catch (DeadLetterSink.Full e) {
+      String text = e.getMessage() + "; last error: " + error.message();
+      throw new TerminalFailure(
+          ErrorCode.VALUE_INVALID,
+          error(replacement, Policy.HALT, rows, text, error.endpoint()),
+          null);
     } catch (IOException | RuntimeException e) { // third-party file systems throw both
       String why = error.message() + "; not dropped, because the dead letter write failed: " + e;
       context.progress().refusing(why, error.endpoint());

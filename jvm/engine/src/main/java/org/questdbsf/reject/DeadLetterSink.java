@@ -11,6 +11,15 @@ public interface DeadLetterSink {
   /** The placeholder FSN for a row that was never in a frame. */
   long NO_FRAME = -1;
 
+  /** The sink takes no more rows that do not fit their table, so their sender must halt. */
+  final class Full extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    public Full(String why) {
+      super(why);
+    }
+  }
+
   /**
    * Writes a frame and why it was refused, and forces both.
    *

@@ -32,7 +32,6 @@ public final class JsonReader {
   private final boolean keepDigits;
   private int at;
   private int depth;
-  private boolean takesNotFinite;
 
   private JsonReader(String text, boolean keepDigits) {
     this.text = text;
@@ -47,14 +46,6 @@ public final class JsonReader {
   /** As {@link #read(String)}, but every number becomes {@link Digits}. */
   public static Object readExactly(String text) throws MalformedJsonException {
     return read(new JsonReader(text, true));
-  }
-
-  /** As {@link #readExactly}, but takes a byte-order mark, infinities, and NaN for null. */
-  public static Object readMessage(String text) throws MalformedJsonException {
-    JsonReader reader = new JsonReader(text, true);
-    reader.takesNotFinite = true;
-    reader.skip('\uFEFF');
-    return read(reader);
   }
 
   private static Object read(JsonReader reader) throws MalformedJsonException {
@@ -180,14 +171,8 @@ public final class JsonReader {
   }
 
   private Object readNumber() throws MalformedJsonException {
-    if (takesNotFinite && peek() == 'N') {
-      return readLiteral("NaN", null);
-    }
     int start = at;
     skip('-');
-    if (takesNotFinite && peek() == 'I') {
-      return readLiteral("Infinity", new Digits(text.substring(start, at) + "Infinity"));
-    }
     if (!skip('0')) {
       skipDigits();
     }

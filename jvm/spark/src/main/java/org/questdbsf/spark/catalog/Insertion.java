@@ -177,8 +177,13 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
     }
     if ("TIMESTAMP_NS".equals(type)
         && SparkType.of(field.dataType()).valueKind() == ValueKind.INTEGER
-        && SenderSettings.rules(options).unitOf(field.name()).equals(ConversionRules.UNSET)) {
-      return appended(options, SfOption.TIMESTAMP_UNITS, '"' + field.name() + "\" ns");
+        && SenderSettings.rules(options).unitOf(field.name()).equals(ConversionRules.UNSET)
+        && !field.metadata().contains(UNIT_METADATA)) {
+      // Unlike ns, this refuses a number that looks like a time in a coarser unit.
+      return appended(
+          options,
+          SfOption.TIMESTAMP_UNITS,
+          '"' + field.name() + "\" " + ConversionRules.OF_COLUMN);
     }
     return options;
   }

@@ -43,25 +43,37 @@ final class TimeWriters {
       return (row, i, out) -> converter.putTime(reader.read(row, i), out);
     }
     LongReader reader = longs(kind, options);
+    InstantReader fine = fine(kind, options);
     QwpType unit = unit(kind);
     return (row, i, out) -> {
       if (withNanos(row, i) == null) {
         converter.putTime(reader.read(row, i), unit, out);
       } else {
-        converter.putTime(instant(row, i), out);
+        converter.putTime(fine.read(row, i), out);
       }
     };
   }
 
-  /**
-   * A Timestamp from a JSON message is an Instant if it has nanoseconds. Otherwise returns null.
-   */
+  /** A time from a JSON message is an Instant if it has nanoseconds. Otherwise returns null. */
   private static Instant withNanos(SpecializedGetters row, int i) {
     Object value =
         row instanceof GenericInternalRow generic
             ? generic.values()[i]
             : row instanceof GenericArrayData array ? array.array()[i] : null;
     return value instanceof Instant time ? time : null;
+  }
+
+  /** Reads a time {@link #withNanos}. */
+  private static InstantReader fine(SparkType kind, SfOptions options) {
+    if (kind != SparkType.TIMESTAMP_NTZ) {
+      return TimeWriters::instant;
+    }
+    LongUnaryOperator inZone = wallClock(options);
+    return (row, i) -> {
+      Instant wall = instant(row, i);
+      long micros = wall.getEpochSecond() * MICROS_IN_SECOND;
+      return wall.plus(inZone.applyAsLong(micros) - micros, ChronoUnit.MICROS);
+    };
   }
 
   /** Reads a Timestamp, or a TimestampNTZ as if it were in UTC. */
@@ -79,6 +91,7 @@ final class TimeWriters {
       return (row, i) -> converter.time(reader.read(row, i));
     }
     LongReader reader = longs(kind, options);
+    InstantReader fine = fine(kind, options);
     QwpType unit = unit(kind);
     return switch (kind) {
       case INT -> (row, i) -> converter.timeOfNumber(row.getInt(i));
@@ -92,7 +105,7 @@ final class TimeWriters {
           (row, i) ->
               withNanos(row, i) == null
                   ? converter.time(reader.read(row, i), unit)
-                  : converter.time(instant(row, i));
+                  : converter.time(fine.read(row, i));
     };
   }
 

@@ -1,15 +1,22 @@
 package org.questdbsf.spark.json;
 
 import java.time.ZoneId;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.types.StructField;
+import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.message.FieldFault;
+import org.questdbsf.message.MessageLayout;
+import org.questdbsf.message.MessageParser;
+import org.questdbsf.message.Sighting;
+import org.questdbsf.message.Step;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.encode.RowFault;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -20,17 +27,22 @@ import org.questdbsf.spark.plan.SparkType;
 
 /** Turns the rows of one task into rows of their {@link FlatSchema}. Not thread-safe. */
 public final class MessageRows {
-  private final FlatSchema flat;
   private final StructField[] frame;
+  private final StructField[] columns;
   private final int ordinal;
   private final int fields;
   private final boolean binary;
   private final String table;
-  private final ZoneId zone;
-  private final Map<List<String>, String> columnsByPath = new HashMap<>();
+  private final MessageLayout layout;
+  private final int[] slots; // of the layout's columns, in a row of the flat schema
+  private final int[] others;
   private final UnaryOperator<InternalRow> flatten;
   private final MessageParser parser;
-  private int time = -1; // the designated timestamp's place, if the message has it
+  private int time = -1; // the designated timestamp's place in the layout, if the message has it
+  private List<Object[]> rows = List.of();
+  private InternalRow rest;
+  private long count;
+  private boolean hasSplit;
 
   /**
    * Prepares the readers.
@@ -41,35 +53,28 @@ public final class MessageRows {
    */
   public MessageRows(FlatSchema flat, SfOptions options, ZoneId zone) {
     MessageColumn message = flat.message().orElseThrow();
-    this.flat = flat;
-    this.zone = zone;
     this.frame = message.frame().fields();
+    this.columns = flat.schema().fields();
     this.ordinal = message.ordinal();
     this.fields = message.fields().fields().length;
     this.binary = SparkType.of(message.column().dataType()) == SparkType.BINARY;
     this.table = options.text(SfOption.TABLE).orElse(null);
     this.flatten = flat.rows();
+    this.layout = flat.layout(zone);
+    this.slots = IntStream.range(0, columns.length).filter(flat::isInMessage).toArray();
+    this.others = IntStream.range(0, columns.length).filter(i -> !flat.isInMessage(i)).toArray();
     String timestamp = options.text(SfOption.TIMESTAMP).map(Names::fold).orElse(null);
-    String[] names = flat.schema().fieldNames();
-    for (int i = 0; i < names.length; i++) {
-      if (!flat.pathInMessage(i).isEmpty()) {
-        columnsByPath.put(flat.pathInMessage(i), names[i]);
-        time = Names.fold(names[i]).equals(timestamp) ? i : time;
-      }
+    for (int i = 0; i < slots.length; i++) {
+      time = Names.fold(columns[slots[i]].name()).equals(timestamp) ? i : time;
     }
-    var scalars = new ScalarReaders(SenderSettings.rules(options), zone);
-    var readers = new NestedReaders(scalars, this::columnOf);
-    this.parser = new MessageParser(new NestedReaders.Fields(readers, message.fields(), List.of()));
-  }
-
-  private String columnOf(List<String> path) {
-    for (int length = path.size(); length > 0; length--) {
-      String column = columnsByPath.get(path.subList(0, length));
-      if (column != null) {
-        return column;
-      }
-    }
-    return String.join(".", path); // a struct that was taken apart
+    this.parser =
+        new MessageParser(
+            layout,
+            slots,
+            columns.length,
+            SenderSettings.rules(options),
+            new SparkValues(),
+            EngineContext.shared().clock().now());
   }
 
   /** Whether a row's message is null, which is how Kafka marks a deleted key. */
@@ -77,55 +82,89 @@ public final class MessageRows {
     return row.isNullAt(ordinal);
   }
 
-  /**
-   * Returns the row with its message's fields. It is valid as long as the given row, and until the
-   * next call.
-   *
-   * @throws RowFault if the message is malformed, or a value does not fit its declared type
-   */
-  public InternalRow parse(InternalRow row) {
-    Object[] values = otherColumns(row);
-    try {
-      parser.parse(message(row), values, ordinal);
-      InternalRow parsed = flatten.apply(new GenericInternalRow(values));
-      if (time >= 0 && parsed.isNullAt(time)) {
-        String fault = NestedReaders.MISSING + ", but it is the designated timestamp";
-        throw new FieldFault(flat.pathInMessage(time), fault);
-      }
-      return parsed;
-    } catch (FieldFault e) {
-      throw fault(columnOf(e.path()), "field '" + String.join(".", e.path()) + "'", e);
-    } catch (SfException e) {
-      throw fault(frame[ordinal].name(), "column '" + frame[ordinal].name() + "'", e);
-    }
+  /** Whether a message can have any number of rows. */
+  public boolean splits() {
+    return layout.rows() != null;
   }
 
-  private RowFault fault(String column, String place, SfException e) {
+  /**
+   * Parses a row's message, and returns the number of its rows.
+   *
+   * @throws RowFault if the message is malformed
+   */
+  public int parse(InternalRow row) {
+    try {
+      rows = parser.parse(message(row));
+    } catch (SfException e) {
+      throw fault(frame[ordinal].name(), "column '" + frame[ordinal].name() + "'", e.fault());
+    }
+    rest = others.length == 0 ? null : unparsed(row);
+    count += rows.size();
+    hasSplit |= rows.size() > 1;
+    return rows.size();
+  }
+
+  /**
+   * A row of the last message, with the frame's other columns. It is valid as long as the row that
+   * was parsed, and until the next is.
+   *
+   * @throws RowFault if a value does not fit its declared type
+   */
+  public InternalRow row(int position) {
+    Object[] values = rows.get(position);
+    for (int i = 0; parser.mayHaveFaults() && i < slots.length; i++) {
+      if (values[slots[i]] instanceof FieldFault fault) {
+        throw fault(columns[slots[i]].name(), "field '" + fault.field() + "'", fault.fault());
+      }
+    }
+    if (time >= 0 && values[slots[time]] == null) {
+      throw fault(
+          columns[slots[time]].name(),
+          "field '" + Step.text(layout.columns().get(time).path()) + "'",
+          "it is missing or null in the message, but it is the designated timestamp"
+              + Sighting.instead(parser.sightings().get(time).otherKeys()));
+    }
+    for (int other : others) {
+      values[other] = rest.isNullAt(other) ? null : rest.get(other, columns[other].dataType());
+    }
+    return new GenericInternalRow(values);
+  }
+
+  private RowFault fault(String column, String place, String fault) {
     String prefix = table == null ? "" : "table '" + table + "', ";
-    return new RowFault(e.code(), table, column, prefix + place + ": " + e.fault(), null);
+    return new RowFault(
+        ErrorCode.VALUE_INVALID, table, column, prefix + place + ": " + fault, null);
   }
 
   byte[] message(InternalRow row) {
     return binary ? row.getBinary(ordinal) : row.getUTF8String(ordinal).getBytes();
   }
 
-  /** As {@link #parse}, with null in each field of the message. */
+  /** A row of the flat schema, with null in each field of the message. */
   InternalRow unparsed(InternalRow row) {
-    return flatten.apply(new GenericInternalRow(otherColumns(row)));
-  }
-
-  private Object[] otherColumns(InternalRow row) {
     Object[] values = new Object[frame.length - 1 + fields];
     for (int i = 0; i < frame.length; i++) {
       if (i != ordinal && !row.isNullAt(i)) {
         values[i < ordinal ? i : i - 1 + fields] = row.get(i, frame[i].dataType());
       }
     }
-    return values;
+    return flatten.apply(new GenericInternalRow(values));
+  }
+
+  /** What the messages so far have shown. */
+  public FieldWatch.Seen seen() {
+    List<String> ofRows =
+        layout.columns().stream()
+            .filter(column -> hasSplit && column.isWithin(layout.rows()))
+            .map(MessageLayout.Column::name)
+            .toList();
+    return new FieldWatch.Seen(count, parser.sightings(), ofRows);
   }
 
   /** Prepares the dead letters of these rows. */
   public MessageLetters letters() {
-    return new MessageLetters(this, flat, zone);
+    StructType kept =
+        new StructType(IntStream.of(others).mapToObj(i -> columns[i]).toArray(StructField[]::new));
+    return new MessageLetters(this, layout, frame[ordinal].name(), others, kept);
   }
 }

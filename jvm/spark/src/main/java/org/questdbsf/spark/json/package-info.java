@@ -1,13 +1,11 @@
 /**
- * Parses the messages in {@code json_column}, with the Jackson that Spark ships.
+ * Turns the messages in {@code json_column} into Spark's rows, with the parser of {@code
+ * org.questdbsf.message}.
  *
- * <p>In reading order: {@link org.questdbsf.spark.json.MessageRows} turns a task's rows into rows
- * with the messages' fields; {@link org.questdbsf.spark.json.MessageParser} checks a message as a
- * whole, and gets its parser from {@code MessageFeed}; {@link
- * org.questdbsf.spark.json.NestedReaders} reads objects and arrays, with {@code Keys}, and {@link
- * org.questdbsf.spark.json.ScalarReaders} all other values; {@link
- * org.questdbsf.spark.json.MessageLetters} says what a dead letter keeps. The rules for encodings,
- * numbers and times are in {@code org.questdbsf.convert}, because a replay has no Spark.
+ * <p>In reading order: {@link org.questdbsf.spark.json.MessageRows} gives a task the rows of each
+ * message, with values from {@code SparkValues}; {@link org.questdbsf.spark.json.MessageLetters}
+ * says what a dead letter keeps; {@link org.questdbsf.spark.json.FieldWatch} warns on the driver of
+ * fields that do not match.
  *
  * <p>May depend on: the packages below it ({@code PackagesTest} has the list).
  */

@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.reject.Category;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.LocalDeadLetters;
 import org.questdbsf.runtime.Clock;
@@ -71,6 +72,17 @@ final class FrameDeadLetters {
         stored ? new LocalDeadLetters(Path.of(own.options().get(SfOption.SF_DIR))) : null;
     return (slot, fsn, frame, error) -> {
       Run run = stored ? newest(own, error.table()) : new Run(own);
+      long limit = own.options().number(SfOption.MAX_DEAD_LETTER_ROWS).orElseThrow();
+      boolean counts =
+          own.options().is(SfOption.ON_ROW_ERROR, "dead_letter")
+              && error.category() == Category.SCHEMA_MISMATCH
+              && error.status() < 0; // the server's own refusals have their policies
+      if (counts
+          && rows.find(fsn)
+              .filter(range -> !RowDeadLetters.admits(range.task(), error.rows(), limit))
+              .isPresent()) {
+        throw new DeadLetterSink.Full(RowDeadLetters.tooMany(limit));
+      }
       if (run.letters() == null) {
         return besideSlots.store(slot, fsn, frame, error);
       }

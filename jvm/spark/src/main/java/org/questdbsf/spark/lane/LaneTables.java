@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.questdbsf.convert.LostPrecision;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ReadOnlyPartitions;
@@ -21,6 +22,7 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.spark.encode.DesignatedRange;
 import org.questdbsf.spark.encode.RowEncoder;
+import org.questdbsf.spark.encode.RowFault;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan;
@@ -81,11 +83,12 @@ final class LaneTables {
   /**
    * Returns a table's binding. A new one replaces the last, whose rows the caller must publish.
    *
-   * @param recheck whether to ask the server if the table has changed
+   * @param fault null, or why a row was refused; then the server is asked if the table has changed
    * @throws SfException NAME_INVALID; TABLE_MISMATCH if the table takes none of the rows
    */
-  RowEncoder.Binding binding(String table, LaneSettings task, boolean recheck)
+  RowEncoder.Binding binding(String table, LaneSettings task, RowFault fault)
       throws InterruptedException {
+    boolean recheck = fault != null;
     if (check.begin(task.run())) {
       bound.clear();
       recheckedAt.clear();
@@ -102,7 +105,16 @@ final class LaneTables {
     TableState seen = recheck ? recheck(table, task, old, unsure) : see(table, task);
     // A task that could not ask has left old rows to the send loop. The next task asks again.
     boolean leftToLoop = last != null && last.unchecked && !recheck;
-    if (last != null && !unsure && !leftToLoop && (seen == null || seen.equals(last.table))) {
+    // Until a table is known, its times keep their nanoseconds, and the send loop checks them.
+    String tooFine =
+        recheck && seen == null && fault.getCause() instanceof LostPrecision
+            ? fault.column()
+            : null;
+    if (last != null
+        && !unsure
+        && !leftToLoop
+        && tooFine == null
+        && (seen == null || seen.equals(last.table))) {
       return last.binding;
     }
     if (!problems(table, task, seen).isEmpty()) {
@@ -118,6 +130,10 @@ final class LaneTables {
         seen == null && last != null
             ? last.binding.encoder().plan()
             : plan(Names.fold(table), task, seen);
+    if (seen == null) {
+      boolean cuts = task.options().is(SfOption.TIME_PRECISION, "truncate");
+      plan = plan.withNanos(column -> cuts || column.equals(tooFine));
+    }
     LaneSettings.Times times = task.times() == null ? LaneSettings.Times.ALL : task.times();
     ReadOnlyPartitions readOnly = seen == null ? times.readOnly() : seen.readOnly();
     boolean unanswered = old && readOnly.unknownBefore() > 0;

@@ -4,9 +4,11 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.ZoneId;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.WeakHashMap;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
@@ -16,6 +18,8 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.PerContext;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.deadletter.DeadLetterFile;
 import org.questdbsf.spark.deadletter.RowHash;
@@ -38,6 +42,10 @@ import org.questdbsf.spark.report.TaskRef;
  * task commits. Not thread-safe.
  */
 public final class RowDeadLetters {
+  /** An entry lasts while its task or one of its frames does. */
+  private static final PerContext<Map<TaskRef, Long>> DROPPED =
+      PerContext.of(() -> Collections.synchronizedMap(new WeakHashMap<>()));
+
   private final DeadLetterDir dir;
   private final StructType schema;
   private final TaskRef task;
@@ -85,18 +93,17 @@ public final class RowDeadLetters {
   /**
    * Writes a row to the file.
    *
+   * @param part null unless some rows of its message are stored
    * @throws SfException with the row's error, if it would exceed {@code max_dead_letter_rows};
    *     DISK_FAILED
    */
-  public void add(InternalRow row, long number, SfException reason) {
-    if (rows >= maxRows) {
+  public void add(InternalRow row, long number, MessageLetters.Part part, SfException reason) {
+    int count = part == null ? 1 : part.positions().size();
+    if (!admits(task, count, maxRows)) {
       throw new SfException(
-          reason.code(),
-          "more than max_dead_letter_rows=%s rows of this task cannot be written; last error: %s"
-              .formatted(maxRows, reason.detail()),
-          reason);
+          reason.code(), tooMany(maxRows) + "; last error: " + reason.detail(), reason);
     }
-    byte[] line = line(row, number, reason).getBytes(StandardCharsets.UTF_8);
+    byte[] line = line(row, number, part, reason).getBytes(StandardCharsets.UTF_8);
     try {
       if (file == null) {
         file = new DeadLetterFile(dir, "rows-" + task.attempt() + ".jsonl");
@@ -105,7 +112,19 @@ public final class RowDeadLetters {
     } catch (IOException | RuntimeException | LinkageError e) {
       throw failed("save row %s (%s)".formatted(number, reason.detail()), e);
     }
-    first = rows++ == 0 ? reason : first;
+    first = rows == 0 ? reason : first;
+    rows += count;
+  }
+
+  /**
+   * Counts rows of a task that it or the send loop drops, and says whether they are within a limit.
+   */
+  static boolean admits(TaskRef task, long count, long limit) {
+    return DROPPED.in(EngineContext.shared()).merge(task, count, Long::sum) <= limit;
+  }
+
+  static String tooMany(long limit) {
+    return "more than max_dead_letter_rows=%s rows of this task cannot be written".formatted(limit);
   }
 
   private SfException failed(String step, Throwable cause) {
@@ -115,7 +134,7 @@ public final class RowDeadLetters {
             .formatted(task.partition(), step, dir, DeadLetterDir.shown(cause)));
   }
 
-  private String line(InternalRow row, long number, SfException reason) {
+  private String line(InternalRow row, long number, MessageLetters.Part part, SfException reason) {
     RowFault fault = reason instanceof RowFault known ? known : null;
     ObjectNode line = Json.object().put("at", clock.now().toString());
     String table = fault == null ? options.text(SfOption.TABLE).orElse(null) : fault.table();
@@ -137,10 +156,11 @@ public final class RowDeadLetters {
     if (messages == null) {
       JsonText.struct(values, row, schema, JsonText.Invalid.SHOWN);
     } else {
-      line.set("json", messages.layout());
+      line.set("json", messages.layout(part));
       messages.appendRow(values, row);
     }
-    String head = Json.text(line.put("row_hash", RowHash.of(table, values.toString())));
+    String hashed = values + (part == null ? "" : part.positions().toString());
+    String head = Json.text(line.put("row_hash", RowHash.of(table, hashed)));
     return head.substring(0, head.length() - 1) + ",\"row\":" + values + "}\n";
   }
 

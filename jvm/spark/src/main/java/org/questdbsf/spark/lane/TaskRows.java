@@ -61,8 +61,6 @@ public final class TaskRows {
   private long lastFsn = -1;
   private long ackWaitNanos;
 
-  /** The rows up to each recent frame, from the last that is known to be acknowledged. */
-
   /** A table's block and its size tracking. */
   private static final class TableBuffer {
     RowEncoder.Binding binding;
@@ -98,7 +96,7 @@ public final class TaskRows {
     this.firstFsn = sender.publishedFsn() + 1;
     this.only =
         tableOrdinal < 0
-            ? new TableBuffer(lane.tables().binding(settings.plan().table(), settings, false))
+            ? new TableBuffer(lane.tables().binding(settings.plan().table(), settings, null))
             : null;
   }
 
@@ -172,14 +170,14 @@ public final class TaskRows {
     try {
       buffer.binding.encoder().fill(row, buffer.binding);
     } catch (RowFault fault) {
-      RowEncoder.Binding current = lane.tables().binding(buffer.block.table(), settings, true);
+      RowEncoder.Binding current = lane.tables().binding(buffer.block.table(), settings, fault);
       if (current == buffer.binding) {
         throw fault;
       }
       publish(buffer);
       buffer.use(current);
       current.encoder().numberWith(rowNumbers);
-      current.encoder().fill(row, current);
+      fill(row, buffer);
     }
   }
 
@@ -240,7 +238,7 @@ public final class TaskRows {
               .formatted(Lane.TASK_TABLES, Lane.CONNECTION_TABLES));
     }
     UTF8String copy = UTF8String.fromBytes(name.getBytes());
-    TableBuffer fresh = new TableBuffer(lane.tables().binding(table, settings, false));
+    TableBuffer fresh = new TableBuffer(lane.tables().binding(table, settings, null));
     byTable.put(copy, fresh);
     return fresh;
   }

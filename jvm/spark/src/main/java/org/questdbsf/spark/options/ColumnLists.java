@@ -31,7 +31,7 @@ public final class ColumnLists {
     Map<String, String> units = entries(text, "timestamp_units", "a unit, as in \"created ms\"");
     units.forEach(
         (column, unit) -> {
-          if (!ConversionRules.UNITS.contains(unit)) {
+          if (!ConversionRules.UNITS.contains(unit) && !unit.equals(ConversionRules.OF_COLUMN)) {
             throw OptionRules.invalid(
                 "timestamp_units, column '%s': '%s' is not a unit; use s, ms, us or ns."
                     .formatted(column, unit));

@@ -42,6 +42,9 @@ public record Combination(String first, Kind kind, String second, String message
             ", a directory on a local disk that outlives the executor"));
     rules.add(needs("json_column", "json_schema", ", the fields of its messages"));
     rules.add(needs("json_schema", "json_column", ", the column that holds the messages"));
+    for (String option : List.of("json_rows", "json_fields", "json_formats", "json_nulls")) {
+      rules.add(needs(option, "json_column", ", the column that holds the messages"));
+    }
     rules.add(needs("on_row_error=dead_letter", "dead_letter_dir", ""));
     for (SfOption policy : EnumSet.range(SfOption.ON_SCHEMA_ERROR, SfOption.ON_SERVER_ERROR)) {
       rules.add(needs(policy + "=drop", "dead_letter_dir", ", where dropped frames are saved"));

@@ -84,16 +84,41 @@ public enum SfOption {
       null,
       "Units by column, for example \"created s, updated ms\". They take precedence over"
           + " timestamp_unit."),
+  TIME_PRECISION(
+      oneOf("exact", "truncate"),
+      "exact",
+      "How to handle a time with digits that its column cannot hold. exact: refuse the row."
+          + " truncate: cut them."),
   JSON_COLUMN(
       of(STRING),
       null,
-      "String or binary column with one JSON object in each row. The sink parses it, and the fields"
-          + " of json_schema take its place. A row whose message is null is counted and skipped."),
+      "String or binary column with one JSON message in each row. The sink parses it, and the"
+          + " fields of json_schema take its place. A row whose message is null is counted and"
+          + " skipped."),
   JSON_SCHEMA(
       of(STRING),
       null,
       "The fields of the messages in json_column, in Spark's DDL, for example \"at TIMESTAMP, fare"
           + " DOUBLE\". All other options treat them as columns."),
+  JSON_ROWS(
+      of(STRING),
+      null,
+      "The path to the rows of a message, such as payload.after, or $ for the message itself. Each"
+          + " array on it is split into rows."),
+  JSON_FIELDS(
+      of(STRING),
+      null,
+      "Paths for fields of json_schema, for example \"bid b, price [0], pair $.s, n #\". A path"
+          + " begins at the row, or with $ at the message; # is the row's position."),
+  JSON_FORMATS(
+      of(STRING),
+      null,
+      "Formats by column, for example \"at 'dd/MMM/yyyy:HH:mm:ss Z', born days\". A time takes a"
+          + " pattern, days or ticks, a DECIMAL takes base64, and a BOOLEAN takes number."),
+  JSON_NULLS(
+      of(STRING),
+      null,
+      "Values that mean null in any field of a message, for example \"'', -, N/A\"."),
   COLUMN_NAMES(
       oneOf("error", "clean"),
       "error",
@@ -339,7 +364,8 @@ public enum SfOption {
   MAX_DEAD_LETTER_ROWS(
       ints(1, Integer.MAX_VALUE),
       "10000",
-      "Maximum number of rows that a task may write to dead_letter_dir before it fails."),
+      "Maximum number of rows of a task that may go to dead_letter_dir under on_row_error, also"
+          + " inside frames, before it fails."),
   MAX_FRAME_REJECTIONS(ConnectKey.MAX_FRAME_REJECTIONS),
   POISON_MIN_ESCALATION_WINDOW_MILLIS(ConnectKey.POISON_MIN_ESCALATION_WINDOW_MILLIS),
 

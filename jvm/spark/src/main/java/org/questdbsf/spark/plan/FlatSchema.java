@@ -1,11 +1,14 @@
 package org.questdbsf.spark.plan;
 
+import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
@@ -20,7 +23,11 @@ import org.apache.spark.sql.types.StructType;
 import org.questdbsf.config.SafeMaximum;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.message.MessageLayout;
+import org.questdbsf.message.Step;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.spark.options.MessageOptions;
+import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 
@@ -110,6 +117,9 @@ public final class FlatSchema {
       }
     }
     refuseCollisions(columns);
+    if (message.isPresent()) {
+      layout(ZoneOffset.UTC); // refuses wrong paths and formats at once
+    }
   }
 
   private static Stream<Source> fieldsOf(Source parent, StructType struct) {
@@ -167,7 +177,10 @@ public final class FlatSchema {
           "columns %s in QuestDB, which ignores case; rename one.%s"
               .formatted(
                   String.join(", and ", collisions),
-                  message.isEmpty() ? "" : " The fields of json_schema count as columns."));
+                  message.isEmpty()
+                      ? ""
+                      : " The fields of json_schema count as columns, and json_fields lets one have"
+                          + " another name than its key."));
     }
   }
 
@@ -176,15 +189,51 @@ public final class FlatSchema {
     return message;
   }
 
-  /** The keys that lead to a column of {@link #schema} in a message; empty for other columns. */
-  public List<String> pathInMessage(int column) {
+  /** Whether a column of {@link #schema} comes from the message. */
+  public boolean isInMessage(int column) {
     Source source = columns.get(column);
-    List<String> path = new ArrayList<>(List.of(source.field().name()));
     while (source.parent() != null) {
       source = source.parent();
-      path.add(0, source.field().name());
     }
-    return message.isPresent() && message.get().holds(source.ordinal()) ? path : List.of();
+    return message.isPresent() && message.get().holds(source.ordinal());
+  }
+
+  /**
+   * Where the message has the values of its columns, in their order. There must be a message.
+   *
+   * @param zone of times without an offset
+   * @throws SfException CONFIG_INVALID_VALUE
+   */
+  public MessageLayout layout(ZoneId zone) {
+    Map<String, String> formats = new HashMap<>();
+    MessageOptions.pairs(given, SfOption.JSON_FORMATS)
+        .forEach((name, format) -> formats.put(Names.fold(name), format));
+    List<MessageLayout.Column> laidOut = new ArrayList<>();
+    for (int i = 0; i < columns.size(); i++) {
+      if (isInMessage(i)) {
+        List<StructField> way = new ArrayList<>();
+        for (Source source = columns.get(i); source != null; source = source.parent()) {
+          way.add(0, source.field());
+        }
+        String format =
+            aliases(columns.get(i)).stream()
+                .map(formats::remove)
+                .filter(Objects::nonNull)
+                .findAny()
+                .orElse(null);
+        laidOut.add(message.orElseThrow().layOut(name(columns.get(i)), way, format));
+      }
+    }
+    List<Step> rows = message.orElseThrow().rows();
+    if (!formats.isEmpty()) {
+      throw OptionRules.invalid(
+          "json_formats names %s, but the message has no such column.".formatted(formats.keySet()));
+    }
+    if (rows != null && laidOut.stream().noneMatch(column -> column.isWithin(rows))) {
+      throw OptionRules.invalid(
+          "no field is within json_rows; remove the $ from a path of json_fields.");
+    }
+    return new MessageLayout(zone, rows, MessageOptions.nulls(given), laidOut);
   }
 
   /** The place of a column of {@link #schema} in a frame of the same layout, as quoted names. */

@@ -1,19 +1,31 @@
 package org.questdbsf.spark.plan;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.spark.sql.types.ArrayType;
 import org.apache.spark.sql.types.DataType;
+import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.MapType;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
+import org.questdbsf.message.MessageLayout;
+import org.questdbsf.message.MessageParser;
+import org.questdbsf.message.Step;
+import org.questdbsf.metadata.Sql;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.spark.options.MessageOptions;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -22,17 +34,92 @@ import org.questdbsf.spark.options.SfOptions;
  * The column that {@code json_column} names, and the fields of {@code json_schema}.
  *
  * @param ordinal the column's place in the frame
+ * @param rows the path of {@code json_rows}, or null
+ * @param paths of {@code json_fields}, by folded name
  */
-public record MessageColumn(StructType frame, int ordinal, StructType fields) {
+public record MessageColumn(
+    StructType frame, int ordinal, StructType fields, List<Step> rows, Map<String, String> paths) {
+  private static final ObjectMapper JSON = new ObjectMapper();
+
   /**
-   * Checks both options against a frame; empty if they are not set.
+   * Checks the options against a frame; empty if they are not set.
    *
    * @throws SfException CONFIG_INVALID_VALUE, TYPE_UNSUPPORTED, NAME_INVALID
    */
   static Optional<MessageColumn> of(SfOptions options, StructType frame) {
     return options
         .text(SfOption.JSON_COLUMN)
-        .map(name -> new MessageColumn(frame, find(name, frame), parse(options)));
+        .map(name -> of(options, frame, find(name, frame), parse(options)));
+  }
+
+  private static MessageColumn of(
+      SfOptions options, StructType frame, int ordinal, StructType fields) {
+    List<String> names = Stream.of(fields.fieldNames()).map(Names::fold).toList();
+    Map<String, String> paths = new HashMap<>();
+    MessageOptions.pairs(options, SfOption.JSON_FIELDS)
+        .forEach(
+            (name, path) -> {
+              if (!names.contains(Names.fold(name)) || paths.put(Names.fold(name), path) != null) {
+                throw OptionRules.invalid(
+                    "json_fields must name each field of json_schema at most once, before its path, but has '%s'. Fields: %s."
+                        .formatted(name, Sql.abbreviate(String.join(", ", fields.fieldNames()))));
+              }
+            });
+    return new MessageColumn(frame, ordinal, fields, MessageOptions.rows(options), paths);
+  }
+
+  /**
+   * Lays out one column.
+   *
+   * @param way a field of {@code json_schema}, and the fields of structs that lead to the column
+   * @param format as in {@code json_formats}, or null
+   */
+  MessageLayout.Column layOut(String name, List<StructField> way, String format) {
+    StructField top = way.get(0);
+    DataType type = way.get(way.size() - 1).dataType();
+    String given = paths.get(Names.fold(top.name()));
+    if (format != null) {
+      checkFormat(name, type, format);
+    }
+    if (MessageOptions.POSITION.equals(given)) {
+      if (!List.of(DataTypes.IntegerType, DataTypes.LongType).contains(top.dataType())) {
+        throw OptionRules.invalid(
+            "field '%s' gets a position, so declare it as INT.".formatted(name));
+      }
+      return new MessageLayout.Column(name, null, Set.of(), type.typeName(), null);
+    }
+    List<Step> row = rows == null ? List.of() : rows;
+    List<Step> path =
+        new ArrayList<>(
+            given == null ? row : MessageOptions.path(SfOption.JSON_FIELDS, given, row));
+    if (given == null) {
+      path.add(Step.folding(top.name()));
+    }
+    Set<Integer> required = new HashSet<>(top.nullable() ? Set.of() : MessageLayout.whole(path));
+    for (StructField field : way.subList(1, way.size())) {
+      path.add(Step.folding(field.name()));
+      if (!field.nullable()) {
+        required.add(path.size());
+      }
+    }
+    try {
+      return new MessageLayout.Column(
+          name, path, required, JSON.readValue(type.json(), Object.class), format);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e); // Spark has just written it
+    }
+  }
+
+  private static void checkFormat(String name, DataType type, String format) {
+    DataType leaf = SparkType.leaf(type);
+    try {
+      MessageParser.checkFormat(leaf.typeName(), format);
+    } catch (IllegalArgumentException e) {
+      throw OptionRules.invalid(
+          "json_formats: '%s' is no format for column '%s' of type %s: %s."
+              .formatted(
+                  Escaping.excerpt(format), name, SparkType.displayName(type), e.getMessage()));
+    }
   }
 
   public StructField column() {
@@ -95,7 +182,7 @@ public record MessageColumn(StructType frame, int ordinal, StructType fields) {
       if (!names.add(Names.fold(field.name()))) {
         throw new SfException(
             ErrorCode.NAME_INVALID,
-            "json_schema has field '%s' twice, because names ignore case; keep one."
+            "json_schema has field '%s' twice, because names ignore case. To store both keys, give them other names, and their keys in json_fields, as in \"bid b, bid_size B\"."
                 .formatted(prefix + field.name()));
       }
       check(prefix + field.name(), field.dataType());

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.apache.spark.sql.types.DataType;
@@ -119,6 +120,31 @@ public record RowPlan(
         skipped);
   }
 
+  /** Returns the plan with its times in the units of a table, whatever the options ask for. */
+  RowPlan withTimesOf(TableDescription facts) {
+    Map<Integer, ColumnPlan> fitted = new HashMap<>();
+    fittedTo(facts).inOrder().forEach(column -> fitted.put(column.ordinal, column));
+    return withColumns(column -> column.target.isTime() ? fitted.get(column.ordinal) : column);
+  }
+
+  /** Returns the plan with nanoseconds in those of these time columns whose table is not known. */
+  public RowPlan withNanos(Predicate<String> columns) {
+    return withColumns(
+        column ->
+            column.choice == Choice.GUESSED
+                    && column.target.type() == QwpType.TIMESTAMP
+                    && columns.test(column.name)
+                ? new ColumnPlan(
+                    column.ordinal,
+                    column.name,
+                    column.source,
+                    ColumnType.of(QwpType.TIMESTAMP_NANOS),
+                    column.choice,
+                    column.declared,
+                    column.cast)
+                : column);
+  }
+
   /** Where the type of a column comes from. */
   public enum Choice {
     /** From the options or the column's metadata. */
@@ -165,7 +191,14 @@ public record RowPlan(
     }
 
     private ColumnPlan fittedTo(String tableType) {
-      if (choice == Choice.REQUESTED) {
+      boolean ofTimes =
+          target.isTime()
+              && Optional.ofNullable(tableType)
+                  .flatMap(ColumnType::find)
+                  .filter(ColumnType::isTime)
+                  .isPresent();
+      if (choice == Choice.REQUESTED
+          && !ofTimes) { // only in its table's unit can a task check a time
         return this;
       }
       ColumnType found =
@@ -178,7 +211,7 @@ public record RowPlan(
           name,
           source,
           found,
-          Choice.FOUND,
+          choice == Choice.REQUESTED ? choice : Choice.FOUND,
           declared,
           (target.isTime() ? found.isTime() : found.isText()) ? cast : null);
     }

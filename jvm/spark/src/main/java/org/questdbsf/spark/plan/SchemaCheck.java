@@ -53,7 +53,9 @@ public final class SchemaCheck {
    * @throws SfException CONFIG_*, NAME_INVALID, TYPE_UNSUPPORTED, TABLE_MISMATCH, LIMIT_EXCEEDED
    */
   public static RowPlan plan(SfOptions options, StructType schema, TableDescription live) {
-    return new SchemaCheck(options, schema, live).plan(live == null && options.createsTable());
+    RowPlan plan =
+        new SchemaCheck(options, schema, live).plan(live == null && options.createsTable());
+    return live == null ? plan : plan.withTimesOf(live);
   }
 
   /** Refuses what fails with any table, before a server is asked. */

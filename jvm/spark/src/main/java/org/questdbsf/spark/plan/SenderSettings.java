@@ -165,20 +165,21 @@ public final class SenderSettings {
     Map<String, String> units = new HashMap<>();
     units(options).forEach((column, unit) -> units.put(Names.fold(column), unit));
     return new ConversionRules(
-        options.isSet(SfOption.TIMESTAMP_UNIT)
-            ? options.get(SfOption.TIMESTAMP_UNIT)
-            : ConversionRules.UNSET,
-        units,
-        options.is(SfOption.SENTINEL_VALUES, "null"),
-        NULLS.keySet().stream()
-            .filter(type -> options.is(NULLS.get(type), "zero"))
-            .collect(Collectors.toSet()),
-        options.list(SfOption.DECIMALS_DOUBLE).stream()
-            .map(Names::fold)
-            .collect(Collectors.toSet()),
-        options.is(SfOption.NEW_COLUMNS, "error"),
-        options.is(SfOption.ON_ROW_ERROR, "dead_letter"),
-        true);
+            options.isSet(SfOption.TIMESTAMP_UNIT)
+                ? options.get(SfOption.TIMESTAMP_UNIT)
+                : ConversionRules.UNSET,
+            units,
+            options.is(SfOption.SENTINEL_VALUES, "null"),
+            NULLS.keySet().stream()
+                .filter(type -> options.is(NULLS.get(type), "zero"))
+                .collect(Collectors.toSet()),
+            options.list(SfOption.DECIMALS_DOUBLE).stream()
+                .map(Names::fold)
+                .collect(Collectors.toSet()),
+            options.is(SfOption.NEW_COLUMNS, "error"),
+            options.is(SfOption.ON_ROW_ERROR, "dead_letter"),
+            true)
+        .cuttingTimes(options.is(SfOption.TIME_PRECISION, "truncate"));
   }
 
   static Map<String, String> units(SfOptions options) {

@@ -70,6 +70,7 @@ final class SfBatchWrite implements BatchWrite {
       var messages = results.receiveAll(tasks.length);
       SfCommitMessage.removeRepeatedLetters(run.settings(), SfWriterFactory.NO_EPOCH, messages);
       var reports = SfCommitMessage.reports(messages);
+      SfCommitMessage.watchFields(registry, run, messages);
       TinyTasks.advise(run.options(), reports);
       if (staged != null) {
         job.commitStaged(SfCommitMessage.sent(run.settings(), messages));

@@ -3,29 +3,83 @@ package org.questdbsf.spark.write;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.TaskContext;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.overwrite.Committed;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.deadletter.RepeatedLetters;
+import org.questdbsf.spark.driver.QueryRegistry;
+import org.questdbsf.spark.driver.WriteRun;
+import org.questdbsf.spark.json.FieldWatch;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
+import org.slf4j.Logger;
 
 /**
  * What a task that has committed tells the driver, through {@link TaskResults}.
  *
  * @param tables those that it has written to, for the lookup before the next micro-batch
+ * @param fields null without {@code json_column}
  */
-record SfCommitMessage(TaskReport report, long taskId, boolean retried, Map<String, Boolean> tables)
+record SfCommitMessage(
+    TaskReport report,
+    long taskId,
+    boolean retried,
+    Map<String, Boolean> tables,
+    FieldWatch.Seen fields)
     implements WriterCommitMessage {
-  static SfCommitMessage of(TaskReport report, long taskId, Map<String, Boolean> tables) {
+  private static final Logger LOG = EscapingLogger.of(SfCommitMessage.class);
+  private static final long LOOKUP_MILLIS = 2_000;
+
+  static SfCommitMessage of(
+      TaskReport report, long taskId, Map<String, Boolean> tables, FieldWatch.Seen fields) {
     TaskContext task = TaskContext.get();
     return new SfCommitMessage(
         report,
         taskId,
         task != null && task.attemptNumber() + task.stageAttemptNumber() > 0,
-        tables);
+        tables,
+        fields);
+  }
+
+  /** Warns of fields that do not match the messages of a batch. */
+  static void watchFields(QueryRegistry registry, WriteRun run, List<SfCommitMessage> messages) {
+    List<FieldWatch.Seen> seen =
+        messages.stream().map(SfCommitMessage::fields).filter(Objects::nonNull).toList();
+    if (!seen.isEmpty()) {
+      FieldWatch.of(run.options())
+          .add(seen, () -> dedupKeys(run.settings()))
+          .forEach(warning -> registry.warn(run, run.options().target() + ": " + warning));
+    }
+  }
+
+  /** The table's keys without its time. If its server does not tell, those of the options count. */
+  private static Optional<List<String>> dedupKeys(LaneSettings settings) {
+    SfOptions options = settings.options();
+    List<String> keys = new ArrayList<>(options.list(SfOption.DEDUP_KEYS));
+    keys.addAll(options.list(SfOption.UPDATE_KEYS));
+    try {
+      options
+          .text(SfOption.TABLE)
+          .flatMap(
+              new ServerTables(settings.config().connectSettings().within(LOOKUP_MILLIS))::describe)
+          .ifPresent(table -> keys.addAll(table.dedupKeys()));
+    } catch (SfException e) {
+      LOG.debug("Cannot look up the keys of {}.", options.target(), e);
+    }
+    String time = Names.fold(options.text(SfOption.TIMESTAMP).orElse(""));
+    return Optional.of(keys)
+        .filter(any -> !any.isEmpty())
+        .map(all -> all.stream().filter(key -> !Names.fold(key).equals(time)).toList());
   }
 
   /** Leaves each dead letter of a batch once. Call it only when all its tasks have committed. */

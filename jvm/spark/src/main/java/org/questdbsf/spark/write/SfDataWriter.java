@@ -22,8 +22,10 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.SparkRules;
+import org.questdbsf.spark.encode.RowFault;
 import org.questdbsf.spark.encode.StagedRows;
 import org.questdbsf.spark.internals.Accumulators;
+import org.questdbsf.spark.json.MessageLetters;
 import org.questdbsf.spark.json.MessageRows;
 import org.questdbsf.spark.lane.Lane;
 import org.questdbsf.spark.lane.LanePools;
@@ -207,6 +209,35 @@ final class SfDataWriter implements DataWriter<InternalRow> {
       tombstones++;
       return;
     }
+    SfException fault = messages == null ? append(row, -1) : null;
+    MessageLetters.Part part = null;
+    if (messages != null) {
+      int count = 0;
+      try {
+        count = messages.parse(row);
+      } catch (SfException e) {
+        fault = e;
+      }
+      List<Integer> refused = null;
+      for (int position = 0;
+          position < count && (fault == null || deadLetters != null);
+          position++) {
+        SfException own = append(null, position);
+        if (own != null) {
+          fault = fault == null ? inMessage(own, position) : fault;
+          refused = refused == null ? new ArrayList<>() : refused;
+          refused.add(position);
+        }
+      }
+      part = refused == null || !messages.splits() ? null : new MessageLetters.Part(refused, count);
+    }
+    if (fault != null) {
+      refuse(row, part, fault);
+    }
+  }
+
+  /** Appends a row, or the last message's row at a position. Returns its fault, or null. */
+  private SfException append(InternalRow row, int position) throws InterruptedException {
     try {
       if (rows == null) {
         Lane lane = lanes.borrow();
@@ -216,23 +247,37 @@ final class SfDataWriter implements DataWriter<InternalRow> {
           rows.numberWith(rowNumbers);
         }
       }
-      rows.append(messages == null ? row : messages.parse(row), seen);
+      rows.append(row == null ? messages.row(position) : row, seen);
     } catch (SfException e) {
       if (!isRowError(e)) {
         throw withContext(e);
       }
-      if (deadLetters == null) {
-        throw withRowNumber(e);
-      }
-      deadLetters.add(row, seen, RowDeadLetters.forUser(settings, e));
-      if (firstLetter == null) {
-        firstLetter =
-            "%s goes to dead_letter_dir when its batch ends: %s"
-                .formatted(currentRow(), settings.forUser(e).getMessage());
-      }
-      return;
+      return e;
     }
     appended(1);
+    return null;
+  }
+
+  private SfException inMessage(SfException e, int position) {
+    String text = "position %s of the message, %s".formatted(position, e.detail());
+    if (!messages.splits()) {
+      return e;
+    }
+    return e instanceof RowFault fault
+        ? new RowFault(e.code(), fault.table(), fault.column(), text, null)
+        : new SfException(e.code(), text);
+  }
+
+  private void refuse(InternalRow row, MessageLetters.Part part, SfException fault) {
+    if (deadLetters == null) {
+      throw withRowNumber(fault);
+    }
+    deadLetters.add(row, seen, part, RowDeadLetters.forUser(settings, fault));
+    if (firstLetter == null) {
+      firstLetter =
+          "%s goes to dead_letter_dir when its batch ends: %s"
+              .formatted(currentRow(), settings.forUser(fault).getMessage());
+    }
   }
 
   private void appended(int count) throws InterruptedException {
@@ -336,7 +381,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     TaskReport report = lanes.report(output());
     Map<String, Boolean> tables = rows == null || !settings.streaming() ? Map.of() : rows.tables();
     lanes.release(true);
-    return SfCommitMessage.of(report, taskId, tables);
+    return SfCommitMessage.of(report, taskId, tables, messages == null ? null : messages.seen());
   }
 
   /** Updates Spark's output metrics and the SQL tab with the final counts. */

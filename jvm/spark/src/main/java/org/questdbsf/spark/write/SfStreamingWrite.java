@@ -42,6 +42,7 @@ record SfStreamingWrite(SparkContext context, WriteRun run, StructType schema, T
   public void commit(long epochId, WriterCommitMessage[] tasks) {
     var messages = results.receiveAll(tasks.length);
     SfCommitMessage.removeRepeatedLetters(run.settings(), epochId, messages);
+    SfCommitMessage.watchFields(QueryRegistry.shared(), run, messages);
     TinyTasks.advise(run.options(), end(messages));
   }
 

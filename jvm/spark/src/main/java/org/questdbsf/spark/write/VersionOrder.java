@@ -53,7 +53,7 @@ public final class VersionOrder {
       String name = Names.fold(match.column().name());
       int at = flat.schema().fieldIndex(match.column().name());
       boolean version = name.equals(Names.fold(options.get(SfOption.VERSION_COLUMN)));
-      if (!flat.pathInMessage(at).isEmpty()) {
+      if (flat.isInMessage(at)) {
         if (version) {
           throw OptionRules.conflict(
               "version_column names a field of json_column, by which Spark cannot sort. Name a"

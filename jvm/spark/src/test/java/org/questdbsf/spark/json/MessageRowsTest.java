@@ -34,6 +34,11 @@ class MessageRowsTest {
     return new MessageRows(flat, options, ZoneId.of("Europe/Paris"));
   }
 
+  private static InternalRow parse(MessageRows rows, InternalRow message) {
+    assertEquals(1, rows.parse(message));
+    return rows.row(0);
+  }
+
   private static InternalRow message(String value) {
     return new GenericInternalRow(new Object[] {("{\"x\":" + value + "}").getBytes(UTF_8)});
   }
@@ -64,12 +69,14 @@ class MessageRowsTest {
           DATE | "2026-01-01T00:00:00" | "2026-01-01"
           STRING | { "a": [1.50, NaN, {}], "\\u00e9": "\\n" } | "{\\"a\\":[1.50,null,{}],\\"é\\":\\"\\\\n\\"}"
           STRING | NaN | null
+          STRUCT<T INT> | {"t": {"x": "no"}, "T": 1} | {"T":1}
+          DOUBLE | 0.10000000000000001 | 0.1
           ARRAY<STRUCT<a INT, b INT>> | [{"B": 1, "c": [2]}, null] | [{"a":null,"b":1},null]
           MAP<STRING, INT> | {"a": "1", "A": 2.0} | {"a":1,"A":2}
           """)
   void takes(String type, String value, String expected) {
     StringBuilder found = new StringBuilder();
-    InternalRow row = rows("x " + type).parse(message(value));
+    InternalRow row = parse(rows("x " + type), message(value));
     JsonText.struct(found, row, StructType.fromDDL("x " + type), JsonText.Invalid.REFUSED);
     assertEquals("{\"x\":" + expected + "}", found.toString());
   }
@@ -91,16 +98,20 @@ class MessageRowsTest {
           TIMESTAMP | 10000000000 | any unit
           TIMESTAMP | 1e999 | any unit
           TIMESTAMP_NTZ | "2026-01-01T07:00Z" | lose its offset
-          TIMESTAMP_NTZ | "2026-01-01T07:00:00.0000001" | lose precision
+          DATE | 20454 | json_formats
+          INT | "-" | json_nulls
+          DECIMAL(9,2) | "B1vN" | base64
+          BOOLEAN | 1 | json_formats
           DATE | "2026-01-01 07:00" | lose its time of day
           INT NOT NULL | null | NOT NULL
-          STRUCT<a INT> | {"a": null, "A": 1} | field 'x.a': the key 'A' is repeated
+          STRUCT<a INT> | {"a": null, "a": 1} | field 'x.a': the key 'a' is repeated
+          STRUCT<ab INT> | {"Ab": null, "AB": 1} | the key 'AB' is repeated
           STRUCT<a INT> | [] | not an object
           MAP<STRING, INT> | {"a": null, "a": 1} | repeated
           """)
   void refuses(String type, String value, String reason) {
     MessageRows rows = rows("x " + type);
-    RowFault fault = assertThrows(RowFault.class, () -> rows.parse(message(value)));
+    RowFault fault = assertThrows(RowFault.class, () -> parse(rows, message(value)));
     assertEquals("x", fault.column());
     assertTrue(fault.detail().contains(reason), fault.detail());
   }
@@ -133,10 +144,10 @@ class MessageRowsTest {
             "9".repeat(30),
             " ".repeat(7993) + "1}",
             " ".repeat(7993) + "1} {")) {
-      assertThrows(RowFault.class, () -> rows.parse(message(value)));
+      assertThrows(RowFault.class, () -> parse(rows, message(value)));
       for (int n = 0; n < 3; n++) {
-        assertEquals(n, rows.parse(message(n + ",\"\\ud83d\":1.5")).getInt(0));
-        assertEquals(n, rows.parse(message(Integer.toString(n))).getInt(0));
+        assertEquals(n, parse(rows, message(n + ",\"\\ud83d\":1.5")).getInt(0));
+        assertEquals(n, parse(rows, message(Integer.toString(n))).getInt(0));
       }
     }
   }
@@ -154,9 +165,9 @@ class MessageRowsTest {
             n -> '"' + "a".repeat(n) + '"');
     limits.forEach(
         (most, value) -> {
-          rows.parse(message(value.apply(most)));
+          parse(rows, message(value.apply(most)));
           var fault =
-              assertThrows(RowFault.class, () -> rows.parse(message(value.apply(most + 1))));
+              assertThrows(RowFault.class, () -> parse(rows, message(value.apply(most + 1))));
           assertTrue(fault.detail().contains("limit"), fault.detail());
         });
   }
@@ -184,9 +195,9 @@ class MessageRowsTest {
 
   private static long allocated(MessageRows rows, InternalRow message) {
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-    rows.parse(message);
+    parse(rows, message);
     long before = threads.getCurrentThreadAllocatedBytes();
-    rows.parse(message);
+    parse(rows, message);
     return threads.getCurrentThreadAllocatedBytes() - before;
   }
 }

@@ -99,12 +99,12 @@ class LanePoolTest {
     Loan loan = executor.borrow(settings);
 
     for (int n = 0; n < 1000; n++) {
-      loan.lane().tables().binding("table" + n, settings, false);
+      loan.lane().tables().binding("table" + n, settings, null);
     }
     loan.giveBack();
     Loan same = executor.borrow(settings);
     assertSame(loan.lane(), same.lane());
-    same.lane().tables().binding("one more", settings, false);
+    same.lane().tables().binding("one more", settings, null);
     same.giveBack();
     assertNotSame(loan.lane(), executor.borrow(settings).lane());
   }

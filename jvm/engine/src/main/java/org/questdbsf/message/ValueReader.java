@@ -1,4 +1,4 @@
-package org.questdbsf.spark.json;
+package org.questdbsf.message;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;

@@ -1,4 +1,4 @@
-package org.questdbsf.spark.json;
+package org.questdbsf.message;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
@@ -46,7 +46,7 @@ final class MessageFeed extends ByteArrayInputStream {
     return parser;
   }
 
-  /** Call it after the message's object. Returns whether nothing follows that. */
+  /** Call it after the message's value. Returns whether nothing follows that. */
   boolean finish() throws IOException {
     finished = pos == count && parser.releaseBuffered(nowhere) == 0;
     return finished;

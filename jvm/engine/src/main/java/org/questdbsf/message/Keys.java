@@ -1,11 +1,16 @@
-package org.questdbsf.spark.json;
+package org.questdbsf.message;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.io.SerializedString;
 import java.io.IOException;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.questdbsf.qwp.Names;
 
 /**
@@ -19,27 +24,63 @@ final class Keys {
   private static final int MAX_SPELLINGS = 4096;
 
   private static final int MAX_LENGTH = 128;
+  private static final int MAX_REPORTED = 16;
 
   /** One spelling, with the place of its field or {@link #UNKNOWN}. */
   static final class Key {
     final SerializedString spelling;
     final int field;
+    final boolean exact;
+
+    /** Whether it was last seen beside its field's exact spelling. */
+    boolean isOtherField;
+
     private Key next;
 
-    private Key(String spelling, int field) {
+    private Key(String spelling, int field, boolean exact) {
+      this.exact = exact;
       this.spelling = new SerializedString(spelling);
       this.field = field;
     }
   }
 
   private final Map<String, Integer> byFoldedName = new HashMap<>();
-  private final Map<String, Key> bySpelling = new HashMap<>();
-  private final Key start = new Key("", UNKNOWN);
+  private final Map<String, Key> bySpelling = new LinkedHashMap<>();
+  private final Map<String, Integer> byName = new HashMap<>();
+  private final Key start = new Key("", UNKNOWN, false);
 
-  Keys(String[] fields) {
-    for (int i = 0; i < fields.length; i++) {
-      byFoldedName.put(Names.fold(fields[i]), i);
+  /** A step without a key has no spelling. */
+  Keys(List<Step> fields) {
+    for (int i = 0; i < fields.size(); i++) {
+      Step field = fields.get(i);
+      if (field.key() != null) {
+        byName.put(field.key(), i);
+      }
+      if (field.folds()) {
+        byFoldedName.put(Names.fold(field.key()), i);
+      }
     }
+  }
+
+  boolean exist() {
+    return !byName.isEmpty();
+  }
+
+  /**
+   * The spellings that were seen and name no field. Those that differ least from one come first.
+   */
+  List<String> unknown() {
+    Set<String> near = byName.keySet().stream().map(Keys::letters).collect(Collectors.toSet());
+    return bySpelling.values().stream()
+        .filter(key -> key.field == UNKNOWN)
+        .map(key -> key.spelling.getValue())
+        .sorted(Comparator.comparing(spelling -> !near.contains(letters(spelling))))
+        .limit(MAX_REPORTED)
+        .toList();
+  }
+
+  private static String letters(String key) {
+    return Names.fold(key).replaceAll("[-_. ]", "");
   }
 
   /** Reads an object's first key; null if it has none. */
@@ -60,7 +101,12 @@ final class Keys {
   private Key learn(Key last, String spelling) {
     Key key = bySpelling.get(spelling);
     if (key == null) {
-      key = new Key(spelling, byFoldedName.getOrDefault(Names.fold(spelling), UNKNOWN));
+      Integer exact = byName.get(spelling);
+      key =
+          new Key(
+              spelling,
+              exact != null ? exact : byFoldedName.getOrDefault(Names.fold(spelling), UNKNOWN),
+              exact != null);
       if (bySpelling.size() == MAX_SPELLINGS
           || spelling.length() > MAX_LENGTH
           // Jackson cannot compare the input with half of a pair.

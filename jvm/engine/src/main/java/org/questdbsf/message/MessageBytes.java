@@ -1,4 +1,4 @@
-package org.questdbsf.convert;
+package org.questdbsf.message;
 
 import static org.questdbsf.convert.ColumnConverter.invalid;
 
@@ -7,8 +7,8 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import org.questdbsf.qwp.Utf8;
 
-/** Checks the size and the encoding of a JSON message, for the sink and for a replay. */
-public final class MessageBytes {
+/** Checks the size and the encoding of a JSON message. */
+final class MessageBytes {
   private static final int MAX_BYTES = 16 << 20;
 
   /** Parsers take a zero among these first bytes for a sign of another encoding. */
@@ -21,7 +21,7 @@ public final class MessageBytes {
    *
    * @throws org.questdbsf.error.SfException VALUE_INVALID
    */
-  public static byte[] utf8(byte[] message) {
+  static byte[] utf8(byte[] message) {
     if (message.length > MAX_BYTES) {
       throw invalid(
           "the message has %s bytes, and the limit is %s; split it"
@@ -50,7 +50,7 @@ public final class MessageBytes {
   }
 
   /** Where the text of valid UTF-8 begins, after any byte-order mark. */
-  public static int start(byte[] utf8) {
+  static int start(byte[] utf8) {
     return begins(utf8, 0xEF, 0xBB) && utf8.length > 2 && utf8[2] == (byte) 0xBF ? 3 : 0;
   }
 

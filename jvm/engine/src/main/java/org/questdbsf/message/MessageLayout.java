@@ -1,0 +1,107 @@
+package org.questdbsf.message;
+
+import java.time.ZoneId;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Where a message has its rows, and where each column's value is. A dead letter stores it, so that
+ * a replay reads the message as the sink did.
+ *
+ * @param zone of times without an offset
+ * @param rows the path to the rows, on which each array is split; null if the message is one row
+ * @param nulls the texts that mean null
+ */
+public record MessageLayout(ZoneId zone, List<Step> rows, Set<String> nulls, List<Column> columns) {
+  /**
+   * One column.
+   *
+   * @param path from the message's root; null for the row's position in the message
+   * @param required the lengths of the path's beginnings that must not be null if their holder is
+   *     not
+   * @param type a Spark type in its JSON form: a name, or maps and lists
+   * @param format as in {@code json_formats}, or null
+   */
+  public record Column(
+      String name, List<Step> path, Set<Integer> required, Object type, String format) {
+    /** Whether each row of a message has a value of its own. */
+    public boolean isWithin(List<Step> rows) {
+      return path == null
+          || (path.size() >= rows.size() && path.subList(0, rows.size()).equals(rows));
+    }
+  }
+
+  /** The stored form, as maps, lists, texts and booleans. */
+  public Map<String, Object> stored() {
+    Map<String, Object> stored = new LinkedHashMap<>();
+    stored.put("zone", zone.getId());
+    if (rows != null) {
+      stored.put("rows", rows.stream().map(Step::stored).toList());
+    }
+    if (!nulls.isEmpty()) {
+      stored.put("nulls", nulls.stream().sorted().toList());
+    }
+    stored.put("fields", columns.stream().map(MessageLayout::stored).toList());
+    return stored;
+  }
+
+  private static Map<String, Object> stored(Column column) {
+    Map<String, Object> stored = new LinkedHashMap<>();
+    stored.put("name", column.name);
+    if (column.path == null) {
+      stored.put("position", true);
+    } else {
+      stored.put("path", column.path.stream().map(Step::stored).toList());
+    }
+    stored.put("type", column.type);
+    boolean always = column.path != null && column.required.equals(whole(column.path));
+    stored.put("nullable", !always || column.required.isEmpty());
+    if (!always && !column.required.isEmpty()) {
+      stored.put("required", column.required.stream().sorted().map(String::valueOf).toList());
+    }
+    if (column.format != null) {
+      stored.put("format", column.format);
+    }
+    return stored;
+  }
+
+  /** The value of {@code required} for a column that is never null. */
+  public static Set<Integer> whole(List<Step> path) {
+    return IntStream.rangeClosed(1, path.size()).boxed().collect(Collectors.toSet());
+  }
+
+  /**
+   * Reads the stored form.
+   *
+   * @throws IllegalArgumentException if a part is missing
+   */
+  public static MessageLayout ofStored(Map<?, ?> stored) {
+    return new MessageLayout(
+        ZoneId.of(Stored.part(stored, "zone", String.class)),
+        Stored.has(stored, "rows") ? Stored.list(stored, "rows", Step::ofStored) : null,
+        Stored.has(stored, "nulls")
+            ? Set.copyOf(Stored.list(stored, "nulls", String::valueOf))
+            : Set.of(),
+        Stored.list(stored, "fields", MessageLayout::column));
+  }
+
+  private static Column column(Object stored) {
+    List<Step> path =
+        Stored.has(stored, "position") ? null : Stored.list(stored, "path", Step::ofStored);
+    Set<Integer> required =
+        Stored.has(stored, "required")
+            ? Set.copyOf(
+                Stored.list(stored, "required", length -> Integer.valueOf(length.toString())))
+            : Set.of();
+    return new Column(
+        Stored.part(stored, "name", String.class),
+        path,
+        path == null || Stored.part(stored, "nullable", Boolean.class) ? required : whole(path),
+        Stored.part(stored, "type", Object.class),
+        Stored.has(stored, "format") ? Stored.part(stored, "format", String.class) : null);
+  }
+}

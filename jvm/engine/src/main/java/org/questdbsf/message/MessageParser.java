@@ -1,0 +1,251 @@
+package org.questdbsf.message;
+
+import static org.questdbsf.convert.ColumnConverter.invalid;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonFactoryBuilder;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import com.fasterxml.jackson.core.json.JsonReadFeature;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.questdbsf.convert.ConversionRules;
+import org.questdbsf.error.SfException;
+import org.questdbsf.qwp.Names;
+
+/** Parses messages, each of which must be exactly one JSON object or array. Not thread-safe. */
+public final class MessageParser {
+  private static final int MAX_DEPTH = 64;
+  private static final int MAX_NUMBER_LENGTH = 1000;
+
+  /** The parts of Jackson's errors that speak of its own settings. */
+  private static final Pattern INTERNALS =
+      Pattern.compile(
+          "(?s), from `[^`]*`|(?:: enable `| \\(for \\w+ starting at| \\(not recognized as one).*");
+
+  private final JsonFactory factory =
+      new JsonFactoryBuilder()
+          .enable(JsonReadFeature.ALLOW_NON_NUMERIC_NUMBERS)
+          .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
+          .disable(JsonFactory.Feature.FAIL_ON_SYMBOL_HASH_OVERFLOW)
+          .streamReadConstraints(
+              StreamReadConstraints.builder()
+                  .maxNestingDepth(MAX_DEPTH)
+                  .maxNumberLength(MAX_NUMBER_LENGTH)
+                  .maxStringLength(Integer.MAX_VALUE)
+                  .build())
+          .build();
+  private final MessageFeed feed = new MessageFeed(factory);
+  private final MessageLayout layout;
+  private final int[] slots;
+  private final Reading reading;
+  private final Place root;
+
+  /** For each column, the places from the root to its own. */
+  private final List<List<Place>> ways = new ArrayList<>();
+
+  private final List<MessageTimes> times = new ArrayList<>();
+
+  /** By slot, the bytes of each column that gets its row's position. */
+  private final Map<Integer, Integer> positions = new HashMap<>();
+
+  /**
+   * Prepares the readers.
+   *
+   * @param slots where each column of the layout goes in a row
+   * @param now a guessed time long after it is doubtful
+   * @throws IllegalArgumentException if a type or a format is malformed
+   */
+  public MessageParser(
+      MessageLayout layout,
+      int[] slots,
+      int width,
+      ConversionRules rules,
+      MessageValues values,
+      Instant now) {
+    this.layout = layout;
+    this.slots = slots;
+    this.reading = new Reading(factory, values, layout.nulls());
+    this.root = new Place(reading, List.of());
+    List<Step> rows = layout.rows() == null ? List.of() : layout.rows();
+    Place place = root;
+    for (int i = 0; i <= rows.size(); i++) {
+      place = place.leadsToRows(width, i < rows.size() ? rows.get(i) : null, layout.rows() != null);
+    }
+    for (int i = 0; i < slots.length; i++) {
+      add(layout.columns().get(i), slots[i], rules, now);
+    }
+    root.seal();
+  }
+
+  /** Throws IllegalArgumentException unless a value of this Spark type can have a format. */
+  public static void checkFormat(String type, String format) {
+    if (type.matches("timestamp.*|date")) {
+      var unused = new MessageTimes(ZoneOffset.UTC, "", format, false, Instant.EPOCH);
+    } else if (!(type.startsWith("decimal") && format.equals(ScalarReaders.BASE64))
+        && !(type.equals("boolean") && format.equals(ScalarReaders.NUMBER))) {
+      throw new IllegalArgumentException(
+          "a time takes a pattern, days or ticks, a DECIMAL takes base64, and a BOOLEAN takes"
+              + " number");
+    }
+  }
+
+  private void add(MessageLayout.Column column, int slot, ConversionRules rules, Instant now) {
+    String format = column.format();
+    boolean ofTime = !ScalarReaders.BASE64.equals(format) && !ScalarReaders.NUMBER.equals(format);
+    MessageTimes own =
+        new MessageTimes(
+            layout.zone(),
+            rules.unitOf(column.name()),
+            ofTime ? format : null,
+            rules.cutsTimes(),
+            now);
+    List<Place> way = new ArrayList<>(List.of(root));
+    times.add(own);
+    ways.add(way);
+    if (column.path() == null) {
+      positions.put(slot, column.type().equals("long") ? Long.BYTES : Integer.BYTES);
+      return;
+    }
+    for (Step step : column.path()) {
+      way.add(way.get(way.size() - 1).at(step));
+      if (column.required().contains(way.size() - 1)) {
+        way.get(way.size() - 1).require();
+      }
+    }
+    boolean rounds = rules.asDouble().contains(Names.fold(column.name()));
+    var readers =
+        new NestedReaders(reading, new ScalarReaders(reading.values, own, rounds, format));
+    way.get(way.size() - 1).use(slot, readers.of(column.type(), column.path()));
+  }
+
+  /**
+   * Returns a message's rows, in a list that is valid until the next call. A value that does not
+   * fit is a {@link FieldFault}.
+   *
+   * @throws SfException VALUE_INVALID if the message is wrong as a whole
+   */
+  public List<Object[]> parse(byte[] message) {
+    byte[] utf8 = MessageBytes.utf8(message);
+    int from = MessageBytes.start(utf8);
+    try {
+      if (!readQuickly(feed.open(utf8, from))) {
+        String text = new String(utf8, from, utf8.length - from, StandardCharsets.UTF_8);
+        read(factory.createParser(text));
+      }
+    } catch (JsonProcessingException e) {
+      throw malformed(e);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e); // cannot happen in memory
+    }
+    if (!positions.isEmpty()) {
+      positions.forEach(this::number);
+    }
+    return reading.rows;
+  }
+
+  private void number(int slot, int bytes) {
+    for (int position = 0; position < reading.rows.size(); position++) {
+      Object[] row = reading.rows.get(position);
+      row[slot] = row[slot] == null ? reading.values.whole(position, bytes) : row[slot];
+    }
+  }
+
+  /** False only if no row of the last message has a fault. */
+  public boolean mayHaveFaults() {
+    return reading.careful;
+  }
+
+  /**
+   * Reads a good message, and leaves the verdict on any other to the parser of characters.
+   * Jackson's parser of bytes blames the encoding for any misplaced character outside ASCII, and
+   * some versions refuse escaped surrogates in keys.
+   */
+  private boolean readQuickly(JsonParser in) throws IOException {
+    reading.begin(false);
+    try {
+      if (!fitsRoot(in.nextToken())) {
+        return false;
+      }
+      root.read(in, in.currentToken(), null);
+      return feed.finish();
+    } catch (JsonProcessingException | Reading.Unsure | SfException e) {
+      return false;
+    }
+  }
+
+  private boolean fitsRoot(JsonToken token) {
+    return token == JsonToken.START_OBJECT
+        || (token == JsonToken.START_ARRAY && root.takesArrays());
+  }
+
+  private void read(JsonParser in) throws IOException {
+    reading.begin(true);
+    try (in) {
+      if (!fitsRoot(in.nextToken())) {
+        throw notAnObject(in);
+      }
+      root.read(in, in.currentToken(), null);
+      if (in.nextToken() != null) {
+        throw invalid("the message has more text after its JSON object; split it first");
+      }
+    }
+  }
+
+  private static SfException notAnObject(JsonParser in) throws IOException {
+    if (in.currentToken() == null) {
+      return invalid("the message is empty; filter such messages out");
+    }
+    String remedy =
+        in.isExpectedStartArrayToken()
+            ? "set json_rows=$ if its elements are rows, or name their positions in json_fields"
+            : "correct it";
+    return invalid(
+        "the message is %s, not a JSON object; %s".formatted(ValueReader.shown(in), remedy));
+  }
+
+  /** What the messages so far have shown of each column of the layout. */
+  public List<Sighting> sightings() {
+    return IntStream.range(0, slots.length).mapToObj(this::sighting).toList();
+  }
+
+  private Sighting sighting(int column) {
+    List<Place> way = ways.get(column);
+    int missed = way.size() - 1;
+    while (missed > 0 && way.get(missed).misses == 0) {
+      missed--;
+    }
+    return new Sighting(
+        layout.columns().get(column).name(),
+        way.get(way.size() - 1).hits > 0,
+        missed == 0 ? null : way.get(missed).name(),
+        missed == 0 ? List.of() : way.get(missed - 1).otherKeys(),
+        times.get(column).guesses(),
+        times.get(column).doubt());
+  }
+
+  private static SfException malformed(JsonProcessingException e) {
+    String why = INTERNALS.matcher(e.getOriginalMessage()).replaceAll("");
+    if (e instanceof StreamConstraintsException) {
+      return invalid("the message is past a limit: " + why);
+    }
+    if (why.startsWith("Unexpected end-of-input")) {
+      return invalid("the message is not valid JSON: it ends too early; complete it");
+    }
+    long at = e.getLocation() == null ? -1 : e.getLocation().getCharOffset();
+    String where = at < 0 ? "" : " near character " + (at + 1);
+    return invalid("the message is not valid JSON%s: %s; correct it".formatted(where, why));
+  }
+}

@@ -1,0 +1,352 @@
+package org.questdbsf.message;
+
+import static org.questdbsf.message.ValueReader.isNot;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonStreamContext;
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.questdbsf.error.SfException;
+
+/**
+ * A place in a message, with the places below it: the paths of all columns form a tree of these. It
+ * reads its value into the slots of the columns that end here or below. Not thread-safe.
+ *
+ * <p>The places on the path to the rows split an array, and read each element as their value. The
+ * last of them begins a row for each. The others copy what they have read beside that path into all
+ * rows that were begun meanwhile, because an outer field may come after the array.
+ */
+final class Place {
+  static final String MISSING = "it is missing or null in the message";
+
+  private record Use(int slot, ValueReader reader) {}
+
+  /** A key in another case, and its value as JSON. */
+  private record Variant(Keys.Key key, String json) {}
+
+  private final Reading reading;
+  private final List<Step> path;
+  private final List<Place> below = new ArrayList<>();
+  private final List<Use> uses = new ArrayList<>();
+  private boolean folds;
+  private boolean required;
+
+  /** The slots of all columns here and below, but not on the further path to the rows. */
+  private int[] slots = {};
+
+  private Keys keys;
+  private Place[] children;
+  private Place[] byIndex = {};
+  private boolean[] seen;
+  private boolean[] passedOver;
+
+  private int rowWidth; // 0 unless it is on the path to the rows
+  private boolean splits;
+  private Place towardsRows;
+  private Object[] outer;
+
+  long hits;
+  long misses;
+
+  Place(Reading reading, List<Step> path) {
+    this.reading = reading;
+    this.path = path;
+  }
+
+  /** The place after a step, which is added if it is new. */
+  Place at(Step step) {
+    for (Place child : below) {
+      if (Objects.equals(child.step().key(), step.key()) && child.step().index() == step.index()) {
+        child.folds &= step.folds();
+        return child;
+      }
+    }
+    Place child = new Place(reading, Stream.concat(path.stream(), Stream.of(step)).toList());
+    child.folds = step.folds();
+    below.add(child);
+    return child;
+  }
+
+  private Step step() {
+    return path.get(path.size() - 1);
+  }
+
+  String name() {
+    return Step.text(path);
+  }
+
+  void require() {
+    required = true;
+  }
+
+  void use(int slot, ValueReader reader) {
+    uses.add(new Use(slot, reader));
+  }
+
+  /** Makes this a place on the path to the rows, and returns the next; null for the last. */
+  Place leadsToRows(int width, Step next, boolean maySplit) {
+    rowWidth = width;
+    splits = maySplit && (next == null || next.key() != null);
+    towardsRows = next == null ? null : at(next);
+    outer = next == null ? null : new Object[width];
+    return towardsRows;
+  }
+
+  /** Call it once, when the tree is complete. */
+  void seal() {
+    children = below.toArray(Place[]::new);
+    IntStream own = uses.stream().mapToInt(Use::slot);
+    for (Place child : children) {
+      child.seal();
+      own = child.rowWidth > 0 ? own : IntStream.concat(own, IntStream.of(child.slots));
+      int index = child.step().index();
+      if (index >= 0) {
+        byIndex = Arrays.copyOf(byIndex, Math.max(byIndex.length, index + 1));
+        byIndex[index] = child;
+      }
+    }
+    slots = own.toArray();
+    keys =
+        new Keys(
+            below.stream().map(child -> new Step(child.step().key(), -1, child.folds)).toList());
+    seen = new boolean[children.length];
+    passedOver = new boolean[children.length];
+  }
+
+  boolean takesArrays() {
+    return splits || byIndex.length > 0;
+  }
+
+  /** Keys that objects at this place have had, and that no column reads. */
+  List<String> otherKeys() {
+    return keys.unknown();
+  }
+
+  /** Reads the value that begins at the current token, and stops at its last token. */
+  void read(JsonParser in, JsonToken token, Object[] into) throws IOException {
+    if (rowWidth == 0) {
+      readValue(in, token, into);
+    } else if (splits && token == JsonToken.START_ARRAY) {
+      for (JsonToken next = in.nextToken(); next != JsonToken.END_ARRAY; next = in.nextToken()) {
+        if (towardsRows == null) {
+          readElement(in, next);
+        } else {
+          read(in, next, into);
+        }
+      }
+    } else {
+      readElement(in, token);
+    }
+  }
+
+  private void readElement(JsonParser in, JsonToken token) throws IOException {
+    if (reading.isNull(in, token)) {
+      addLostRow("it is null in the message, so there is no row; see json_rows");
+    } else if (towardsRows == null) {
+      readValue(in, token, addRow());
+    } else {
+      int first = reading.rows.size();
+      Arrays.fill(outer, null);
+      readValue(in, token, outer);
+      for (int row = first; row < reading.rows.size(); row++) {
+        Object[] values = reading.rows.get(row);
+        for (int slot : slots) {
+          values[slot] = outer[slot];
+        }
+      }
+    }
+  }
+
+  private Object[] addRow() {
+    if (!reading.rows.isEmpty() && !reading.admits(rowWidth + 4)) { // an array has a header
+      throw Reading.tooLong();
+    }
+    Object[] row = new Object[rowWidth];
+    reading.rows.add(row);
+    return row;
+  }
+
+  /** What should have given rows, and gives none, is refused as one row. */
+  private void addLostRow(String why) {
+    reading.requireCare();
+    Arrays.fill(addRow(), new FieldFault(name(), why));
+  }
+
+  private void readValue(JsonParser in, JsonToken token, Object[] into) throws IOException {
+    if (reading.isNull(in, token)) {
+      if (required) {
+        refuse(into, MISSING + ", but json_schema says NOT NULL");
+      }
+    } else if (children.length == 0 && uses.size() == 1) {
+      readFor(uses.get(0), in, token, into);
+    } else if (uses.isEmpty()) {
+      readBelow(in, token, into);
+    } else { // a parser reads a value only once
+      String json = ScalarReaders.json(in);
+      for (Use use : uses) {
+        again(json, copy -> readFor(use, copy, copy.currentToken(), into));
+      }
+      if (children.length > 0) {
+        again(json, copy -> readBelow(copy, copy.currentToken(), into));
+      }
+    }
+  }
+
+  private interface Pass {
+    void over(JsonParser in) throws IOException;
+  }
+
+  private void again(String json, Pass pass) throws IOException {
+    try (JsonParser copy = reading.factory.createParser(json)) {
+      copy.nextToken();
+      pass.over(copy);
+    }
+  }
+
+  private void readFor(Use use, JsonParser in, JsonToken token, Object[] into) throws IOException {
+    JsonStreamContext holder =
+        !reading.careful
+            ? null
+            : token.isStructStart() ? in.getParsingContext().getParent() : in.getParsingContext();
+    try {
+      into[use.slot] = use.reader.read(in, token);
+    } catch (SfException e) {
+      reading.requireCare();
+      boolean placeholder =
+          token == JsonToken.VALUE_STRING && in.getText().matches("(?i)|-+|n/?a|null|none");
+      String advice = placeholder ? ". If it means null, name it in json_nulls" : "";
+      into[use.slot] = e instanceof FieldFault ? e : new FieldFault(name(), e.fault() + advice);
+      while (!in.getParsingContext().equals(holder)) {
+        in.nextToken();
+      }
+    }
+  }
+
+  private void readBelow(JsonParser in, JsonToken token, Object[] into) throws IOException {
+    boolean byPosition = byIndex.length > 0;
+    if (token == JsonToken.START_ARRAY && byPosition) {
+      readArray(in, into);
+    } else if (token == JsonToken.START_OBJECT && (!byPosition || keys.exist())) {
+      readObject(in, into);
+    } else {
+      String why = isNot(byPosition ? "an array" : "an object", in).fault();
+      in.skipChildren();
+      refuse(into, why);
+      if (towardsRows != null) {
+        addLostRow(why);
+      }
+    }
+  }
+
+  private void refuse(Object[] into, String why) {
+    reading.requireCare();
+    FieldFault fault = new FieldFault(name(), why);
+    for (int slot : slots) {
+      into[slot] = fault;
+    }
+  }
+
+  private void readArray(JsonParser in, Object[] into) throws IOException {
+    int length = 0;
+    for (JsonToken token = in.nextToken(); token != JsonToken.END_ARRAY; token = in.nextToken()) {
+      Place child = length < byIndex.length ? byIndex[length] : null;
+      length++;
+      if (child == null) {
+        in.skipChildren();
+      } else {
+        child.hits++;
+        child.read(in, token, into);
+      }
+    }
+    for (Place child : children) {
+      if (child.step().index() < 0 || child.step().index() >= length) {
+        child.miss(this, into);
+      }
+    }
+  }
+
+  /**
+   * The exact spelling of a key wins, but may come last. A quick pass takes another spelling at
+   * once, unless that has been seen beside the exact one, and gives up if this proves wrong.
+   */
+  private void readObject(JsonParser in, Object[] into) throws IOException {
+    Arrays.fill(seen, false);
+    Arrays.fill(passedOver, false);
+    List<Variant> variants = reading.careful ? new ArrayList<>() : null;
+    for (Keys.Key key = keys.first(in); key != null; key = keys.after(key, in)) {
+      int at = key.field;
+      JsonToken token = in.nextToken();
+      if (at == Keys.UNKNOWN) {
+        in.skipChildren();
+      } else if (!key.exact && variants != null) {
+        variants.add(new Variant(key, ScalarReaders.json(in)));
+      } else if (key.isOtherField) {
+        passedOver[at] = true;
+        in.skipChildren();
+      } else if (seen[at]) {
+        in.skipChildren();
+        children[at].repeated(key, into);
+      } else {
+        seen[at] = true;
+        children[at].hits++;
+        children[at].read(in, token, into);
+      }
+    }
+    if (variants != null) {
+      readVariants(variants, into);
+    }
+    for (int at = 0; at < children.length; at++) {
+      if (!seen[at]) {
+        if (passedOver[at]) {
+          reading.requireCare();
+        }
+        children[at].miss(this, into);
+      }
+    }
+  }
+
+  private void readVariants(List<Variant> variants, Object[] into) throws IOException {
+    variants.forEach(variant -> variant.key.isOtherField = seen[variant.key.field]);
+    for (Variant variant : variants) {
+      Place child = children[variant.key.field];
+      if (variant.key.isOtherField) {
+        continue;
+      }
+      if (seen[variant.key.field]) {
+        child.repeated(variant.key, into);
+      } else {
+        seen[variant.key.field] = true;
+        child.hits++;
+        again(variant.json, copy -> child.read(copy, copy.currentToken(), into));
+      }
+    }
+  }
+
+  private void repeated(Keys.Key key, Object[] into) {
+    SfException fault = NestedReaders.repeated(key.spelling.getValue());
+    if (rowWidth > 0) {
+      throw fault;
+    }
+    refuse(into, fault.fault());
+  }
+
+  private void miss(Place holder, Object[] into) {
+    misses++;
+    if (rowWidth > 0) {
+      addLostRow(MISSING + ", so there is no row" + holder.instead());
+    } else if (required) {
+      refuse(into, MISSING + ", but json_schema says NOT NULL" + holder.instead());
+    }
+  }
+
+  /** Names the keys that could be meant, for the end of a message. */
+  String instead() {
+    return Sighting.instead(otherKeys());
+  }
+}

@@ -1,0 +1,192 @@
+package org.questdbsf.spark.json;
+
+import java.io.Serializable;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.questdbsf.message.Sighting;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.PerContext;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
+
+/**
+ * Warns, once each, of what is valid in every single message and still probably a mistake. It sees
+ * whole batches on the driver, and remembers earlier ones to the same table, because {@code
+ * foreachBatch} begins a new write for each. Thread-safe.
+ */
+public final class FieldWatch {
+  /**
+   * An optional field may be rare, so it must be absent from so many rows, or batches, in a row.
+   */
+  private static final long ABSENT_ROWS = 200;
+
+  private static final int ABSENT_BATCHES = 10;
+  private static final int MOST_WATCHES = 256;
+
+  private static final PerContext<Map<List<String>, FieldWatch>> WATCHES =
+      PerContext.of(() -> new LinkedHashMap<>(16, 0.75f, true));
+
+  /**
+   * What the messages of one task have shown.
+   *
+   * @param ofRows if a message had several rows, the columns in which they can differ
+   */
+  public record Seen(long rows, List<Sighting> columns, List<String> ofRows)
+      implements Serializable {}
+
+  /** What is known of one column. */
+  private static final class Column {
+    long absentRows;
+    int absentBatches;
+    final Map<String, String> guesses = new TreeMap<>();
+  }
+
+  private final Map<String, Column> columns = new HashMap<>();
+  private final Set<String> said = new HashSet<>();
+  private Set<String> keys; // folded; null until they are needed
+
+  private FieldWatch() {}
+
+  /** The watch of writes with these options. */
+  public static FieldWatch of(SfOptions options) {
+    List<String> key =
+        Stream.of(
+                SfOption.ADDR,
+                SfOption.TABLE,
+                SfOption.JSON_SCHEMA,
+                SfOption.JSON_FIELDS,
+                SfOption.JSON_ROWS)
+            .map(option -> options.text(option).orElse(""))
+            .toList();
+    Map<List<String>, FieldWatch> watches = WATCHES.in(EngineContext.shared());
+    synchronized (watches) {
+      FieldWatch watch = watches.computeIfAbsent(key, any -> new FieldWatch());
+      if (watches.size() > MOST_WATCHES) {
+        watches.remove(watches.keySet().iterator().next());
+      }
+      return watch;
+    }
+  }
+
+  /**
+   * Takes the tasks of a batch, and returns the new warnings.
+   *
+   * @param dedupKeys gives the table's keys without its designated timestamp, if it has keys
+   */
+  public synchronized List<String> add(
+      List<Seen> tasks, Supplier<Optional<List<String>>> dedupKeys) {
+    long rows = tasks.stream().mapToLong(Seen::rows).sum();
+    if (rows == 0) {
+      return List.of();
+    }
+    Map<String, List<Sighting>> byColumn =
+        tasks.stream()
+            .flatMap(task -> task.columns.stream())
+            .collect(
+                Collectors.groupingBy(Sighting::column, LinkedHashMap::new, Collectors.toList()));
+    boolean anyPresent =
+        byColumn.values().stream().flatMap(List::stream).anyMatch(Sighting::present);
+    Map<String, String> warnings = new LinkedHashMap<>();
+    Map<String, List<String>> absent = new LinkedHashMap<>(); // by the keys seen instead
+    byColumn.forEach(
+        (name, sightings) -> {
+          Column column = columns.computeIfAbsent(name, any -> new Column());
+          Sighting miss =
+              sightings.stream().filter(one -> one.absent() != null).findAny().orElse(null);
+          boolean always = miss != null && sightings.stream().noneMatch(Sighting::present);
+          column.absentRows = always ? column.absentRows + rows : 0;
+          column.absentBatches = always ? column.absentBatches + 1 : 0;
+          boolean lasts =
+              column.absentRows >= ABSENT_ROWS || column.absentBatches >= ABSENT_BATCHES;
+          if (miss != null && isKey(name, dedupKeys)) {
+            warnings.put(
+                "absent " + name,
+                ("Messages lack the field '%s' of the deduplication key '%s', so their rows have a"
+                     + " null key and may replace each other%s. To refuse such messages, declare it"
+                     + " NOT NULL.")
+                    .formatted(miss.absent(), name, Sighting.instead(miss.otherKeys())));
+          } else if ((lasts || (always && !anyPresent)) && said.add("absent " + name)) {
+            absent
+                .computeIfAbsent(Sighting.instead(miss.otherKeys()), any -> new ArrayList<>())
+                .add(name);
+          }
+          guessWarning(name, column, sightings)
+              .ifPresent(text -> warnings.put("unit " + name, text));
+        });
+    splitWarning(tasks, dedupKeys).ifPresent(text -> warnings.put("split", text));
+    warnings.keySet().removeIf(kind -> !said.add(kind));
+    absent.forEach(
+        (instead, names) ->
+            warnings.put(
+                instead,
+                "No recent message has a field for the columns %s, which are therefore null%s."
+                    .formatted(names, instead)));
+    return List.copyOf(warnings.values());
+  }
+
+  private boolean isKey(String column, Supplier<Optional<List<String>>> dedupKeys) {
+    return keys(dedupKeys).contains(Names.fold(column));
+  }
+
+  /** With keys, the set also has an empty name for the designated timestamp. */
+  private Set<String> keys(Supplier<Optional<List<String>>> dedupKeys) {
+    if (keys == null) {
+      keys =
+          dedupKeys.get().stream()
+              .flatMap(names -> Stream.concat(Stream.of(""), names.stream()))
+              .map(Names::fold)
+              .collect(Collectors.toSet());
+    }
+    return keys;
+  }
+
+  private static Optional<String> guessWarning(
+      String name, Column column, List<Sighting> sightings) {
+    sightings.forEach(one -> one.guesses().forEach(column.guesses::putIfAbsent));
+    if (column.guesses.size() > 1) {
+      return Optional.of(
+          "The unit of the times in column '%s' is guessed for each number, and has changed: %s. If they have one unit, give it in timestamp_units."
+              .formatted(
+                  name,
+                  column.guesses.entrySet().stream()
+                      .map(guess -> "%s (%s)".formatted(guess.getValue(), guess.getKey()))
+                      .collect(Collectors.joining(", and "))));
+    }
+    return sightings.stream()
+        .map(Sighting::doubt)
+        .filter(Objects::nonNull)
+        .findAny()
+        .map(
+            example ->
+                ("The unit of the times in column '%s' is guessed, and may be wrong: %s. Give the"
+                        + " unit in timestamp_units, or the form in json_formats, such as ticks or"
+                        + " 'yyyyMMddHHmm'.")
+                    .formatted(name, example));
+  }
+
+  private Optional<String> splitWarning(
+      List<Seen> tasks, Supplier<Optional<List<String>>> dedupKeys) {
+    List<String> ofRows = tasks.stream().flatMap(task -> task.ofRows.stream()).toList();
+    if (ofRows.isEmpty()
+        || keys(dedupKeys).isEmpty()
+        || ofRows.stream().anyMatch(column -> isKey(column, dedupKeys))) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "The rows of one message differ in no deduplication key but their time, so those with one"
+            + " time replace each other. Add a column with the path # in json_fields, and make it a"
+            + " key.");
+  }
+}

@@ -1,0 +1,174 @@
+"""Real feeds are stored by options alone, and a field that does not match its messages is never silent."""
+
+import json
+from contextlib import contextmanager
+
+import pytest
+
+from questdb_sf import dead_letters, slot_commands
+from questdb_sf.spark import failure, on_event
+from tests.harness.ports import free_port
+from tests.harness.spark import end_writes, time_zone
+from tests.harness.waiting import eventually
+from tests.spark.feeds import MS, SHAPES, S, at
+
+pytestmark = pytest.mark.spark
+
+
+@pytest.fixture
+def options(spark, server, table):
+    with time_zone(spark, "Asia/Kolkata"):
+        yield {"addr": server.addr, "table": table, "json_column": "value", "create_table": "on"}
+
+
+@contextmanager
+def warnings_of(spark):
+    """Yields a list that has the warnings of one write when the block ends."""
+    events, warnings = [], []
+    with on_event(spark, events.append):
+        yield warnings
+        eventually("its end", lambda: any(one.kind in ("ended", "failed") for one in events))
+    warnings += [one.message for one in events if one.kind == "warning"]
+
+
+def write(spark, messages, schema, options):
+    """Returns the error, or else the warnings."""
+    cells = ",".join("-" if text is None else text.encode().hex() for text in messages)
+    rows = spark.sql(f"SELECT explode(split('{cells}', ',')) AS hex")
+    writer = rows.selectExpr("unhex(nullif(hex, '-')) AS value").write.format("questdb-sf")
+    chosen = {"json_schema": schema, "timestamp": schema.split()[0]} | options
+    try:
+        with warnings_of(spark) as warnings:
+            writer.mode("append").options(**chosen).save()
+    except Exception as error:  # noqa: BLE001
+        return str(failure(error) or error)
+    return "\n".join(warnings)
+
+
+def stored(server, table):
+    server.await_applied(table)
+    return sorted(server.sql(f"SELECT * FROM {table}"), key=str)
+
+
+def test_there_are_32_shapes():
+    assert len(SHAPES) == 32
+
+
+@pytest.mark.parametrize("name", SHAPES)
+def test_a_feed_is_stored_at_once_or_after_the_named_change(spark, server, table, options, name):
+    shape = SHAPES[name]
+    options |= shape.first
+    if shape.change:
+        told = write(spark, shape.messages, shape.schema, options | {"table": f"{table}_first"})
+        server.sql(f"DROP TABLE IF EXISTS {table}_first")
+        option, value = next(iter(shape.change.items()))
+        assert option in told, told
+        assert "TIMESTAMP_NS" not in value or "TIMESTAMP_NS" in told
+    assert write(spark, shape.messages, shape.schema, options | shape.change) == ""
+    assert stored(server, table) == sorted(shape.rows, key=str)
+
+
+def trades(*prices):
+    return json.dumps({"data": [{"t": MS, "p": price} for price in prices], "pair": "A"})
+
+
+def letters_in(directory):
+    return {"on_row_error": "dead_letter", "dead_letter_dir": str(directory)}
+
+
+SPLIT = {"json_rows": "data", "json_fields": "n #, pair $.pair"}
+TRADE = "t TIMESTAMP, n INT, pair STRING, p INT"
+
+
+def test_a_replay_sends_only_the_refused_rows_of_a_message(spark, server, table, options, tmp_path):
+    cut = trades(7, 8)[:-3]
+    write(spark, [trades(1, "x", 3, "y"), cut], TRADE, options | SPLIT | letters_in(tmp_path))
+    assert [row[1:] for row in stored(server, table)] == [[0, "A", 1], [2, "A", 3]]
+    (letter,) = dead_letters.find(tmp_path)
+    assert "position 1" in next(dead_letters.show(letter))["reason"]
+
+    def replay(old, new):
+        letter.file.write_text(letter.file.read_text().replace(old, new))
+        (outcome,) = dead_letters.replay(tmp_path, server.addr)
+        return len(outcome.left), [row[3] for row in stored(server, table)]
+
+    assert replay('\\"x\\"', "2") == (2, [1, 3]), "a part of a letter would be sent twice"
+    assert replay('\\"y\\"', "4") == (1, [1, 2, 3, 4])
+    assert replay(json.dumps(cut), json.dumps(trades(7, 8))) == (0, [1, 7, 2, 8, 3, 4])
+
+
+def test_each_refused_row_of_a_message_counts_towards_the_limit(spark, options, tmp_path):
+    options |= SPLIT | letters_in(tmp_path) | {"max_dead_letter_rows": "2"}
+    assert "max_dead_letter_rows=2" in write(spark, [trades(*"xyz")], TRADE, options)
+
+
+def test_rows_of_one_message_that_share_their_keys_warn(spark, options):
+    told = write(spark, [trades(1, 2)], TRADE, options | SPLIT | {"dedup_keys": "pair"})
+    assert "Add a column with the path #" in told
+
+
+def test_an_absent_field_warns_once_after_many_rows_or_batches(spark, options):
+    message, schema = json.dumps({"ts": S, "deviceId": "a"}), "ts TIMESTAMP, device_id STRING"
+    told = [write(spark, [message] * 70, schema, options) for _ in range(4)]
+    assert [bool(text) for text in told] == [False, False, True, False]
+    assert "device_id" in told[2]
+    assert "'deviceId'" in told[2]
+
+
+def test_an_absent_key_of_the_table_warns_at_once(spark, server, table, options):
+    server.sql(
+        f"CREATE TABLE {table} (ts TIMESTAMP, id VARCHAR) TIMESTAMP(ts) PARTITION BY DAY WAL"
+        " DEDUP UPSERT KEYS(ts, id)"
+    )
+    messages = [json.dumps({"ts": S, key: "a"}) for key in ("id", "key")]
+    told = write(spark, messages, "ts TIMESTAMP, id STRING", options)
+    assert "deduplication key 'id'" in told
+    assert "'key'" in told
+
+
+FINE = [json.dumps({"ts": at("123456789")})]
+
+
+def test_a_time_that_is_too_fine_is_cut_only_on_request(spark, server, table, options, tmp_path):
+    server.sql(f"CREATE TABLE {table} (ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL")
+    asked = options | {"column_types": "ts TIMESTAMP_NS"}
+    assert "time_precision=truncate" in write(spark, FINE, "ts TIMESTAMP", asked)
+    write(spark, FINE, "ts TIMESTAMP", options | letters_in(tmp_path))
+    assert dead_letters.replay(tmp_path, server.addr)[0].left
+    assert not dead_letters.replay(tmp_path, server.addr, time_precision="truncate")[0].left
+    assert write(spark, FINE, "ts TIMESTAMP", asked | {"time_precision": "truncate"}) == ""
+    assert stored(server, table) == [[at("123456")]] * 2
+
+
+@pytest.mark.parametrize(
+    ("column", "precision", "expected"),
+    [
+        ("TIMESTAMP_NS", "exact", "123456789"),
+        ("TIMESTAMP_NS", "truncate", "123456789"),
+        ("TIMESTAMP", "truncate", "123456"),
+    ],
+)
+def test_nanoseconds_wait_for_their_table(
+    spark, server, table, options, tmp_path, column, precision, expected
+):
+    server.sql(f"CREATE TABLE {table} (ts {column}) TIMESTAMP(ts) PARTITION BY DAY WAL")
+    options |= {"addr": f"127.0.0.1:{free_port()}", "create_table": "off", "time_precision": precision}
+    options |= {"commit_on": "store", "sf_dir": str(tmp_path), "sf_min_free_bytes": "64m"}
+    options |= {"sender_id": "fine", "close_flush_timeout_millis": "0"}
+    assert "VALUE_INVALID" not in write(spark, FINE, "ts TIMESTAMP", options)
+    end_writes(spark)
+    (slot,) = tmp_path.glob("fine*")
+    assert slot_commands.drain(slot, f"ws::addr={server.addr};", any_target=True) == 0
+    assert stored(server, table) == [[at(expected)]]
+
+
+def test_the_catalog_counts_nanoseconds_and_catches_a_forgotten_unit(spark, server, table):
+    server.sql(f"CREATE TABLE {table} (ts TIMESTAMP_NS) TIMESTAMP(ts) PARTITION BY YEAR WAL")
+    spark.conf.set("spark.sql.catalog.feeds", "org.questdbsf.spark.QuestDbCatalog")
+    spark.conf.set("spark.sql.catalog.feeds.addr", server.addr)
+    micros = spark.sql(f"SELECT {S}000001L ts")
+    with pytest.raises(Exception, match=r"VALUE_INVALID.*timestamp_unit"):
+        micros.writeTo(f"feeds.{table}").append()
+    micros.writeTo(f"feeds.{table}").option("timestamp_unit", "us").append()
+    spark.sql(f"INSERT INTO feeds.{table} VALUES ({S}000000002)")
+    assert stored(server, table) == [[at("000000002")], [at("000001000")]]
