@@ -154,8 +154,8 @@ def test_nanoseconds_wait_for_their_table(
     server.sql(f"CREATE TABLE {table} (ts {column}) TIMESTAMP(ts) PARTITION BY DAY WAL")
     options |= {"addr": f"127.0.0.1:{free_port()}", "create_table": "off", "time_precision": precision}
     options |= {"commit_on": "store", "sf_dir": str(tmp_path), "sf_min_free_bytes": "64m"}
-    options |= {"sender_id": "fine", "close_flush_timeout_millis": "0"}
-    assert "VALUE_INVALID" not in write(spark, FINE, "ts TIMESTAMP", options)
+    options |= {"sender_id": "fine"}
+    assert write(spark, FINE, "ts TIMESTAMP", options) == ""
     end_writes(spark)
     (slot,) = tmp_path.glob("fine*")
     assert slot_commands.drain(slot, f"ws::addr={server.addr};", any_target=True) == 0

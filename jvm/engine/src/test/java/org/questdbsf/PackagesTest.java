@@ -31,7 +31,7 @@ class PackagesTest {
       qwp.result     error qwp
       convert        error qwp qwp.encode qwp.frame
       slot.io
-      message        convert error qwp
+      message        convert error net qwp
       runtime        slot.io
       slot.log       error runtime slot.io
       slot.files     runtime slot.io slot.log

@@ -291,6 +291,7 @@ public record SlotTarget(
     Map<String, String> rules =
         new HashMap<>((plain ? ConversionRules.PLAIN : ConversionRules.STRICT).toMap());
     rules.put(ConversionRules.GIVEN_AS_NULL, "");
+    rules.put(ConversionRules.CUTS_TIMES, "false");
     rules.replaceAll((key, value) -> map.getOrDefault(prefix + key, value));
     return ConversionRules.fromMap(rules);
   }

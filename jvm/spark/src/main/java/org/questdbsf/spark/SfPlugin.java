@@ -14,6 +14,7 @@ import org.apache.spark.api.plugin.SparkPlugin;
 import org.questdbsf.Stable;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.internals.Redaction;
+import org.questdbsf.spark.lane.AfterStop;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.lane.Reporter;
 import org.questdbsf.spark.options.JavaRelease;
@@ -76,11 +77,14 @@ public final class SfPlugin implements SparkPlugin {
   }
 
   private static final class Executor implements ExecutorPlugin {
+    private volatile boolean local;
+
     @Override
     public void init(PluginContext plugin, Map<String, String> extra) {
       // Skip this in local mode: the lanes call the driver directly, and the executor's metric
       // names would collide with the driver's.
-      if (!"driver".equals(plugin.executorID())) {
+      local = "driver".equals(plugin.executorID());
+      if (!local) {
         Reporter reporter = LanePools.shared().reporter();
         reporter.connect(plugin::send);
         register(plugin.metricRegistry(), reporter::value);
@@ -90,6 +94,13 @@ public final class SfPlugin implements SparkPlugin {
     @Override
     public void shutdown() {
       LanePools.shared().reporter().disconnect();
+      try {
+        if (local) {
+          AfterStop.releaseSlots(LanePools.shared());
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
     }
   }
 }

@@ -184,6 +184,10 @@ final class Adopter implements DrainListener, AutoCloseable {
     drainers.close();
   }
 
+  LaneSettings newest() {
+    return newest;
+  }
+
   boolean isDraining() {
     return drainers.active() > 0;
   }

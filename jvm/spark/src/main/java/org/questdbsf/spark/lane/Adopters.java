@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.spark.plan.LaneSettings;
 
 /**
  * An executor's adopters, one for each configuration. Thread-safe.
@@ -72,6 +73,10 @@ final class Adopters {
       }
     }
     return unneeded;
+  }
+
+  synchronized List<LaneSettings> runs() {
+    return all.values().stream().map(entry -> entry.adopter.newest()).toList();
   }
 
   /** Removes all adopters. The caller closes them. */

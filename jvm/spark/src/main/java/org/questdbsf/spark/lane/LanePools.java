@@ -254,7 +254,7 @@ public final class LanePools implements AutoCloseable {
   }
 
   /** Waits for the lanes that are not lent. Unsent frames stay in their slots. */
-  private void drainAtExit() {
+  void drainAtExit() {
     long stoppedAt = clock().nanoTime();
     try {
       while (isDraining(stoppedAt)) {
@@ -263,6 +263,21 @@ public final class LanePools implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /** The runs whose rows wait, if an adopter would find all of those; otherwise none. */
+  List<LaneSettings> waitingInSlots() {
+    List<MeteredPool> waiting =
+        pools.values().stream().filter(pool -> !pool.lanes().drained()).toList();
+    return waiting.stream()
+            .allMatch(pool -> pool.adopter() != null && pool.options().commitOn().onDisk())
+        ? waiting.stream().map(pool -> pool.adopter().newest()).toList()
+        : List.of();
+  }
+
+  /** For each adopter, the run that would start it again. */
+  List<LaneSettings> adopting() {
+    return adopters.runs();
   }
 
   /** Whether a pool has frames to send and is within its own {@code drain_on_stop_millis}. */
