@@ -14,6 +14,7 @@ from tests.harness.relay import Relay
 ACK = "an acknowledgement"
 PATTERNS = {
     "create": r"CREATE TABLE .*_staging_[0-9a-f]+\W",
+    "number": r"ALTER TABLE .*_staging_.* ADD COLUMN",
     "tasks": ACK,
     "claim": r"CREATE TABLE .*_ready",
     "back up": r"CREATE TABLE .*_backup",
@@ -76,11 +77,10 @@ def _steps(of_kind: dict[str, tuple[str, ...]]) -> list[Step]:
 STEPS = _steps(_OF_KIND)
 """Where a job is killed."""
 STALLS = [
-    step
+    # Until it knows of its staging table, a job has read nothing, and is like one that begins after its retry.
+    step._replace(name="number") if step.name == "create" else step
     for step in _steps(_OF_KIND | _ONLY_FROZEN)
-    # Before its staging table, nothing tells a job from one that began after its retry.
-    if (step.when, step.name) != ("before", "create")
-    and (step.kind, step.name) != ("full", "insert")
+    if (step.kind, step.name) != ("full", "insert")
 ]
 """Where a job is frozen."""
 

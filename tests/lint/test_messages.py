@@ -57,7 +57,8 @@ OTHERS = {
     ),  # of make aged
     *("small_read_bytes_grown_vs_empty", "heap_end_vs_warm", "threads_end_vs_warm"),
     *("console_errors", "seconds_to_show_outage", "history_of_day"),  # of make ui and the tab
-    *("touched_outside", "tables_left"),  # of make reruns
+    *("touched_outside", "tables_left", "view_rows_lost", "gaps_with_keys"),  # of make reruns
+    *("views_wrong_unwarned", "refused_without_conflict", "insert_overwrite"),
     *("tpch_loaded", "tpch_equal"),  # of make reads
     *("tpcds_equal", "tpcds_empty", "worst_vs_no_pushdown", "sql_tests", "by_spark"),
     # the test server's scripts and counters of reads
