@@ -6,7 +6,6 @@ import base64
 import json
 from collections.abc import Sequence
 from dataclasses import dataclass
-from datetime import date
 from decimal import Decimal
 from typing import Any
 
@@ -57,7 +56,8 @@ _LITERALS = [
 ]
 
 
-def _spelled(value: Any) -> str:
+def spelled(value: Any) -> str:
+    """A value as JSON text."""
     if isinstance(value, Literal):
         return value.text
     if isinstance(value, Decimal):
@@ -67,7 +67,7 @@ def _spelled(value: Any) -> str:
         value = f"{np.datetime64(seconds, 's')}.{nanos:09}Z"
     elif isinstance(value, bytes):
         value = base64.b64encode(value).decode()
-    return json.dumps(value, default=date.isoformat)
+    return json.dumps(value, default=lambda time: time.isoformat())
 
 
 class Messages(SinkStore):
@@ -95,7 +95,7 @@ class Messages(SinkStore):
 
         def message(row: Row) -> str:
             values = needed | {row.pair.name: row.value}
-            return "{" + ", ".join(f'"{key}": {_spelled(v)}' for key, v in values.items()) + "}"
+            return "{" + ", ".join(f'"{key}": {spelled(v)}' for key, v in values.items()) + "}"
 
         times = pa.array(map(self._time, rows), pa.timestamp("us", "UTC"))
         return pa.table(

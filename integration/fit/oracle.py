@@ -10,12 +10,13 @@ import re
 import struct
 from collections.abc import Callable
 from dataclasses import dataclass
-from datetime import date, datetime, timedelta, timezone
+from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from fractions import Fraction
 from ipaddress import IPv4Address
 from typing import Any
 from uuid import UUID
+from zoneinfo import ZoneInfo
 
 BITS = {"BYTE": 8, "SHORT": 16, "INT": 32, "LONG": 64}
 NANOS = {"DATE": 10**6, "TIMESTAMP": 10**3, "TIMESTAMP_NS": 1}
@@ -25,9 +26,14 @@ NUMBERS = {*BITS, *FLOATS, "DECIMAL"}
 TEXTS = {"VARCHAR", "STRING", "SYMBOL"}
 WITHOUT_NULL = {"BOOLEAN", "BYTE", "SHORT", "CHAR"}
 _EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+_DAY = 86_400 * 10**9
 _YEAR_10000 = 253_402_300_800 * 10**9
 _LONG_NULL = 1 << 63
 """The bits of a null LONG. UUID and LONG256 are null if all their words have them."""
+_TIME_TEXT = re.compile(
+    r"(\d{4})[-/]?(\d\d)[-/]?(\d\d)(?:[Tt ](\d\d):?(\d\d)(?::?(\d\d)(?:[.,](\d+))?)?)?"
+    r"(?: ?(?P<offset>[Zz]|UTC|GMT|[+-]\d\d(?::?\d\d)?)(?:\[[\w/]+]| [A-Z]{3,5})?)?"
+)
 
 
 class Single(float):
@@ -61,7 +67,7 @@ def family(column: str) -> str:
 def convertible(value: Any, column: str) -> bool:
     """Whether any value of this one's type can go into the column."""
     if isinstance(value, list):
-        return column == "DOUBLE" + "[]" * _dimensions(value)
+        return column == "DOUBLE" + "[]" * _dimensions(value) or (not value and "[]" in column)
     takers = {
         bool: {"BOOLEAN", *NUMBERS, *TEXTS},
         int: {*NUMBERS, *TEXTS, *NANOS},
@@ -72,6 +78,7 @@ def convertible(value: Any, column: str) -> bool:
         bytes: {"BINARY", "UUID", "LONG256"},
         Instant: {*NANOS, *TEXTS},
         date: {*NANOS, *TEXTS},
+        datetime: {*NANOS, *TEXTS},
         UUID: {"UUID", *TEXTS},
         IPv4Address: {"IPv4", *TEXTS},
     }
@@ -89,7 +96,7 @@ def stored(value: Any, column: str, unit: int) -> Any:
         return None
     _require(convertible(value, column))
     if isinstance(value, date):
-        value = Instant((value - _EPOCH.date()).days * 86_400 * 10**9)
+        value = instant(value, "UTC")
     if isinstance(value, list):
         return _array(value)
     if column in TEXTS:
@@ -101,6 +108,59 @@ def stored(value: Any, column: str, unit: int) -> Any:
     if isinstance(value, bytes):
         return _of_bytes(value, column)
     return value if isinstance(value, bool) else _PARSERS[family(column)](str(value), column)
+
+
+def recorded(value: Any, spark_type: str, zone: str) -> Any:
+    """What a value becomes in a column that was created from a Spark type, before :func:`stored`.
+
+    :param zone: in which the column keeps local times
+    :raises Unfit: if the type cannot hold it
+    """
+    if value is None:
+        return None
+    if spark_type == "TIMESTAMP_NTZ":
+        return instant(value, zone) if isinstance(value, date) else value
+    if spark_type == "DATE":
+        at = instant(value, "UTC") if isinstance(value, date) else time_in_text(value)
+        _require(at.nanos % _DAY == 0)
+        return at
+    text, length = _text(value), int(spark_type.partition("(")[2][:-1])
+    _require(not text[length:].strip(" "))
+    return text[:length].ljust(length if family(spark_type) == "CHAR" else 0)
+
+
+def instant(value: date, zone: str) -> Instant:
+    """A day's start or a time. ``zone`` applies unless it has its own, and must not skip it."""
+    at = value if isinstance(value, datetime) else datetime.combine(value, time())
+    if at.tzinfo is None:
+        at = at.replace(tzinfo=ZoneInfo(zone))
+        # Only in a gap does the second reading of the clock come before the first.
+        _require(at - _EPOCH <= at.replace(fold=1) - _EPOCH)
+    return Instant((at - _EPOCH) // timedelta(microseconds=1) * 1000)
+
+
+def time_in_text(text: str, zone: str | None = None) -> Instant:
+    """The time that a text spells. Without a ``zone``, it needs an offset."""
+    found = _TIME_TEXT.fullmatch(text)
+    if found is None or text.isdigit():
+        raise Unfit
+    *parts, fraction, offset = found.groups("")
+    _require((offset or zone) and not fraction[9:].strip("0"))
+    year, month, day, hour, minute, second = (int(part or 0) for part in parts)
+    try:
+        local = datetime(year, month, day, hour, minute, second)
+    except ValueError:
+        raise Unfit from None
+    whole = instant(local, "UTC" if offset else str(zone)).nanos
+    if offset.startswith(("+", "-")):
+        minutes = 60 * int(offset[1:3]) + int(offset[3:].lstrip(":") or 0)
+        whole -= int(f"{offset[0]}{minutes}") * 60 * 10**9
+    return Instant(whole + int(f"{fraction[:9]:0<9}"))
+
+
+def expired(at: Instant, newest: Instant, ttl_days: int) -> bool:
+    """Whether QuestDB may discard a row, in a table whose newest row is not in the future."""
+    return at.nanos + ttl_days * _DAY < newest.nanos
 
 
 def holds(cell: Any, wanted: Any) -> bool:
@@ -132,6 +192,12 @@ def _shortest(number: float, narrow: Callable[[str], float]) -> Decimal:
     return Decimal(next(form for form in forms if narrow(form) == number))
 
 
+def _prints_as(number: float, printed: Decimal, narrow: Callable[[str], float]) -> bool:
+    """In its shortest form, or a DOUBLE rounded to as many digits, as by ``%.17g``."""
+    rounded = Decimal(f"{number:.{len(printed.as_tuple().digits) - 1}e}")
+    return printed == _shortest(number, narrow) or (narrow is float and printed == rounded)
+
+
 def _number(value: Any, column: str) -> Any:
     if isinstance(value, float):
         _require(math.isfinite(value))
@@ -142,7 +208,7 @@ def _number(value: Any, column: str) -> Any:
         narrow = single if column == "FLOAT" else float
         near = narrow(value)
         _require(math.isfinite(near))
-        reads_back = isinstance(value, str) and _shortest(near, narrow) == Decimal(value)
+        reads_back = isinstance(value, str) and _prints_as(near, Decimal(value), narrow)
         _require(reads_back or Fraction(near) == exact)
         return near
     if column in BITS:
@@ -170,14 +236,9 @@ def _text(value: Any) -> Any:
 
 
 def _iso(text: str) -> Instant:
-    found = re.fullmatch(r"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)", text)
-    if found is None:
-        raise Unfit
-    try:
-        whole = datetime.fromisoformat(found[1] + found[3].replace("Z", "+00:00"))
-    except ValueError:
-        raise Unfit from None
-    return Instant((whole - _EPOCH) // timedelta(seconds=1) * 10**9 + int(f"{found[2] or '':0<9}"))
+    """Many spellings go in, but a time that becomes text has the strict one."""
+    _require(re.fullmatch(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{1,9})?(Z|[+-]\d\d:\d\d)", text))
+    return time_in_text(text)
 
 
 def _time(value: Any, column: str, unit: int) -> int:
@@ -187,7 +248,8 @@ def _time(value: Any, column: str, unit: int) -> int:
             _require(coarser <= unit or not low <= value < 100 * low)
         _require(value * unit < _YEAR_10000)
         value = Instant(value * unit)
-    count, rest = divmod((_iso(value) if isinstance(value, str) else value).nanos, NANOS[column])
+    at = time_in_text(value) if isinstance(value, str) else value
+    count, rest = divmod(at.nanos, NANOS[column])
     _require(rest == 0 and abs(count) < _LONG_NULL)
     return int(count)
 

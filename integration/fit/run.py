@@ -3,8 +3,9 @@
 A case is a pair of source type and column type (:mod:`integration.fit.pairs`), a way in (:mod:`integration.fit.ways`)
 and a situation (:mod:`integration.fit.trial`). :mod:`integration.fit.oracle` says what must become of its rows.
 :mod:`integration.fit.objects` adds Python's own values in columns of objects.
+:mod:`integration.fit.agreement` sends one suite through every way in, and compares the ways with each other.
 
-Prints progress and wrong rows to stderr, and one JSON line to stdout. Exits 0 if no row is wrong.
+Prints progress and wrong rows to stderr, and one JSON line to stdout. Exits 0 if no row is wrong and no ways disagree.
 """
 
 from __future__ import annotations
@@ -22,10 +23,13 @@ from functools import partial
 from pathlib import Path
 
 from integration.fit import objects, trial
-from integration.fit.verdict import FAULTS, Verdict
+from integration.fit.agreement import cases, compare
+from integration.fit.verdict import Verdict
 from integration.kills.run import running_server, say
 from tests.harness import class_archives, servers
 from tests.harness.spark import fast_settings, session
+
+PARTS = ("pairs", "objects", "agreement")
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
@@ -35,6 +39,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument(
         "--show", type=int, default=10, help="wrong rows to print per step and kind"
     )
+    parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS, help="parts to run")
     chosen = parser.parse_args(arguments)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     class_archives.use_in_children()
@@ -45,24 +50,27 @@ def main(arguments: Sequence[str] | None = None) -> int:
         spark = session("fit", work, settings=fast_settings() | {"spark.ui.enabled": "false"})
         stack.callback(spark.stop)
         say(f"{servers.kind()} {server.version()}, seed {chosen.seed}")
-        steps = [
-            (one[0], partial(trial.run, spark, server, work, one))
-            for one in trial.plan(chosen.seed, chosen.cases)
-        ]
-        steps.append(
-            ("objects", partial(objects.run, server, objects.plan(chosen.seed, chosen.cases)))
-        )
+        draw = chosen.seed, chosen.cases
+        steps = []
+        if "pairs" in chosen.only:
+            trials = trial.plan(*draw)
+            steps += [(one[0], partial(trial.run, spark, server, work, one)) for one in trials]
+        if "objects" in chosen.only:
+            steps.append(("objects", partial(objects.run, server, objects.plan(*draw))))
+        if "agreement" in chosen.only:
+            steps.append(
+                ("agreement", partial(compare.run, spark, server, work, cases.plan(*draw)))
+            )
         for name, step in steps:
             began, before = time.monotonic(), verdict.summary()
             step(verdict)
             seconds = time.monotonic() - began
-            say(f"{name:8}{seconds:5.1f} s; so far {verdict.rows} rows, {verdict.summary()}")
-            for fault, lines in verdict.faults.items():
+            say(f"{name:10}{seconds:5.1f} s; so far {verdict.rows} rows, {verdict.summary()}")
+            for fault, lines in verdict.complaints().items():
                 for line in lines[before[fault] :][: chosen.show]:
                     say(f"{fault}: {line}")
-    result = verdict.summary()
-    print(json.dumps(result))
-    return 1 if any(result[fault] for fault in FAULTS) else 0
+    print(json.dumps(verdict.summary()))
+    return verdict.exit_status()
 
 
 if __name__ == "__main__":

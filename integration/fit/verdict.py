@@ -34,6 +34,9 @@ class Verdict:
         self.cases: set[tuple[object, str, str]] = set()
         self.rows = 0
         self.faults: dict[str, list[str]] = {name: [] for name in FAULTS}
+        self.ways: set[str] = set()
+        """The ways of :mod:`integration.fit.agreement` that have stored a row."""
+        self.disagreements: list[str] = []
         self._first: dict[tuple[Pair, str, int], tuple[str, Any]] = {}
 
     def judge(self, way: Way, row: Row, copies: Sequence[dict[str, Any]]) -> None:
@@ -77,5 +80,15 @@ class Verdict:
                 yield "differing", f"stored {cells[0]!r}, but {cell!r} ({other})"
 
     def summary(self) -> dict[str, int]:
-        """The number of cases, and of the rows with each fault."""
-        return {"cases": len(self.cases)} | {name: len(self.faults[name]) for name in FAULTS}
+        """The number of cases, of the rows with each fault, of ways, and of the cases on which these disagree."""
+        faults = {name: len(self.faults[name]) for name in FAULTS}
+        compared = {"ways": len(self.ways), "disagreements": len(self.disagreements)}
+        return {"cases": len(self.cases)} | faults | compared
+
+    def complaints(self) -> dict[str, list[str]]:
+        """The lines that fail a run, by their key in the summary."""
+        return self.faults | {"disagreements": self.disagreements}
+
+    def exit_status(self) -> int:
+        """0 if there is no complaint."""
+        return 1 if any(self.complaints().values()) else 0

@@ -124,19 +124,8 @@ class _Sink(Way):
         self._queries: dict[str, Any] = {}
 
     def _options(self, table: str) -> dict[str, str]:
-        options = {
-            "addr": self.setting.addr,
-            "table": table,
-            "timestamp": "ts",
-            "commit_on": self.commit_on,
-            "on_row_error": "dead_letter",
-            "dead_letter_dir": str(self.work / "letters"),
-            "reconnect_max_backoff_millis": "300",
-            "sf_max_segment_bytes": "1m",
-            "frame_bytes": "256k",
-        }
-        stored = {"sf_dir": str(self.work / "sf"), "sender_id": table, "sf_min_free_bytes": "0"}
-        return options | stored if self.commit_on == "store" else options
+        target = {"addr": self.setting.addr, "table": table}
+        return target | sink_options(self.work, self.commit_on, table)
 
     def _data(self, table: str, rows: Sequence[Row]) -> Any:
         return _arrow_table(rows)
@@ -149,7 +138,7 @@ class _Sink(Way):
         pq.write_table(data, source / ".part")
         (source / ".part").rename(source / f"{rows[0].id}.parquet")
         spark, options = self.setting.spark, self._options(table)
-        schema = _spark_schema(data.schema)
+        schema = spark_schema(data.schema)
         try:
             if self.setting.situation != "altered":
                 frame = spark.read.schema(schema).parquet(str(source))
@@ -163,19 +152,38 @@ class _Sink(Way):
             self._refuse(rows, error)
 
     def settle(self) -> None:
-        def still() -> bool:
-            return all(
-                not slots.inspect(slot).waiting or _halted(slot)
-                for slot in self.work.glob("sf/[!.]*/")
-            )
-
-        with contextlib.suppress(AssertionError):
-            eventually("the slots drain", still, PATIENCE_SECONDS)
+        await_slots(self.work)
         self._read_letters(self.work / "letters")
 
     def close(self) -> None:
         for query in self._queries.values():
             query.stop()
+
+
+def sink_options(work: Path, commit_on: str, sender_id: str) -> dict[str, str]:
+    """The options of a write whose letters go to ``work/letters``, and whose slots to ``work/sf``."""
+    options = {
+        "timestamp": "ts",
+        "commit_on": commit_on,
+        "on_row_error": "dead_letter",
+        "dead_letter_dir": str(work / "letters"),
+        "reconnect_max_backoff_millis": "300",
+        "sf_max_segment_bytes": "1m",
+        "frame_bytes": "256k",
+    }
+    stored = {"sf_dir": str(work / "sf"), "sender_id": sender_id, "sf_min_free_bytes": "0"}
+    return options | stored if commit_on == "store" else options
+
+
+def await_slots(work: Path) -> None:
+    """Waits until each slot in ``work/sf`` is empty or has halted. The verdict tells of rows that stay."""
+
+    def still() -> bool:
+        found = work.glob("sf/[!.]*/")
+        return all(not slots.inspect(slot).waiting or _halted(slot) for slot in found)
+
+    with contextlib.suppress(AssertionError):
+        eventually("the slots drain", still, PATIENCE_SECONDS)
 
 
 def _halted(slot: Path) -> bool:
@@ -184,11 +192,11 @@ def _halted(slot: Path) -> bool:
     return False
 
 
-def _spark_schema(schema: Any) -> Any:
+def spark_schema(schema: Any) -> Any:
     """Saves the job in which Spark would read the schema from the file."""
     from pyspark.sql.pandas.types import from_arrow_schema
 
-    return from_arrow_schema(schema)
+    return from_arrow_schema(schema, prefer_timestamp_ntz=True)
 
 
 class SinkAck(_Sink):

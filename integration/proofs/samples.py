@@ -39,7 +39,7 @@ SAMPLES = {
     "soak": Sample("--minutes 0.1 --faults 1 --trigger-seconds 1 --seed 19", "rows"),
     # A run fails unless the engine rejects an OK, which takes a few drops.
     "drops": Sample("--rounds 12 --seed 1", "rows"),
-    "fit": Sample("--cases 30 --seed 1", "cases"),
+    "fit": Sample("--cases 30 --seed 1", "ways"),
     "reads": Sample(
         "--spark 3.5 --parts parquet,tpch,tpcds,sql_tests,names --queries q42,inner-join,version"
         " --cases 20 --seed 1",
