@@ -202,7 +202,7 @@ def _number(value: Any, column: str) -> Any:
     if isinstance(value, float):
         _require(math.isfinite(value))
     if isinstance(value, str):
-        _require(re.fullmatch(r"-?[0-9]+(\.[0-9]+)?", value))
+        _require(re.fullmatch(r"-?[0-9]+(\.[0-9]+)?([eE][+-]?[0-9]+)?", value))
     exact = Fraction(value)
     if column in FLOATS:
         narrow = single if column == "FLOAT" else float

@@ -61,7 +61,7 @@ def sender_counts_expired_rows(way: Way, case: Case) -> Outcomes:
 
 
 def sender_reads_integers_in_the_columns_unit(way: Way, case: Case) -> Outcomes:
-    """The format reads microseconds, as do ``write()`` in its ``timestamp`` and a replay, which cannot tell who wrote a frame."""
+    """Microseconds hold for the format, the ``timestamp`` of ``write()``, and a replay, which knows no writer."""
     by_sender = way.is_sender and way.passage != "replay"
     applies = by_sender and _lacks_unit(case) and case.series.column != DESIGNATED
     return [_outcome(case, case.value, unit=oracle.NANOS[case.series.type])] if applies else []

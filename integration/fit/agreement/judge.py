@@ -12,6 +12,9 @@ from integration.fit.agreement import allowed
 from integration.fit.agreement.model import DESIGNATED, Absent, Case, Outcome, Row, Stored, Way
 from integration.fit.verdict import Verdict
 
+_NAMES_OF_DESIGNATED = rf"\b({DESIGNATED}|designated timestamp|TTL)\b"
+"""A TTL concerns no other column."""
+
 
 class Seen(NamedTuple):
     """The outcome of a row, and what the product said of it."""
@@ -31,7 +34,7 @@ def observe(
     silent = sum(not cells[row.id] and not refusals.get(row.id) for row in rows)
     for row in rows:
         said, copies, column = refusals.get(row.id, ""), cells[row.id], row.case.series.column
-        name = rf"\b({column}|designated timestamp)\b" if column == DESIGNATED else rf"\b{column}\b"
+        name = _NAMES_OF_DESIGNATED if column == DESIGNATED else rf"\b{column}\b"
         if copies:
             # A doubled row is no allowed outcome.
             yield row, Seen(Stored(copies[0] if len(copies) == 1 else tuple(copies)), said)
