@@ -105,8 +105,13 @@ class OptionFields:
     timestamp_unit.
     """
 
+    time_precision: Literal["exact", "truncate"] | None = None
+    """How to handle a time with digits that its column cannot hold. exact: refuse the row.
+    truncate: cut them. Default: exact.
+    """
+
     json_column: str | None = None
-    """String or binary column with one JSON object in each row. The sink parses it, and the
+    """String or binary column with one JSON message in each row. The sink parses it, and the
     fields of json_schema take its place. A row whose message is null is counted and skipped.
     """
 
@@ -114,6 +119,24 @@ class OptionFields:
     """The fields of the messages in json_column, in Spark's DDL, for example "at TIMESTAMP, fare
     DOUBLE". All other options treat them as columns.
     """
+
+    json_rows: str | None = None
+    """The path to the rows of a message, such as payload.after, or $ for the message itself.
+    Each array on it is split into rows.
+    """
+
+    json_fields: str | None = None
+    """Paths for fields of json_schema, for example "bid b, price [0], pair $.s, n #". A path
+    begins at the row, or with $ at the message; # is the row's position.
+    """
+
+    json_formats: str | None = None
+    """Formats by column, for example "at 'dd/MMM/yyyy:HH:mm:ss Z', born days". A time takes a
+    pattern, days or ticks, a DECIMAL takes base64, and a BOOLEAN takes number.
+    """
+
+    json_nulls: str | None = None
+    """Values that mean null in any field of a message, for example "'', -, N/A"."""
 
     column_names: Literal["error", "clean"] | None = None
     """How to handle column names that QuestDB refuses. error: fail the query. clean: replace the
@@ -217,6 +240,11 @@ class OptionFields:
     allow_truncate: bool | None = None
     """Allow a write or a statement to remove rows of the table. The old rows are removed only
     after the server has applied all new ones. Batch writes only. Default: off.
+    """
+
+    save_view_history: bool | None = None
+    """Before a DELETE without a lower bound, copy the rows that each materialized view will lose
+    to a table. Set it for the catalog. Batch writes only. Default: on.
     """
 
     partition_overwrite_mode: Literal["static", "dynamic"] | None = None
@@ -399,8 +427,8 @@ class OptionFields:
     """
 
     max_dead_letter_rows: int | None = None
-    """Maximum number of rows that a task may write to dead_letter_dir before it fails. Default:
-    10000.
+    """Maximum number of rows of a task that may go to dead_letter_dir under on_row_error, also
+    inside frames, before it fails. Default: 10000.
     """
 
     max_frame_rejections: int | None = None
