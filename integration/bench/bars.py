@@ -43,6 +43,7 @@ BARS = {
         Bar("store_vs_ack", "A stream with store, against one with ack", 0.95),
         Bar("arrow_vs_released", "Arrow without Spark, against the Python client", 3),
         Bar("row_vs_released", "Single rows, against the Python client", 0.4),
+        Bar("row_varying_vs_fixed", "Single rows with varying fields, against fixed", 3, "ms"),
         Bar("read_vs_jdbc", "A full scan, against JDBC", 8),
         Bar("read_vs_released", "A full scan, against the Python client", 1.5),
         Bar("ack_vs_released", "Acknowledging 50 rows, against the Python client", 4, "ms"),

@@ -33,6 +33,7 @@ CASES: dict[Case, tuple[str, ...]] = {
     streams.store: ("store_vs_ack",),
     senders.arrow: ("arrow_vs_released",),
     senders.rows: ("row_vs_released",),
+    senders.varying_rows: ("row_varying_vs_fixed",),
     # The database starts last, because even an idle one takes CPU.
     batches.database: ("database_vs_java", "database_vs_released", "database_vs_jdbc"),
     batches.replace: ("replace_100_vs_10", "replace_vs_append"),

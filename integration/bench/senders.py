@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import random
 import time
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Mapping
 from functools import partial
 from typing import Any
 
@@ -18,6 +18,8 @@ from questdb_sf import Sender
 
 _WARMING_TABLES = 10
 """Java compiles a method after some hundred calls, and only a young table needs a lookup after each flush."""
+_FIELDS_PER_COLUMN = 8
+"""With varying fields, each of a trade's five plain values goes to one of so many columns: 32,768 shapes."""
 _FLUSH_ROWS = 50
 _PAUSE_SECONDS = (0.05, 0.25)
 """The clients take turns, so each flushes after two such pauses."""
@@ -42,10 +44,10 @@ def _drain_released(sender: Any) -> None:
         raise TimeoutError("the released client's rows were not acknowledged")
 
 
-def _race(
-    rig: Rig, key: str, count: int, **writers: Callable[[str], object]
-) -> dict[str, Comparison]:
-    """``sender`` and ``released`` each write ``count`` rows to a table of the server that only acknowledges."""
+def _turns(
+    rig: Rig, key: str, count: int, writers: Mapping[str, Callable[[str], object]]
+) -> dict[str, list[Sample]]:
+    """``sender`` and its rival each write ``count`` rows to a table of the server that only acknowledges."""
 
     def turn(name: str) -> Sample:
         table = rig.unique(name)
@@ -58,6 +60,14 @@ def _race(
     samples = interleave(contenders, 3 * rig.effort.warm_up, 2 * rig.effort.rounds)
     if rig.profile:
         jfr.profile(_Jvm(), key, contenders["sender"])
+    return samples
+
+
+def _race(
+    rig: Rig, key: str, count: int, **writers: Callable[[str], object]
+) -> dict[str, Comparison]:
+    """The rate of ``sender`` against that of ``released``."""
+    samples = _turns(rig, key, count, writers)
     return {key: Comparison.of_rates(samples["sender"], samples["released"])}
 
 
@@ -101,6 +111,27 @@ def rows(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     with Sender(conf) as sender, questdb.Sender.from_conf(conf) as released:
         ours, theirs = partial(write, sender, _drain), partial(write, released, _drain_released)
         return _race(rig, "row_vs_released", len(data), sender=ours, released=theirs)
+
+
+def varying_rows(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
+    """The same values through ``row()``: under names that vary from row to row, and under fixed ones."""
+    fixed = _single_rows(rig.effort.rows // 40)
+    chance = random.Random(0)
+    names = {name: [f"{name}_{n}" for n in range(_FIELDS_PER_COLUMN)] for name in fixed[0][2]}
+    varying = [
+        (at, symbols, {chance.choice(names[name]): value for name, value in columns.items()})
+        for at, symbols, columns in fixed
+    ]
+    with Sender(f"ws::addr={rig.ack_server.addr};") as sender:
+
+        def write(data: list[Any], table: str) -> None:
+            for at, symbols, columns in data:
+                sender.row(table, symbols=symbols, columns=columns, at=at)
+            _drain(sender)
+
+        writers = {"sender": partial(write, varying), "fixed": partial(write, fixed)}
+        samples = _turns(rig, "row_varying_vs_fixed", len(fixed), writers)
+    return {"row_varying_vs_fixed": Comparison.of_times(samples["sender"], samples["fixed"])}
 
 
 class _Flusher:

@@ -22,6 +22,14 @@ PUBLIC = ("tests/sender", "tests/spark", "integration/sender", "integration/sink
 LEFT_OUT = (
     # It compares the package's error codes with the release's Java source, so any new code fails it.
     "tests/sender/test_rows.py::test_codes_are_those_of_the_jvm",
+    # They expect row() to refuse what write() stores: a symbol for a column of texts, and three kinds of value.
+    "tests/sender/test_templates.py::test_a_template_takes_only_its_own_names",
+    "tests/sender/test_rows.py::test_a_refused_row_leaves_nothing_behind[Decimal('NaN')",
+    *(
+        "tests/sender/test_wrong_types.py::test_a_row_with_a_value_of_a_wrong_type_is_refused"
+        f"[{{'columns': {{'x': {value}"
+        for value in ("<NA>", "np.datetime64", "numpy.datetime64")
+    ),
     # Their other writer inserts by SQL into a table that now appears only when its rows are complete.
     *(
         f"tests/spark/test_reruns.py::test_a_failed_first_append_drops_only_its_own_rows[{case}]"

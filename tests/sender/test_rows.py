@@ -132,7 +132,7 @@ def test_server_gives_the_time_where_that_is_asked_for(server: ServerProcess) ->
     [
         (2**63, ErrorCode.VALUE_INVALID),
         (-(2**63), ErrorCode.VALUE_INVALID),
-        (Decimal("NaN"), ErrorCode.VALUE_INVALID),
+        (Decimal("Infinity"), ErrorCode.VALUE_INVALID),
         ("\ud800", ErrorCode.VALUE_INVALID),
         ({"a": 1}, ErrorCode.TYPE_UNSUPPORTED),
         (np.array([True]), ErrorCode.TYPE_UNSUPPORTED),

@@ -83,8 +83,9 @@ def test_a_template_takes_only_its_own_names(server: ServerProcess, table: str) 
     with open_sender(server) as sender:
         for _ in range(_packer.ROWS_PER_TEMPLATE + 1):
             sender.row(table, columns={"a": "x", "{b}$": "y"}, at=at)
-        with pytest.raises(DataError, match="TYPE_CONFLICT"):
-            sender.row(table, symbols={"a": "x"}, columns={"{b}$": "y"}, at=at)
+        with pytest.raises(DataError, match="a symbol must be a str"):
+            sender.row(table, symbols={"a": 1}, columns={"{b}$": "y"}, at=at)
+        sender.row(table, symbols={"a": "x"}, columns={"{b}$": "y"}, at=at)
         for name, columns in (
             (table, {"{b}$": "y", "a": "x"}),
             (f"{table}_2", {"a": "x", "{b}$": "y"}),
@@ -93,7 +94,7 @@ def test_a_template_takes_only_its_own_names(server: ServerProcess, table: str) 
             sender.row(name, columns=columns, at=at)
         assert sender.drain(DRAIN_SECONDS)
     server.assert_count(f"{table}_2", 1)
-    server.assert_count(table, _packer.ROWS_PER_TEMPLATE + 4)
+    server.assert_count(table, _packer.ROWS_PER_TEMPLATE + 5)
     assert server.sql(f"SELECT DISTINCT a FROM {table}") == [["x"]]
 
 

@@ -35,11 +35,10 @@ ROW: dict[str, Any] = {"table": "wrong", "columns": {"x": 1}, "at": Micros(START
         ({"columns": "x"}, ["'wrong'", "columns", "str"]),
         ({"columns": {"x": {1}}}, ["'wrong'", "'x'", "set"]),
         ({"columns": {"x": ["a"]}}, ["'wrong'", "'x'", "str"]),
-        ({"columns": {"x": pd.NA}}, ["'wrong'", "'x'", "NAType"]),
         ({"columns": {"x": 1j}}, ["'wrong'", "'x'", "complex"]),
         ({"columns": {"x": datetime.timedelta(1)}}, ["'wrong'", "'x'", "timedelta"]),
         ({"columns": {"x": Micros(1.5)}}, ["'wrong'", "'x'", "1.5", "float"]),  # type: ignore[arg-type]
-        ({"columns": {"x": np.datetime64(1, "s")}}, ["'wrong'", "'x'", "datetime64"]),
+        ({"columns": {"x": np.timedelta64(1, "s")}}, ["'wrong'", "'x'", "timedelta64"]),
         ({"at": Micros(1.5)}, ["'wrong'", "designated", "1.5", "float"]),  # type: ignore[arg-type]
         ({"at": Nanos("1")}, ["'wrong'", "designated", "'1'", "str"]),  # type: ignore[arg-type]
         ({"at": None}, ["'wrong'", "designated", "None"]),

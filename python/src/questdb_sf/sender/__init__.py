@@ -194,11 +194,14 @@ class Sender:
         For many rows :meth:`write` is much faster. A row that its table does not take is refused, or becomes a dead
         letter; see ``on_error``. A DEDUP key must be given, and may be None.
 
+        Each value is converted exactly to its column's type. A new column gets the type of its first value.
+
         :param table: name of the table
         :param symbols: values of SYMBOL columns, by name
         :param columns: other values, by name: bool, int (LONG), float, str (VARCHAR), datetime, :class:`Micros`,
             :class:`Nanos`, date (TIMESTAMP at midnight), Decimal, bytes, UUID, IPv4Address, lists and numpy arrays
-            of numbers (DOUBLE[]; a None in a list is NaN), or None. A datetime without a zone is read as UTC.
+            of numbers (DOUBLE[]; a None in a list is NaN), or None. The scalars of numpy, pandas and Arrow count
+            as their like, and NA and NaT as nulls. A datetime without a zone is read as UTC.
         :param at: the designated timestamp: a datetime, :class:`Micros`, :class:`Nanos` or ``SERVER_TIMESTAMP``
         :raises ~questdb_sf.errors.DataError: if QuestDB cannot hold a value; the whole row is discarded
         :raises ~questdb_sf.errors.UseError: if the sender is closed

@@ -20,7 +20,7 @@ except ImportError as _error:
     raise missing("pyarrow") from _error
 
 from questdb_sf.sender._buffers import Buffers
-from questdb_sf.sender._write_args import ColumnChoices, as_table
+from questdb_sf.sender._write_args import ColumnChoices, Ipv4Texts, as_table
 
 __all__ = ["ColumnChoices", "TablePlan", "as_table"]
 
@@ -34,7 +34,7 @@ _DIGITS = {"DECIMAL64": 18, "DECIMAL128": 38, "DECIMAL256": 76}
 _FINER_THAN_MICROS = r"[.,]\d{6}0*[1-9]"
 
 # Extension types whose values are those of their storage.
-_EXTENSIONS = ("arrow.uuid", "arrow.json")
+_EXTENSIONS = ("arrow.uuid", "arrow.json", Ipv4Texts.NAME)
 
 HandOver = Callable[[Any, Any], None]
 
@@ -152,6 +152,8 @@ class _Column:
                     arrow,
                     f"the extension type {arrow.extension_name} is not supported; cast it, or pass its storage",
                 )
+            if arrow.extension_name == Ipv4Texts.NAME and not self._wants_symbols(False):
+                self._requested = self._requested or "IPV4"
             self._casts.append(lambda array: array.storage)
             arrow = arrow.storage_type
         if pa.types.is_null(arrow) and not designated:

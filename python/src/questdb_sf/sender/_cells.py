@@ -2,90 +2,59 @@
 
 from __future__ import annotations
 
-import ipaddress
 import math
 import numbers
-import operator
 import struct
-import uuid
 from collections.abc import Callable, Sequence
-from datetime import date, datetime, timedelta
+from datetime import date, datetime
 from decimal import Decimal
-from functools import lru_cache
+from functools import partial
 from typing import Any
 
-from questdb_sf._text.times import EPOCH
-from questdb_sf.errors import ErrorCode
-from questdb_sf.sender._rows import (
-    SERVER_TIMESTAMP,
-    Micros,
-    Nanos,
-    describe,
-)
+from questdb_sf.sender import _values
+from questdb_sf.sender._rows import SERVER_TIMESTAMP, Micros, Nanos, describe
+from questdb_sf.sender._values import MAX_DIMENSIONS, Unfit, as_long, family, is_null, unsupported
+
+Packer = Callable[[Any], bytes]
 
 _YEARS_OF_NANOS = range(1678, 2262)
-_NANOS_IN = {"s": 1_000_000_000, "ms": 1_000_000, "us": 1_000, "ns": 1}
-NAIVE_EPOCH = EPOCH.replace(tzinfo=None)
-_MICROSECOND = timedelta(microseconds=1)
-MAX_DIMENSIONS = 32
 
 _NULL = b"-"
+_MISSING = b"?"
+"""A null that a column without nulls refuses. None becomes false or 0 there."""
 _sized = struct.Struct("<ci").pack
 _integer = struct.Struct("<cq").pack
 _float = struct.Struct("<cd").pack
-
-
-class Unfit(Exception):
-    """A refused value. Whoever catches this knows its table and column."""
-
-    def __init__(self, why: str, code: ErrorCode = ErrorCode.VALUE_INVALID) -> None:
-        super().__init__(why)
-        self.code = code
-
-
-def unsupported(why: str) -> Unfit:
-    """The refusal of a value for its type."""
-    return Unfit(why, ErrorCode.TYPE_UNSUPPORTED)
 
 
 def symbol(value: Any) -> bytes:
     """The cell for a value in ``symbols``."""
     if isinstance(value, str):
         return _text(value, b"s")
-    if value is None:
-        return _NULL
+    if family(value.__class__) == "arrow":
+        return symbol(value.as_py())
+    if is_null(value):
+        return _NULL if value is None else _MISSING
     raise unsupported(f"a symbol must be a str, not {describe(value)}")
 
 
 def column(value: Any) -> bytes:
     """The cell for a value in ``columns``."""
-    if value is None:
-        return _NULL
-    if isinstance(value, float):
-        return _float(b"d", value)
-    return _packer(value.__class__)(value)
+    return _PACKERS[family(value.__class__)](value)
 
 
 def designated(value: Any) -> bytes:
     """The cell for ``at``."""
-    return _NULL if value is SERVER_TIMESTAMP else _time(value)
-
-
-@lru_cache(maxsize=256)
-def _packer(kind: Any) -> Callable[[Any], bytes]:
-    packers: dict[type | tuple[type, ...], Callable[[Any], bytes]] = {
-        str: _text,
-        bool: lambda value: _integer(b"b", value),
-        int: lambda value: _integer(b"l", as_long(value)),
-        date: lambda value: _NULL if is_nan(value) else _time(value),
-        (Micros, Nanos): _time,
-        Decimal: _decimal,
-        (bytes, bytearray, memoryview): _binary,
-        uuid.UUID: lambda value: struct.pack("<cQQ", b"u", *divmod(value.int, 1 << 64)),
-        ipaddress.IPv4Address: lambda value: _integer(b"i", int(value)),
-        (list, tuple): _lists,
-    }
-    return next((pack for base, pack in packers.items() if issubclass(kind, base)), _numpy)
+    if value is SERVER_TIMESTAMP:
+        return _NULL
+    time = value.as_py() if family(value.__class__) == "arrow" else value
+    if family(time.__class__) != "time":
+        raise unsupported(
+            f"{describe(value)} is not a time; pass a datetime, Micros, Nanos or SERVER_TIMESTAMP"
+        )
+    if is_null(time):
+        raise Unfit("the time is NaT; pass a time, or SERVER_TIMESTAMP")
+    return _time(time)
 
 
 def _text(text: str, letter: bytes = b"v") -> bytes:
@@ -102,82 +71,52 @@ def _binary(value: Any) -> bytes:
 
 
 def _decimal(value: Decimal) -> bytes:
-    if not value.is_finite():
+    if value.is_infinite():
         raise Unfit(f"{value} is not a decimal")
-    return _text(str(value), b"e")
+    return _MISSING if value.is_nan() else _text(str(value), b"e")
 
 
 def _time(value: Any) -> bytes:
-    if isinstance(value, Micros):
-        return _integer(b"t", as_long(value.value))
-    if isinstance(value, Nanos):
-        return _integer(b"n", as_long(value.value))
-    if hasattr(value, "as_unit"):  # pandas.Timestamp: a datetime that knows nanoseconds
-        if value.year in _YEARS_OF_NANOS or value.nanosecond or is_nan(value):
-            return _integer(b"n", value.value)
-        ticks = int(value.asm8.astype("int64"))
-        return _integer(b"t", as_long(ticks * _NANOS_IN[value.unit] // 1_000))
-    if isinstance(value, date):
-        return _integer(b"t", micros_of(value))
-    raise unsupported(
-        f"{describe(value)} is not a time; pass a datetime, Micros, Nanos or SERVER_TIMESTAMP"
-    )
+    if is_null(value):
+        return _NULL if isinstance(value, date) else _MISSING  # pandas' NaT counts as None
+    nanos = _values.nanos_of(value)
+    of_pandas = hasattr(value, "asm8") and value.year in _YEARS_OF_NANOS
+    fine = of_pandas or nanos % 1_000 or _values.in_nanos(value)
+    return _integer(b"n", as_long(nanos)) if fine else _integer(b"t", as_long(nanos // 1_000))
 
 
-def is_nan(value: Any) -> bool:
-    """Whether a float is NaN, or a time is NaT."""
-    return bool(operator.ne(value, value))
+def _wrapped(value: Any) -> bytes:
+    inner = _values.plain(value)
+    return _MISSING if inner is None else column(inner)
 
 
-def micros_of(value: date) -> int:
-    """Microseconds since 1970. A date, or a datetime without a zone, is in UTC."""
-    if isinstance(value, datetime):
-        return (value - (NAIVE_EPOCH if value.tzinfo is None else EPOCH)) // _MICROSECOND
-    return (value - EPOCH.date()) // _MICROSECOND
+def _other(value: Any) -> bytes:
+    if _has_numbers(value):  # such as a pandas Series
+        return _numbers(value)
+    raise unsupported(f"{describe(value)} is not supported; see row() for the supported types")
 
 
-def as_long(value: Any) -> int:
-    """An integer of any type, if a LONG holds it."""
-    try:
-        number = operator.index(value)
-    except TypeError as error:
-        raise unsupported(f"{describe(value)} is not an integer") from error
-    if not -(2**63) < number < 2**63:
-        raise Unfit(f"{Decimal(number):.80g} is not between -(2^63 - 1) and 2^63 - 1")
-    return number
+def _has_numbers(value: Any) -> bool:
+    return getattr(getattr(value, "dtype", None), "kind", "O") in "fiu"
 
 
-def check_numpy(value: Any) -> None:
-    """Refuses a numpy value that a conversion would change."""
-    if not callable(getattr(value, "mask", callable)):
-        # Masked elements hold arbitrary numbers; numpy.ma.masked itself is 0.0.
-        raise unsupported("a masked numpy value is not supported; fill it, or pass None")
-    if value.dtype.kind == "f" and value.dtype.itemsize > 8:
-        raise unsupported(
-            f"a numpy value of {value.dtype} is wider than DOUBLE; convert it to float64"
-        )
-
-
-def _numpy(value: Any) -> bytes:
-    if not hasattr(value, "dtype"):
-        raise unsupported(f"{describe(value)} is not supported; see row() for the supported types")
-    check_numpy(value)
-    if value.shape == () and value.dtype.kind in "biufU":
-        return column(value.item())
-    if value.shape == () or value.dtype.kind not in "fiu":
-        raise unsupported(
-            f"a numpy value of {value.dtype} is not supported; QuestDB stores only arrays of numbers"
-        )
+def _numbers(value: Any) -> bytes:
+    """Packs an array of numpy without making an object of each element."""
     import numpy as np
 
+    _values.check_numpy(np.asanyarray(value))
+    if value.shape == ():
+        return column(value.item())
     flat = np.asarray(value.astype("<f8", copy=False)).ravel()
     if value.dtype.kind != "f":
-        for large in value.ravel()[abs(flat) >= 2**53]:
+        for large in np.asarray(value).ravel()[abs(flat) >= 2**53]:
             _element(large)
     return _array(value.shape, flat.tobytes())
 
 
 def _lists(nested: Any) -> bytes:
+    if hasattr(nested, "dtype"):
+        return _numbers(nested) if _has_numbers(nested) else _wrapped(nested)
     shape: list[int] = []
     level = [nested]
     while any(isinstance(one, (list, tuple)) for one in level):
@@ -187,8 +126,16 @@ def _lists(nested: Any) -> bytes:
         if len(shape) == MAX_DIMENSIONS:
             raise Unfit(f"an array has at most {MAX_DIMENSIONS} dimensions")
         shape.append(lengths.pop())
-        level = [element for one in level for element in one]
+        level = [
+            element if isinstance(element, float) else _unwrapped(element)
+            for one in level
+            for element in one
+        ]
     return _array(shape, struct.pack(f"<{len(level)}d", *map(_element, level)))
+
+
+def _unwrapped(element: Any) -> Any:
+    return _values.plain(element) if family(element.__class__) in ("array", "arrow") else element
 
 
 def _array(shape: Sequence[int], doubles: bytes) -> bytes:
@@ -198,13 +145,46 @@ def _array(shape: Sequence[int], doubles: bytes) -> bytes:
 def _element(element: Any) -> float:
     if isinstance(element, float):
         return element
-    if element is None:
+    if is_null(element):
         return math.nan
-    if isinstance(element, bool) or not isinstance(element, numbers.Real):
+    if isinstance(element, bool) or not isinstance(element, (numbers.Real, Decimal)):
         raise unsupported(f"{describe(element)} in an array; pass floats or integers")
     # numpy would compare an integer as a float.
     number: Any = int(element) if isinstance(element, numbers.Integral) else element
     too_large = isinstance(number, int) and number.bit_length() > 1023
-    if too_large or (float(number) != number and not math.isnan(number)):
+    if too_large or float(number) != number:
         raise Unfit(f"DOUBLE would round {describe(element)} in the array; convert it to float")
     return float(number)
+
+
+_PACKERS: dict[str | None, Packer] = {
+    None: _other,
+    "null": lambda value: _NULL if value is None else _MISSING,
+    "text": _text,
+    "boolean": lambda value: _integer(b"b", bool(value)),
+    "integer": lambda value: _integer(b"l", as_long(value)),
+    "float": lambda value: _float(b"d", value if isinstance(value, float) else _values.plain(value)),
+    "decimal": _decimal,
+    "time": _time,
+    "binary": _binary,
+    "uuid": lambda value: struct.pack("<cQQ", b"u", *divmod(value.int, 1 << 64)),
+    "ipv4": lambda value: _integer(b"i", int(value)),
+    "array": _lists,
+    "arrow": _wrapped,
+}
+
+_QUICK_TIMES: dict[type, Packer] = {
+    Micros: lambda value: _integer(b"t", value.value),
+    Nanos: lambda value: _integer(b"n", value.value),
+    datetime: lambda value: _integer(b"t", _values.micros_of(value)),
+}
+quick_time = _QUICK_TIMES.get
+"""As :data:`quick_column`, for ``at``."""
+quick_column = {
+    float: partial(_float, b"d"),
+    int: partial(_integer, b"l"),
+    bool: partial(_integer, b"b"),
+    str: _text,
+    **_QUICK_TIMES,
+}.get
+"""Finds a shortcut for a usual class. It may raise ``struct.error`` for a value that :func:`column` explains."""

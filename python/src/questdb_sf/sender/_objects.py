@@ -6,22 +6,22 @@ after a date, and reads a number beside a time as a time. So it only gets values
 
 from __future__ import annotations
 
-import uuid
+import ipaddress
 from collections.abc import Callable
 from contextlib import suppress
 from datetime import date
 from decimal import Decimal
-from functools import lru_cache
 from itertools import chain
 from typing import Any
 
 import pyarrow as pa
 
 from questdb_sf.errors import DataError, ErrorCode
-from questdb_sf.sender import _cells
-from questdb_sf.sender._cells import MAX_DIMENSIONS, Unfit, as_long, unsupported
+from questdb_sf.sender import _cells, _values
 from questdb_sf.sender._jvm import missing
-from questdb_sf.sender._rows import Micros, Nanos, describe
+from questdb_sf.sender._rows import describe
+from questdb_sf.sender._values import MAX_DIMENSIONS, Unfit, as_long, is_null, unsupported
+from questdb_sf.sender._write_args import Ipv4Texts
 
 try:
     import numpy as np
@@ -29,24 +29,10 @@ except ImportError as _error:
     raise missing("numpy") from _error
 
 _NONE = type(None)
-_FAMILIES: dict[str, tuple[type, ...]] = {
-    "text": (str,),
-    "boolean": (bool, np.bool_),
-    "duration": (np.timedelta64,),  # numpy derives it from its integers
-    "integer": (int, np.integer),
-    "float": (float, np.floating),
-    "decimal": (Decimal,),
-    "time": (date, np.datetime64, Micros, Nanos),
-    "binary": (bytes, bytearray, memoryview),
-    "uuid": (uuid.UUID,),
-    "array": (list, tuple, np.ndarray),
-}
 _MIXTURES = ({"integer", "float"}, {"integer", "decimal"})
 # Beside texts, the only float that Arrow takes is NaN.
 _KEPT_BY_ARROW = ({str, float}, {bytes}, {bool}, {int, float}, {Decimal}, {date})
 _ARROW_ERRORS = (pa.ArrowException, OverflowError, TypeError, ValueError)
-_SECONDS_IN = {"W": 604_800, "D": 86_400, "h": 3_600, "m": 60, "s": 1}
-_PER_SECOND = {"ms": 10**3, "us": 10**6, "ns": 10**9, "ps": 10**12, "fs": 10**15, "as": 10**18}
 
 
 def exact_array(values: Any, table: str, column: Any) -> Any:
@@ -71,24 +57,11 @@ def _kept_by_arrow(values: Any) -> bool:
     return False
 
 
-@lru_cache(maxsize=256)
-def _family(kind: Any) -> str | None:
-    return next((name for name, bases in _FAMILIES.items() if issubclass(kind, bases)), None)
-
-
-def _is_null(value: Any) -> bool:
-    if isinstance(value, (float, date, np.floating, np.datetime64)):
-        return _cells.is_nan(value)
-    if isinstance(value, Decimal):
-        return value.is_nan()
-    return value is None or type(value).__name__ == "NAType"
-
-
 class _Objects:
     """A column that must be judged value by value."""
 
     def __init__(self, values: Any, table: str, column: Any) -> None:
-        self._values = [None if _is_null(value) else value for value in values]
+        self._values = [None if is_null(value) else value for value in values]
         self._column = column
         self._place = f"table '{table}', column '{column}'"
         self._examples: dict[str, Any] = {}  # the first value of each family, in arrays too
@@ -98,6 +71,9 @@ class _Objects:
         plain = self._each(self._plain, self._values)
         if "time" in self._examples:
             return self._times(plain)
+        if "ipv4" in self._examples:
+            self._each(self._refuse_array, plain)
+            return Ipv4Texts().wrap_array(pa.array(plain, pa.string()))
         if all(one is None or isinstance(one, (np.number, pa.Scalar)) for one in self._values):
             # Such values keep their own type, if that holds them all.
             with suppress(*_ARROW_ERRORS):
@@ -128,35 +104,25 @@ class _Objects:
 
     def _plain(self, value: Any, depth: int = 0) -> Any:
         """The value in Python's own types; a time in nanoseconds."""
-        if isinstance(value, pa.Scalar):
-            value = value.as_py()
-            if value is None:
-                return None
-        family = _family(value.__class__)
-        if family in (None, "duration") or (depth and family == "time"):
+        value = _values.plain(value)
+        if is_null(value):
+            return None
+        family = _values.family(value.__class__)
+        if family is None or (depth and family in ("time", "ipv4")):
             raise unsupported(
                 f"{describe(value)} is not supported; convert it, or leave the column out"
             )
-        if family != "time" and isinstance(value, (np.generic, np.ndarray)):
-            _cells.check_numpy(
-                value
-                if isinstance(value, np.ma.MaskedArray) and value.mask.any()
-                else np.asarray(value)
-            )
-            if value.dtype.kind in "mMV":
-                raise unsupported(
-                    f"an array of {value.dtype}; QuestDB stores only arrays of numbers"
-                )
-            return self._plain(value.tolist(), depth)
         if family == "array":
             if depth == MAX_DIMENSIONS:
                 raise Unfit(f"an array has at most {MAX_DIMENSIONS} dimensions")
-            return [None if _is_null(one) else self._plain(one, depth + 1) for one in value]
+            return [None if is_null(one) else self._plain(one, depth + 1) for one in value]
         if family not in self._examples:
-            self._admit(str(family), value)
+            self._admit(family, value)
         if family in ("text", "decimal"):
             _cells.column(value)  # refuses half a surrogate pair, and infinity
-        return _nanos(value) if family == "time" else value
+        if family == "ipv4":
+            return str(ipaddress.IPv4Address(int(value)))  # an interface would add its mask
+        return _values.nanos_of(value) if family == "time" else value
 
     def _admit(self, family: str, value: Any) -> None:
         for other, example in self._examples.items():
@@ -186,7 +152,9 @@ class _Objects:
     def _times(self, nanos: list[Any]) -> Any:
         """Microseconds, unless a value needs nanoseconds or its type says so."""
         self._each(self._refuse_array, nanos)
-        fine = any(one and one % 1_000 for one in nanos) or all(map(_in_nanos, self._values))
+        fine = any(one and one % 1_000 for one in nanos) or all(
+            one is None or _values.in_nanos(one) for one in self._values
+        )
         step, name = (1, "TIMESTAMP_NS") if fine else (1_000, "TIMESTAMP")
 
         def ticks(time: int) -> int:
@@ -202,27 +170,3 @@ class _Objects:
     def _refuse_array(self, value: Any) -> None:
         if isinstance(value, list):
             self._admit("array", value)
-
-
-def _in_nanos(value: Any) -> bool:
-    return value is None or isinstance(value, Nanos) or getattr(value, "dtype", "") == "M8[ns]"
-
-
-def _nanos(value: Any) -> int:
-    if isinstance(value, (Micros, Nanos)):
-        return as_long(value.value) * (1 if isinstance(value, Nanos) else 1_000)
-    if hasattr(value, "asm8"):  # pandas.Timestamp
-        with suppress(OverflowError):
-            return int(value.value)
-        value = value.asm8
-    if isinstance(value, date):
-        return _cells.micros_of(value) * 1_000
-    unit, step = np.datetime_data(value.dtype)
-    if unit in ("Y", "M"):
-        return _nanos(value.astype("M8[D]"))
-    # In Python's integers, since numpy's casts overflow silently.
-    scaled = int(value.astype("int64")) * step * _SECONDS_IN.get(unit, 1) * 10**9
-    nanos, rest = divmod(scaled, _PER_SECOND.get(unit, 1))
-    if rest:
-        raise Unfit(f"{describe(value)} is finer than nanoseconds; round it")
-    return int(nanos)

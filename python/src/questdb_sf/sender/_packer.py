@@ -3,12 +3,14 @@
 Any row can be packed cell by cell, and only that way raises errors. But Python's loop over the cells costs more than
 all the rest of ``row()``. So a shape of row that keeps coming gets a *template*: a generated function that checks the
 types and packs all values with one ``struct``. It declines a row that it is not sure about.
+
+Rows whose fields vary may never repeat a shape. So what can be known of a name is kept by name, and a new shape is cheap.
 """
 
 from __future__ import annotations
 
 import struct
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime, timezone
 from time import monotonic
 from typing import Any, NamedTuple
@@ -16,14 +18,17 @@ from zoneinfo import ZoneInfo
 
 from questdb_sf._text.times import EPOCH
 from questdb_sf.errors import DataError
-from questdb_sf.sender import _cells
+from questdb_sf.sender import _cells, _values
+from questdb_sf.sender._cells import column, designated, quick_column, quick_time, symbol
 from questdb_sf.sender._jvm import Jvm
-from questdb_sf.sender._rows import Micros, Nanos, check_columns, check_table
+from questdb_sf.sender._rows import Micros, Nanos, check_columns, check_table, fold
 
 ROWS_PER_TEMPLATE = 200
 """A shape gets a template, or a more general one, after so many rows went cell by cell."""
 _MAX_NAMES = 1 << 16
 _GENERATION_SECONDS = 10
+_SHARED_BYTES = 1 << 13
+_count = struct.Struct("<i").pack
 
 Values = Mapping[str, Any]
 Template = Callable[[str, Values, Values, Any], bool]
@@ -100,15 +105,12 @@ def _epoch_for(at: Any) -> datetime:
 
 
 class _Shape:
-    """The checked names of a table and of a row's columns."""
+    """A table and the names of a row's columns, which are checked."""
 
-    def __init__(self, names: tuple[str, ...]) -> None:
-        texts = [struct.pack("<i", len(utf8)) + utf8 for utf8 in map(str.encode, names)]
-        self.names = names
-        self.packed = struct.pack("<i", len(names)) + b"".join(texts)
-        self.slow_rows = 0
-        self.slots: list[_Slot] = []
-        self.template: Template = _decline
+    slow_rows = 0
+    slots: Sequence[_Slot] = ()
+    template: Template = staticmethod(_decline)
+    packed: bytes
 
 
 class RowPacker:
@@ -117,8 +119,14 @@ class RowPacker:
     def __init__(self, jvm: Jvm, sender: Any) -> None:
         self._jvm = jvm
         self._engine = jvm.packed_rows(sender)
+        # Passing bytes to Java triples the cost of a call, so both sides see this memory.
+        self._memory = bytearray(_SHARED_BYTES)
+        self._add_from_memory = self._engine.shared(jvm.direct(self._memory)).add
+        self._busy = False  # guards the memory against a row from a signal handler
         self._shapes: dict[tuple[str, ...], _Shape] = {}
         self._older: dict[tuple[str, ...], _Shape] = {}
+        self._packed: dict[str, bytes] = {}  # these two by checked name
+        self._folded: dict[str, str] = {}
         self._names = 0
         self._began = monotonic()
         self.like_last: Template = _decline
@@ -133,48 +141,85 @@ class RowPacker:
         symbols, columns = dict(symbols), dict(columns)
         names = (table, *symbols, *columns)
         shape = self._shapes.get(names) or self._enter(names, symbols, columns)
-        if shape.template(table, symbols, columns, at):
+        if shape.slots and shape.template(table, symbols, columns, at):
             self.like_last = shape.template
             return
         self.like_last = _decline
-        self._add_by_cell(shape, symbols, columns, at)
+        try:
+            row = b"".join(
+                [
+                    shape.packed,
+                    *map(symbol, symbols.values()),
+                    *[quick_column(type(value), column)(value) for value in columns.values()],
+                    quick_time(type(at), designated)(at),
+                ]
+            )
+        except (_values.Unfit, struct.error, TypeError):
+            row = b""
+        self._pass(row or self._by_cell(names, shape, symbols, columns, at))
         shape.slow_rows += 1
         if shape.slow_rows % ROWS_PER_TEMPLATE == 0:
-            self._learn(shape, symbols, columns, at)
+            self._learn(names, shape, symbols, columns, at)
+
+    def _pass(self, row: bytes) -> None:
+        size = len(row)
+        if self._busy or size + 4 > _SHARED_BYTES:
+            self._engine.add(row)
+            return
+        try:
+            self._busy = True
+            self._memory[: size + 4] = _count(size) + row
+            self._add_from_memory()
+        finally:
+            self._busy = False
 
     def _enter(self, names: tuple[str, ...], symbols: Values, columns: Values) -> _Shape:
         """Adds a shape to this generation. Those that no row had for a whole generation are forgotten."""
         shape = self._older.pop(names, None)
         if shape is None:
-            check_table(names[0])
-            check_columns(names[0], symbols, columns)
-            shape = _Shape(names)
             if self._names > _MAX_NAMES or monotonic() - self._began > _GENERATION_SECONDS:
                 self._older, self._shapes, self._names = self._shapes, {}, 0
+                self._packed, self._folded = {}, {}
                 self._began = monotonic()
+            shape = _Shape()
+            shape.packed = self._checked(names, symbols, columns)
         self._names += len(names)
         self._shapes[names] = shape
         return shape
 
-    def _add_by_cell(self, shape: _Shape, symbols: Values, columns: Values, at: Any) -> None:
+    def _checked(self, names: tuple[str, ...], symbols: Values, columns: Values) -> bytes:
+        """Packs the names of a row, or raises."""
+        packed, folded = self._packed, self._folded
+        distinct = {*map(folded.get, names[1:])}
+        if len(distinct) < len(names) - 1 or None in distinct or names[0] not in packed:
+            check_table(names[0])
+            check_columns(names[0], symbols, columns)
+            for name in names:
+                utf8 = name.encode()
+                packed[name] = _count(len(utf8)) + utf8
+                folded[name] = fold(name)
+        return _count(len(names)) + b"".join(map(packed.__getitem__, names))
+
+    def _by_cell(
+        self, names: tuple[str, ...], shape: _Shape, symbols: Values, columns: Values, at: Any
+    ) -> bytes:
+        """Packs a row without shortcuts, to find the place of its fault."""
         parts = [shape.packed]
         try:
             for value in symbols.values():
-                parts.append(_cells.symbol(value))
+                parts.append(symbol(value))
             for value in columns.values():
-                parts.append(_cells.column(value))
-            parts.append(_cells.designated(at))
-        except _cells.Unfit as unfit:
-            table, *names = shape.names
-            place = [*(f"column '{name}'" for name in names), "designated timestamp"][
-                len(parts) - 1
-            ]
+                parts.append(column(value))
+            parts.append(designated(at))
+        except _values.Unfit as unfit:
+            places = [*(f"column '{name}'" for name in names[1:]), "designated timestamp"]
             # The engine discards this unfinished row, but may find an earlier fault in it.
             self._engine.add(b"".join(parts))
-            raise DataError(unfit.code, f"table '{table}', {place}: {unfit}") from unfit.__cause__
-        self._engine.add(b"".join(parts))
+            message = f"table '{names[0]}', {places[len(parts) - 1]}: {unfit}"
+            raise DataError(unfit.code, message) from unfit.__cause__
+        return b"".join(parts)
 
-    def _learn(self, shape: _Shape, symbols: Values, columns: Values, at: Any) -> None:
+    def _learn(self, names: tuple[str, ...], shape: _Shape, symbols: Values, columns: Values, at: Any) -> None:
         """Makes a template for rows like this one. A cell whose type has changed takes any type from now on."""
         roles = ["symbol"] * len(symbols) + ["column"] * len(columns) + ["designated"]
         slots = []
@@ -195,13 +240,13 @@ class RowPacker:
             arguments=", ".join(slot.argument.replace("$", v) for v, slot in named.items()),
         )
         layout = struct.Struct("<" + "".join(slot.format for slot in slots))
-        # Passing bytes to Java triples the cost of a call, so both sides see this memory.
         memory = bytearray(layout.size)
         letters = "".join(slot.letter for slot in slots).encode()
         reader = self._engine.template(shape.packed, letters, self._jvm.direct(memory))
         scope = dict(
             vars(_cells),
-            names=[*shape.names],
+            NAIVE_EPOCH=_values.NAIVE_EPOCH,
+            names=[*names],
             pack=layout.pack_into,
             memory=memory,
             add=reader.add,

@@ -68,11 +68,16 @@ def check_columns(table: str, symbols: Any, columns: Any) -> None:
         )
 
 
+def fold(name: str) -> str:
+    """A name as QuestDB compares it, which folds case character by character."""
+    return name.lower() if name.isascii() else "".join(c.lower()[:1] for c in name)
+
+
 def find_duplicate(names: Iterable[str]) -> tuple[str, str] | None:
-    """Returns the first two names that mean the same column. QuestDB folds case character by character."""
+    """Returns the first two names that mean the same column."""
     seen: dict[str, str] = {}
     for name in names:
-        folded = name.lower() if name.isascii() else "".join(c.lower()[:1] for c in name)
+        folded = fold(name)
         if folded in seen:
             return seen[folded], name
         seen[folded] = name

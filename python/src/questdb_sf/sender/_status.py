@@ -52,7 +52,7 @@ class Counters:
     :param frames_acked: frames acknowledged
     :param frames_replayed: frames sent again
     :param frames_dropped: frames dropped after a refusal
-    :param rows_dropped: rows dropped instead of delivered
+    :param rows_dropped: rows dropped instead of delivered, and rows that their table's TTL discards
     :param reconnect_attempts: attempts to reconnect, including failed ones
     :param reconnects_succeeded: connections made after one was lost
     :param server_errors: refusals by the server

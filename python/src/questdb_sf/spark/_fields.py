@@ -540,7 +540,7 @@ class MetricFields:
     """Times that a task waited because sf_max_total_bytes or the disk was full. (stalls)"""
 
     rows_dropped: int = 0
-    """Rows that went to dead_letter_dir instead of the table. (rows)"""
+    """Rows that went to dead_letter_dir, or that the TTL of their table discarded. (rows)"""
 
     tombstones_skipped: int = 0
     """Rows that were skipped because their message in json_column was null. (rows)"""

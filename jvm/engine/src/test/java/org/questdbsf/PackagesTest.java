@@ -55,8 +55,8 @@ class PackagesTest {
       deliver        ack config error convert metadata net net.sql net.ws qwp qwp.encode qwp.frame reject replay runtime slot.dir slot.log slot.recovery status table target
       orphan         config deliver error convert net net.sql reject runtime slot.dir slot.io slot.log slot.recovery status table target
       sender         config deliver error convert metadata net.sql orphan qwp qwp.encode qwp.frame reject replay runtime status table target
-      arrow          error convert qwp qwp.encode sender status
-      deadletter     config deliver error convert metadata net net.sql qwp qwp.encode reject sender status table
+      arrow          error convert qwp qwp.encode sender status table
+      deadletter     config deliver error convert metadata net net.sql qwp qwp.encode reject runtime sender status table
       command        check config convert deadletter deliver error net net.sql orphan reject runtime slot.dir slot.io slot.log slot.recovery status table target
       """;
 

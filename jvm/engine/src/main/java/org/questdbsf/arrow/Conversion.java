@@ -6,8 +6,12 @@ import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.table.ColumnRules;
 
-/** A request to store an Arrow column as a QuestDB type other than that of its Arrow layout. */
+/**
+ * A request to store an Arrow column as a QuestDB type other than that of its Arrow layout. The
+ * result then meets the rules of the table's column, as any other block does.
+ */
 public final class Conversion {
   final ColumnConverter converter;
   private final String label;
@@ -33,8 +37,8 @@ public final class Conversion {
       throw unsupported(type + " needs a precision and a scale here, as in DECIMAL(18,3)");
     }
     this.converter =
-        new ColumnConverter(
-            "", target, hasUnit ? ConversionRules.PLAIN.withUnit(unit) : ConversionRules.PLAIN);
+        ColumnRules.of("", target)
+            .converter("", hasUnit ? ConversionRules.PLAIN.withUnit(unit) : ConversionRules.PLAIN);
   }
 
   /** Throws TYPE_UNSUPPORTED if no value of this kind can be converted. */

@@ -79,6 +79,7 @@ public final class DrainCommand {
   private long acked = -1;
   private long published = -1;
   private long rowsDropped;
+  private long rowsExpired;
 
   private DrainCommand(
       Path slot,
@@ -163,8 +164,12 @@ public final class DrainCommand {
         progress.println("to set aside the rows that do not fit, add " + DEAD_LETTERS);
       }
     }
-    if (rowsDropped > 0) {
-      progress.println(rowsDropped + " rows went to " + slot.resolveSibling(".rejected"));
+    if (rowsExpired > 0) {
+      progress.println(rowsExpired + " rows were too old for their table's TTL, and are lost");
+    }
+    if (rowsDropped > rowsExpired) {
+      progress.println(
+          (rowsDropped - rowsExpired) + " rows went to " + slot.resolveSibling(".rejected"));
     }
     result.println(json(error));
     return status;
@@ -199,6 +204,7 @@ public final class DrainCommand {
     } finally {
       drainer.close();
       rowsDropped = drainer.delivery().counters().rowsDropped();
+      rowsExpired = drainer.delivery().counters().rowsExpired.sum();
     }
     progress.println("drained: " + count());
   }

@@ -402,10 +402,13 @@ public final class ColumnConverter {
 
   /** Writes row-major elements; NaN is a null element. */
   public void putArray(double[] flat, int[] shape, ColumnBuffer out) {
-    if (kind != ValueKind.ARRAY || shape.length != target.precision()) {
+    // An empty list does not show how deep its elements would be nested.
+    boolean open = shape.length > 0 && shape[shape.length - 1] == 0;
+    int lacking = target.precision() - shape.length;
+    if (kind != ValueKind.ARRAY || lacking < 0 || lacking > 0 && !open) {
       throw doesNotFit("of shape " + Arrays.toString(shape));
     }
-    out.putDoubleArray(flat, shape);
+    out.putDoubleArray(flat, lacking == 0 ? shape : Arrays.copyOf(shape, target.precision()));
   }
 
   /** The last resort of every kind that has a text form. */

@@ -6,17 +6,20 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.questdbsf.convert.ColumnConverter;
-import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.error.SfException;
-import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.qwp.Names;
+import org.questdbsf.metadata.TableState;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.runtime.Clock;
+import org.questdbsf.table.ColumnRules;
 import org.questdbsf.table.RecordedCast;
+import org.questdbsf.table.RetentionFloor;
+import org.questdbsf.table.TableRules;
 
 /** Encodes dead letters for one table, in the column types that the server now reports for it. */
 final class LiveTable {
@@ -27,16 +30,18 @@ final class LiveTable {
   private record ConverterKey(String field, String column, ConversionRules rules) {}
 
   private final TableDescription facts;
-  private final Map<String, RecordedType> recorded;
+  private final TableRules table;
+  private final RetentionFloor floor;
+  private final Clock clock;
   private final String designated;
-  private final Map<String, String> columnsByFoldedName = new HashMap<>();
   private final Map<ConverterKey, ColumnConverter> converters = new HashMap<>();
 
-  LiveTable(TableDescription facts, Map<String, RecordedType> recorded) {
-    this.recorded = recorded;
-    this.facts = facts;
+  LiveTable(TableState state, RetentionFloor floor, Clock clock) {
+    this.facts = state.table();
+    this.table = new TableRules(state);
+    this.floor = floor;
+    this.clock = clock;
     this.designated = facts.designated().orElse(null);
-    facts.columns().keySet().forEach(name -> columnsByFoldedName.put(Names.fold(name), name));
   }
 
   String name() {
@@ -52,7 +57,7 @@ final class LiveTable {
   private String column(String field, Letter letter) {
     return field.equalsIgnoreCase(letter.timestamp())
         ? designated
-        : columnsByFoldedName.get(Names.fold(field));
+        : field.isEmpty() ? null : table.nameOf(field);
   }
 
   /**
@@ -87,6 +92,20 @@ final class LiveTable {
     if (!given.contains(designated) && (letter.timestamp() != null || !letter.recordsOptions())) {
       throw invalid("the row lacks the designated timestamp; add " + designated + " to the row");
     }
+    if (given.contains(designated)) {
+      long micros = block.designated(block.designatedType()).microsAt(block.rows());
+      table.checkTime(micros, keptFrom());
+      floor.observe(micros);
+    }
+  }
+
+  /** Whether the TTL keeps all rows of a block, now that the newer ones have raised its floor. */
+  boolean keeps(TableBlock block) {
+    return block.oldestMicros(0, block.rows()) >= keptFrom();
+  }
+
+  private long keptFrom() {
+    return floor.keptFrom(TimeUnit.MILLISECONDS.toMicros(clock.epochMillis()), facts.partitionBy());
   }
 
   private void put(Letter letter, String field, String column, TableBlock block) {
@@ -106,22 +125,23 @@ final class LiveTable {
     QwpType type =
         converter.target().type() == QwpType.SYMBOL ? QwpType.VARCHAR : converter.target().type();
     ColumnBuffer out = isTime ? block.designated(type) : block.column(column, type);
-    RecordedCast cast =
-        letter.session() == null || !recorded.containsKey(column) || !converter.target().isTime()
-            ? null
-            : new RecordedCast(recorded.get(column), letter.session());
+    ColumnRules rules = table.column(column);
+    RecordedCast cast = rules.cast(letter.session());
     new JsonValues(converter, out, letter.zone(), cast).put(value, letter.types().get(field));
+    if (rules.holdsDays() && out.hasValue()) {
+      rules.checkDay(out.microsAt(block.rows()));
+    }
   }
 
   private ColumnConverter converter(ConverterKey key) {
-    String type = facts.columns().get(key.column());
-    ColumnType target =
-        ColumnType.find(type).orElseThrow(() -> invalid("rows cannot carry the type " + type));
+    ColumnRules column = table.column(key.column());
+    if (column == null) {
+      throw invalid("rows cannot carry the type " + table.typeOf(key.column()));
+    }
     ConversionRules rules = key.rules();
     if (key.column().equals(designated)) { // no rule may make it null
       rules = ConversionRules.STRICT.withUnit(rules.unitOf(key.field()));
     }
-    return new ColumnConverter(
-        key.field(), target, rules, RecordedCast.lengthOf(recorded.get(key.column())));
+    return column.converter(key.field(), rules);
   }
 }

@@ -14,7 +14,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedTypes;
-import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -106,7 +106,7 @@ public final class RowReplay implements AutoCloseable {
       TableCheck check = new TableCheck(sql);
       check.require(TableSpec.builder(name).build());
       try {
-        check.admit(endpoint);
+        check.admitAsOfRun(endpoint, true); // letters may be old
       } catch (AdmissionDenied denied) {
         error = denied.error();
         if (error.code() == ErrorCode.TABLE_MISSING) {
@@ -115,10 +115,12 @@ public final class RowReplay implements AutoCloseable {
         continue;
       }
       if (check.facts(name).isPresent()) {
-        TableDescription facts = check.facts(name).get();
+        TableState state = check.known().get(name);
         try {
           return new LiveTable(
-              facts, RecordedTypes.forWrite(sql, endpoint, check.known().get(name)));
+              state.with(RecordedTypes.forWrite(sql, endpoint, state)),
+              check.retentionFloor(name),
+              sql.context().clock());
         } catch (SqlFailure e) {
           String why = "the types of table %s cannot be read: %s".formatted(name, e.describe());
           error = new SfException(ErrorCode.CONNECT_FAILED, why, e);
@@ -142,6 +144,10 @@ public final class RowReplay implements AutoCloseable {
         if (add(letter, table, block)) {
           fitting.add(letter);
         }
+      }
+      if (!table.keeps(block)) {
+        send(name, fitting);
+        return;
       }
     } catch (SfException e) {
       refuse(letters, e.detail());

@@ -340,7 +340,11 @@ public final class Delivery implements AutoCloseable {
 
   /** Dropped frames do not fail the wait for acknowledgements, so they are reported here. */
   private void warnOfDropped() {
-    long rows = context.counters().rowsDropped();
+    long expired = context.counters().rowsExpired.sum();
+    if (expired > 0) {
+      LOG.warn("sender '{}': closed; rows discarded by a TTL: {}", context.name(), expired);
+    }
+    long rows = context.counters().rowsDropped() - expired;
     if (rows > 0) {
       LOG.warn(
           "sender '{}': closed; rows refused and dropped: {}; {}",

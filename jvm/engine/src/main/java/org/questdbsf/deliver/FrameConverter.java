@@ -1,6 +1,8 @@
 package org.questdbsf.deliver;
 
 import java.io.IOException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -8,26 +10,37 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.questdbsf.config.Policy;
+import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ConvertedFrame;
 import org.questdbsf.deliver.SendLoopContext.Frames;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.frame.FramePeek;
 import org.questdbsf.qwp.frame.StoredFrame;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.Refusal.Retryability;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.status.TerminalFailure;
+import org.questdbsf.table.RetentionFloor;
 import org.questdbsf.table.SchemaMatch;
+import org.questdbsf.table.SchemaMatch.Expiry;
+import org.slf4j.Logger;
 
 /**
  * Converts each frame to its table's column types just before it is sent. The ring keeps the
  * original until the converted messages are acknowledged, so the conversion is repeated after a
- * crash. Rows that cannot be converted are dropped as a dead letter first, or halt the loop. Loop's
- * thread only.
+ * crash. Rows that cannot be converted are dropped as a dead letter first, or halt the loop.
+ *
+ * <p>Rows that a TTL discards become dead letters only if they were some, or if the write has asked
+ * for such. Others are sent and counted: they may have grown old while they waited, which must not
+ * halt the rows behind them. Loop's thread only.
  */
 final class FrameConverter {
+  private static final Logger LOG = EscapingLogger.of(FrameConverter.class);
   private static final int FAULTS_REPORTED = 5;
   private static final long DEAD_LETTER_PAUSE_MILLIS = 1000;
 
@@ -38,6 +51,13 @@ final class FrameConverter {
    */
   record Replacement(
       long fsn, String table, ConvertedFrame converted, List<byte[]> messages, boolean halts) {
+    /** Stands for a frame that must be converted again, after a lookup. */
+    static final Replacement PREMATURE = new Replacement(-1, null, null, List.of(), true);
+
+    boolean isPremature() {
+      return converted == null;
+    }
+
     /** Whether all earlier frames must be acknowledged first. */
     boolean goesAlone() {
       return halts || messages.size() > 1;
@@ -51,6 +71,11 @@ final class FrameConverter {
   private final FramePeek peek = new FramePeek();
   private final Map<String, Taken> taken = new HashMap<>();
 
+  /** The types that this connection's frames have given to new columns, by folded table name. */
+  private final Map<String, Map<String, ColumnType>> added = new HashMap<>();
+
+  private Expiry expiry = Expiry.NONE; // of the last frame, if such rows are sent
+
   /** The rows already dropped from each unacknowledged frame, which may be sent again. */
   private final NavigableMap<Long, BitSet> dropped = new TreeMap<>();
 
@@ -61,19 +86,24 @@ final class FrameConverter {
   /** Forgets the tables of the last connection. */
   void begin() {
     taken.clear();
+    added.clear();
   }
 
   /** Returns null if the frame is to be sent as it is. The bytes must outlive the result. */
   Replacement convert(long fsn, byte[] bytes, int offset, int length, AdmittedConnection admitted) {
+    expiry = Expiry.NONE;
     peek.read(bytes, offset, length);
     String table = peek.table();
     SchemaMatch match = table == null ? null : admitted.watch().match(table);
     if (match == null || peek.rows() == 0) {
       return null;
     }
-    boolean writable =
-        Math.max(0, admitted.watch().oldestMicros(table)) >= match.readOnly().writableFrom();
-    if (writable && isTaken(taken.get(table), match, bytes, offset + length)) {
+    long oldest = Math.max(0, admitted.watch().oldestMicros(table));
+    RetentionFloor floor = admitted.watch().floor(table);
+    long now = TimeUnit.MILLISECONDS.toMicros(context.clock().epochMillis());
+    boolean ages = floor != null && floor.concerns(oldest, now);
+    boolean anyTime = !ages && oldest >= match.readOnly().writableFrom();
+    if (anyTime && isTaken(taken.get(table), match, bytes, offset + length)) {
       return null;
     }
     StoredFrame frame =
@@ -81,12 +111,27 @@ final class FrameConverter {
     if (frame == null) {
       return null; // another client's frame: the server checks it
     }
-    if (match.takesAnyLike(frame) && (writable || match.takesTimes(frame))) {
+    Map<String, ColumnType> newColumns = match.newColumns(frame);
+    if (!newColumns.isEmpty() && !addsAlike(fsn, table, newColumns, admitted)) {
+      return Replacement.PREMATURE;
+    }
+    boolean refusesOld = match.isReplay() || keepsLetters(match);
+    long keptFrom =
+        ages && refusesOld
+            ? match.expiry(frame, new BitSet(), floor, now).keptFrom()
+            : RetentionFloor.NONE;
+    ConvertedFrame converted = null;
+    if (!match.takesAnyLike(frame) || !anyTime && !match.takesTimes(frame, keptFrom)) {
+      converted = match.convert(frame, keptFrom).orElse(null);
+    } else if (newColumns.values().stream().allMatch(type -> type.precision() == 0)) {
+      // The schema of a frame does not show scales and dimensions.
       taken.put(
           table, new Taken(match, Arrays.copyOfRange(bytes, peek.schemaAt(), frame.dataAt())));
-      return null;
     }
-    ConvertedFrame converted = match.convert(frame).orElse(null);
+    if (ages && !refusesOld) {
+      expiry =
+          match.expiry(frame, converted == null ? new BitSet() : converted.refused(), floor, now);
+    }
     if (converted == null) {
       return null;
     }
@@ -95,6 +140,48 @@ final class FrameConverter {
         converted.messages(cap == 0 ? Math.max(length, context.sizeLimit().limit()) : cap);
     return new Replacement(
         fsn, table, converted, messages, !converted.faults().isEmpty() && !drops(match));
+  }
+
+  /**
+   * Whether a frame gives new columns the types that earlier frames have. If not, the server would
+   * force its values into those, so it waits until a lookup can show the columns.
+   */
+  private boolean addsAlike(
+      long fsn, String table, Map<String, ColumnType> columns, AdmittedConnection admitted) {
+    Map<String, ColumnType> before =
+        added.computeIfAbsent(Names.fold(table), key -> new HashMap<>());
+    if (columns.entrySet().stream()
+        .allMatch(
+            one -> before.getOrDefault(one.getKey(), one.getValue()).equals(one.getValue()))) {
+      before.putAll(columns);
+      return true;
+    }
+    if (fsn <= context.head()) {
+      before.clear();
+      taken.clear();
+      admitted.watch().outdate(table);
+    }
+    return false;
+  }
+
+  /** Counts the rows of the last frame that a TTL discards. Call it once for each frame. */
+  void countExpired() {
+    if (expiry.rows() == 0) {
+      return;
+    }
+    context.counters().rowsDropped.add(expiry.rows());
+    context.counters().rowsExpired.add(expiry.rows());
+    List<String> subject = List.of(context.name(), peek.table());
+    if (context.engine().warnOnce().isFirst(FrameConverter.class, subject)) {
+      LOG.warn(
+          "sender '{}': {} rows for table '{}' are older than its TTL allows ({}), so the server"
+              + " discards them. The counter rows_dropped counts these and later ones. Filter such"
+              + " rows, or raise the TTL.",
+          context.name(),
+          expiry.rows(),
+          peek.table(),
+          Instant.EPOCH.plus(expiry.keptFrom(), ChronoUnit.MICROS));
+    }
   }
 
   /** Returns a self-contained frame with the casts that its times still lack. */
@@ -117,8 +204,12 @@ final class FrameConverter {
     return Arrays.equals(bytes, peek.schemaAt(), to, last.schema, 0, last.schema.length);
   }
 
+  private boolean keepsLetters(SchemaMatch match) {
+    return match.rules().dropsRows() && context.deadLetters() != null;
+  }
+
   private boolean drops(SchemaMatch match) {
-    return (match.rules().dropsRows() && context.deadLetters() != null)
+    return keepsLetters(match)
         || context.errorPolicy().of(Category.SCHEMA_MISMATCH, Retryability.PERMANENT)
             == Policy.DROP;
   }

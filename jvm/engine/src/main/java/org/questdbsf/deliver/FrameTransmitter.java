@@ -358,6 +358,9 @@ final class FrameTransmitter {
         alone = fsn;
         return;
       }
+      if (replacement != null && replacement.isPremature()) {
+        return;
+      }
       audit.next(message.array(), offset, length);
       if (audit.shouldWait() && admitted.watch().release().isEmpty()
           || undecided.needsSingleOks() && audit.wouldShareOk()) {
@@ -395,6 +398,7 @@ final class FrameTransmitter {
       context.counters().rowsReplayed.add(peek.rows());
     } else {
       highestSent = fsn;
+      converter.countExpired();
     }
     long now = clock.nanoTime();
     keepalive.sent(now);

@@ -35,6 +35,11 @@ public record TableState(
     return this;
   }
 
+  /** Whether the server has a record of types, and this state does not tell what that says. */
+  public boolean lacksRecord() {
+    return recorded == null && table != null && table.besideRecord();
+  }
+
   /** Returns a copy with these recorded types. */
   public TableState with(Map<String, RecordedType> types) {
     return new TableState(table, types, readOnly, newestMicros, settled, failure);

@@ -5,8 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.UUID;
 import org.questdbsf.qwp.QwpType;
 
@@ -30,8 +31,8 @@ public final class PackedRows {
   }
 
   /**
-   * Adds the row, or throws as {@link Row} does and leaves no row open. A row that ends early is
-   * checked as far as it goes, and discarded.
+   * Adds the row, or throws as {@link CellRows} does and leaves no row open. A row that ends early
+   * is checked as far as it goes, and discarded.
    */
   public void add(byte[] packed) throws InterruptedException {
     ByteBuffer in = wrap(packed);
@@ -72,25 +73,50 @@ public final class PackedRows {
     }
   }
 
-  private void read(String[] names, byte[] letters, ByteBuffer in) throws InterruptedException {
-    try {
-      Row row = sender.table(names[0]);
-      for (int i = 0; i < names.length && in.hasRemaining(); i++) {
-        int start = in.position();
-        byte letter = letters == null ? in.get() : letters[i];
-        byte type = letter == '*' ? in.get() : letter;
-        if (i + 1 < names.length) {
-          put(row, names[i + 1], type, in);
-        } else {
-          end(row, type, in);
-        }
-        if (letter == '*' || letter == 'S' || letter == 'V') {
-          in.position(start + PADDED_BYTES);
-        }
-      }
-    } finally {
-      sender.cancelRow();
+  /**
+   * Prepares for rows of any layout.
+   *
+   * @param memory where the caller puts the length of each row in four bytes, and then the row
+   */
+  public Shared shared(ByteBuffer memory) {
+    return new Shared(memory);
+  }
+
+  /** See {@link #shared}. */
+  public final class Shared {
+    private final ByteBuffer memory;
+
+    private Shared(ByteBuffer memory) {
+      this.memory = memory.duplicate().order(ByteOrder.LITTLE_ENDIAN);
     }
+
+    /** As {@link PackedRows#add}, for the row that is in the memory now. */
+    public void add() throws InterruptedException {
+      byte[] packed = new byte[memory.getInt(0)];
+      memory.get(Integer.BYTES, packed);
+      PackedRows.this.add(packed);
+    }
+  }
+
+  private void read(String[] names, byte[] letters, ByteBuffer in) throws InterruptedException {
+    List<Cell> cells = new ArrayList<>(names.length);
+    boolean whole = false;
+    for (int i = 0; i < names.length && in.hasRemaining(); i++) {
+      int start = in.position();
+      byte letter = letters == null ? in.get() : letters[i];
+      byte type = letter == '*' ? in.get() : letter;
+      whole = i + 1 == names.length;
+      if (!whole) {
+        cells.add(cell(names[i + 1], type, in));
+      } else if (type != '-') {
+        Cell time = cell("", type, in);
+        cells.add(new Cell("", true, time.type(), time.bits(), null));
+      }
+      if (letter == '*' || letter == 'S' || letter == 'V') {
+        in.position(start + PADDED_BYTES);
+      }
+    }
+    sender.addRow(names[0], cells, whole);
   }
 
   private static ByteBuffer wrap(byte[] bytes) {
@@ -103,46 +129,39 @@ public final class PackedRows {
     return names;
   }
 
-  private static void put(Row row, String name, byte type, ByteBuffer in) {
-    switch (type) {
-      case '-' -> row.nullColumn(name);
+  private static Cell cell(String name, byte type, ByteBuffer in) {
+    return switch (type) {
+      case '-' -> Cell.of(name, null, null);
+      case '?' -> Cell.of(name, null, Cell.MISSING);
       case 's', 'v', 'S', 'V' -> {
         int length = type == 's' || type == 'v' ? in.getInt() : in.get() & 0xFF;
         QwpType wire = type == 's' || type == 'S' ? QwpType.SYMBOL : QwpType.VARCHAR;
-        row.utf8(name, wire, in.array(), in.position(), length);
-        in.position(in.position() + length);
+        int at = in.position();
+        in.position(at + length);
+        yield Cell.of(name, wire, new Cell.Span(in.array(), at, length));
       }
-      case 'b' -> row.boolColumn(name, in.getLong() != 0);
-      case 'l' -> row.longColumn(name, in.getLong());
-      case 'd' -> row.doubleColumn(name, in.getDouble());
-      case 't', 'T' -> row.timestampColumn(name, micros(type, in), ChronoUnit.MICROS);
-      case 'n' -> row.timestampColumn(name, in.getLong(), ChronoUnit.NANOS);
-      case 'e' -> row.decimalColumn(name, new BigDecimal(text(in)));
-      case 'u' -> row.uuidColumn(name, new UUID(in.getLong(), in.getLong()));
-      case 'i' -> row.ipv4Column(name, in.getLong());
+      case 'b' -> Cell.of(name, QwpType.BOOLEAN, in.getLong());
+      case 'l' -> Cell.of(name, QwpType.LONG, in.getLong());
+      case 'd' -> Cell.of(name, QwpType.DOUBLE, in.getLong());
+      case 't', 'T' -> Cell.of(name, QwpType.TIMESTAMP, micros(type, in));
+      case 'n' -> Cell.of(name, QwpType.TIMESTAMP_NANOS, in.getLong());
+      case 'e' -> Cell.of(name, QwpType.DECIMAL256, new BigDecimal(text(in)));
+      case 'u' -> Cell.of(name, QwpType.UUID, new UUID(in.getLong(), in.getLong()));
+      case 'i' -> Cell.of(name, QwpType.IPV4, in.getLong());
       case 'x' -> {
         byte[] bytes = new byte[in.getInt()];
         in.get(bytes);
-        row.binaryColumn(name, bytes);
+        yield Cell.of(name, QwpType.BINARY, bytes);
       }
       case 'a' -> {
         int[] lengths = new int[in.getInt()];
         Arrays.setAll(lengths, i -> in.getInt());
         double[] elements = new double[in.getInt()];
         Arrays.setAll(elements, i -> in.getDouble());
-        row.doubleArrayColumn(name, elements, lengths);
+        yield Cell.of(name, QwpType.DOUBLE_ARRAY, new Cell.Doubles(elements, lengths));
       }
       default -> throw new IllegalArgumentException("a cell of type " + type);
-    }
-  }
-
-  private static void end(Row row, byte type, ByteBuffer in) throws InterruptedException {
-    switch (type) {
-      case '-' -> row.atNow();
-      case 't', 'T' -> row.at(micros(type, in), ChronoUnit.MICROS);
-      case 'n' -> row.at(in.getLong(), ChronoUnit.NANOS);
-      default -> throw new IllegalArgumentException("a designated timestamp of type " + type);
-    }
+    };
   }
 
   /** T has days, seconds and microseconds, which Python is slow to add up. */

@@ -10,11 +10,13 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.TableState;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.table.TableCheck;
+import org.questdbsf.table.TableRules;
 import org.questdbsf.table.TableSpec;
 import org.questdbsf.target.SlotTargetFile;
 import org.slf4j.Logger;
@@ -44,6 +46,7 @@ final class PlainTables {
     final Set<String> nullInRows = new HashSet<>(); // folded names, as below
     final Set<String> nullInBlocks = new HashSet<>();
     QwpType designated;
+    TableRules rules; // of the table as it was last asked for
     TableSpec recorded; // from create(), or from an earlier process of the slot; or null
     boolean requested; // whether it is from create()
     boolean required; // whether the check has its spec
@@ -101,6 +104,27 @@ final class PlainTables {
     if (rows.origin() != TableSpec.Origin.SPARSE || !rows.nulls().isEmpty()) {
       noteNulls(rows, known(block.table()));
     }
+  }
+
+  /**
+   * A table's rules; null if the server does not tell, or if the table is yet to be created as it
+   * was requested.
+   *
+   * @param micros the designated time of the row at hand
+   * @param anew whether to ask the server even if the table is known
+   */
+  @SuppressWarnings("ReferenceEquality") // asked for each row, so it must be cheap
+  TableRules rules(String table, long micros, boolean anew) throws InterruptedException {
+    Known known = known(table);
+    TableState state =
+        anew ? check.known().recheck(table, micros) : check.known().seen(table, micros);
+    if (state == null || state.table() == null && known.requested) {
+      return null;
+    }
+    if (known.rules == null || known.rules.state() != state) {
+      known.rules = new TableRules(state);
+    }
+    return known.rules;
   }
 
   private void noteNulls(RowValidator.Rows rows, Known known) {

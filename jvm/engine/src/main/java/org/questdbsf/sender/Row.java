@@ -48,10 +48,6 @@ public final class Row {
     return this;
   }
 
-  void utf8(String column, QwpType type, byte[] bytes, int offset, int length) {
-    writer.column(column, type).putUtf8(bytes, offset, length);
-  }
-
   /**
    * Says that this row has no value for a column of any type. A DEDUP key must be given, if only in
    * this way; for other columns this is the same as leaving them out.

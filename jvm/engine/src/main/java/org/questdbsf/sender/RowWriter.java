@@ -33,6 +33,9 @@ final class RowWriter {
   /** A block keeps its capacity. One that has held more is freed when a flush goes without it. */
   private static final long LARGE_BYTES = 64 << 10;
 
+  /** A block takes far more memory than one row, so this many are flushed whatever the settings. */
+  private static final int MOST_REPLACED_BLOCKS = 1024;
+
   private static final int MAX_NULL_NAMES = 8 * QwpLimits.MAX_COLUMNS;
 
   private final SenderConfig config;
@@ -42,6 +45,7 @@ final class RowWriter {
   private final PlainTables tables; // null if the caller supplied the admission check
   private final SymbolEpochs symbols;
   private final Map<String, TableBlock> blocks = new HashMap<>();
+  private final Map<String, MixedColumns> mixed = new HashMap<>();
   private final FilledBlocks filled = new FilledBlocks(TableBlock::encodedBytes);
   private final Map<String, String> nullNames = new HashMap<>(); // valid ones, with their folds
   private final Set<String> nulls = new HashSet<>(); // the open row's, folded
@@ -51,6 +55,8 @@ final class RowWriter {
   private final long flushNanos;
   private List<TableBlock> large = List.of(); // in the last flush
   private TableBlock row;
+  private boolean replaces; // the open row is in a new block, which follows the table's last one
+  private int replaced; // since the last flush
   private int symbolsBeforeRow;
   private int rows;
   private long firstRowAt;
@@ -84,9 +90,38 @@ final class RowWriter {
     if (block.rows() == 0) {
       block.moveTo(symbols.current());
     }
+    open(block, false);
+  }
+
+  private void open(TableBlock block, boolean isNext) {
     symbolsBeforeRow = block.dictionary().size();
     nulls.clear();
     row = block;
+    replaces = isNext;
+  }
+
+  /**
+   * Empties the open row, and returns its block.
+   *
+   * @param apart whether it moves to a new block, which takes the table's later rows if this one is
+   *     ended; otherwise it is in the table's last block
+   */
+  TableBlock restart(boolean apart) {
+    String table = current().table();
+    cancel();
+    if (apart) {
+      open(new TableBlock(table, symbols.current(), config.maxNameLen()), true);
+    } else {
+      begin(table);
+    }
+    return row;
+  }
+
+  /** The converters of the open row's table; null if it has none and none are to be created. */
+  MixedColumns mixedColumns(boolean create) {
+    return create
+        ? mixed.computeIfAbsent(row.table(), table -> new MixedColumns())
+        : mixed.get(row.table());
   }
 
   private SfException rowStillOpen(String call) {
@@ -155,6 +190,9 @@ final class RowWriter {
       throw e;
     }
     filled.grew(row);
+    if (replaces) {
+      replaced += blocks.put(row.table(), row).rows() > 0 ? 1 : 0;
+    }
     row = null;
     if (rows++ == 0) {
       firstRowAt = clock.nanoTime();
@@ -163,6 +201,9 @@ final class RowWriter {
 
   /** Whether the buffered rows should be flushed now. */
   boolean isFlushDue() {
+    if (replaced >= MOST_REPLACED_BLOCKS) {
+      return true;
+    }
     // Computing the size scans the rows, so do it only periodically.
     boolean checkSize = rows % ROWS_PER_SIZE_CHECK == 0;
     if (!autoFlush) {
@@ -211,6 +252,7 @@ final class RowWriter {
       publishAll();
     } finally {
       rows = filled.flushed();
+      replaced = 0;
     }
     forgetIdle();
   }
@@ -227,6 +269,7 @@ final class RowWriter {
       Set<String> idle = tables.forgetIdle();
       if (!idle.isEmpty()) {
         blocks.keySet().removeIf(table -> idle.contains(Names.fold(table)));
+        mixed.keySet().removeIf(table -> idle.contains(Names.fold(table)));
       }
     }
   }
@@ -241,13 +284,18 @@ final class RowWriter {
       }
     }
     SfException tooLarge = null;
+    Set<String> stuck = new HashSet<>(); // tables whose later blocks must not overtake
     for (TableBlock block : filled.blocks()) {
+      if (stuck.contains(block.table())) {
+        continue;
+      }
       try {
         publisher.publish(block, TableSpec.Origin.SPARSE, 0, this::dropOversized);
       } catch (SfException e) {
         if (e.code() != ErrorCode.FRAME_TOO_LARGE) {
           throw e;
         }
+        stuck.add(block.table());
         tooLarge = e; // the servers lowered their caps after the row was written
       }
     }

@@ -3,6 +3,7 @@ package org.questdbsf.sender;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import org.questdbsf.Stable;
 import org.questdbsf.config.SenderConfig;
@@ -16,7 +17,7 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.reject.SenderError;
-import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.status.SenderCounters;
 import org.questdbsf.status.SenderState;
 import org.questdbsf.table.TableSpec;
@@ -30,7 +31,8 @@ import org.questdbsf.table.TableSpec;
  * to them. Each value is stored exactly, converted if the column has another type, or its row is
  * refused: at once if the table is known, else by the send loop, which drops it as a dead letter or
  * fails with TABLE_MISMATCH. A sender that has both a place for dead letters and an error handler
- * leaves all values that do not fit to the send loop.
+ * leaves all values that do not fit to the send loop. A row that the table's TTL discards is not
+ * refused, but counted in {@link SenderCounters#rowsDropped} when it is sent.
  *
  * <p>One producer thread at a time. {@link #awaitAcked}, {@link #checkError}, the accessors, {@link
  * #discard} and {@link #close} may be called from any thread; the producer must have stopped before
@@ -45,16 +47,18 @@ public final class Sender implements AutoCloseable {
   private final FramePublisher publisher;
   private final RowWriter rows;
   private final Row row;
+  private final CellRows cellRows;
   private volatile DrainerPool adopter;
 
-  Sender(SenderConfig config, Clock clock, Delivery delivery, PlainTables tables) {
+  Sender(SenderConfig config, EngineContext context, Delivery delivery, PlainTables tables) {
     this.config = config;
     this.delivery = delivery;
     this.outbox = delivery.outbox();
     this.tables = tables;
     this.publisher = new FramePublisher(config, outbox, tables);
-    this.rows = new RowWriter(config, clock, outbox, publisher, tables);
+    this.rows = new RowWriter(config, context.clock(), outbox, publisher, tables);
     this.row = new Row(this, rows);
+    this.cellRows = new CellRows(rows, tables, context.warnOnce());
   }
 
   /** Attaches an adopter, which closes with this sender. */
@@ -87,6 +91,21 @@ public final class Sender implements AutoCloseable {
     delivery.checkOpen();
     rows.begin(name);
     return row;
+  }
+
+  /** Adds a row, or only checks one that is not whole. Leaves no row open. */
+  void addRow(String table, List<Cell> cells, boolean whole) throws InterruptedException {
+    try {
+      table(table);
+      if (!cells.isEmpty()) {
+        cellRows.fill(table, cells);
+      }
+      if (whole) {
+        endRow();
+      }
+    } finally {
+      rows.cancel();
+    }
   }
 
   void endRow() throws InterruptedException {

@@ -60,7 +60,7 @@ public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
           check == null
               ? null
               : new PlainTables(check, delivery.targetFile(), validator(check, delivery));
-      Sender sender = new Sender(config, context.clock(), delivery, tables);
+      Sender sender = new Sender(config, context, delivery, tables);
       delivery.start();
       sender.adopt(adopter());
       if (config.initialConnect() != InitialConnect.ASYNC) {

@@ -24,6 +24,10 @@ public final class SenderCounters {
   public final LongAdder framesDropped = new LongAdder();
   public final LongAdder framesMissing = new LongAdder();
   public final LongAdder rowsDropped = new LongAdder();
+
+  /** Those of {@link #rowsDropped} that a table's TTL has discarded. No dead letter has them. */
+  public final LongAdder rowsExpired = new LongAdder();
+
   public final LongAdder rowsWritten = new LongAdder();
   public final LongAdder framesWritten = new LongAdder();
   public final LongAdder bytesWritten = new LongAdder();
@@ -101,7 +105,7 @@ public final class SenderCounters {
 
   /**
    * Rows in frames dropped by policy (if the row count was readable), plus dropped rows that had
-   * become too large for a frame.
+   * become too large for a frame, and rows that were too old for their table's TTL.
    */
   public long rowsDropped() {
     return rowsDropped.sum();

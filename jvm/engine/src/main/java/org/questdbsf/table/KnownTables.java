@@ -189,7 +189,7 @@ public final class KnownTables {
     TableState known = get(table);
     return known != null && Math.max(0, oldestMicros) >= known.readOnly().unknownBefore()
         ? known
-        : briefly(within -> fetch(within, table, Purpose.FIRST_ROW, isOld(oldestMicros), false));
+        : briefly(within -> forPlain(within, table, Purpose.FIRST_ROW, oldestMicros));
   }
 
   /**
@@ -197,7 +197,17 @@ public final class KnownTables {
    * moment.
    */
   public TableState recheck(String table, long oldestMicros) throws InterruptedException {
-    return briefly(within -> fetch(within, table, Purpose.WRITE, isOld(oldestMicros), false));
+    return briefly(within -> forPlain(within, table, Purpose.WRITE, oldestMicros));
+  }
+
+  private TableState forPlain(SqlOverHttp within, String name, Purpose purpose, long oldestMicros)
+      throws SqlFailure, InterruptedException {
+    TableState state = fetch(within, name, purpose, isOld(oldestMicros), false);
+    if (state.lacksRecord()) {
+      state = state.with(RecordedTypes.forWrite(within, server, state));
+      use(name).state = state;
+    }
+    return state;
   }
 
   /** Whether rows of this time need the table's partitions and its TTL. */
@@ -263,7 +273,11 @@ public final class KnownTables {
     }
   }
 
-  /** Without SQL, the table stays as it was last seen. */
+  /**
+   * Without SQL, the table stays as it was last seen.
+   *
+   * @param types whether the rows cannot be encoded without the recorded types
+   */
   private TableState fetch(
       SqlOverHttp within, String name, Purpose purpose, boolean old, boolean types)
       throws SqlFailure, InterruptedException {
@@ -271,8 +285,7 @@ public final class KnownTables {
     long since = clock.nanoTime() - (purpose == Purpose.FIRST_ROW ? RECENT_NANOS : 0);
     Set<String> own = Set.of(table.name);
     var need =
-        new TableCache.Need(
-            purpose, since, validFrom, Set.of(), old ? own : Set.of(), types, false);
+        new TableCache.Need(purpose, since, validFrom, Set.of(), old ? own : Set.of(), true, false);
     TableState state = table.state;
     try {
       state = TableCache.of(within, server).lookUp(own, need).tables().get(table.name).orThrow();

@@ -1,6 +1,8 @@
 package org.questdbsf.table;
 
+import java.time.DayOfWeek;
 import java.time.Instant;
+import java.time.LocalDateTime;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
@@ -20,6 +22,9 @@ public final class RetentionFloor {
   public static final long NONE = Long.MIN_VALUE;
 
   private static final long MICROS = 1_000_000L;
+
+  /** A table whose newest row has this age counts as current. */
+  private static final long CURRENT_MICROS = 600 * MICROS;
 
   private final AtomicLong newest = new AtomicLong(NONE);
   private volatile int amount;
@@ -79,6 +84,38 @@ public final class RetentionFloor {
     long seconds = Math.floorDiv(from, MICROS);
     ZonedDateTime floor = Instant.ofEpochSecond(seconds).atZone(ZoneOffset.UTC).minus(amount, unit);
     return floor.toEpochSecond() * MICROS + Math.floorMod(from, MICROS);
+  }
+
+  /**
+   * The time from which on the server keeps rows; {@link #NONE} if it keeps all. It discards whole
+   * partitions, so this is the start of the one that has the floor.
+   */
+  public long keptFrom(long nowMicros, String partitionBy) {
+    long floor = micros(nowMicros);
+    if (floor <= 0 || partitionBy.equals("NONE")) {
+      return NONE;
+    }
+    LocalDateTime time = LocalDateTime.ofEpochSecond(floor / MICROS, 0, ZoneOffset.UTC);
+    LocalDateTime day = time.truncatedTo(ChronoUnit.DAYS);
+    LocalDateTime start =
+        switch (partitionBy) {
+          case "HOUR" -> time.truncatedTo(ChronoUnit.HOURS);
+          case "WEEK" -> day.with(DayOfWeek.MONDAY);
+          case "MONTH" -> day.withDayOfMonth(1);
+          case "YEAR" -> day.withDayOfYear(1);
+          default -> day;
+        };
+    return start.toEpochSecond(ZoneOffset.UTC) * MICROS;
+  }
+
+  /**
+   * Whether the times of some rows need a look, because they may be too old or raise the floor.
+   * They need none while a feed writes current rows.
+   */
+  public boolean concerns(long oldestMicros, long nowMicros) {
+    return isSet()
+        && (newest.get() < nowMicros - CURRENT_MICROS
+            || oldestMicros < micros(nowMicros) + CURRENT_MICROS);
   }
 
   /** Returns the TTL in readable form, or "none". */

@@ -3,6 +3,8 @@ package org.questdbsf.table;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -12,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -21,7 +24,6 @@ import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.convert.ConvertedFrame;
 import org.questdbsf.convert.ConvertedFrame.Step;
-import org.questdbsf.convert.TextLength;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -48,9 +50,8 @@ public final class SchemaMatch {
   private final TableState state;
   private final TableDescription facts;
   private final Map<String, RecordedCast> casts = new HashMap<>();
-  private final Map<String, TextLength> lengths = new HashMap<>();
   private final List<String> recordFaults = new ArrayList<>();
-  private final Map<String, String> types = new HashMap<>();
+  private final TableRules table;
   private final Set<String> keys = new HashSet<>();
   private final Map<String, List<Column>> declared;
   private final String designated;
@@ -60,11 +61,11 @@ public final class SchemaMatch {
     this.spec = spec;
     this.state = state;
     this.facts = state.table();
+    this.table = new TableRules(state);
     this.declared =
         spec.columns().stream().collect(Collectors.groupingBy(c -> Names.fold(c.name())));
     this.designated = facts == null ? "" : facts.designated().orElse("");
     if (facts != null) {
-      facts.columns().forEach((name, type) -> types.put(Names.fold(name), type));
       facts.dedupKeys().forEach(key -> keys.add(Names.fold(key)));
       keys.remove(Names.fold(designated));
       keys.removeIf(key -> spec.rules().givenAsNull().contains(key) && storesNull(key));
@@ -89,11 +90,27 @@ public final class SchemaMatch {
     }
     if (type.fault() != null) {
       recordFaults.add(type.fault());
-    } else if (type.length().isPresent()) {
-      lengths.put(column, RecordedCast.lengthOf(type));
     } else if (type.isTime() && !type.equals(spec.sparkTypes().get(column))) {
       casts.put(column, new RecordedCast(type, zone));
     }
+  }
+
+  /** A column's rules, with its recorded type only if that limits these rows; or null. */
+  private ColumnRules rulesOf(String column) {
+    ColumnRules rules = table.column(column);
+    if (rules == null || rules.recorded() == null) {
+      return rules;
+    }
+    boolean limits =
+        spec.leavesRecordToLoop()
+            ? rules.hasLength() || rules.holdsDays()
+            : rules.hasLength() && spec.uncastZones().containsKey(Names.fold(column));
+    return limits ? rules : ColumnRules.of(rules.name(), rules.type());
+  }
+
+  private boolean isLimited(String column) {
+    ColumnRules rules = rulesOf(column);
+    return rules != null && rules.recorded() != null;
   }
 
   /** What distinguishes the table from others that have had its name; null if it is unknown. */
@@ -133,7 +150,7 @@ public final class SchemaMatch {
     List<String> problems =
         problems(spec.columns().stream().map(Column::name).toList(), spec.designatedType() != null);
     for (Column column : spec.columns()) {
-      String type = types.get(Names.fold(column.name()));
+      String type = table.typeOf(column.name());
       if (type != null && !ColumnType.find(type).filter(column::mayFit).isPresent()) {
         problems.add(
             "column '%s' is %s and the rows carry %s; change one of them (%s, a cast, or ALTER TABLE)"
@@ -164,7 +181,7 @@ public final class SchemaMatch {
     Set<String> lacking = new TreeSet<>(keys);
     List<String> added = new ArrayList<>();
     for (String name : names) {
-      String type = types.get(Names.fold(name));
+      String type = table.typeOf(name);
       lacking.remove(Names.fold(name));
       if (isDesignated(name)) {
         problems.add(
@@ -172,10 +189,15 @@ public final class SchemaMatch {
                 .formatted(name));
       } else if (type == null) {
         added.add("'" + name + "'");
-      } else if (ColumnType.find(type).isEmpty()) {
+      } else if (table.column(name) == null) {
         problems.add(
             "column '%s' is %s, which rows cannot carry; leave it out".formatted(name, type));
+      } else if (isLimited(name) && rulesOf(name).recorded().fault() != null) {
+        problems.add(rulesOf(name).recorded().fault());
       }
+    }
+    if (hasTime && isLimited("") && rulesOf("").recorded().fault() != null) {
+      problems.add(rulesOf("").recorded().fault());
     }
     for (String key : lacking) {
       // A frame leaves out a column of some types if all its values are null.
@@ -202,7 +224,7 @@ public final class SchemaMatch {
   private String lacksKey(String key) {
     if (spec.rules().givenAsNull().contains(Names.fold(key))) {
       return "'%s' is a DEDUP key of the table, and %s has no null; give it a value"
-          .formatted(key, types.get(Names.fold(key)));
+          .formatted(key, table.typeOf(key));
     }
     return ("the rows lack '%s', a DEDUP key of the table, so rows that differ only in it would"
             + " replace each other; give them that column, or change the table's keys")
@@ -220,13 +242,15 @@ public final class SchemaMatch {
    */
   public boolean takesAnyLike(StoredFrame frame) {
     return casts.isEmpty()
-        && lengths.isEmpty()
         && problems(frame).isEmpty()
         && frame.columns().stream().allMatch(this::takesAnyLike);
   }
 
   private boolean takesAnyLike(StoredColumn column) {
     Origin origin = origin(column);
+    if (isLimited(column.name())) {
+      return false;
+    }
     if (column.name().isEmpty()) {
       boolean mayBeNull = spec.isPlain();
       return holds("", ColumnType.of(column.type())) && !(mayBeNull && needsValue("", origin));
@@ -242,32 +266,92 @@ public final class SchemaMatch {
             && like.stream().allMatch(c -> c.values().filter(v -> holds(c.name(), v)).isPresent());
   }
 
-  /** Whether no designated timestamp of a frame can be in a read-only partition. */
-  public boolean takesTimes(StoredFrame frame) {
-    return frame.columns().stream().allMatch(column -> isWritable(column, frame.rows()));
+  /**
+   * Whether no designated timestamp of a frame can be in a read-only partition, or is too old.
+   *
+   * @param keptFrom the earliest time to take, or {@link RetentionFloor#NONE}
+   */
+  public boolean takesTimes(StoredFrame frame, long keptFrom) {
+    return frame.columns().stream().allMatch(column -> isKept(column, frame.rows(), keptFrom));
   }
 
-  private boolean isWritable(StoredColumn column, int rows) {
-    long from = column.name().isEmpty() ? readOnly().writableFrom() : 0;
-    boolean nanos = column.type() == QwpType.TIMESTAMP_NANOS;
+  private boolean isKept(StoredColumn column, int rows, long keptFrom) {
+    long from = column.name().isEmpty() ? Math.max(keptFrom, readOnly().writableFrom()) : 0;
     for (int row = 0; from > 0 && row < rows; row++) {
-      long micros =
-          column.isNull(row) ? from : nanos ? column.integer(row) / 1000 : column.integer(row);
-      if (micros < from && readOnly().mayContain(micros)) {
+      long micros = column.isNull(row) ? from : micros(column, row);
+      if (micros < from && (micros < keptFrom || readOnly().mayContain(micros))) {
         return false;
       }
     }
     return true;
   }
 
+  private static long micros(StoredColumn column, int row) {
+    long time = column.integer(row);
+    return column.type() == QwpType.TIMESTAMP_NANOS ? time / 1000 : time;
+  }
+
+  /** Whether the rows are dead letters, which must not be retired unless the table keeps them. */
+  public boolean isReplay() {
+    return spec.isReplay();
+  }
+
+  /**
+   * What a TTL makes of a frame.
+   *
+   * @param keptFrom see {@link RetentionFloor#keptFrom}
+   * @param rows how many of its rows are older
+   */
+  public record Expiry(long keptFrom, int rows) {
+    public static final Expiry NONE = new Expiry(RetentionFloor.NONE, 0);
+  }
+
+  /** Judges a frame's rows but the {@code unsent} ones, after they have raised the floor. */
+  public Expiry expiry(StoredFrame frame, BitSet unsent, RetentionFloor floor, long nowMicros) {
+    StoredColumn time =
+        frame.columns().stream().filter(c -> c.name().isEmpty()).findAny().orElse(null);
+    if (facts == null) {
+      return Expiry.NONE;
+    }
+    long[] times =
+        IntStream.range(0, time == null ? 0 : frame.rows())
+            .filter(row -> !unsent.get(row))
+            .mapToLong(row -> time.isNull(row) ? nowMicros : micros(time, row))
+            .toArray();
+    Arrays.stream(times).max().ifPresent(floor::observe);
+    long keptFrom = floor.keptFrom(nowMicros, facts.partitionBy());
+    return new Expiry(keptFrom, (int) Arrays.stream(times).filter(one -> one < keptFrom).count());
+  }
+
+  /** The types that a frame gives the columns that the table lacks, by folded name. */
+  public Map<String, ColumnType> newColumns(StoredFrame frame) {
+    Map<String, ColumnType> added = new HashMap<>();
+    for (StoredColumn column : frame.columns()) {
+      if (table.nameOf(column.name()) == null) {
+        added.put(Names.fold(column.name()), target(column.name()).orElse(typeOf(column)));
+      }
+    }
+    return added;
+  }
+
   /** Converts a frame of the spec's producer; empty if it fits as it is. */
   public Optional<ConvertedFrame> convert(StoredFrame frame) {
-    return convert(frame, this::origin);
+    return convert(frame, RetentionFloor.NONE);
+  }
+
+  /** As {@link #convert(StoredFrame)}, and refuses the rows before a time. */
+  public Optional<ConvertedFrame> convert(StoredFrame frame, long keptFrom) {
+    return convert(frame, this::origin, keptFrom);
   }
 
   /** As {@link #convert(StoredFrame)}, for rows that are not published yet. */
   public Optional<ConvertedFrame> convert(
       StoredFrame frame, Function<StoredColumn, Origin> origins) {
+    return convert(frame, origins, RetentionFloor.NONE);
+  }
+
+  private Optional<ConvertedFrame> convert(
+      StoredFrame frame, Function<StoredColumn, Origin> origins, long keptFrom) {
     List<String> problems = problems(frame);
     if (!problems.isEmpty()) {
       SfException error = new SfException(ErrorCode.TABLE_MISMATCH, String.join("; ", problems));
@@ -280,7 +364,9 @@ public final class SchemaMatch {
               error));
     }
     List<Step> steps =
-        frame.columns().stream().map(c -> step(c, origins.apply(c), frame.rows())).toList();
+        frame.columns().stream()
+            .map(c -> step(c, origins.apply(c), frame.rows(), keptFrom))
+            .toList();
     boolean asItIs =
         steps.stream()
             .allMatch(
@@ -296,7 +382,8 @@ public final class SchemaMatch {
     QwpType time = block.designatedType();
     return problems(block.columns().stream().map(ColumnBuffer::name).toList(), time != null)
             .isEmpty()
-        && (time == null || holds("", ColumnType.of(time)))
+        && (time == null || holds("", ColumnType.of(time)) && !isLimited(""))
+        && block.columns().stream().noneMatch(c -> isLimited(c.name()))
         && block.columns().stream()
             .allMatch(
                 c ->
@@ -338,36 +425,37 @@ public final class SchemaMatch {
         : null;
   }
 
-  private Step step(StoredColumn column, Origin origin, int rows) {
+  private Step step(StoredColumn column, Origin origin, int rows, long keptFrom) {
     UnaryOperator<Instant> cast = cast(column);
     String name = column.name();
+    ColumnType source = typeOf(column);
+    ColumnRules rules =
+        Optional.ofNullable(rulesOf(name))
+            .orElseGet(() -> ColumnRules.of(name, target(name).orElse(source)));
+    // No float fits a time, and NaN leaves none to check.
+    boolean days = rules.holdsDays() && ValueKind.of(source.type()).fits(rules.type().type());
+    LongConsumer dayCheck = days ? rules::checkDay : null;
+    LongConsumer timeCheck = micros -> table.checkTime(micros, keptFrom);
+    timeCheck = days ? timeCheck.andThen(dayCheck) : timeCheck;
     if (isDesignated(name)) {
-      ColumnConverter time = new ColumnConverter(name, target("").orElseThrow(), spec.rules());
-      return new Step(
-          time, "the designated timestamp is null", false, true, cast, readOnly()::check);
+      ColumnConverter time = rules.converter(name, spec.rules());
+      return new Step(time, "the designated timestamp is null", false, true, cast, timeCheck);
     }
     String nullFault = null;
     if (needsValue(name, origin) && IntStream.range(0, rows).anyMatch(column::isNull)) {
       nullFault = name.isEmpty() ? lacksTime() : lacksKey(name);
     }
-    ColumnType source = typeOf(column);
     boolean checked =
         !isUnchecked(column.type(), origin)
             || !column.hasBitmap()
             || IntStream.range(0, rows).noneMatch(row -> isReserved(column, row));
-    TextLength length = lengths.get(Names.fold(name));
     ColumnConverter converter =
-        checked && cast == null && length == null && holds(name, source)
+        checked && cast == null && !rules.hasLength() && holds(name, source)
             ? null
-            : new ColumnConverter(name, target(name).orElse(source), spec.rules(), length);
-    boolean timed = name.isEmpty() && cast != null || !isWritable(column, rows);
+            : rules.converter(name, spec.rules());
+    boolean timed = name.isEmpty() && cast != null || !isKept(column, rows, keptFrom);
     return new Step(
-        converter,
-        nullFault,
-        origin == Origin.SPARSE,
-        false,
-        cast,
-        timed ? readOnly()::check : null);
+        converter, nullFault, origin == Origin.SPARSE, false, cast, timed ? timeCheck : dayCheck);
   }
 
   /** Whether a cell is one that the column's own type cannot store. */
@@ -403,9 +491,19 @@ public final class SchemaMatch {
     return target(column).map(target -> target.holdsAll(source)).orElse(true);
   }
 
+  /** A new column to which single rows have given integers and floats becomes a DOUBLE. */
   private Optional<ColumnType> target(String column) {
-    return Optional.ofNullable(types.get(Names.fold(column.isEmpty() ? designated : column)))
-        .flatMap(ColumnType::find);
+    if (table.nameOf(column) != null) {
+      return Optional.ofNullable(table.column(column)).map(ColumnRules::type);
+    }
+    List<QwpType> given =
+        declared.getOrDefault(Names.fold(column), List.of()).stream()
+            .filter(one -> one.origin() == Origin.SPARSE)
+            .map(Column::type)
+            .toList();
+    return Set.copyOf(given).equals(Set.of(QwpType.LONG, QwpType.DOUBLE))
+        ? Optional.of(ColumnType.of(QwpType.DOUBLE))
+        : Optional.empty();
   }
 
   private List<Column> like(StoredColumn column) {

@@ -16,6 +16,7 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.metadata.ServerRelease;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableCache;
+import org.questdbsf.metadata.TableCache.Lookup;
 import org.questdbsf.metadata.TableCache.Purpose;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TableState;
@@ -24,6 +25,9 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.table.TableWatch.LookupResult;
+import org.questdbsf.table.TableWatch.Obstacle;
+import org.questdbsf.table.TableWatch.Query;
 import org.slf4j.Logger;
 
 /**
@@ -129,6 +133,19 @@ final class SqlTableWatch implements TableWatch {
   public long oldestMicros(String table) {
     KnownTable found = known.find(table);
     return found == null ? Long.MIN_VALUE : found.oldestMicros;
+  }
+
+  @Override
+  public RetentionFloor floor(String table) {
+    KnownTable found = known.find(table);
+    return found == null ? null : found.floor;
+  }
+
+  @Override
+  public void outdate(String table) {
+    for (WatchedTable one : of(table)) {
+      one.outdated |= !one.unchecked;
+    }
   }
 
   @Override
@@ -367,20 +384,18 @@ final class SqlTableWatch implements TableWatch {
       throws InterruptedException {
     Set<String> names = new LinkedHashSet<>();
     Set<String> backfilled = new HashSet<>();
-    boolean types = false;
     boolean anyNew = false;
     for (WatchedTable one : tables) {
       names.add(one.table.name);
       if (query.columns() && (allBackfilled || known.isBackfilled(one.table))) {
         backfilled.add(one.table.name);
       }
-      types |= one.table.spec.needsRecord();
       anyNew |= one.isNew(check.run());
     }
     TableCache cache = TableCache.of(sql, endpoint);
     var need =
         new TableCache.Need(
-            purpose, query.since(), known.validFrom(), query.suspects(), backfilled, types, busy);
+            purpose, query.since(), known.validFrom(), query.suspects(), backfilled, true, busy);
     try {
       TableCache.Lookup found = cache.lookUp(names, need);
       // A WebSocket stays with its server, even if SQL later reaches an upgraded one.

@@ -352,7 +352,7 @@ public final class TableCheck implements AdmissionCheck {
       state = check(endpoint, table, spec, seen, replaced, repaired);
       repair.remember(endpoint, spec, state.table(), thisRun);
     }
-    if (!spec.uncastZones().isEmpty()) {
+    if (!spec.uncastZones().isEmpty() || spec.leavesRecordToLoop() && state.lacksRecord()) {
       state = state.with(RecordedTypes.forWrite(sql, endpoint, state));
     }
     table.checked.put(endpoint, new Checked(seen, known.put(endpoint, spec, state), thisRun));

@@ -184,9 +184,20 @@ public record TableSpec(
     return onMissing == OnMissingTable.BY_SERVER || rules.unit().equals(ConversionRules.OF_COLUMN);
   }
 
-  /** Whether the table's recorded Spark types matter, as they do to all but a plain sender. */
-  boolean needsRecord() {
-    return !isPlain() || sparkTypes != null || !uncastZones.isEmpty();
+  /** Whether the rows are dead letters, which alone are sent without a list of their columns. */
+  boolean isReplay() {
+    return onMissing == OnMissingTable.FAIL
+        && columns.isEmpty()
+        && designatedType == null
+        && sparkTypes == null;
+  }
+
+  /**
+   * Whether the send loop must apply recorded lengths and dates, because the rows come from no task
+   * that has. Their times are instants, so none is cast.
+   */
+  boolean leavesRecordToLoop() {
+    return sparkTypes == null && uncastZones.isEmpty() && (isPlain() || isReplay());
   }
 
   /** Whether the check is mandatory because a requested guarantee depends on it. */

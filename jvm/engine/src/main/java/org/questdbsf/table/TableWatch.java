@@ -119,6 +119,14 @@ public interface TableWatch {
     return Long.MIN_VALUE;
   }
 
+  /** A table's retention floor; null if it is not watched. */
+  default RetentionFloor floor(String table) {
+    return null;
+  }
+
+  /** Makes a table's next frame wait for a new lookup. */
+  default void outdate(String table) {}
+
   /** Whether other tables than these have frames that wait. Names are in lower case. */
   default boolean hasOthersThan(Set<String> tables) {
     return false;

@@ -14,6 +14,10 @@ final class ArrayStore extends SpanStore {
   private boolean hadValues;
   private int values;
 
+  int dimensions() {
+    return dimensions;
+  }
+
   /** Fills a slot and returns its size in bytes. */
   int put(int slot, double[] flat, int[] shape, CellLocation cell) {
     int at = begin(shape, flat.length, cell);

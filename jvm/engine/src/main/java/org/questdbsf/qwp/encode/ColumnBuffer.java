@@ -55,6 +55,14 @@ public final class ColumnBuffer {
     return type;
   }
 
+  /** The scale of its decimals or the dimensions of its arrays, as far as it has had values. */
+  public int parameter() {
+    if (fixed instanceof DecimalStore decimals) {
+      return decimals.scale();
+    }
+    return rows.store() instanceof ArrayStore arrays ? arrays.dimensions() : 0;
+  }
+
   /** Sets a BOOLEAN value. */
   public void putBoolean(boolean value) {
     require(QwpType.BOOLEAN, "a boolean");
@@ -255,6 +263,11 @@ public final class ColumnBuffer {
   public long microsAt(int row) {
     long time = LittleEndian.getLong(fixed.data, row * Long.BYTES);
     return type == QwpType.TIMESTAMP_NANOS ? time / 1000 : time;
+  }
+
+  /** Whether the current row has a value. */
+  public boolean hasValue() {
+    return rows.hasValue(block.rows());
   }
 
   /** Whether any of the ended rows [from, to) has no value. */

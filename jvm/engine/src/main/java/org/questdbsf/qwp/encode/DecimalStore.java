@@ -30,6 +30,10 @@ final class DecimalStore extends FixedStore {
     this.longBound = width == 8 ? 1_000_000_000_000_000_000L : Long.MAX_VALUE;
   }
 
+  int scale() {
+    return Math.max(0, scale);
+  }
+
   /** Makes the column writable before it has a value. */
   void expect(int likelyScale) {
     scale = likelyScale;

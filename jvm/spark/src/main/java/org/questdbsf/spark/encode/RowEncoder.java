@@ -8,8 +8,8 @@ import org.apache.spark.sql.catalyst.InternalRow;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ConversionRules;
-import org.questdbsf.convert.TextLength;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.PackedColumns;
@@ -21,7 +21,7 @@ import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.SparkType;
-import org.questdbsf.table.RecordedCast;
+import org.questdbsf.table.ColumnRules;
 
 /**
  * Writes rows into a {@link TableBlock}: one small function per column, created once per lane from
@@ -48,19 +48,19 @@ public final class RowEncoder {
     for (int i = 0; i < ordinals.length; i++) {
       ColumnPlan column = columns.get(i);
       ordinals[i] = column.ordinal();
-      TextLength length =
-          column.cast() == null ? null : RecordedCast.lengthOf(column.cast().type());
-      ColumnConverter converter =
-          new ColumnConverter(column.name(), column.target(), rules, length);
+      ColumnConverter converter = converter(column, rules);
       writers[i] = FieldWriters.of(column, converter, options);
       nullChecks[i] = column.target().hasNull() || column.isUnchecked() ? null : converter;
     }
     ColumnPlan time = plan.designated();
     this.designated =
-        time == null
-            ? null
-            : TimeWriters.designated(
-                time, new ColumnConverter(time.name(), time.target(), rules), options);
+        time == null ? null : TimeWriters.designated(time, converter(time, rules), options);
+  }
+
+  private static ColumnConverter converter(ColumnPlan column, ConversionRules rules) {
+    RecordedType recorded = column.cast() == null ? null : column.cast().type();
+    return new ColumnRules(column.name(), column.target(), recorded)
+        .converter(column.name(), rules);
   }
 
   /** Sets the source of a staging table's hidden column, for the task that has the lane. */

@@ -75,7 +75,7 @@ public enum SfMetric {
       "rows",
       Kind.COUNTER,
       "rows in dead letters",
-      "Rows that went to dead_letter_dir instead of the table."),
+      "Rows that went to dead_letter_dir, or that the TTL of their table discarded."),
   TOMBSTONES_SKIPPED(
       "rows",
       Kind.COUNTER,

@@ -13,7 +13,7 @@ import org.questdbsf.Stable;
  * @param batch the micro-batch of that query, −1 without one
  * @param rows rows of tasks that committed
  * @param bytes bytes of those rows as encoded
- * @param rowsDropped rows in dead letters instead
+ * @param rowsDropped rows in dead letters instead, or discarded by a TTL
  * @param millis from the first task's start to the end
  * @param metrics counters, gauges, health and commit_on, as a query's progress has them
  */
@@ -39,7 +39,7 @@ public record WriteSummary(
     String rate = Amounts.count(rows * MILLIS / Math.max(1, millis));
     return "%s rows, %s in %s, %s rows/s"
             .formatted(Amounts.count(rows), Amounts.bytes(bytes), Amounts.seconds(millis), rate)
-        + (rowsDropped == 0 ? "" : "; " + Amounts.count(rowsDropped) + " rows in dead letters");
+        + (rowsDropped == 0 ? "" : "; " + Amounts.count(rowsDropped) + " rows dropped");
   }
 
   ObjectNode json() {
