@@ -16,7 +16,7 @@ import pandas as pd
 import pyarrow as pa
 import pytest
 
-from questdb_sf import DataError, Micros, Nanos, Sender, dead_letters
+from questdb_sf import DataError, Micros, Nanos, Sender, TableError, dead_letters
 from tests.harness.ports import free_port
 from tests.harness.sending import DRAIN_SECONDS, START, column_type, open_sender, read
 from tests.harness.server import ServerProcess
@@ -105,6 +105,13 @@ def test_mixed_rows_share_frames_and_a_refusal_leaves_no_trace(
     server.assert_count(table, 101)
 
 
+def test_a_symbol_is_converted_like_any_text(server: ServerProcess, table: str) -> None:
+    create(server, table, "x INT")
+    with open_sender(server) as sender:
+        sender.row(table, symbols={"x": "5"}, at=Micros(START))
+    server.assert_rows(table, "x", [[5]])
+
+
 def test_a_mixed_key_must_be_given_and_the_last_row_wins(
     server: ServerProcess, table: str, tmp_path: Path
 ) -> None:
@@ -118,7 +125,7 @@ def test_a_mixed_key_must_be_given_and_the_last_row_wins(
     server.assert_rows(table, "x", [[3]])
     with open_sender(server) as sender:
         feed(sender)
-        with pytest.raises(Exception, match="lack 'k'"):
+        with pytest.raises(TableError, match="lack 'k'"):
             rows(table, [4])(sender)
 
 
@@ -249,7 +256,7 @@ def test_recorded_lengths_and_dates_hold_on_every_way(
     letters(tmp_path / ".rejected", table, line, line | {"d": START + 1})
     outcomes = dead_letters.replay(tmp_path, server.addr)
     assert sum(one.sent for one in outcomes) == 1
-    assert sum(len(one.left) for one in outcomes) == 4
+    assert sum(len(one.left) for one in outcomes) == 3  # a row and two frames
     server.assert_rows(table, "c, v, d, t", [["a  ", "bc", DAY, DAY]] * 4)
 
 

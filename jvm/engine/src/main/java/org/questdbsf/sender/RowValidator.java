@@ -102,7 +102,8 @@ final class RowValidator {
       return null;
     }
     TableBlock block = rows.block;
-    encoder.encode(block, rows.from, rows.to, block.dictionary(), 0, 0);
+    int symbols = block.dictionary().size(); // all count as earlier ones
+    encoder.encode(block, rows.from, rows.to, block.dictionary(), symbols, symbols);
     return StoredFrame.of(encoder.array(), 0, encoder.length(), block.dictionary()::utf8)
         .flatMap(frame -> verdict.match.convert(frame, column -> rows.origin))
         .flatMap(

@@ -62,4 +62,18 @@ class RetentionFloorTest {
     Instant old = Instant.parse("1969-12-31T23:59:59.999999Z");
     assertEquals(micros(old.minus(1, ChronoUnit.DAYS)), floor(1, "DAY", old));
   }
+
+  @Test
+  void theServerKeepsTheWholePartitionOfTheFloor() {
+    long now = micros("2026-03-12T10:30:00Z");
+    RetentionFloor floor = new RetentionFloor();
+    assertEquals(RetentionFloor.NONE, floor.keptFrom(now, "DAY"));
+    floor.update(1, "DAY", now);
+    assertEquals(micros("2026-03-11T10:00:00Z"), floor.keptFrom(now, "HOUR"));
+    assertEquals(micros("2026-03-11T00:00:00Z"), floor.keptFrom(now, "DAY"));
+    assertEquals(micros("2026-03-09T00:00:00Z"), floor.keptFrom(now, "WEEK"));
+    assertEquals(micros("2026-03-01T00:00:00Z"), floor.keptFrom(now, "MONTH"));
+    assertEquals(micros("2026-01-01T00:00:00Z"), floor.keptFrom(now, "YEAR"));
+    assertFalse(floor.concerns(now, now));
+  }
 }
