@@ -29,7 +29,11 @@ MIXTURES: list[tuple[str, list[Any], list[Any]]] = [
     ("DOUBLE", [20, 20.5, np.int8(3), np.float32(0.5), "1.5"], [20, 20.5, 3, 0.5, 1.5]),
     ("LONG", [1.0, 2**62 + 1, math.nan, Decimal(4), True], [1, 2**62 + 1, None, 4, 1]),
     ("SHORT", [1, 2.0, "3", np.uint8(4), 5], [1, 2, 3, 4, 5]),
-    ("VARCHAR", [20, 20.0, Decimal("1.5"), Decimal("2.50"), "x"], ["20", "20.0", "1.5", "2.50", "x"]),
+    (
+        "VARCHAR",
+        [20, 20.0, Decimal("1.5"), Decimal("2.50"), "x"],
+        ["20", "20.0", "1.5", "2.50", "x"],
+    ),
     (
         "DECIMAL(18,2)",
         [Decimal("1.5"), Decimal("2.25"), 100, 99.5, Decimal("NaN")],
@@ -97,7 +101,7 @@ def test_mixed_rows_share_frames_and_a_refusal_leaves_no_trace(
     with open_sender(server, auto_flush="off") as sender:
         rows(table, [1, 1.5] * 50)(sender)
         for unfit in (2**53 + 1, Decimal("0.1"), "x", [1.0]):
-            with pytest.raises(DataError, match="VALUE_INVALID.*column 'x'"):
+            with pytest.raises(DataError, match=r"VALUE_INVALID.*column 'x'"):
                 rows(table, [unfit])(sender)
         rows(table, [2])(sender)
         assert sender.flush() == 1

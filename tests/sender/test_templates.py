@@ -98,6 +98,21 @@ def test_a_template_takes_only_its_own_names(server: ServerProcess, table: str) 
     assert server.sql(f"SELECT DISTINCT a FROM {table}") == [["x"]]
 
 
+def test_names_are_checked_in_shapes_that_are_not_remembered(
+    server: ServerProcess, table: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(_packer, "_FEW_SHAPES", 0)
+    at = Micros(START)
+    with open_sender(server) as sender:
+        for name in "aAb":
+            sender.row(table, columns={name: "x"}, at=at)
+        for symbols, columns in (({}, {"a": "x", "A": "y"}), ({"b": "x"}, {"b": "y"})):
+            with pytest.raises(DataError, match="twice"):
+                sender.row(table, symbols=symbols, columns=columns, at=at)
+        sender.row(table, columns={"b": "x" * 10_000, "a": "y"}, at=at)
+    server.assert_rows(table, "a, length(b)", [["x", -1], ["x", -1], [None, 1], ["y", 10_000]])
+
+
 def test_a_row_in_the_middle_of_another_replaces_nothing(server: ServerProcess, table: str) -> None:
     last = _packer.ROWS_PER_TEMPLATE
 

@@ -6,16 +6,13 @@ import math
 import numbers
 import struct
 from collections.abc import Callable, Sequence
-from datetime import date, datetime
+from datetime import date
 from decimal import Decimal
-from functools import partial
 from typing import Any
 
 from questdb_sf.sender import _values
-from questdb_sf.sender._rows import SERVER_TIMESTAMP, Micros, Nanos, describe
+from questdb_sf.sender._rows import SERVER_TIMESTAMP, describe
 from questdb_sf.sender._values import MAX_DIMENSIONS, Unfit, as_long, family, is_null, unsupported
-
-Packer = Callable[[Any], bytes]
 
 _YEARS_OF_NANOS = range(1678, 2262)
 
@@ -157,13 +154,15 @@ def _element(element: Any) -> float:
     return float(number)
 
 
-_PACKERS: dict[str | None, Packer] = {
+_PACKERS: dict[str | None, Callable[[Any], bytes]] = {
     None: _other,
     "null": lambda value: _NULL if value is None else _MISSING,
     "text": _text,
     "boolean": lambda value: _integer(b"b", bool(value)),
     "integer": lambda value: _integer(b"l", as_long(value)),
-    "float": lambda value: _float(b"d", value if isinstance(value, float) else _values.plain(value)),
+    "float": lambda value: _float(
+        b"d", value if isinstance(value, float) else _values.plain(value)
+    ),
     "decimal": _decimal,
     "time": _time,
     "binary": _binary,
@@ -172,19 +171,3 @@ _PACKERS: dict[str | None, Packer] = {
     "array": _lists,
     "arrow": _wrapped,
 }
-
-_QUICK_TIMES: dict[type, Packer] = {
-    Micros: lambda value: _integer(b"t", value.value),
-    Nanos: lambda value: _integer(b"n", value.value),
-    datetime: lambda value: _integer(b"t", _values.micros_of(value)),
-}
-quick_time = _QUICK_TIMES.get
-"""As :data:`quick_column`, for ``at``."""
-quick_column = {
-    float: partial(_float, b"d"),
-    int: partial(_integer, b"l"),
-    bool: partial(_integer, b"b"),
-    str: _text,
-    **_QUICK_TIMES,
-}.get
-"""Finds a shortcut for a usual class. It may raise ``struct.error`` for a value that :func:`column` explains."""

@@ -4,13 +4,14 @@ Any row can be packed cell by cell, and only that way raises errors. But Python'
 all the rest of ``row()``. So a shape of row that keeps coming gets a *template*: a generated function that checks the
 types and packs all values with one ``struct``. It declines a row that it is not sure about.
 
-Rows whose fields vary may never repeat a shape. So what can be known of a name is kept by name, and a new shape is cheap.
+Rows whose fields vary may never repeat a shape. So names are checked one by one and remembered, a shape need not be
+remembered at all, and the loop over the cells packs the usual types in place.
 """
 
 from __future__ import annotations
 
 import struct
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from datetime import datetime, timezone
 from time import monotonic
 from typing import Any, NamedTuple
@@ -19,7 +20,7 @@ from zoneinfo import ZoneInfo
 from questdb_sf._text.times import EPOCH
 from questdb_sf.errors import DataError
 from questdb_sf.sender import _cells, _values
-from questdb_sf.sender._cells import column, designated, quick_column, quick_time, symbol
+from questdb_sf.sender._cells import column, designated, symbol
 from questdb_sf.sender._jvm import Jvm
 from questdb_sf.sender._rows import Micros, Nanos, check_columns, check_table, fold
 
@@ -28,7 +29,15 @@ ROWS_PER_TEMPLATE = 200
 _MAX_NAMES = 1 << 16
 _GENERATION_SECONDS = 10
 _SHARED_BYTES = 1 << 13
+_FEW_SHAPES = 1024
+_ROWS_PER_NEW_SHAPE = 32
+"""Beyond a few shapes, only one of so many rows enters its own. One that keeps coming still gets in."""
+
 _count = struct.Struct("<i").pack
+_sized = struct.Struct("<ci").pack
+_integer = struct.Struct("<cq").pack
+_float = struct.Struct("<cd").pack
+_days = struct.Struct("<ciii").pack
 
 Values = Mapping[str, Any]
 Template = Callable[[str, Values, Values, Any], bool]
@@ -105,12 +114,14 @@ def _epoch_for(at: Any) -> datetime:
 
 
 class _Shape:
-    """A table and the names of a row's columns, which are checked."""
+    """The checked names of a table and of a row's columns."""
 
-    slow_rows = 0
-    slots: Sequence[_Slot] = ()
-    template: Template = staticmethod(_decline)
-    packed: bytes
+    def __init__(self, names: tuple[str, ...], packed: bytes) -> None:
+        self.names = names
+        self.packed = packed
+        self.slow_rows = 0
+        self.slots: list[_Slot] = []
+        self.template: Template = _decline
 
 
 class RowPacker:
@@ -125,8 +136,11 @@ class RowPacker:
         self._busy = False  # guards the memory against a row from a signal handler
         self._shapes: dict[tuple[str, ...], _Shape] = {}
         self._older: dict[tuple[str, ...], _Shape] = {}
-        self._packed: dict[str, bytes] = {}  # these two by checked name
-        self._folded: dict[str, str] = {}
+        self._packed: dict[str, bytes] = {}  # checked names, no two of which differ only by case
+        self._spellings: dict[str, str] = {}  # the same, by folded name
+        self._strangers = 0
+        self._zone: Any = None
+        self._epoch = _values.NAIVE_EPOCH  # for times of that zone
         self._names = 0
         self._began = monotonic()
         self.like_last: Template = _decline
@@ -138,73 +152,106 @@ class RowPacker:
             check_table(table)
             check_columns(table, symbols, columns)
         # Copies, so that no other thread can shift the values against their names.
-        symbols, columns = dict(symbols), dict(columns)
+        symbols, columns = {**symbols}, {**columns}
         names = (table, *symbols, *columns)
-        shape = self._shapes.get(names) or self._enter(names, symbols, columns)
-        if shape.slots and shape.template(table, symbols, columns, at):
+        shape = self._shapes.get(names)
+        if shape is None:
+            packed = self._checked(names, symbols, columns)
+            self._strangers += 1
+            if len(self._shapes) < _FEW_SHAPES or self._strangers % _ROWS_PER_NEW_SHAPE == 0:
+                shape = self._enter(names, packed)
+        elif shape.template(table, symbols, columns, at):
             self.like_last = shape.template
             return
+        else:
+            packed = shape.packed
         self.like_last = _decline
         try:
-            row = b"".join(
-                [
-                    shape.packed,
-                    *map(symbol, symbols.values()),
-                    *[quick_column(type(value), column)(value) for value in columns.values()],
-                    quick_time(type(at), designated)(at),
-                ]
-            )
-        except (_values.Unfit, struct.error, TypeError):
-            row = b""
-        self._pass(row or self._by_cell(names, shape, symbols, columns, at))
-        shape.slow_rows += 1
-        if shape.slow_rows % ROWS_PER_TEMPLATE == 0:
-            self._learn(names, shape, symbols, columns, at)
-
-    def _pass(self, row: bytes) -> None:
+            row = self._quickly(packed, symbols, columns, at)
+        except (_values.Unfit, struct.error, TypeError, ValueError):
+            row = self._by_cell(names, packed, symbols, columns, at)
         size = len(row)
-        if self._busy or size + 4 > _SHARED_BYTES:
+        if self._busy or size > _SHARED_BYTES - 4:
             self._engine.add(row)
-            return
-        try:
-            self._busy = True
-            self._memory[: size + 4] = _count(size) + row
-            self._add_from_memory()
-        finally:
-            self._busy = False
+        else:
+            try:
+                self._busy = True
+                self._memory[: size + 4] = _count(size) + row
+                self._add_from_memory()
+            finally:
+                self._busy = False
+        if shape is not None:
+            shape.slow_rows += 1
+            if shape.slow_rows % ROWS_PER_TEMPLATE == 0:
+                self._learn(shape, symbols, columns, at)
 
-    def _enter(self, names: tuple[str, ...], symbols: Values, columns: Values) -> _Shape:
+    def _enter(self, names: tuple[str, ...], packed: bytes) -> _Shape:
         """Adds a shape to this generation. Those that no row had for a whole generation are forgotten."""
         shape = self._older.pop(names, None)
         if shape is None:
+            shape = _Shape(names, packed)
             if self._names > _MAX_NAMES or monotonic() - self._began > _GENERATION_SECONDS:
                 self._older, self._shapes, self._names = self._shapes, {}, 0
-                self._packed, self._folded = {}, {}
+                self._packed, self._spellings = {}, {}
                 self._began = monotonic()
-            shape = _Shape()
-            shape.packed = self._checked(names, symbols, columns)
         self._names += len(names)
         self._shapes[names] = shape
         return shape
 
     def _checked(self, names: tuple[str, ...], symbols: Values, columns: Values) -> bytes:
         """Packs the names of a row, or raises."""
-        packed, folded = self._packed, self._folded
-        distinct = {*map(folded.get, names[1:])}
-        if len(distinct) < len(names) - 1 or None in distinct or names[0] not in packed:
-            check_table(names[0])
-            check_columns(names[0], symbols, columns)
-            for name in names:
-                utf8 = name.encode()
-                packed[name] = _count(len(utf8)) + utf8
-                folded[name] = fold(name)
-        return _count(len(names)) + b"".join(map(packed.__getitem__, names))
+        if symbols.keys().isdisjoint(columns):
+            try:
+                return _count(len(names)) + b"".join(map(self._packed.__getitem__, names))
+            except KeyError:
+                pass  # a name is new, or has another spelling too
+        check_table(names[0])
+        check_columns(names[0], symbols, columns)
+        texts = [_count(len(utf8)) + utf8 for utf8 in map(str.encode, names)]
+        for name, text in zip(names, texts, strict=True):
+            if self._spellings.setdefault(fold(name), name) == name:
+                self._packed[name] = text
+        return _count(len(names)) + b"".join(texts)
+
+    def _quickly(self, packed: bytes, symbols: Values, columns: Values, at: Any) -> bytes:
+        """As :meth:`_by_cell`, without a call for the usual types. Its errors explain nothing."""
+        parts = [packed]
+        for value in symbols.values():
+            if type(value) is str:
+                utf8 = value.encode()
+                parts.append(_sized(b"s", len(utf8)) + utf8)
+            else:
+                parts.append(symbol(value))
+        for value in columns.values():
+            kind = type(value)
+            if kind is float:
+                parts.append(_float(b"d", value))
+            elif kind is int:
+                parts.append(_integer(b"l", value))
+            elif kind is str:
+                utf8 = value.encode()
+                parts.append(_sized(b"v", len(utf8)) + utf8)
+            elif kind is bool:
+                parts.append(_integer(b"b", value))
+            else:
+                parts.append(column(value))
+        if type(at) is datetime:
+            if at.tzinfo is not self._zone:
+                self._zone = at.tzinfo
+                self._epoch = _values.NAIVE_EPOCH if at.tzinfo is None else _epoch_for(at)
+            since = at - self._epoch
+            parts.append(_days(b"T", since.days, since.seconds, since.microseconds))
+        elif type(at) is Micros or type(at) is Nanos:
+            parts.append(_integer(b"t" if type(at) is Micros else b"n", at.value))
+        else:
+            parts.append(designated(at))
+        return b"".join(parts)
 
     def _by_cell(
-        self, names: tuple[str, ...], shape: _Shape, symbols: Values, columns: Values, at: Any
+        self, names: tuple[str, ...], packed: bytes, symbols: Values, columns: Values, at: Any
     ) -> bytes:
-        """Packs a row without shortcuts, to find the place of its fault."""
-        parts = [shape.packed]
+        """Packs a row, or raises with the place of its first fault."""
+        parts = [packed]
         try:
             for value in symbols.values():
                 parts.append(symbol(value))
@@ -219,7 +266,7 @@ class RowPacker:
             raise DataError(unfit.code, message) from unfit.__cause__
         return b"".join(parts)
 
-    def _learn(self, names: tuple[str, ...], shape: _Shape, symbols: Values, columns: Values, at: Any) -> None:
+    def _learn(self, shape: _Shape, symbols: Values, columns: Values, at: Any) -> None:
         """Makes a template for rows like this one. A cell whose type has changed takes any type from now on."""
         roles = ["symbol"] * len(symbols) + ["column"] * len(columns) + ["designated"]
         slots = []
@@ -245,8 +292,11 @@ class RowPacker:
         reader = self._engine.template(shape.packed, letters, self._jvm.direct(memory))
         scope = dict(
             vars(_cells),
+            Micros=Micros,
+            Nanos=Nanos,
+            datetime=datetime,
             NAIVE_EPOCH=_values.NAIVE_EPOCH,
-            names=[*names],
+            names=[*shape.names],
             pack=layout.pack_into,
             memory=memory,
             add=reader.add,

@@ -15,9 +15,6 @@ import org.questdbsf.qwp.encode.ColumnBuffer;
  * @param value any other value
  */
 record Cell(String name, boolean designated, QwpType type, long bits, Object value) {
-  /** The value of a null that must not become false or 0. */
-  static final Object MISSING = new Object();
-
   /** Part of an array of bytes. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Span(byte[] bytes, int offset, int length) {}
@@ -32,6 +29,15 @@ record Cell(String name, boolean designated, QwpType type, long bits, Object val
 
   static Cell of(String name, QwpType type, Object value) {
     return new Cell(name, false, type, 0, value);
+  }
+
+  /** A null, which may or may not become false or 0 in a column without nulls. */
+  static Cell ofNull(String name, boolean mayBeZero) {
+    return new Cell(name, false, null, mayBeZero ? 1 : 0, null);
+  }
+
+  boolean mayBeZero() {
+    return bits != 0;
   }
 
   boolean isNan() {

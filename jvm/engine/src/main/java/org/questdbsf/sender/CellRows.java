@@ -172,7 +172,7 @@ final class CellRows {
       if (column == null || column.type().hasNull()) {
         continue;
       }
-      if (Cell.MISSING.equals(cell.value())) {
+      if (!cell.mayBeZero()) {
         cells.set(i, Cell.of(cell.name(), QwpType.DOUBLE, Double.doubleToRawLongBits(Double.NaN)));
       } else if (column.type().type() != QwpType.CHAR
           && warnings.isFirst(CellRows.class, List.of(table, column.name()))) {

@@ -131,8 +131,8 @@ public final class PackedRows {
 
   private static Cell cell(String name, byte type, ByteBuffer in) {
     return switch (type) {
-      case '-' -> Cell.of(name, null, null);
-      case '?' -> Cell.of(name, null, Cell.MISSING);
+      case '-' -> Cell.ofNull(name, true);
+      case '?' -> Cell.ofNull(name, false);
       case 's', 'v', 'S', 'V' -> {
         int length = type == 's' || type == 'v' ? in.getInt() : in.get() & 0xFF;
         QwpType wire = type == 's' || type == 'S' ? QwpType.SYMBOL : QwpType.VARCHAR;

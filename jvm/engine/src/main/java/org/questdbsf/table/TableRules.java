@@ -8,25 +8,16 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.TableState;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.qwp.QwpType;
 
 /**
  * The rules of a table's columns and times, by one description of it. Names ignore case, and the
  * empty one stands for the designated timestamp. Thread-safe.
  */
 public final class TableRules {
-  private static final Set<String> WITHOUT_NULL =
-      Stream.of(QwpType.values())
-          .filter(type -> !ColumnType.of(type).hasNull())
-          .map(QwpType::name)
-          .collect(Collectors.toSet());
-
   private final TableState state;
   private final String designated;
   private final boolean withoutNull;
@@ -40,13 +31,18 @@ public final class TableRules {
     this.designated = state.table() == null ? "" : state.table().designated().orElse("");
     this.withoutNull =
         state.table() != null
-            && state.table().columns().values().stream().anyMatch(WITHOUT_NULL::contains);
+            && state.table().columns().values().stream().anyMatch(TableRules::lacksNull);
     if (state.table() != null) {
       state.table().columns().keySet().forEach(name -> names.put(Names.fold(name), name));
     }
     if (state.recorded() != null) {
       state.recorded().forEach((name, type) -> recorded.put(Names.fold(name), type));
     }
+  }
+
+  /** Each column is asked, so this does without the parser of types. */
+  private static boolean lacksNull(String type) {
+    return Set.of("BOOLEAN", "BYTE", "SHORT", "CHAR").contains(type);
   }
 
   public TableState state() {

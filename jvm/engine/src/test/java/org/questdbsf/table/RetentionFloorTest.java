@@ -65,15 +65,15 @@ class RetentionFloorTest {
 
   @Test
   void theServerKeepsTheWholePartitionOfTheFloor() {
-    long now = micros("2026-03-12T10:30:00Z");
+    long now = micros(Instant.parse("2026-03-12T10:30:00Z"));
     RetentionFloor floor = new RetentionFloor();
     assertEquals(RetentionFloor.NONE, floor.keptFrom(now, "DAY"));
     floor.update(1, "DAY", now);
-    assertEquals(micros("2026-03-11T10:00:00Z"), floor.keptFrom(now, "HOUR"));
-    assertEquals(micros("2026-03-11T00:00:00Z"), floor.keptFrom(now, "DAY"));
-    assertEquals(micros("2026-03-09T00:00:00Z"), floor.keptFrom(now, "WEEK"));
-    assertEquals(micros("2026-03-01T00:00:00Z"), floor.keptFrom(now, "MONTH"));
-    assertEquals(micros("2026-01-01T00:00:00Z"), floor.keptFrom(now, "YEAR"));
+    assertEquals(micros(Instant.parse("2026-03-11T10:00:00Z")), floor.keptFrom(now, "HOUR"));
+    assertEquals(micros(Instant.parse("2026-03-11T00:00:00Z")), floor.keptFrom(now, "DAY"));
+    assertEquals(micros(Instant.parse("2026-03-09T00:00:00Z")), floor.keptFrom(now, "WEEK"));
+    assertEquals(micros(Instant.parse("2026-03-01T00:00:00Z")), floor.keptFrom(now, "MONTH"));
+    assertEquals(micros(Instant.parse("2026-01-01T00:00:00Z")), floor.keptFrom(now, "YEAR"));
     assertFalse(floor.concerns(now, now));
   }
 }
