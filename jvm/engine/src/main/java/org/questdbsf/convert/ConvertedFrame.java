@@ -206,8 +206,11 @@ public final class ConvertedFrame {
     List<Cells> columns = frame.columns().stream().map(c -> new Cells(c, Step.COPY, kept)).toList();
     for (int row = rows.nextSetBit(0); row >= 0; row = rows.nextSetBit(row + 1)) {
       for (int i = 0; i < columns.size(); i++) {
-        if (steps == null || !columns.get(i).putCast(row, steps.get(i).cast)) {
-          columns.get(i).put(row, false);
+        Cells cells = columns.get(i);
+        if (steps != null && isZero(steps.get(i), cells.in, row)) {
+          cells.out.putUnchecked(0);
+        } else if (steps == null || !cells.putCast(row, steps.get(i).cast)) {
+          cells.put(row, false);
         }
       }
       kept.endRow();
@@ -215,6 +218,17 @@ public final class ConvertedFrame {
     MessageEncoder encoder = new MessageEncoder();
     encoder.encode(kept, 0, kept.rows(), kept.dictionary(), 0, kept.dictionary().size());
     return Arrays.copyOf(encoder.array(), encoder.length());
+  }
+
+  /** Whether a row has left out a column that then is zero. A replay would refuse a null. */
+  private static boolean isZero(Step step, StoredColumn column, int row) {
+    QwpType target = step.converter == null ? column.type() : step.converter.target().type();
+    return step.nullIsAbsent
+        && step.nullFault == null
+        && column.isNull(row)
+        && List.of(QwpType.BOOLEAN, QwpType.BYTE, QwpType.SHORT).contains(target)
+        && List.of(ValueKind.BOOLEAN, ValueKind.INTEGER, ValueKind.DOUBLE)
+            .contains(ValueKind.of(column.type()));
   }
 
   /** Moves the values of one column into a block. */

@@ -104,7 +104,7 @@ public final class SchemaMatch {
     boolean limits =
         spec.leavesRecordToLoop()
             ? rules.hasLength() || rules.holdsDays()
-            : rules.hasLength() && spec.uncastZones().containsKey(Names.fold(column));
+            : rules.hasLength() && !spec.uncastZones().isEmpty();
     return limits ? rules : ColumnRules.of(rules.name(), rules.type());
   }
 
