@@ -91,7 +91,10 @@ MARKETS = {
             f'"S":"Buy","v":"0.001","BT":false}},{{"T":{MS + 2},"s":"BTCUSDT","S":"Sell","v":"2","BT":true}}]}}'
         ],
         "T TIMESTAMP, s STRING, side STRING, v DOUBLE, BT BOOLEAN",
-        [[at("001000"), "BTCUSDT", "Buy", 0.001, False], [at("002000"), "BTCUSDT", "Sell", 2, True]],
+        [
+            [at("001000"), "BTCUSDT", "Buy", 0.001, False],
+            [at("002000"), "BTCUSDT", "Sell", 2, True],
+        ],
         change={"json_rows": "data", "json_fields": "side S"},
     ),
     "OKX trades": Shape(

@@ -40,7 +40,7 @@ def write(spark, messages, schema, options):
     try:
         with warnings_of(spark) as warnings:
             writer.mode("append").options(**chosen).save()
-    except Exception as error:  # noqa: BLE001
+    except Exception as error:
         return str(failure(error) or error)
     return "\n".join(warnings)
 
@@ -152,7 +152,11 @@ def test_nanoseconds_wait_for_their_table(
     spark, server, table, options, tmp_path, column, precision, expected
 ):
     server.sql(f"CREATE TABLE {table} (ts {column}) TIMESTAMP(ts) PARTITION BY DAY WAL")
-    options |= {"addr": f"127.0.0.1:{free_port()}", "create_table": "off", "time_precision": precision}
+    options |= {
+        "addr": f"127.0.0.1:{free_port()}",
+        "create_table": "off",
+        "time_precision": precision,
+    }
     options |= {"commit_on": "store", "sf_dir": str(tmp_path), "sf_min_free_bytes": "64m"}
     options |= {"sender_id": "fine"}
     assert write(spark, FINE, "ts TIMESTAMP", options) == ""

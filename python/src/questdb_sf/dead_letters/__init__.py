@@ -19,7 +19,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from datetime import datetime, timezone
 from pathlib import Path
-from typing import Any, Literal, Final
+from typing import Any, Final, Literal
 
 from questdb_sf import frames, slots
 from questdb_sf._engine import commands
