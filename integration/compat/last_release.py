@@ -30,6 +30,9 @@ LEFT_OUT = (
         f"[{{'columns': {{'x': {value}"
         for value in ("<NA>", "np.datetime64", "numpy.datetime64")
     ),
+    # They expect a message to be refused for "Fare" beside "fare", or for a double with 17 digits.
+    "tests/spark/test_json.py::test_a_letter_has_the_true_reason_and_is_sent_once_corrected",
+    "tests/spark/test_json.py::test_each_damaged_message_gives_its_right_row_or_one_letter",
     # Their other writer inserts by SQL into a table that now appears only when its rows are complete.
     *(
         f"tests/spark/test_reruns.py::test_a_failed_first_append_drops_only_its_own_rows[{case}]"

@@ -68,7 +68,8 @@ OTHERS = {
     *("questdb_sf_types", "table_key", "table_id", "table_directory"),  # the record of types
     *("column_name", "column_type", "spark_type", "session_zone"),
     *("replica_batch_count", "table_row_count", "wal_tx_count", "wal_tx_size_max", "wal_txn"),
-    *("invalidation_reason", "unix_micros"),
+    *("invalidation_reason", "unix_micros", "bid_size"),
+    *("last_refresh_start_timestamp", "period_length", "refresh_type"),
     *BARS,  # the figures of make bench
     "zero_for_null",  # an argument of Sender.write
     "row_hash",  # a key of a dead letter

@@ -278,7 +278,7 @@ def test_rows_that_a_ttl_discards_are_counted(
 
     assert send(server, tmp_path, outage, feed) == 45
     server.assert_count(table, 16)
-    assert "older than its TTL allows" in capfd.readouterr().err
+    assert f"table '{table}' are older than its TTL allows" in capfd.readouterr().err
 
 
 def test_letters_stay_until_the_ttl_keeps_them(

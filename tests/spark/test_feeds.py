@@ -126,6 +126,19 @@ def test_an_absent_key_of_the_table_warns_at_once(spark, server, table, options)
     assert "'key'" in told
 
 
+def test_a_zone_in_a_pattern_is_exact_or_refused(spark, server, table, options, tmp_path):
+    options |= letters_in(tmp_path) | {"json_formats": "ts 'yyyy-MM-dd HH:mm z', b yyyyMMddHH'Z'"}
+    zones = ("07:00 GMT", "07:00 UTC", "08:00 Europe/Paris", "12:30 IST", "02:00 EST")
+    messages = [json.dumps({"ts": f"2026-01-01 {zone}", "b": "2026010107Z"}) for zone in zones]
+    write(spark, messages, "ts TIMESTAMP, b TIMESTAMP", options)
+    assert stored(server, table) == [[at(), at()]] * 3
+
+
+def test_an_index_into_the_split_array_is_refused(spark, options):
+    options |= SPLIT | {"json_fields": "n #, pair $.data[0].pair"}
+    assert "Leave out the index" in write(spark, [trades(1)], TRADE, options)
+
+
 FINE = [json.dumps({"ts": at("123456789")})]
 
 

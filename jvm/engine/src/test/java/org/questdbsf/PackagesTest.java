@@ -31,13 +31,13 @@ class PackagesTest {
       qwp.result     error qwp
       convert        error qwp qwp.encode qwp.frame
       slot.io
-      message        convert error net qwp
       runtime        slot.io
       slot.log       error runtime slot.io
       slot.files     runtime slot.io slot.log
       slot.recovery  error slot.files slot.io slot.log
       slot.dir       error runtime slot.files slot.io slot.log slot.recovery
       net            error runtime
+      message        convert error net qwp
       net.ws         net runtime
       net.query      net net.ws runtime
       net.sql        error net net.query qwp qwp.result runtime

@@ -76,6 +76,7 @@ final class FrameConverter {
   private final Map<String, Map<String, ColumnType>> added = new HashMap<>();
 
   private Expiry expiry = Expiry.NONE; // of the last frame, if such rows are sent
+  private String expiryTable; // sending masks the frame's bytes, and the name in them
 
   /** The rows already dropped from each unacknowledged frame, which may be sent again. */
   private final NavigableMap<Long, BitSet> dropped = new TreeMap<>();
@@ -130,6 +131,7 @@ final class FrameConverter {
           table, new Taken(match, Arrays.copyOfRange(bytes, peek.schemaAt(), frame.dataAt())));
     }
     if (ages && !refusesOld) {
+      expiryTable = table;
       expiry =
           match.expiry(frame, converted == null ? new BitSet() : converted.refused(), floor, now);
     }
@@ -172,7 +174,7 @@ final class FrameConverter {
     }
     context.counters().rowsDropped.add(expiry.rows());
     context.counters().rowsExpired.add(expiry.rows());
-    List<String> subject = List.of(context.name(), peek.table());
+    List<String> subject = List.of(context.name(), expiryTable);
     if (context.engine().warnOnce().isFirst(FrameConverter.class, subject)) {
       LOG.warn(
           "sender '{}': {} rows for table '{}' are older than its TTL allows ({}), so the server"
@@ -180,7 +182,7 @@ final class FrameConverter {
               + " rows, or raise the TTL.",
           context.name(),
           expiry.rows(),
-          peek.table(),
+          expiryTable,
           Instant.EPOCH.plus(expiry.keptFrom(), ChronoUnit.MICROS));
     }
   }

@@ -49,10 +49,12 @@ final class MessageTimes {
   private static final long DAY_NANOS = TimeUnit.DAYS.toNanos(1);
   private static final Pattern COMPACT_DATE =
       Pattern.compile("(19|20)\\d\\d(0[1-9]|1[0-2])([0-2]\\d|3[01])[0-2]\\d([0-5]\\d)*");
+  private static final Pattern UNIVERSAL = Pattern.compile("(?i)(?<![a-z])(Z|UTC|GMT)(?![a-z+-])");
   private static final String NAME_A_FORMAT =
       "; for another form, give its pattern in json_formats";
 
   private final ZoneId zone;
+  private final ZoneId unnamed; // of a text in the pattern, which may have a literal 'Z'
   private final long unit; // in nanoseconds; 0 if each number decides
   private final long origin; // in seconds since 1970
   private final DateTimeFormatter pattern;
@@ -77,6 +79,10 @@ final class MessageTimes {
   MessageTimes(ZoneId zone, String unit, String format, boolean cuts, Instant now) {
     this.zone = zone;
     this.format = format;
+    this.unnamed =
+        format != null && format.matches("(?:[^']|'[^']*')*' ?(Z|UTC|GMT)'.*")
+            ? ZoneOffset.UTC
+            : zone;
     this.cuts = cuts;
     this.parser = new TimeText(cuts, NAME_A_FORMAT);
     this.unit =
@@ -107,7 +113,7 @@ final class MessageTimes {
       if (!sample.toLocalDate().equals(back.query(TemporalQueries.localDate()))
           || (hasTime && !sample.toLocalTime().equals(back.query(TemporalQueries.localTime())))) {
         throw new IllegalArgumentException(
-            "it lacks the year, the month, the day, or the hour of 24");
+            "it lacks a part of the time; the letters are those of yyyy-MM-dd HH:mm:ss");
       }
     } catch (DateTimeException e) {
       throw new IllegalArgumentException(e.getMessage(), e);
@@ -143,9 +149,31 @@ final class MessageTimes {
       return inZone(wall, parser.offset() == null ? zone : parser.offset());
     }
     TemporalAccessor parsed = parse(text, offset, length);
+    return inZone(wallOf(parsed), zoneOf(parsed, text, offset, length));
+  }
+
+  /** Java takes IST for Iceland's time, and EST in July for summer time, so no such name counts. */
+  private ZoneId zoneOf(TemporalAccessor parsed, char[] text, int offset, int length) {
     ZoneId named = parsed.query(TemporalQueries.offset());
-    named = named == null ? parsed.query(TemporalQueries.zone()) : named;
-    return inZone(wallOf(parsed), named == null ? zone : named);
+    if (named != null) {
+      return named;
+    }
+    named = parsed.query(TemporalQueries.zone());
+    if (named == null) {
+      return unnamed;
+    }
+    String spelled = new String(text, offset, length);
+    if (spelled.contains(named.getId()) && named.getId().matches(".*[/+-].*")) {
+      return named;
+    }
+    if (UNIVERSAL.matcher(spelled).find()) {
+      return ZoneOffset.UTC;
+    }
+    throw fault(
+        text,
+        offset,
+        length,
+        "names its zone by a word that several zones may use; send an offset");
   }
 
   private Instant instant(BigDecimal number) {

@@ -337,7 +337,7 @@ final class Place {
   }
 
   private void miss(Place holder, Object[] into) {
-    misses++;
+    misses += rowWidth > 0 || required ? 0 : 1; // a refused row needs no warning
     if (rowWidth > 0) {
       addLostRow(MISSING + ", so there is no row" + holder.instead());
     } else if (required) {

@@ -4,6 +4,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -15,6 +16,8 @@ import org.questdbsf.message.Step;
 public final class MessageOptions {
   /** The path of a row's position in its message. */
   public static final String POSITION = "#";
+
+  private static final String FROM_ROOT = "\\$([.\\[].*)?";
 
   /** A name or a text, in any quotes or without. */
   private static final String QUOTED = "`[^`]*`|\"[^\"]*\"|'(?:[^']|'(?!\\s*(?:,|$)))*'";
@@ -76,7 +79,7 @@ public final class MessageOptions {
 
   /** Reads a path, which begins at the row unless it begins with {@code $}. */
   public static List<Step> path(SfOption option, String text, List<Step> row) {
-    boolean fromRoot = text.matches("\\$([.\\[].*)?");
+    boolean fromRoot = text.matches(FROM_ROOT);
     boolean itself = text.equals("@");
     try {
       List<Step> steps =
@@ -86,6 +89,26 @@ public final class MessageOptions {
       throw OptionRules.invalid(
           "%s: '%s' is not a path such as data.price, [0] or $.symbol. Put a key with dots in backticks."
               .formatted(option, Escaping.excerpt(text)));
+    }
+  }
+
+  /** Refuses a path from the root that picks an element of an array that is split into rows. */
+  public static void checkOutside(String text, List<Step> rows) {
+    List<Step> path = path(SfOption.JSON_FIELDS, text, List.of());
+    int shared = 0;
+    while (shared < Math.min(path.size(), rows.size())
+        && Objects.equals(path.get(shared).key(), rows.get(shared).key())
+        && path.get(shared).index() == rows.get(shared).index()) {
+      shared++;
+    }
+    boolean splits = shared == rows.size() || rows.get(shared).key() != null;
+    if (text.matches(FROM_ROOT)
+        && splits
+        && shared < path.size()
+        && path.get(shared).key() == null) {
+      throw OptionRules.invalid(
+          "json_fields: '%s' picks an element of an array that json_rows splits. Leave out the index, to read the row's own element."
+              .formatted(Escaping.excerpt(text)));
     }
   }
 

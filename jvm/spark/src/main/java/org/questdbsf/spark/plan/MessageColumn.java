@@ -88,6 +88,9 @@ public record MessageColumn(
       }
       return new MessageLayout.Column(name, null, Set.of(), type.typeName(), null);
     }
+    if (rows != null && given != null) {
+      MessageOptions.checkOutside(given, rows);
+    }
     List<Step> row = rows == null ? List.of() : rows;
     List<Step> path =
         new ArrayList<>(
