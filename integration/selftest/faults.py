@@ -234,8 +234,8 @@ FAULTS = (
     Fault(
         "no refit: frames are sent as they were stored",
         f"{ENGINE}/deliver/FrameConverter.java",
-        "ConvertedFrame converted = match.convert(frame).orElse(null);",
-        "ConvertedFrame converted = null;",
+        "converted = match.convert(frame, keptFrom).orElse(null);",
+        "converted = null;",
         (VALUES_FITTED,),
     ),
     Fault(

@@ -6,8 +6,9 @@ from contextlib import contextmanager
 import pytest
 
 from questdb_sf import dead_letters, slot_commands
-from questdb_sf.spark import failure, on_event
+from questdb_sf.spark import failure, on_error, on_event
 from tests.harness.ports import free_port
+from tests.harness.relay import Relay
 from tests.harness.spark import end_writes, time_zone
 from tests.harness.waiting import eventually
 from tests.spark.feeds import MS, SHAPES, S, at
@@ -76,6 +77,11 @@ def letters_in(directory):
     return {"on_row_error": "dead_letter", "dead_letter_dir": str(directory)}
 
 
+def in_outage(addr, directory):
+    slots = {"commit_on": "store", "sf_dir": str(directory), "sf_min_free_bytes": "64m"}
+    return slots | {"addr": addr, "create_table": "off", "sender_id": "fine"}
+
+
 SPLIT = {"json_rows": "data", "json_fields": "n #, pair $.pair"}
 TRADE = "t TIMESTAMP, n INT, pair STRING, p INT"
 
@@ -100,6 +106,18 @@ def test_a_replay_sends_only_the_refused_rows_of_a_message(spark, server, table,
 def test_each_refused_row_of_a_message_counts_towards_the_limit(spark, options, tmp_path):
     options |= SPLIT | letters_in(tmp_path) | {"max_dead_letter_rows": "2"}
     assert "max_dead_letter_rows=2" in write(spark, [trades(*"xyz")], TRADE, options)
+
+
+def test_rows_that_are_dropped_from_frames_count_too(spark, server, table, options, tmp_path):
+    server.sql(f"CREATE TABLE {table} (ts TIMESTAMP, v BYTE) TIMESTAMP(ts) PARTITION BY DAY WAL")
+    letters, errors = tmp_path / "letters", []
+    with Relay(server) as relay, on_error(spark, errors.append):
+        options |= in_outage(relay.addr, tmp_path) | letters_in(letters)
+        options["max_dead_letter_rows"] = "2"
+        write(spark, [json.dumps({"ts": S, "v": 300})] * 3, "ts TIMESTAMP, v INT", options)
+        relay.open()
+        eventually("a halt", lambda: any("max_dead_letter_rows=2" in e.message for e in errors))
+    assert not list(letters.glob("*.qwp"))
 
 
 def test_rows_of_one_message_that_share_their_keys_warn(spark, options):
@@ -165,13 +183,7 @@ def test_nanoseconds_wait_for_their_table(
     spark, server, table, options, tmp_path, column, precision, expected
 ):
     server.sql(f"CREATE TABLE {table} (ts {column}) TIMESTAMP(ts) PARTITION BY DAY WAL")
-    options |= {
-        "addr": f"127.0.0.1:{free_port()}",
-        "create_table": "off",
-        "time_precision": precision,
-    }
-    options |= {"commit_on": "store", "sf_dir": str(tmp_path), "sf_min_free_bytes": "64m"}
-    options |= {"sender_id": "fine"}
+    options |= in_outage(f"127.0.0.1:{free_port()}", tmp_path) | {"time_precision": precision}
     assert write(spark, FINE, "ts TIMESTAMP", options) == ""
     end_writes(spark)
     (slot,) = tmp_path.glob("fine*")
