@@ -113,7 +113,12 @@ class ReplayedMessages(Messages, Replay):
 
     def expected(self, row: Row) -> Any:
         if isinstance(row.value, Literal):
-            number = row.value.number()
+            try:
+                number = row.value.number()
+            except oracle.Unfit:
+                if row.pair.column not in oracle.TEXTS:
+                    raise
+                return row.value.text.strip('"')  # the column may have been widened for it
             try:
                 row.value.declared(row.pair)
             except oracle.Unfit:

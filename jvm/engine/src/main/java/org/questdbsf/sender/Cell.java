@@ -69,7 +69,12 @@ record Cell(String name, boolean designated, QwpType type, long bits, Object val
       case DECIMAL256 -> to.putDecimal((BigDecimal) value, out);
       case UUID ->
           to.putUuid(uuid().getMostSignificantBits(), uuid().getLeastSignificantBits(), out);
-      case IPV4 -> to.putIpv4(bits, out);
+      case IPV4 -> {
+        if (bits == 0) { // as in a block that is not converted
+          throw ColumnConverter.invalid("value 0.0.0.0 is read by QuestDB as null");
+        }
+        to.putIpv4(bits, out);
+      }
       case DOUBLE_ARRAY -> to.putArray(doubles().flat, doubles().shape, out);
       default -> to.putTime(bits, type, out);
     }
