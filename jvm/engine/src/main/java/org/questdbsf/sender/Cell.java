@@ -60,6 +60,9 @@ record Cell(String name, boolean designated, QwpType type, long bits, Object val
 
   /** Writes it exactly in a converter's type, or throws VALUE_INVALID. */
   void convert(ColumnConverter to, ColumnBuffer out) {
+    if (isReserved()) { // its row's outcome must not depend on the rows before it
+      throw ColumnConverter.invalid("QuestDB reads this %s as null".formatted(type));
+    }
     switch (type) {
       case BOOLEAN -> to.putBoolean(bits != 0, out);
       case LONG -> to.putInteger(bits, out);
@@ -69,15 +72,20 @@ record Cell(String name, boolean designated, QwpType type, long bits, Object val
       case DECIMAL256 -> to.putDecimal((BigDecimal) value, out);
       case UUID ->
           to.putUuid(uuid().getMostSignificantBits(), uuid().getLeastSignificantBits(), out);
-      case IPV4 -> {
-        if (bits == 0) { // as in a block that is not converted
-          throw ColumnConverter.invalid("value 0.0.0.0 is read by QuestDB as null");
-        }
-        to.putIpv4(bits, out);
-      }
+      case IPV4 -> to.putIpv4(bits, out);
       case DOUBLE_ARRAY -> to.putArray(doubles().flat, doubles().shape, out);
       default -> to.putTime(bits, type, out);
     }
+  }
+
+  /** Whether its own type takes it for a null, so that {@link #put} refuses it. */
+  private boolean isReserved() {
+    return switch (type) {
+      case LONG -> bits == Long.MIN_VALUE;
+      case IPV4 -> bits == 0;
+      case UUID -> value.equals(new UUID(Long.MIN_VALUE, Long.MIN_VALUE));
+      default -> false;
+    };
   }
 
   private Span span() {
