@@ -5,7 +5,6 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
-import java.time.temporal.ChronoField;
 import java.util.List;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.catalyst.util.ArrayBasedMapData;
@@ -54,7 +53,7 @@ final class SparkValues implements MessageValues {
   /** A time with nanoseconds stays an {@link Instant}, and its column decides whether it fits. */
   @Override
   public Object time(Instant time) {
-    int nanos = time.get(ChronoField.NANO_OF_SECOND);
+    int nanos = time.getNano();
     return nanos % 1000 != 0 ? time : (Object) (time.getEpochSecond() * 1_000_000 + nanos / 1000);
   }
 
