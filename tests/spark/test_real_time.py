@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import tempfile
+import time
 
 import pytest
 
@@ -92,6 +93,7 @@ def test_a_failed_lane_ends_a_query_whose_source_is_silent(server, table, real_t
     server.sql(
         f"CREATE TABLE {table} (value DOUBLE[], ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY"
     )
+    time.sleep(1)  # only a frame after a pause needs a lookup; the server refuses an earlier one
     add("second")
     with pytest.raises(Exception, match=table) as caught:
         finish(query)
