@@ -44,6 +44,7 @@ COVERED = (
     "integration/kills/server.py",
     "integration/rows.py",
     "jvm/engine/src/main",
+    "jvm/tables/src/main",
     "jvm/spark/src/main",
     "jvm/testserver/src/main",
     "python/src/questdb_sf/frames.py",

@@ -229,7 +229,7 @@ FAULTS = (
         f"{ENGINE}/deliver/UndecidedOks.java",
         "leaving |= lookup.result() == LookupResult.REPLACED;",
         "",
-        (JUnit(("org.questdbsf.table.TableReplacedTest",)),),
+        (JUnit(("org.questdbsf.admission.TableReplacedTest",)),),
     ),
     Fault(
         "no refit: frames are sent as they were stored",

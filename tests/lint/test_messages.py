@@ -15,7 +15,7 @@ from questdb_sf import cli
 REPO = Path(__file__).resolve().parents[2]
 SOURCES = sorted(
     path
-    for module in ("engine", "spark")
+    for module in ("engine", "tables", "spark")
     for path in (REPO / f"jvm/{module}/src/main").rglob("*.java")
 )
 PAGES = [*sorted(REPO.glob("*.md")), *sorted((REPO / "docs").rglob("*.md"))]

@@ -21,7 +21,7 @@ REPO = Path(__file__).resolve().parents[2]
 NAMES = ("bundle", "standalone", "testserver")
 """The jars in the package."""
 
-_MODULES = ("engine", "testserver", "spark")
+_MODULES = ("engine", "tables", "testserver", "spark")
 _QUICK = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
 _JAVA_8 = ("-source", "8", "-target", "8")
 _LIST = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:list"
@@ -95,7 +95,8 @@ def build(work: Path) -> list[Path]:
     wanted = {name: SETTINGS[f"{name}.libraries"] for name in (*NAMES, "packer")}
     libraries = _resolve(jdk, work, {**wanted, "javac": f"{_OF_ENGINE} {_SPARK}"}, _NOT_OF_SPARK)
     classes = {module: work / "classes" / module for module in _MODULES}
-    class_path: list[str | Path] = [classes["engine"], *libraries["javac"].values()]
+    class_path: list[str | Path] = [classes["engine"], classes["tables"]]
+    class_path += libraries["javac"].values()
     for module, target in classes.items():
         _compile(f"{module}/src/main", target, class_path, jdk)
     sources = [f"{name}.java" for name in SETTINGS["spark.forJava8"].split()]
@@ -107,7 +108,10 @@ def build(work: Path) -> list[Path]:
     )
     packer = [f"{jdk}/bin/java", *_QUICK, "-cp", os.pathsep.join(libraries["packer"].values())]
     for name in NAMES:
-        parts = [f"own={classes[module]}" for module in SETTINGS[f"{name}.modules"].split()]
+        modules = SETTINGS[f"{name}.modules"].split()
+        if "spark" in modules:
+            modules.append("tables")  # Gradle packs it into the jar of spark.
+        parts = [f"own={classes[module]}" for module in modules]
         parts += [f"{library}={jar}" for library, jar in libraries[name].items()]
         arguments = [str(REPO / "tools/jars/FatJar.java"), str(REPO), name, file_name(name)]
         _run("packing", [*packer, *arguments, *parts], jdk, work)
@@ -269,14 +273,12 @@ def _jars_in_place(work: Path) -> int:
 def _test(work: Path) -> int:
     """Does what Gradle's ``test`` does, after the step ``jars``."""
     jdk = _jdk()
-    wanted = {
-        "engine": f"{_OF_ENGINE} {_OF_TESTS} org.slf4j:slf4j-simple:${{slf4jVersion}}",
-        "spark": f"{_OF_ENGINE} {_OF_TESTS} {_SPARK}",
-    }
+    plain = f"{_OF_ENGINE} {_OF_TESTS} org.slf4j:slf4j-simple:${{slf4jVersion}}"
+    wanted = {"engine": plain, "tables": plain, "spark": f"{_OF_ENGINE} {_OF_TESTS} {_SPARK}"}
     status = 0
     for module, libraries in _resolve(jdk, work, wanted).items():
         tests, results = _classes(module, "test"), REPO / f"jvm/{module}/build/test-results"
-        own = (tests, _classes("engine", "test"), *map(_classes, (module, "engine", "testserver")))
+        own = (tests, _classes("engine", "test"), *map(_classes, _MODULES))
         class_path = [*map(str, dict.fromkeys(own)), *libraries.values()]
         _compile(f"{module}/src/test", tests, class_path, jdk)
         results.mkdir(exist_ok=True)

@@ -85,7 +85,7 @@ class Jvm:
             self.types = jpype.JClass("org.questdbsf.qwp.QwpType")
             self.names = jpype.JClass("org.questdbsf.qwp.Names")
             self.column_type = jpype.JClass("org.questdbsf.convert.ColumnType")
-            self.table_spec = jpype.JClass("org.questdbsf.table.TableSpec")
+            self.table_spec = jpype.JClass("org.questdbsf.admission.TableSpec")
             self.list = jpype.JClass("java.util.ArrayList")
             self.packed_rows = jpype.JClass("org.questdbsf.sender.PackedRows")
             self.empty_buffer = jpype.JClass("java.nio.ByteBuffer").allocate(0)

@@ -43,22 +43,19 @@ class PackagesTest {
       net.sql        error net net.query qwp qwp.result runtime
       config         error net qwp runtime slot.log
       metadata       error net net.sql qwp runtime
-      table          error convert metadata net net.sql qwp qwp.encode qwp.frame runtime
-      overwrite.server error metadata net net.sql qwp runtime
-      overwrite      error metadata net net.sql overwrite.server qwp runtime
-      read           config error convert metadata net net.query net.sql qwp qwp.result runtime
-      check          config error metadata net net.sql net.ws runtime table
-      target         config error convert metadata net qwp slot.dir slot.io table
+      admission      convert error metadata net net.sql qwp qwp.encode qwp.frame runtime
+      check          admission config error metadata net net.sql net.ws runtime
+      target         admission config convert error metadata net qwp slot.dir slot.io
       reject         config error net net.ws runtime slot.io
       status         config error reject runtime
       replay         error qwp qwp.encode qwp.frame slot.log
       ack            metadata net.ws qwp qwp.frame
-      deliver        ack config error convert metadata net net.sql net.ws qwp qwp.encode qwp.frame reject replay runtime slot.dir slot.log slot.recovery status table target
-      orphan         config deliver error convert net net.sql reject runtime slot.dir slot.io slot.log slot.recovery status table target
-      sender         config deliver error convert metadata net.sql orphan qwp qwp.encode qwp.frame reject replay runtime status table target
-      arrow          error convert qwp qwp.encode sender status table
-      deadletter     config deliver error convert message metadata net net.sql qwp qwp.encode reject runtime sender status table
-      command        check config convert deadletter deliver error net net.sql orphan reject runtime slot.dir slot.io slot.log slot.recovery status table target
+      deliver        ack admission config convert error metadata net net.sql net.ws qwp qwp.encode qwp.frame reject replay runtime slot.dir slot.log slot.recovery status target
+      orphan         admission config convert deliver error net net.sql reject runtime slot.dir slot.io slot.log slot.recovery status target
+      sender         admission config convert deliver error metadata net.sql orphan qwp qwp.encode qwp.frame reject replay runtime status target
+      arrow          admission convert error qwp qwp.encode sender status
+      deadletter     admission config convert deliver error message metadata net net.sql qwp qwp.encode reject runtime sender status
+      command        admission check config convert deadletter deliver error net net.sql orphan reject runtime slot.dir slot.io slot.log slot.recovery status target
       """;
 
   private static final JavaClasses ENGINE =

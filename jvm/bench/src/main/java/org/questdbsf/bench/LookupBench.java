@@ -20,13 +20,13 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import org.questdbsf.admission.TableCheck;
+import org.questdbsf.admission.TableSpec;
+import org.questdbsf.admission.TableWatch;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.QwpType;
-import org.questdbsf.table.TableCheck;
-import org.questdbsf.table.TableSpec;
-import org.questdbsf.table.TableWatch;
 
 /**
  * Measures how many queries per second a JVM's lanes send to detect table changes. Compares one

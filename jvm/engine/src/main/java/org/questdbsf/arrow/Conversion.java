@@ -1,12 +1,12 @@
 package org.questdbsf.arrow;
 
+import org.questdbsf.admission.ColumnRules;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.table.ColumnRules;
 
 /**
  * A request to store an Arrow column as a QuestDB type other than that of its Arrow layout. The

@@ -3,6 +3,10 @@ package org.questdbsf.check;
 import java.util.List;
 import java.util.Optional;
 import java.util.StringJoiner;
+import org.questdbsf.admission.AdmissionDenied;
+import org.questdbsf.admission.TableCheck;
+import org.questdbsf.admission.TableSpec;
+import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.config.EditDistance;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
@@ -21,10 +25,6 @@ import org.questdbsf.net.ws.ConnectionEvents;
 import org.questdbsf.net.ws.QwpConnection;
 import org.questdbsf.net.ws.SchemeProbe;
 import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.table.AdmissionDenied;
-import org.questdbsf.table.TableCheck;
-import org.questdbsf.table.TableSpec;
-import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /**
  * Checks the servers of a connect string and a table: connects and logs in as a sender does, sends

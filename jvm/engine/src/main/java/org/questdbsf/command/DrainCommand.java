@@ -12,6 +12,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.questdbsf.admission.SuspendedTables;
+import org.questdbsf.admission.TableSpec;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.ConnectString;
@@ -29,8 +31,6 @@ import org.questdbsf.slot.dir.SlotDirectory;
 import org.questdbsf.slot.dir.SlotInfo;
 import org.questdbsf.slot.log.SegmentKeeper;
 import org.questdbsf.status.SenderState;
-import org.questdbsf.table.SuspendedTables;
-import org.questdbsf.table.TableSpec;
 import org.questdbsf.target.SlotTarget;
 
 /**

@@ -8,6 +8,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
+import org.questdbsf.admission.TableSpec;
+import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.net.sql.JsonReader;
@@ -20,8 +22,6 @@ import org.questdbsf.slot.log.RingSettings.Durability;
 import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.slot.log.SegmentFormat;
 import org.questdbsf.slot.log.SegmentKeeper;
-import org.questdbsf.table.TableSpec;
-import org.questdbsf.table.TableSpec.OnMissingTable;
 import org.questdbsf.target.SlotTarget;
 
 /**

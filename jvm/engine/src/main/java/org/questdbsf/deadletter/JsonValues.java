@@ -13,6 +13,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import org.questdbsf.admission.RecordedCast;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.convert.NestedLists;
 import org.questdbsf.convert.SpelledNumbers;
@@ -23,7 +24,6 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.net.JsonString;
 import org.questdbsf.net.sql.JsonReader.Digits;
 import org.questdbsf.qwp.encode.ColumnBuffer;
-import org.questdbsf.table.RecordedCast;
 
 /**
  * Decodes a dead letter's JSON value to its original type, and passes it to the column's converter.

@@ -9,6 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.questdbsf.admission.AdmissionDenied;
+import org.questdbsf.admission.TableCheck;
+import org.questdbsf.admission.TableSpec;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.ConnectString;
 import org.questdbsf.config.SenderConfig;
@@ -24,9 +27,6 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.reject.Category;
 import org.questdbsf.sender.Sender;
-import org.questdbsf.table.AdmissionDenied;
-import org.questdbsf.table.TableCheck;
-import org.questdbsf.table.TableSpec;
 
 /**
  * Resends dead letters one frame at a time, and waits for each acknowledgement. The sender halts at
@@ -43,7 +43,7 @@ public final class RowReplay implements AutoCloseable {
 
   private final SenderConfig config;
   private final SqlOverHttp sql;
-  private final Map<String, LiveTable> tables = new HashMap<>();
+  private final Map<String, LetterEncoder> tables = new HashMap<>();
   private final Map<String, SfException> unusable = new HashMap<>();
   private Sender sender;
   private TableCheck admission;
@@ -70,7 +70,7 @@ public final class RowReplay implements AutoCloseable {
       try {
         List<Letter> rows = Letter.parse(i, lines.get(i));
         for (Letter letter : rows.size() > 1 && !allFit(rows) ? List.<Letter>of() : rows) {
-          LiveTable table = table(letter.table());
+          LetterEncoder table = table(letter.table());
           Group group = new Group(table.name(), table.hasTime(letter));
           groups.computeIfAbsent(group, key -> new ArrayList<>()).add(letter);
         }
@@ -88,7 +88,7 @@ public final class RowReplay implements AutoCloseable {
   private boolean allFit(List<Letter> rows) throws InterruptedException {
     Map<String, TableBlock> blocks = new HashMap<>();
     for (Letter row : rows) {
-      LiveTable table = table(row.table());
+      LetterEncoder table = table(row.table());
       Sender open = open();
       if (!add(row, table, blocks.computeIfAbsent(table.name(), open::newBlock))) {
         return false;
@@ -97,7 +97,7 @@ public final class RowReplay implements AutoCloseable {
     return true;
   }
 
-  private LiveTable table(String name) throws InterruptedException {
+  private LetterEncoder table(String name) throws InterruptedException {
     String key = Names.fold(name);
     if (!tables.containsKey(key) && !unusable.containsKey(key)) {
       try {
@@ -112,7 +112,7 @@ public final class RowReplay implements AutoCloseable {
     return tables.get(key);
   }
 
-  private LiveTable lookUp(String name) throws InterruptedException {
+  private LetterEncoder lookUp(String name) throws InterruptedException {
     SfException error =
         new SfException(
             ErrorCode.TABLE_MISSING,
@@ -134,7 +134,7 @@ public final class RowReplay implements AutoCloseable {
       if (check.facts(name).isPresent()) {
         TableState state = check.known().get(name);
         try {
-          return new LiveTable(
+          return new LetterEncoder(
               state.with(RecordedTypes.forWrite(sql, endpoint, state)),
               check.retentionFloor(name),
               sql.context().clock());
@@ -155,7 +155,7 @@ public final class RowReplay implements AutoCloseable {
     List<Letter> fitting = new ArrayList<>();
     TableBlock block;
     try {
-      LiveTable table = table(name);
+      LetterEncoder table = table(name);
       block = open().newBlock(name);
       for (Letter letter : letters) {
         if (add(letter, table, block)) {
@@ -191,7 +191,7 @@ public final class RowReplay implements AutoCloseable {
     return sender;
   }
 
-  private boolean add(Letter letter, LiveTable table, TableBlock block)
+  private boolean add(Letter letter, LetterEncoder table, TableBlock block)
       throws InterruptedException {
     try {
       table.put(letter, block);

@@ -5,6 +5,8 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 import org.questdbsf.ack.InFlight;
 import org.questdbsf.ack.OkAudit;
+import org.questdbsf.admission.TableWatch;
+import org.questdbsf.admission.TableWatch.LookupResult;
 import org.questdbsf.config.Policy;
 import org.questdbsf.deliver.SendLoopContext.Frames;
 import org.questdbsf.error.EscapingLogger;
@@ -15,15 +17,13 @@ import org.questdbsf.net.ws.ServerReply;
 import org.questdbsf.net.ws.ServerReply.TableTxn;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.reject.Category;
-import org.questdbsf.reject.Refusal.Retryability;
+import org.questdbsf.reject.FrameRefusal.Retryability;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.reject.TableActivity;
 import org.questdbsf.replay.ReplayPlan;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.status.TerminalFailure;
-import org.questdbsf.table.TableWatch;
-import org.questdbsf.table.TableWatch.LookupResult;
 import org.slf4j.Logger;
 
 /**

@@ -1,8 +1,8 @@
 package org.questdbsf.deliver;
 
+import org.questdbsf.admission.TableWatch;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.ws.QwpConnection;
-import org.questdbsf.table.TableWatch;
 
 /**
  * A connection that has passed the admission check.

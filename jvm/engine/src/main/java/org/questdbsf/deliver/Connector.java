@@ -7,6 +7,8 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.questdbsf.admission.AdmissionDenied;
+import org.questdbsf.admission.TableWatch;
 import org.questdbsf.config.Behavior;
 import org.questdbsf.config.SenderConfig.InitialConnect;
 import org.questdbsf.error.ErrorCode;
@@ -26,8 +28,6 @@ import org.questdbsf.reject.Category;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.status.DeliveryProgress;
 import org.questdbsf.status.TerminalFailure;
-import org.questdbsf.table.AdmissionDenied;
-import org.questdbsf.table.TableWatch;
 import org.slf4j.Logger;
 
 /**
@@ -53,7 +53,7 @@ final class Connector {
   private final ConnectSettings settings;
   private final HostTracker hosts;
   private final Backoff backoff;
-  private final Turn turn;
+  private final ConnectionTurn turn;
   private final boolean hadWorked; // a host, for this process, before this loop began
 
   /** The probe's explanation for each host that hung up at the first attempt. */
@@ -76,7 +76,7 @@ final class Connector {
       StopSignal stopSignal,
       ReconnectPacer pacer,
       OutageClock outages,
-      Turn turn,
+      ConnectionTurn turn,
       NoProgressLog noProgress) {
     this.context = context;
     this.clock = context.clock();

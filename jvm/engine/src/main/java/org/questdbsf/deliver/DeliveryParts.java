@@ -7,6 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.questdbsf.Stable;
+import org.questdbsf.admission.AdmissionCheck;
 import org.questdbsf.config.ClearCredentials;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.Policy;
@@ -34,7 +35,6 @@ import org.questdbsf.status.ErrorInbox;
 import org.questdbsf.status.PublishTimestamps;
 import org.questdbsf.status.SenderCounters;
 import org.questdbsf.status.SenderErrorHandler;
-import org.questdbsf.table.AdmissionCheck;
 import org.questdbsf.target.SlotTarget;
 import org.questdbsf.target.SlotTargetFile;
 

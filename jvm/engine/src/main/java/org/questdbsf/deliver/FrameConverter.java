@@ -12,6 +12,9 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.questdbsf.admission.RetentionFloor;
+import org.questdbsf.admission.SchemaMatch;
+import org.questdbsf.admission.SchemaMatch.Expiry;
 import org.questdbsf.config.Policy;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ConvertedFrame;
@@ -23,12 +26,9 @@ import org.questdbsf.qwp.frame.FramePeek;
 import org.questdbsf.qwp.frame.StoredFrame;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.DeadLetterSink;
-import org.questdbsf.reject.Refusal.Retryability;
+import org.questdbsf.reject.FrameRefusal.Retryability;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.status.TerminalFailure;
-import org.questdbsf.table.RetentionFloor;
-import org.questdbsf.table.SchemaMatch;
-import org.questdbsf.table.SchemaMatch.Expiry;
 import org.slf4j.Logger;
 
 /**

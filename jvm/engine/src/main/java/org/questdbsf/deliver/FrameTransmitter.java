@@ -5,6 +5,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.ack.InFlight;
 import org.questdbsf.ack.OkAudit;
+import org.questdbsf.admission.AdmissionDenied;
+import org.questdbsf.admission.TableWatch;
+import org.questdbsf.admission.TableWatch.Obstacle;
 import org.questdbsf.net.ws.QwpConnection;
 import org.questdbsf.net.ws.ServerReply;
 import org.questdbsf.qwp.MessageHeader;
@@ -17,9 +20,6 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.status.DeliveryProgress;
 import org.questdbsf.status.TerminalFailure;
-import org.questdbsf.table.AdmissionDenied;
-import org.questdbsf.table.TableWatch;
-import org.questdbsf.table.TableWatch.Obstacle;
 
 /**
  * Sends frames and reads replies. Each connection starts at the first unacknowledged frame. One
@@ -60,7 +60,7 @@ final class FrameTransmitter {
   private final FrameConverter converter;
   private final MessageEncoder catchUp; // null if each frame carries its symbols
   private final Connector connector;
-  private final Turn turn;
+  private final ConnectionTurn turn;
   private final NoProgressLog noProgress;
   private final SymbolEpochs symbols;
 
@@ -83,7 +83,7 @@ final class FrameTransmitter {
       Mailbox mailbox,
       StopSignal stopSignal,
       Connector connector,
-      Turn turn,
+      ConnectionTurn turn,
       NoProgressLog noProgress) {
     this.context = context;
     this.clock = context.clock();

@@ -3,10 +3,10 @@ package org.questdbsf.deliver;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
+import org.questdbsf.admission.TableWatch.Obstacle;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.reject.Category;
 import org.questdbsf.status.TerminalFailure;
-import org.questdbsf.table.TableWatch.Obstacle;
 
 /**
  * Paces the lookups that frames or OKs wait for, shows the wait in the sender's state, and holds it

@@ -12,7 +12,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.DeadLetterSink;
-import org.questdbsf.reject.Refusal.Retryability;
+import org.questdbsf.reject.FrameRefusal.Retryability;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.replay.SymbolEpochs;
 import org.questdbsf.slot.log.SegmentRing;

@@ -16,9 +16,9 @@ import org.questdbsf.net.ws.CloseInfo;
 import org.questdbsf.net.ws.ServerReply;
 import org.questdbsf.qwp.frame.FramePeek;
 import org.questdbsf.reject.Category;
+import org.questdbsf.reject.FrameRefusal;
+import org.questdbsf.reject.FrameRefusal.Retryability;
 import org.questdbsf.reject.PoisonDetector;
-import org.questdbsf.reject.Refusal;
-import org.questdbsf.reject.Refusal.Retryability;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.reject.TableActivity;
 import org.questdbsf.reject.UnansweredDisconnects;
@@ -90,7 +90,7 @@ final class RefusalHandler {
     }
     ReplayPlan.Unit unit = context.plan().unitOf(fsn);
     Category category = Category.ofStatus(nack.status());
-    Refusal refusal = Refusal.of(category, nack.rawMessage());
+    FrameRefusal refusal = FrameRefusal.of(category, nack.rawMessage());
     Policy policy = context.errorPolicy().of(category, refusal);
     if (ofDictionary && policy == Policy.DROP) {
       // Dropping the frame would not help: the next one needs the same symbols.

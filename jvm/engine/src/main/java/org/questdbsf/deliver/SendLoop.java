@@ -23,8 +23,8 @@ import org.slf4j.Logger;
  * </pre>
  *
  * <ol>
- *   <li><b>connecting</b> ({@link Connector}): the {@link Turn}, hosts, back-off, pacing, admission
- *       check, head frame.
+ *   <li><b>connecting</b> ({@link Connector}): the {@link ConnectionTurn}, hosts, back-off, pacing,
+ *       admission check, head frame.
  *   <li><b>catching up</b> ({@link FrameTransmitter}): sends earlier symbols before the first frame
  *       of a connection.
  *   <li><b>sending</b> ({@link FrameTransmitter}): sends the ring's frames, starting at {@code
@@ -49,7 +49,7 @@ final class SendLoop {
   private final Mailbox mailbox = new Mailbox();
   private final StopSignal stopSignal;
   private final NoProgressLog noProgress;
-  private final Turn turn;
+  private final ConnectionTurn turn;
   private final Connector connector;
   private final FrameTransmitter transmitter;
   private final Thread thread;
@@ -62,7 +62,7 @@ final class SendLoop {
     this.context = context;
     this.stopSignal = new StopSignal(mailbox, context.clock());
     this.noProgress = new NoProgressLog(context);
-    this.turn = new Turn(context, budget, mailbox, stopSignal, noProgress);
+    this.turn = new ConnectionTurn(context, budget, mailbox, stopSignal, noProgress);
     this.connector = new Connector(context, mailbox, stopSignal, pacer, outages, turn, noProgress);
     this.transmitter =
         new FrameTransmitter(context, mailbox, stopSignal, connector, turn, noProgress);

@@ -2,6 +2,8 @@ package org.questdbsf.deliver;
 
 import java.util.Map;
 import java.util.function.Consumer;
+import org.questdbsf.admission.AdmissionCheck;
+import org.questdbsf.admission.AdmissionDenied;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
@@ -23,8 +25,6 @@ import org.questdbsf.status.ErrorInbox;
 import org.questdbsf.status.PublishTimestamps;
 import org.questdbsf.status.SenderCounters;
 import org.questdbsf.status.TerminalFailure;
-import org.questdbsf.table.AdmissionCheck;
-import org.questdbsf.table.AdmissionDenied;
 
 /**
  * The dependencies and shared state of a send loop.

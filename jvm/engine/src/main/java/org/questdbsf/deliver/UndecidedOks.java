@@ -9,15 +9,15 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.ack.InFlight;
 import org.questdbsf.ack.OkAudit;
+import org.questdbsf.admission.TableWatch;
+import org.questdbsf.admission.TableWatch.Lookup;
+import org.questdbsf.admission.TableWatch.LookupResult;
+import org.questdbsf.admission.TableWatch.Obstacle;
+import org.questdbsf.admission.TableWatch.Query;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.metadata.ServerRelease;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.ws.ServerReply.Ok;
-import org.questdbsf.table.TableWatch;
-import org.questdbsf.table.TableWatch.Lookup;
-import org.questdbsf.table.TableWatch.LookupResult;
-import org.questdbsf.table.TableWatch.Obstacle;
-import org.questdbsf.table.TableWatch.Query;
 import org.slf4j.Logger;
 
 /**

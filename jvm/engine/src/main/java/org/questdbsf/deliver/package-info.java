@@ -6,7 +6,7 @@
  *
  * <p>Then read in this order: {@code SendLoop} (states and events, with {@code SendLoopContext} and
  * {@code StopSignal}), {@code Connector} (gets the next connection, an {@code AdmittedConnection}:
- * {@code Turn}, {@code ReconnectPacer}, {@link org.questdbsf.deliver.OutageClock}, {@code
+ * {@code ConnectionTurn}, {@code ReconnectPacer}, {@link org.questdbsf.deliver.OutageClock}, {@code
  * BatchLimitTracker}, {@code NoProgressLog}), {@code FrameTransmitter} (sends on it until there is
  * a {@code Disconnect}; reads the {@code Mailbox}; {@code FrameConverter}, {@code FrameSizeLimit},
  * {@code KeepaliveMonitor}), {@code AckTracker} with {@code UndecidedOks}. When frames are refused:

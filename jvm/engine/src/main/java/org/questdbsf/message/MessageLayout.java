@@ -16,7 +16,8 @@ import java.util.stream.IntStream;
  * @param rows the path to the rows, on which each array is split; null if the message is one row
  * @param nulls the texts that mean null
  */
-public record MessageLayout(ZoneId zone, List<Step> rows, Set<String> nulls, List<Column> columns) {
+public record MessageLayout(
+    ZoneId zone, List<PathStep> rows, Set<String> nulls, List<Column> columns) {
   /**
    * One column.
    *
@@ -27,9 +28,9 @@ public record MessageLayout(ZoneId zone, List<Step> rows, Set<String> nulls, Lis
    * @param format as in {@code json_formats}, or null
    */
   public record Column(
-      String name, List<Step> path, Set<Integer> required, Object type, String format) {
+      String name, List<PathStep> path, Set<Integer> required, Object type, String format) {
     /** Whether each row of a message has a value of its own. */
-    public boolean isWithin(List<Step> rows) {
+    public boolean isWithin(List<PathStep> rows) {
       return path == null
           || (path.size() >= rows.size() && path.subList(0, rows.size()).equals(rows));
     }
@@ -40,7 +41,7 @@ public record MessageLayout(ZoneId zone, List<Step> rows, Set<String> nulls, Lis
     Map<String, Object> stored = new LinkedHashMap<>();
     stored.put("zone", zone.getId());
     if (rows != null) {
-      stored.put("rows", rows.stream().map(Step::stored).toList());
+      stored.put("rows", rows.stream().map(PathStep::stored).toList());
     }
     if (!nulls.isEmpty()) {
       stored.put("nulls", nulls.stream().sorted().toList());
@@ -55,7 +56,7 @@ public record MessageLayout(ZoneId zone, List<Step> rows, Set<String> nulls, Lis
     if (column.path == null) {
       stored.put("position", true);
     } else {
-      stored.put("path", column.path.stream().map(Step::stored).toList());
+      stored.put("path", column.path.stream().map(PathStep::stored).toList());
     }
     stored.put("type", column.type);
     boolean always = column.path != null && column.required.equals(whole(column.path));
@@ -70,7 +71,7 @@ public record MessageLayout(ZoneId zone, List<Step> rows, Set<String> nulls, Lis
   }
 
   /** The value of {@code required} for a column that is never null. */
-  public static Set<Integer> whole(List<Step> path) {
+  public static Set<Integer> whole(List<PathStep> path) {
     return IntStream.rangeClosed(1, path.size()).boxed().collect(Collectors.toSet());
   }
 
@@ -81,27 +82,35 @@ public record MessageLayout(ZoneId zone, List<Step> rows, Set<String> nulls, Lis
    */
   public static MessageLayout ofStored(Map<?, ?> stored) {
     return new MessageLayout(
-        ZoneId.of(Stored.part(stored, "zone", String.class)),
-        Stored.has(stored, "rows") ? Stored.list(stored, "rows", Step::ofStored) : null,
-        Stored.has(stored, "nulls")
-            ? Set.copyOf(Stored.list(stored, "nulls", String::valueOf))
+        ZoneId.of(StoredLayout.part(stored, "zone", String.class)),
+        StoredLayout.has(stored, "rows")
+            ? StoredLayout.list(stored, "rows", PathStep::ofStored)
+            : null,
+        StoredLayout.has(stored, "nulls")
+            ? Set.copyOf(StoredLayout.list(stored, "nulls", String::valueOf))
             : Set.of(),
-        Stored.list(stored, "fields", MessageLayout::column));
+        StoredLayout.list(stored, "fields", MessageLayout::column));
   }
 
   private static Column column(Object stored) {
-    List<Step> path =
-        Stored.has(stored, "position") ? null : Stored.list(stored, "path", Step::ofStored);
+    List<PathStep> path =
+        StoredLayout.has(stored, "position")
+            ? null
+            : StoredLayout.list(stored, "path", PathStep::ofStored);
     Set<Integer> required =
-        Stored.has(stored, "required")
+        StoredLayout.has(stored, "required")
             ? Set.copyOf(
-                Stored.list(stored, "required", length -> Integer.valueOf(length.toString())))
+                StoredLayout.list(stored, "required", length -> Integer.valueOf(length.toString())))
             : Set.of();
     return new Column(
-        Stored.part(stored, "name", String.class),
+        StoredLayout.part(stored, "name", String.class),
         path,
-        path == null || Stored.part(stored, "nullable", Boolean.class) ? required : whole(path),
-        Stored.part(stored, "type", Object.class),
-        Stored.has(stored, "format") ? Stored.part(stored, "format", String.class) : null);
+        path == null || StoredLayout.part(stored, "nullable", Boolean.class)
+            ? required
+            : whole(path),
+        StoredLayout.part(stored, "type", Object.class),
+        StoredLayout.has(stored, "format")
+            ? StoredLayout.part(stored, "format", String.class)
+            : null);
   }
 }

@@ -50,7 +50,7 @@ public final class MessageParser {
   private final MessageFeed feed = new MessageFeed(factory);
   private final MessageLayout layout;
   private final int[] slots;
-  private final Reading reading;
+  private final ParseState reading;
   private final Place root;
 
   /** For each column, the places from the root to its own. */
@@ -77,9 +77,9 @@ public final class MessageParser {
       Instant now) {
     this.layout = layout;
     this.slots = slots;
-    this.reading = new Reading(factory, values, layout.nulls());
+    this.reading = new ParseState(factory, values, layout.nulls());
     this.root = new Place(reading, List.of());
-    List<Step> rows = layout.rows() == null ? List.of() : layout.rows();
+    List<PathStep> rows = layout.rows() == null ? List.of() : layout.rows();
     Place place = root;
     for (int i = 0; i <= rows.size(); i++) {
       place = place.leadsToRows(width, i < rows.size() ? rows.get(i) : null, layout.rows() != null);
@@ -119,7 +119,7 @@ public final class MessageParser {
       positions.put(slot, column.type().equals("long") ? Long.BYTES : Integer.BYTES);
       return;
     }
-    for (Step step : column.path()) {
+    for (PathStep step : column.path()) {
       way.add(way.get(way.size() - 1).at(step));
       if (column.required().contains(way.size() - 1)) {
         way.get(way.size() - 1).require();
@@ -181,7 +181,7 @@ public final class MessageParser {
       }
       root.read(in, in.currentToken(), null);
       return feed.finish();
-    } catch (JsonProcessingException | Reading.Unsure | SfException e) {
+    } catch (JsonProcessingException | ParseState.Unsure | SfException e) {
       return false;
     }
   }

@@ -15,21 +15,21 @@ import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
 
 /** Creates the readers of a column's type, which is given in Spark's JSON form. */
-record NestedReaders(Reading reading, ScalarReaders scalars) {
-  ValueReader of(Object type, List<Step> path) {
+record NestedReaders(ParseState reading, ScalarReaders scalars) {
+  ValueReader of(Object type, List<PathStep> path) {
     if (type instanceof String name) {
       return scalars.of(name);
     }
-    return switch (Stored.part(type, "type", String.class)) {
+    return switch (StoredLayout.part(type, "type", String.class)) {
       case "array" -> {
-        ValueReader element = of(Stored.part(type, "elementType", Object.class), path);
+        ValueReader element = of(StoredLayout.part(type, "elementType", Object.class), path);
         yield (in, token) -> array(in, element);
       }
       case "map" -> {
-        ValueReader value = of(Stored.part(type, "valueType", Object.class), path);
+        ValueReader value = of(StoredLayout.part(type, "valueType", Object.class), path);
         yield (in, token) -> map(in, value);
       }
-      default -> struct(Stored.list(type, "fields", field -> field), path);
+      default -> struct(StoredLayout.list(type, "fields", field -> field), path);
     };
   }
 
@@ -47,7 +47,7 @@ record NestedReaders(Reading reading, ScalarReaders scalars) {
 
   private void count(int values) {
     if (!reading.admits(values)) {
-      throw Reading.tooLong();
+      throw ParseState.tooLong();
     }
   }
 
@@ -71,14 +71,14 @@ record NestedReaders(Reading reading, ScalarReaders scalars) {
     return invalid("the key '" + Escaping.value(key) + "' is repeated; keep one");
   }
 
-  private ValueReader struct(List<Object> fields, List<Step> path) {
+  private ValueReader struct(List<Object> fields, List<PathStep> path) {
     Place object = new Place(reading, path);
     List<String> names = new ArrayList<>();
     for (Object field : fields) {
-      Step step = Step.folding(Stored.part(field, "name", String.class));
-      List<Step> longer = Stream.concat(path.stream(), Stream.of(step)).toList();
-      object.at(step).use(names.size(), of(Stored.part(field, "type", Object.class), longer));
-      if (!Stored.part(field, "nullable", Boolean.class)) {
+      PathStep step = PathStep.folding(StoredLayout.part(field, "name", String.class));
+      List<PathStep> longer = Stream.concat(path.stream(), Stream.of(step)).toList();
+      object.at(step).use(names.size(), of(StoredLayout.part(field, "type", Object.class), longer));
+      if (!StoredLayout.part(field, "nullable", Boolean.class)) {
         object.at(step).require();
       }
       names.add(step.key());

@@ -28,10 +28,10 @@ final class Place {
   private record Use(int slot, ValueReader reader) {}
 
   /** A key in another case, and its value as JSON. */
-  private record Variant(Keys.Key key, String json) {}
+  private record Variant(KeyMatcher.Key key, String json) {}
 
-  private final Reading reading;
-  private final List<Step> path;
+  private final ParseState reading;
+  private final List<PathStep> path;
   private final List<Place> below = new ArrayList<>();
   private final List<Use> uses = new ArrayList<>();
   private boolean folds;
@@ -40,7 +40,7 @@ final class Place {
   /** The slots of all columns here and below, but not on the further path to the rows. */
   private int[] slots = {};
 
-  private Keys keys;
+  private KeyMatcher keys;
   private Place[] children;
   private Place[] byIndex = {};
   private boolean[] seen;
@@ -54,13 +54,13 @@ final class Place {
   long hits;
   long misses;
 
-  Place(Reading reading, List<Step> path) {
+  Place(ParseState reading, List<PathStep> path) {
     this.reading = reading;
     this.path = path;
   }
 
   /** The place after a step, which is added if it is new. */
-  Place at(Step step) {
+  Place at(PathStep step) {
     for (Place child : below) {
       if (Objects.equals(child.step().key(), step.key()) && child.step().index() == step.index()) {
         child.folds &= step.folds();
@@ -73,12 +73,12 @@ final class Place {
     return child;
   }
 
-  private Step step() {
+  private PathStep step() {
     return path.get(path.size() - 1);
   }
 
   String name() {
-    return Step.text(path);
+    return PathStep.text(path);
   }
 
   void require() {
@@ -90,7 +90,7 @@ final class Place {
   }
 
   /** Makes this a place on the path to the rows, and returns the next; null for the last. */
-  Place leadsToRows(int width, Step next, boolean maySplit) {
+  Place leadsToRows(int width, PathStep next, boolean maySplit) {
     rowWidth = width;
     splits = maySplit && (next == null || next.key() != null);
     towardsRows = next == null ? null : at(next);
@@ -113,8 +113,10 @@ final class Place {
     }
     slots = own.toArray();
     keys =
-        new Keys(
-            below.stream().map(child -> new Step(child.step().key(), -1, child.folds)).toList());
+        new KeyMatcher(
+            below.stream()
+                .map(child -> new PathStep(child.step().key(), -1, child.folds))
+                .toList());
     seen = new boolean[children.length];
     passedOver = new boolean[children.length];
   }
@@ -165,7 +167,7 @@ final class Place {
 
   private Object[] addRow() {
     if (!reading.rows.isEmpty() && !reading.admits(rowWidth + 4)) { // an array has a header
-      throw Reading.tooLong();
+      throw ParseState.tooLong();
     }
     Object[] row = new Object[rowWidth];
     reading.rows.add(row);
@@ -279,10 +281,10 @@ final class Place {
     Arrays.fill(seen, false);
     Arrays.fill(passedOver, false);
     List<Variant> variants = reading.careful ? new ArrayList<>() : null;
-    for (Keys.Key key = keys.first(in); key != null; key = keys.after(key, in)) {
+    for (KeyMatcher.Key key = keys.first(in); key != null; key = keys.after(key, in)) {
       int at = key.field;
       JsonToken token = in.nextToken();
-      if (at == Keys.UNKNOWN) {
+      if (at == KeyMatcher.UNKNOWN) {
         in.skipChildren();
       } else if (!key.exact && variants != null) {
         variants.add(new Variant(key, ScalarReaders.json(in)));
@@ -328,7 +330,7 @@ final class Place {
     }
   }
 
-  private void repeated(Keys.Key key, Object[] into) {
+  private void repeated(KeyMatcher.Key key, Object[] into) {
     SfException fault = NestedReaders.repeated(key.spelling.getValue());
     if (rowWidth > 0) {
       throw fault;

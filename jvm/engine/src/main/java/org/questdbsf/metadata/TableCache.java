@@ -93,14 +93,14 @@ public final class TableCache {
   private final SqlOverHttp sql;
   private final Endpoint host;
   private final Clock clock;
-  private final HostTables tables;
+  private final CacheState tables;
 
   private TableCache(SqlOverHttp sql, Endpoint host) {
     this.sql = sql;
     this.host = host;
     this.clock = sql.context().clock();
     this.tables =
-        sql.server().host(host).part(HostTables.class, () -> new HostTables(clock.nanoTime()));
+        sql.server().host(host).part(CacheState.class, () -> new CacheState(clock.nanoTime()));
   }
 
   /** The cache of a host, which asks with this client's time-outs. */

@@ -21,9 +21,9 @@ import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.questdbsf.error.EscapingLogger;
-import org.questdbsf.metadata.CachedTable.Answer;
-import org.questdbsf.metadata.CachedTable.Detail;
-import org.questdbsf.metadata.HostTables.Scope;
+import org.questdbsf.metadata.CacheEntry.Answer;
+import org.questdbsf.metadata.CacheEntry.Detail;
+import org.questdbsf.metadata.CacheState.Scope;
 import org.questdbsf.metadata.TableCache.Lookup;
 import org.questdbsf.metadata.TableCache.Need;
 import org.questdbsf.metadata.TableCache.Purpose;
@@ -77,8 +77,8 @@ final class TableLookup {
   private static final Set<Integer> REFUSALS = Set.of(200, 400, 403, 500);
 
   /** A question about a table as it was listed then; {@code text} is null if it is shared. */
-  private record Question(CachedTable table, TableDescription of, Detail detail, String text) {
-    Question(CachedTable table, Detail detail) {
+  private record Question(CacheEntry table, TableDescription of, Detail detail, String text) {
+    Question(CacheEntry table, Detail detail) {
       this(table, table.listed, detail, table.question(detail));
     }
 
@@ -121,7 +121,7 @@ final class TableLookup {
   private final SqlOverHttp sql;
   private final Endpoint host;
   private final Clock clock;
-  private final HostTables tables;
+  private final CacheState tables;
   private final Collection<String> names;
   private final Need need;
   private final Purpose purpose;
@@ -132,7 +132,7 @@ final class TableLookup {
   private int listings;
 
   TableLookup(
-      SqlOverHttp sql, Endpoint host, HostTables tables, Collection<String> names, Need need) {
+      SqlOverHttp sql, Endpoint host, CacheState tables, Collection<String> names, Need need) {
     this.sql = sql;
     this.host = host;
     this.clock = sql.context().clock();
@@ -155,11 +155,11 @@ final class TableLookup {
         later(validFrom, need.since() - (many ? SECOND + 4 * tables.pacer.lastNanos() : 0));
   }
 
-  private Stream<CachedTable> own() {
+  private Stream<CacheEntry> own() {
     return names.stream().map(tables::get);
   }
 
-  private Stream<CachedTable> inRun() {
+  private Stream<CacheEntry> inRun() {
     return tables.inUse.stream()
         .filter(table -> table.usedAt - validFrom >= 0 && tables.isInUse(table, asked));
   }
@@ -194,7 +194,7 @@ final class TableLookup {
     Map<String, TableState> states = new HashMap<>();
     Map<String, TableCache.Log> logs = new HashMap<>();
     long began = clock.nanoTime();
-    for (CachedTable table : own().toList()) {
+    for (CacheEntry table : own().toList()) {
       for (Detail detail : List.copyOf(table.answers.keySet())) {
         if (expires(table, detail)) {
           table.put(detail, null);
@@ -208,9 +208,9 @@ final class TableLookup {
   }
 
   /** Whether an answer that this lookup did not renew must go, so that nobody relies on it. */
-  private boolean expires(CachedTable table, Detail detail) {
+  private boolean expires(CacheEntry table, Detail detail) {
     Answer answer = table.answers.get(detail);
-    if (detail != Detail.COLUMNS && CachedTable.stopsWrites(detail, answer.failure())) {
+    if (detail != Detail.COLUMNS && CacheEntry.stopsWrites(detail, answer.failure())) {
       return isOld(table, detail);
     }
     if (!Detail.OF_OLD_ROWS.contains(detail) || !purpose.atLeast(Purpose.WRITE)) {
@@ -225,11 +225,11 @@ final class TableLookup {
     return purpose == Purpose.CONNECTION || purpose == Purpose.FRAME;
   }
 
-  private long settledSince(CachedTable table) {
+  private long settledSince(CacheEntry table) {
     return since - (need.busy() ? SCANS_OF_SLACK * table.log.scanNanos() : 0);
   }
 
-  private boolean isUnsettled(CachedTable table) {
+  private boolean isUnsettled(CacheEntry table) {
     return settles() && table.takesRows() && !table.log.isSettledSince(settledSince(table));
   }
 
@@ -242,7 +242,7 @@ final class TableLookup {
     return purpose == Purpose.READ && listings == 0 || own().anyMatch(this::mustList);
   }
 
-  private boolean mustList(CachedTable table) {
+  private boolean mustList(CacheEntry table) {
     long listedSince =
         many && table.missing ? later(since, need.since() - tables.pacer.lastNanos()) : since;
     if (table.listedAt - listedSince < 0) {
@@ -257,7 +257,7 @@ final class TableLookup {
   }
 
   /** The details that the purpose needs. A table that is not listed yet is expected to exist. */
-  private boolean needs(CachedTable table, Detail detail) {
+  private boolean needs(CacheEntry table, Detail detail) {
     TableDescription listed = table.listed;
     boolean own = need.backfilled().contains(table.name);
     boolean backfilled = own || readsAhead() && !need.backfilled().isEmpty();
@@ -291,13 +291,13 @@ final class TableLookup {
         };
   }
 
-  private boolean isOld(CachedTable table, Detail detail) {
+  private boolean isOld(CacheEntry table, Detail detail) {
     Answer answer = table.answers.get(detail);
     if (answer == null) {
       return true;
     }
     boolean doubted =
-        CachedTable.stopsWrites(detail, answer.failure())
+        CacheEntry.stopsWrites(detail, answer.failure())
             || detail == Detail.COLUMNS && need.suspects().contains(table.name);
     boolean lasts = detail == Detail.SEEDS || detail == Detail.NAMESAKE; // as long as the table
     long oldest = asked - detail.maxAgeNanos;
@@ -305,7 +305,7 @@ final class TableLookup {
   }
 
   private Stream<Question> questions(
-      Stream<CachedTable> about, BiPredicate<CachedTable, Detail> wanted) {
+      Stream<CacheEntry> about, BiPredicate<CacheEntry, Detail> wanted) {
     return about.flatMap(
         table ->
             Stream.of(Detail.values())
@@ -313,7 +313,7 @@ final class TableLookup {
                 .map(detail -> new Question(table, detail)));
   }
 
-  private Stream<Question> lacking(Stream<CachedTable> about) {
+  private Stream<Question> lacking(Stream<CacheEntry> about) {
     return questions(
         about,
         (table, detail) ->
@@ -322,7 +322,7 @@ final class TableLookup {
   }
 
   /** Whether a question is worth adding to a listing: it is due, and unlikely to be refused. */
-  private boolean joinsListing(CachedTable table, Detail detail) {
+  private boolean joinsListing(CacheEntry table, Detail detail) {
     Answer answer = table.answers.get(detail);
     if (table.entry == null) {
       return names.size() == 1 && !many && names.contains(table.name);
@@ -359,9 +359,9 @@ final class TableLookup {
       if (mustList()) {
         return pause() > 0 ? new Statement(null, false, List.of()) : listing();
       }
-      Stream<CachedTable> about = own();
+      Stream<CacheEntry> about = own();
       if (readsAhead() && lacking(own()).findAny().isPresent()) {
-        Stream<CachedTable> others =
+        Stream<CacheEntry> others =
             Stream.concat(inRun(), tables.neighbours(names.iterator().next()));
         about =
             Stream.concat(
@@ -386,16 +386,16 @@ final class TableLookup {
   private Statement listing() {
     tables.prune(asked);
     SortedSet<String> all = new TreeSet<>(names);
-    Stream<CachedTable> shared =
+    Stream<CacheEntry> shared =
         purpose.atLeast(Purpose.CONNECTION)
             ? tables.inUse.stream()
             : many ? inRun() : Stream.empty();
-    List<CachedTable> others = shared.filter(table -> all.add(table.name)).toList();
+    List<CacheEntry> others = shared.filter(table -> all.add(table.name)).toList();
     Scope scope = Scope.of(all, readsAhead());
     int room =
         UnionQuery.MAX_BYTES
             - RECORD_BYTES
-            - UnionQuery.bytes(TableEntry.SELECT + CachedTable.CHECKSUMS + BUILD)
+            - UnionQuery.bytes(TableEntry.SELECT + CacheEntry.CHECKSUMS + BUILD)
             - UnionQuery.bytes(TableLog.POSITIONS + UnionQuery.isBehind(""))
             - 4 * UnionQuery.bytes(scope.where("table_name"));
     Optional<List<Question>> joined =
@@ -472,7 +472,7 @@ final class TableLookup {
   /** Keeps a refusal, unless the table was dropped or replaced since it was listed. */
   private void refused(Question question, SqlFailure failure)
       throws SqlFailure, InterruptedException {
-    CachedTable table = question.table;
+    CacheEntry table = question.table;
     if (failure.httpStatus() != 403) {
       send(new Statement(new Scope(Set.of(table.name), null), false, List.of()));
     }
@@ -518,7 +518,7 @@ final class TableLookup {
                 groupingBy(Question::group, collectingAndThen(toList(), Question::sharedText)));
     String listing = scope == null ? null : TableEntry.SELECT + scope.where("table_name");
     String checksums =
-        statement.checksums ? CachedTable.CHECKSUMS + scope.where("table_name") : null;
+        statement.checksums ? CacheEntry.CHECKSUMS + scope.where("table_name") : null;
     boolean logs = scope != null && !tables.hidesLogs;
     String positions = logs ? TableLog.POSITIONS + scope.where("name") : null;
     String log =
@@ -553,13 +553,13 @@ final class TableLookup {
             scope, answers.get(listing), answers.getOrDefault(positions, List.of()), began);
       }
       for (Row row : answers.getOrDefault(checksums, List.of())) {
-        CachedTable table = tables.get(Names.fold(row.name()));
+        CacheEntry table = tables.get(Names.fold(row.name()));
         if (table.compare(row.value(), began) && !table.name.equals(RecordedEntries.TABLE)) {
           table.log.columnsRead(true, applied);
         }
       }
       for (Question question : questions) {
-        CachedTable table = question.table;
+        CacheEntry table = question.table;
         boolean byName = question.of == null || question.detail == Detail.COLUMNS;
         if (byName ? table.missing : !question.of.equals(table.listed)) {
           continue;

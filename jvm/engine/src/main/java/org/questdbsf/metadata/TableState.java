@@ -54,6 +54,6 @@ public record TableState(
    * A number by which two processes can compare the table, its columns and their recorded types.
    */
   public long digest() {
-    return CachedTable.hash(table + " " + recorded);
+    return CacheEntry.hash(table + " " + recorded);
   }
 }

@@ -4,7 +4,7 @@
  * <p>{@link org.questdbsf.metadata.Sql} quotes names and text. {@link
  * org.questdbsf.metadata.TableCache} is the only way to a {@link org.questdbsf.metadata.TableState}
  * and the {@link org.questdbsf.metadata.ServerRelease}. A {@code TableLookup} asks for what its
- * {@code HostTables} lack, in a {@code UnionQuery}, paced by {@code LookupPacer}. {@code TableLog}
+ * {@code CacheState} lack, in a {@code UnionQuery}, paced by {@code LookupPacer}. {@code TableLog}
  * tells whether a change of columns is still to be applied. {@link
  * org.questdbsf.metadata.ServerTables} asks the first server that answers, and {@link
  * org.questdbsf.metadata.ServerLimits} for its limits. {@link org.questdbsf.metadata.RecordedTypes}

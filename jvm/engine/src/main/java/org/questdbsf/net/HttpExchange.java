@@ -345,13 +345,13 @@ public abstract class HttpExchange<T, E extends Exception>
     if (root instanceof NotSslRecordException) { // its message is a dump of the input
       String advice = "use ws:: (tls=off), or the TLS port";
       fail(misconfigured("the server does not speak TLS at this port; " + advice, root));
-    } else if (Refusal.isOfCertificate(root)) {
+    } else if (ProxyRefusal.isOfCertificate(root)) {
       fail(
           misconfigured(
               "TLS handshake failed: "
                   + Channels.describe(root)
                   + "; "
-                  + Refusal.certificateAdvice(settings),
+                  + ProxyRefusal.certificateAdvice(settings),
               root));
     } else if (root instanceof SSLHandshakeException) {
       String reason = sanitizer.clean(TlsContexts.describe(root));

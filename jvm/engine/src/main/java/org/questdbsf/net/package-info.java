@@ -8,7 +8,7 @@
  * control characters from responses. {@code JsonString} writes JSON strings.
  *
  * <p>For proxies, {@code Tunnel} goes through a forward one, {@code ClientCertificate} identifies
- * the client, and {@code Refusal} explains their answers.
+ * the client, and {@code ProxyRefusal} explains their answers.
  *
  * <p>{@link org.questdbsf.net.Server} holds what a process knows of a server. Its {@link
  * org.questdbsf.net.ConnectionPermits} keep send loops within a {@link

@@ -4,6 +4,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.questdbsf.admission.SuspendedTables;
+import org.questdbsf.admission.TableCheck;
+import org.questdbsf.admission.TableSpec;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.deliver.Delivery;
 import org.questdbsf.error.EscapingLogger;
@@ -16,9 +19,6 @@ import org.questdbsf.slot.dir.Slot;
 import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.slot.log.SegmentKeeper;
 import org.questdbsf.status.SenderErrorHandler;
-import org.questdbsf.table.SuspendedTables;
-import org.questdbsf.table.TableCheck;
-import org.questdbsf.table.TableSpec;
 import org.slf4j.Logger;
 
 /**

@@ -4,6 +4,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.questdbsf.admission.SuspendedTables;
+import org.questdbsf.admission.TableSpec;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.orphan.DrainerPool.DrainListener;
@@ -12,8 +14,6 @@ import org.questdbsf.reject.LocalDeadLetters;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.log.SegmentKeeper;
 import org.questdbsf.status.SenderErrorHandler;
-import org.questdbsf.table.SuspendedTables;
-import org.questdbsf.table.TableSpec;
 import org.questdbsf.target.SlotTarget;
 
 /** Builds a {@link DrainerPool}. Everything has a default. */

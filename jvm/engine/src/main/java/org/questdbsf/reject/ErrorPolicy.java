@@ -7,7 +7,7 @@ import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
-import org.questdbsf.reject.Refusal.Retryability;
+import org.questdbsf.reject.FrameRefusal.Retryability;
 
 /**
  * Selects the {@link Policy} for a refusal: the key of its category, else {@code on_server_error},
@@ -29,7 +29,7 @@ public record ErrorPolicy(SenderConfig config, ConfigPreset defaults, boolean ha
           Category.UNKNOWN, ConnectKey.ON_UNKNOWN_ERROR);
 
   /** The policy for a server's refusal. One that every frame gets drops none by default. */
-  public Policy of(Category category, Refusal refusal) {
+  public Policy of(Category category, FrameRefusal refusal) {
     ErrorPolicy policy = refusal.ofEveryFrame() ? new ErrorPolicy(config, defaults, false) : this;
     return policy.of(category, refusal.retryability());
   }

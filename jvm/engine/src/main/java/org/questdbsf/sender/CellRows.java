@@ -1,6 +1,8 @@
 package org.questdbsf.sender;
 
 import java.util.List;
+import org.questdbsf.admission.ColumnRules;
+import org.questdbsf.admission.TableRules;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
@@ -8,8 +10,6 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.runtime.WarnOnce;
-import org.questdbsf.table.ColumnRules;
-import org.questdbsf.table.TableRules;
 import org.slf4j.Logger;
 
 /**

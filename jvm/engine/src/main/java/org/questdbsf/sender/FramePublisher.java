@@ -1,6 +1,7 @@
 package org.questdbsf.sender;
 
 import java.util.Set;
+import org.questdbsf.admission.TableSpec;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.deliver.Outbox;
 import org.questdbsf.error.ErrorCode;
@@ -11,7 +12,6 @@ import org.questdbsf.qwp.encode.RowSize;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.replay.SymbolEpochs;
-import org.questdbsf.table.TableSpec;
 
 /**
  * Cuts blocks of rows into frames that fit, encodes them, and hands them to the outbox. Starts an

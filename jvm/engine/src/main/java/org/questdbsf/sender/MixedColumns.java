@@ -2,6 +2,8 @@ package org.questdbsf.sender;
 
 import java.util.HashMap;
 import java.util.Map;
+import org.questdbsf.admission.ColumnRules;
+import org.questdbsf.admission.TableRules;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ConversionRules;
@@ -9,8 +11,6 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.TableBlock;
-import org.questdbsf.table.ColumnRules;
-import org.questdbsf.table.TableRules;
 
 /**
  * The converters for a table whose rows have had several types in one column. A column that the

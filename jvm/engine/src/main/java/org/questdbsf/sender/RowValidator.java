@@ -6,6 +6,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import org.questdbsf.admission.KnownTables;
+import org.questdbsf.admission.SchemaMatch;
+import org.questdbsf.admission.TableSpec;
+import org.questdbsf.admission.TableSpec.Origin;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.convert.ConvertedFrame;
 import org.questdbsf.error.ErrorCode;
@@ -18,10 +22,6 @@ import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.qwp.frame.StoredFrame;
-import org.questdbsf.table.KnownTables;
-import org.questdbsf.table.SchemaMatch;
-import org.questdbsf.table.TableSpec;
-import org.questdbsf.table.TableSpec.Origin;
 
 /**
  * Refuses a plain sender's rows before they enter the ring, if their table is known to reject them.

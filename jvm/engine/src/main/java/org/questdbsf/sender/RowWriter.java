@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.questdbsf.admission.TableSpec;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.deliver.Outbox;
 import org.questdbsf.error.ErrorCode;
@@ -21,7 +22,6 @@ import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.replay.SymbolEpochs;
 import org.questdbsf.runtime.Clock;
-import org.questdbsf.table.TableSpec;
 
 /**
  * Collects individual rows into one block per table, and decides when to flush (the {@code

@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import org.questdbsf.Stable;
+import org.questdbsf.admission.TableSpec;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.deliver.Delivery;
@@ -20,7 +21,6 @@ import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.status.SenderCounters;
 import org.questdbsf.status.SenderState;
-import org.questdbsf.table.TableSpec;
 
 /**
  * Sends rows to QuestDB through a store-and-forward ring. Write rows one by one ({@link #table}),

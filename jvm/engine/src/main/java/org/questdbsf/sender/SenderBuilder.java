@@ -2,6 +2,7 @@ package org.questdbsf.sender;
 
 import java.util.concurrent.atomic.AtomicLong;
 import org.questdbsf.Stable;
+import org.questdbsf.admission.TableCheck;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
@@ -12,7 +13,6 @@ import org.questdbsf.deliver.DeliveryParts;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.orphan.DrainerPool;
 import org.questdbsf.runtime.PerContext;
-import org.questdbsf.table.TableCheck;
 
 /**
  * Builds a {@link Sender}. Everything except the settings has a default. The default admission

@@ -17,6 +17,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.questdbsf.admission.TableSpec;
+import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.config.Addresses;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
@@ -26,8 +28,6 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.qwp.QwpType;
-import org.questdbsf.table.TableSpec;
-import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /**
  * The destination of a slot's frames, stored in {@code .target}. It is written and forced before

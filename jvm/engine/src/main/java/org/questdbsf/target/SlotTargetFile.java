@@ -3,10 +3,10 @@ package org.questdbsf.target;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import org.questdbsf.admission.TableSpec;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.slot.dir.Slot;
-import org.questdbsf.table.TableSpec;
 import org.slf4j.Logger;
 
 /**

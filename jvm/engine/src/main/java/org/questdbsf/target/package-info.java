@@ -3,8 +3,8 @@
  * of {@code .target}, and {@code SlotTargetFile}, which writes it for the slot that this process
  * has open.
  *
- * <p>May depend on: {@code config}, {@code table}, {@code slot.dir} and what they build on ({@code
- * PackagesTest} has the list). Must not depend on: anything that sends.
+ * <p>May depend on: {@code config}, {@code admission}, {@code slot.dir} and what they build on
+ * ({@code PackagesTest} has the list). Must not depend on: anything that sends.
  */
 @org.questdbsf.Internal
 package org.questdbsf.target;

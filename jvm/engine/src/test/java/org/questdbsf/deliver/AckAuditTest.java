@@ -16,6 +16,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.questdbsf.admission.AdmissionCheck;
+import org.questdbsf.admission.SchemaMatch;
+import org.questdbsf.admission.TableSpec;
+import org.questdbsf.admission.TableWatch;
 import org.questdbsf.config.Policy;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -31,10 +35,6 @@ import org.questdbsf.reject.Category;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
-import org.questdbsf.table.AdmissionCheck;
-import org.questdbsf.table.SchemaMatch;
-import org.questdbsf.table.TableSpec;
-import org.questdbsf.table.TableWatch;
 
 /** Tests how a sender handles an OK that does not account for its frames. */
 class AckAuditTest {

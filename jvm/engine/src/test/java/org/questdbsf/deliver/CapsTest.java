@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
+import org.questdbsf.admission.AdmissionCheck;
+import org.questdbsf.admission.TableWatch;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.Database;
@@ -23,8 +25,6 @@ import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.sender.Row;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
-import org.questdbsf.table.AdmissionCheck;
-import org.questdbsf.table.TableWatch;
 
 /** Tests frame sizes against server caps. */
 class CapsTest {

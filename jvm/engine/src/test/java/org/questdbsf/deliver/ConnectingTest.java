@@ -12,6 +12,9 @@ import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
+import org.questdbsf.admission.AdmissionCheck;
+import org.questdbsf.admission.AdmissionDenied;
+import org.questdbsf.admission.TableWatch;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectString;
 import org.questdbsf.config.SenderConfig;
@@ -27,9 +30,6 @@ import org.questdbsf.reject.SenderError;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
 import org.questdbsf.status.SenderState;
-import org.questdbsf.table.AdmissionCheck;
-import org.questdbsf.table.AdmissionDenied;
-import org.questdbsf.table.TableWatch;
 
 /** Tests connecting, and running without a connection. */
 class ConnectingTest {

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.questdbsf.admission.AdmissionCheck;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.fixture.Recorder;
 import org.questdbsf.fixture.ScriptServer;
@@ -33,7 +34,6 @@ import org.questdbsf.status.DeliveryProgress;
 import org.questdbsf.status.ErrorInbox;
 import org.questdbsf.status.PublishTimestamps;
 import org.questdbsf.status.SenderCounters;
-import org.questdbsf.table.AdmissionCheck;
 
 /** Tests the deferred groups that other clients leave in slots, using a memory ring. */
 class DeferredGroupsTest {

@@ -10,13 +10,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.questdbsf.admission.AdmissionCheck;
 import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.Senders;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.qwp.decode.QwpMessage;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.status.SenderState.Kind;
-import org.questdbsf.table.AdmissionCheck;
 
 /** Senders with a budget take turns on the connections that it allows. */
 class TurnsTest implements ScriptServer.Script {

@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.admission.TableSpec;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.fixture.ManualClock;
@@ -27,7 +28,6 @@ import org.questdbsf.orphan.DrainerPool.DrainListener;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.log.SegmentFormat;
-import org.questdbsf.table.TableSpec;
 import org.questdbsf.target.SlotTarget;
 import org.questdbsf.testserver.NackRule;
 

@@ -15,14 +15,14 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.questdbsf.admission.TableSpec;
+import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.fixture.OrphanSlots;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.slot.dir.Slot;
-import org.questdbsf.table.TableSpec;
-import org.questdbsf.table.TableSpec.OnMissingTable;
 import org.questdbsf.target.SlotTarget;
 
 /** Tests which pool adopts which slots, and the outcomes. */

@@ -22,6 +22,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.admission.AdmissionCheck;
+import org.questdbsf.admission.SuspendedTables;
+import org.questdbsf.admission.TableSpec;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -46,9 +49,6 @@ import org.questdbsf.slot.files.SymbolFile;
 import org.questdbsf.slot.io.DiskFullException;
 import org.questdbsf.slot.log.SegmentFormat;
 import org.questdbsf.status.SenderState.Kind;
-import org.questdbsf.table.AdmissionCheck;
-import org.questdbsf.table.SuspendedTables;
-import org.questdbsf.table.TableSpec;
 
 /** A full disk delays a sender and does not hinder a drain, whichever allocation it refuses. */
 class NoSpaceTest {

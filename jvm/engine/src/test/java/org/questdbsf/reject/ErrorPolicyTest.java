@@ -7,7 +7,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
-import org.questdbsf.reject.Refusal.Retryability;
+import org.questdbsf.reject.FrameRefusal.Retryability;
 
 /** Tests the policies that apply if no key is set. */
 class ErrorPolicyTest {

@@ -123,9 +123,10 @@ class PolicyKeysTest {
         SenderConfig.parse(
             "ws::addr=h;on_unknown_error=drop;on_server_error=retry;on_parse_error=auto;");
     ErrorPolicy policies = new ErrorPolicy(config, ConfigPreset.ENGINE, false);
-    assertEquals(Policy.DROP, policies.of(Category.UNKNOWN, Refusal.Retryability.UNCLEAR));
+    assertEquals(Policy.DROP, policies.of(Category.UNKNOWN, FrameRefusal.Retryability.UNCLEAR));
     assertEquals(
-        Policy.RETRY, policies.of(Category.SCHEMA_MISMATCH, Refusal.Retryability.PERMANENT));
-    assertEquals(Policy.RETRY, policies.of(Category.PARSE_ERROR, Refusal.Retryability.PERMANENT));
+        Policy.RETRY, policies.of(Category.SCHEMA_MISMATCH, FrameRefusal.Retryability.PERMANENT));
+    assertEquals(
+        Policy.RETRY, policies.of(Category.PARSE_ERROR, FrameRefusal.Retryability.PERMANENT));
   }
 }

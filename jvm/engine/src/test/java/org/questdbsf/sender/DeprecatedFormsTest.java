@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.questdbsf.admission.TableSpec;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.Database;
@@ -21,7 +22,6 @@ import org.questdbsf.qwp.decode.QwpMessage;
 import org.questdbsf.reject.Category;
 import org.questdbsf.slot.dir.SlotDirectory;
 import org.questdbsf.slot.io.DiskIo;
-import org.questdbsf.table.TableSpec;
 import org.questdbsf.target.SlotTarget;
 
 /** The methods and types that only programs of an earlier release use. */

@@ -17,6 +17,8 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.admission.AdmissionCheck;
+import org.questdbsf.admission.TableSpec;
 import org.questdbsf.command.DrainCommand;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
@@ -29,8 +31,6 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.TableBlock;
-import org.questdbsf.table.AdmissionCheck;
-import org.questdbsf.table.TableSpec;
 
 /** Plain rows are not sent if the table would alter or lose them. */
 class PlainTablesTest extends WithTestServer {

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.admission.AdmissionCheck;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.Database;
@@ -46,7 +47,6 @@ import org.questdbsf.slot.files.SlotWitness;
 import org.questdbsf.slot.files.SymbolFile;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.log.SegmentFormat;
-import org.questdbsf.table.AdmissionCheck;
 
 /** Rows keep their symbols in slots of both formats, whatever happens to the slot in between. */
 class SlotFormatsTest {

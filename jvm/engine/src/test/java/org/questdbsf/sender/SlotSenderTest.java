@@ -20,6 +20,10 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.questdbsf.admission.AdmissionCheck;
+import org.questdbsf.admission.AdmissionDenied;
+import org.questdbsf.admission.TableSpec;
+import org.questdbsf.admission.TableWatch;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.Recorder;
@@ -29,10 +33,6 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.slot.dir.SlotDirectory;
 import org.questdbsf.slot.io.DiskIo;
-import org.questdbsf.table.AdmissionCheck;
-import org.questdbsf.table.AdmissionDenied;
-import org.questdbsf.table.TableSpec;
-import org.questdbsf.table.TableWatch;
 import org.questdbsf.target.SlotTarget;
 
 /** Senders whose ring is a slot on disk. */

@@ -1,7 +1,7 @@
 package org.questdbsf.spark;
 
 import static org.questdbsf.spark.driver.SinkException.raised;
-import static org.questdbsf.spark.internals.TableNames.PUBLIC;
+import static org.questdbsf.spark.internals.NamespaceRules.PUBLIC;
 
 import java.util.Arrays;
 import java.util.Map;
@@ -28,18 +28,18 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.overwrite.TableCreation;
-import org.questdbsf.overwrite.TableOverwrite;
-import org.questdbsf.spark.catalog.CachedTables;
 import org.questdbsf.spark.catalog.CatalogOptions;
 import org.questdbsf.spark.catalog.CatalogTable;
 import org.questdbsf.spark.catalog.ColumnChanges;
 import org.questdbsf.spark.catalog.PendingTable;
+import org.questdbsf.spark.catalog.SparkCache;
 import org.questdbsf.spark.catalog.TableProperties;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.internals.Redaction;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.read.ReadTable;
+import org.questdbsf.staged.TableCreation;
+import org.questdbsf.staged.TableOverwrite;
 
 /**
  * The tables of a QuestDB in Spark SQL: {@code
@@ -52,13 +52,13 @@ import org.questdbsf.spark.read.ReadTable;
 public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamespaces {
   private String name;
   private CatalogOptions options;
-  private CachedTables cached;
+  private SparkCache cached;
 
   @Override
   public void initialize(String name, CaseInsensitiveStringMap given) {
     Redaction.ofCatalog(name, given);
     this.name = name;
-    this.cached = new CachedTables(name);
+    this.cached = new SparkCache(name);
     this.options = raised(() -> new CatalogOptions(given));
     raised(options::server); // refuses wrong options at once
   }

@@ -75,7 +75,7 @@ class PackagesTest {
   @DisplayName("Reading and writing do not use each other's packages of the engine")
   void readingAndWritingAreApart() {
     String[] writing =
-        Stream.of("table", "sender", "deliver", "slot", "qwp.encode")
+        Stream.of("admission", "sender", "deliver", "slot", "qwp.encode")
             .map(name -> "org.questdbsf." + name + "..")
             .toArray(String[]::new);
     noClasses()

@@ -15,11 +15,11 @@ import java.util.StringJoiner;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.questdbsf.admission.TableWatch;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
-import org.questdbsf.table.TableWatch;
 
 /**
  * Measures one curve for each thing that can grow. A lane is a {@link Sender}, and the lanes of a

@@ -27,7 +27,7 @@ import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.HttpExchange;
 import org.questdbsf.net.HttpExchange.Response;
-import org.questdbsf.net.Refusal;
+import org.questdbsf.net.ProxyRefusal;
 import org.questdbsf.net.Server;
 import org.questdbsf.net.sql.JsonReader.MalformedJsonException;
 import org.questdbsf.net.sql.SqlFailure.Source;
@@ -173,7 +173,7 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
    */
   private Source source(Response response, boolean own) {
     int status = response.status().code();
-    if (!own && Refusal.isOfCertificate(response) && hasServed()) {
+    if (!own && ProxyRefusal.isOfCertificate(response) && hasServed()) {
       return Source.TRANSPORT; // rows must not go unchecked while an expired one is renewed
     }
     if (status == 200 || status == 400) {
@@ -216,7 +216,7 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
   private String hint(Response response, boolean own) {
     return own || mayPass(response.status().code())
         ? ""
-        : Refusal.advice(response, endpoint, settings).map(advice -> "; " + advice).orElse("");
+        : ProxyRefusal.advice(response, endpoint, settings).map(advice -> "; " + advice).orElse("");
   }
 
   private SqlFailure unreadable(String reason, Throwable cause) {

@@ -3,7 +3,7 @@ package org.questdbsf.net.ws;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
-import org.questdbsf.net.Refusal;
+import org.questdbsf.net.ProxyRefusal;
 
 /**
  * With TLS on one side only, a server may close the connection silently, as a stopping server does.
@@ -25,7 +25,7 @@ public final class SchemeProbe {
       // TLS proxies answer plain requests with 400, so that status proves nothing.
       return settings.tls()
           ? e.kind() == ConnectFailure.Kind.AUTH
-          : e.httpStatus() > 0 || Refusal.isOfCertificate(e.getCause());
+          : e.httpStatus() > 0 || ProxyRefusal.isOfCertificate(e.getCause());
     }
   }
 }

@@ -21,7 +21,7 @@ import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.HttpExchange;
-import org.questdbsf.net.Refusal;
+import org.questdbsf.net.ProxyRefusal;
 
 /**
  * Performs the WebSocket upgrade to a QWP path and interprets the response
@@ -148,7 +148,7 @@ public abstract class WebSocketUpgrade<T> extends HttpExchange<T, ConnectFailure
                 role.isEmpty() ? "" : ", role " + role,
                 text.isEmpty() ? "" : ": " + text);
     Optional<String> advice =
-        mayPass(status) ? Optional.empty() : Refusal.advice(response, endpoint, settings);
+        mayPass(status) ? Optional.empty() : ProxyRefusal.advice(response, endpoint, settings);
     if (status == 401 || status == 403) {
       String hint =
           advice.orElse("check username and password, or token, also for a blank at the end");
@@ -186,6 +186,6 @@ public abstract class WebSocketUpgrade<T> extends HttpExchange<T, ConnectFailure
   @Override
   protected ConnectFailure misconfigured(String what, Throwable cause) {
     ConnectFailure failure = failure(Kind.MISCONFIGURED, 0, what, cause);
-    return Refusal.isOfCertificate(cause) ? failure.ofProxy() : failure;
+    return ProxyRefusal.isOfCertificate(cause) ? failure.ofProxy() : failure;
   }
 }

@@ -22,10 +22,9 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.overwrite.Replaced;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.internals.Answer;
-import org.questdbsf.spark.internals.TableNames;
+import org.questdbsf.spark.internals.NamespaceRules;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.internals.WriteTarget;
 import org.questdbsf.spark.internals.WriteTarget.PlannedTable;
@@ -39,6 +38,7 @@ import org.questdbsf.spark.write.SfTable;
 import org.questdbsf.spark.write.SfWrite;
 import org.questdbsf.spark.write.ShuffledWrite;
 import org.questdbsf.spark.write.VersionOrder;
+import org.questdbsf.staged.Replaced;
 
 /** A table of the catalog, as it was when a statement looked it up. */
 public final class CatalogTable
@@ -47,7 +47,7 @@ public final class CatalogTable
         SupportsDeleteV2,
         ReportsSinkMetrics,
         OwnReads.Reader,
-        TableNames.Named,
+        NamespaceRules.Named,
         CatalogWrite.Target {
   /** With ACCEPT_ANY_SCHEMA Spark adds no casts; see {@link Insertion}. */
   private static final Set<TableCapability> CAPABILITIES =
@@ -61,7 +61,7 @@ public final class CatalogTable
           TableCapability.ACCEPT_ANY_SCHEMA);
 
   private final Identifier spelling; // the name by which Spark knows it
-  private final CachedTables cached;
+  private final SparkCache cached;
   private final CatalogOptions options;
   private final TableDescription table;
   private final ReadTable read;
@@ -73,7 +73,7 @@ public final class CatalogTable
   private volatile SfTable stream; // the micro-batches find their run by it
 
   public CatalogTable(
-      CachedTables cached, Identifier spelling, CatalogOptions options, ReadTable read) {
+      SparkCache cached, Identifier spelling, CatalogOptions options, ReadTable read) {
     this.cached = cached;
     this.spelling = spelling;
     this.options = options;
@@ -84,7 +84,7 @@ public final class CatalogTable
 
   /** Loads a table whose name is known as the server spells it. */
   public CatalogTable(
-      CachedTables cached, Identifier spelling, CatalogOptions options, TableDescription table) {
+      SparkCache cached, Identifier spelling, CatalogOptions options, TableDescription table) {
     this(
         cached,
         spelling,

@@ -10,13 +10,13 @@ import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import org.apache.spark.sql.internal.connector.SupportsStreamingUpdateAsAppend;
-import org.questdbsf.overwrite.Replaced;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.report.SfCustomMetrics;
 import org.questdbsf.spark.write.SfWrite;
+import org.questdbsf.staged.Replaced;
 
 /**
  * A write to a table of the catalog, and its builder. It becomes a write of the sink only when it

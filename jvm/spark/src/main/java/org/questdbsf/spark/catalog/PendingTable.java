@@ -18,10 +18,6 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.overwrite.Committed;
-import org.questdbsf.overwrite.Replaced;
-import org.questdbsf.overwrite.Rollback;
-import org.questdbsf.overwrite.StagedWrite;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.internals.Answer;
 import org.questdbsf.spark.internals.PlanLookup;
@@ -35,6 +31,10 @@ import org.questdbsf.spark.write.OverwriteMode;
 import org.questdbsf.spark.write.SfTable;
 import org.questdbsf.spark.write.SfWrite;
 import org.questdbsf.spark.write.VersionOrder;
+import org.questdbsf.staged.Committed;
+import org.questdbsf.staged.Replaced;
+import org.questdbsf.staged.Rollback;
+import org.questdbsf.staged.StagedWrite;
 import org.slf4j.Logger;
 
 /**
@@ -53,7 +53,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
 
   private final SparkSession session = SparkSession.active();
   private final boolean ifAbsent = PlanLookup.ignoresExisting();
-  private final CachedTables cached;
+  private final SparkCache cached;
   private final CatalogOptions options;
   private final Identifier spelling;
   private final String name;
@@ -71,7 +71,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
   private TimeTrial trial;
 
   public PendingTable(
-      CachedTables cached,
+      SparkCache cached,
       CatalogOptions options,
       Identifier spelling,
       StructType schema,

@@ -8,11 +8,11 @@ import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.overwrite.Replaced;
-import org.questdbsf.overwrite.StagedWrite;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.staged.Replaced;
+import org.questdbsf.staged.StagedWrite;
 
 /**
  * The staged writes that the catalog begins itself: a DELETE, a CREATE TABLE AS SELECT, and a

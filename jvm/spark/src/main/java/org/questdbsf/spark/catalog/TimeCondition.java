@@ -19,13 +19,13 @@ import org.apache.spark.sql.types.DataTypes;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.overwrite.server.TimeRanges;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.read.ReadColumn;
 import org.questdbsf.spark.read.ReadTable;
 import org.questdbsf.spark.read.TimeType;
+import org.questdbsf.staged.server.TimeRanges;
 
 /** Finds exactly the designated times that a condition of Spark keeps, or refuses it. */
 final class TimeCondition {

@@ -3,7 +3,7 @@
  * existing table that Spark reads or writes, and a {@code PendingTable} is one that a statement
  * creates or replaces. {@code TableDefinition} completes a CREATE with a {@code TimeChoice}, which
  * a {@code TimeTrial} may test, and {@code Insertion} matches the columns of an INSERT with those
- * of the table. {@code CachedTables} keeps Spark's cache up to date.
+ * of the table. {@code SparkCache} keeps Spark's cache up to date.
  */
 @org.questdbsf.Internal
 package org.questdbsf.spark.catalog;

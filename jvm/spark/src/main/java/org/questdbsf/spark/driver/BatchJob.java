@@ -18,12 +18,12 @@ import org.apache.spark.scheduler.SparkListenerTaskStart;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.overwrite.Committed;
-import org.questdbsf.overwrite.StagedWrite;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.report.WriteSummary;
+import org.questdbsf.staged.Committed;
+import org.questdbsf.staged.StagedWrite;
 import org.slf4j.Logger;
 
 /**

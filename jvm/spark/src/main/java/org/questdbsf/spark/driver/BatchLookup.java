@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.questdbsf.admission.TableDigests;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
@@ -11,7 +12,6 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.Clock;
-import org.questdbsf.table.TableDigests;
 import org.slf4j.Logger;
 
 /**

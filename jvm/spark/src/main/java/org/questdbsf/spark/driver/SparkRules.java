@@ -12,8 +12,8 @@ import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.StreamPlan;
 import org.questdbsf.spark.internals.StreamPlan.Grouping;
 import org.questdbsf.spark.options.CommitOn;
+import org.questdbsf.spark.options.OptionErrors;
 import org.questdbsf.spark.options.OptionRules;
-import org.questdbsf.spark.options.Refusals;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 
@@ -68,7 +68,7 @@ public final class SparkRules {
       }
       return;
     }
-    Refusals refusals = new Refusals();
+    OptionErrors refusals = new OptionErrors();
     if (!keys && !options.isSet(SfOption.DEDUP_KEYS)) {
       refusals.add(
           OptionRules.missing(

@@ -11,6 +11,13 @@ import java.util.stream.Stream;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.admission.AdmissionDenied;
+import org.questdbsf.admission.NewTableCheck;
+import org.questdbsf.admission.SuspendedTables;
+import org.questdbsf.admission.TableCheck;
+import org.questdbsf.admission.TableCompatibility;
+import org.questdbsf.admission.TableSpec;
+import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.config.ClearCredentials;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.convert.ConversionRules;
@@ -23,7 +30,6 @@ import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.overwrite.TableOverwrite;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.sender.BuildInfo;
@@ -31,8 +37,8 @@ import org.questdbsf.spark.deadletter.DeadLetterCheck;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.StreamPlan;
+import org.questdbsf.spark.options.OptionErrors;
 import org.questdbsf.spark.options.OptionRules;
-import org.questdbsf.spark.options.Refusals;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
@@ -43,13 +49,7 @@ import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.TaskSlots;
-import org.questdbsf.table.AdmissionDenied;
-import org.questdbsf.table.NewTable;
-import org.questdbsf.table.SuspendedTables;
-import org.questdbsf.table.TableCheck;
-import org.questdbsf.table.TableCompatibility;
-import org.questdbsf.table.TableSpec;
-import org.questdbsf.table.TableSpec.OnMissingTable;
+import org.questdbsf.staged.TableOverwrite;
 import org.slf4j.Logger;
 
 /**
@@ -245,7 +245,7 @@ public final class StartCheck {
   }
 
   private void checkOptions(StreamPlan stream) {
-    Refusals refusals = new Refusals();
+    OptionErrors refusals = new OptionErrors();
     if (streaming) {
       refusals.check(() -> OptionRules.checkStream(options));
       refusals.check(() -> SparkRules.check(options, stream));
@@ -401,7 +401,7 @@ public final class StartCheck {
     try {
       if (reach == Reach.READ && tableState.equals(PlanPreview.MISSING)) {
         if (options.createsTable()) {
-          NewTable.verify(server, spec);
+          NewTableCheck.verify(server, spec);
         }
         return;
       }

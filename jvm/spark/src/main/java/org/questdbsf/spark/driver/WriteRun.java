@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.UUID;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.read.streaming.ReportsSinkMetrics;
+import org.questdbsf.admission.TableDigests;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.metadata.ServerLimits;
 import org.questdbsf.net.ConnectionBudget;
@@ -22,7 +23,6 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.TaskReport;
-import org.questdbsf.table.TableDigests;
 import org.slf4j.Logger;
 
 /**

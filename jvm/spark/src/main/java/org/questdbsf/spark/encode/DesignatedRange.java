@@ -3,12 +3,12 @@ package org.questdbsf.spark.encode;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.concurrent.TimeUnit;
+import org.questdbsf.admission.RetentionFloor;
 import org.questdbsf.metadata.ReadOnlyPartitions;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.table.RetentionFloor;
 
 /**
  * The range of designated timestamps that a table accepts. QuestDB refuses a whole frame for one

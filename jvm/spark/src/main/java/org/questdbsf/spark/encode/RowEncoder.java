@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.apache.spark.sql.catalyst.InternalRow;
+import org.questdbsf.admission.ColumnRules;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ConversionRules;
@@ -21,7 +22,6 @@ import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.SparkType;
-import org.questdbsf.table.ColumnRules;
 
 /**
  * Writes rows into a {@link TableBlock}: one small function per column, created once per lane from

@@ -10,6 +10,7 @@ import java.util.function.LongUnaryOperator;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.catalyst.expressions.SpecializedGetters;
 import org.apache.spark.sql.catalyst.util.GenericArrayData;
+import org.questdbsf.admission.RecordedCast;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.encode.FieldWriters.FieldWriter;
@@ -19,7 +20,6 @@ import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SparkType;
-import org.questdbsf.table.RecordedCast;
 
 /**
  * Reads times. Spark's Timestamp is microseconds since 1970 UTC and is written unchanged.

@@ -26,8 +26,8 @@ final class Lineage {
   private Lineage() {}
 
   /** Returns empty if there may be reads that cannot be seen. */
-  static Optional<List<Reading>> of(LogicalPlan query) {
-    List<Reading> reads = new ArrayList<>();
+  static Optional<List<QuestDbRead>> of(LogicalPlan query) {
+    List<QuestDbRead> reads = new ArrayList<>();
     Set<Long> defined = new HashSet<>();
     Set<Long> used = new HashSet<>();
     Deque<RDD<?>> rdds = new ArrayDeque<>();
@@ -38,7 +38,7 @@ final class Lineage {
         used.add(reference.cteId());
       }
       for (Object argument : Scala.arguments(node).toList()) { // whatever the node's class is
-        if (argument instanceof Reading read) {
+        if (argument instanceof QuestDbRead read) {
           reads.add(read);
         } else if (argument instanceof RDD<?> rdd) {
           rdds.add(rdd);
@@ -54,7 +54,7 @@ final class Lineage {
   }
 
   /** Also finds the scans whose rows the plan takes from Spark's cache. They are older than it. */
-  static Optional<List<Reading>> withCached(
+  static Optional<List<QuestDbRead>> withCached(
       SparkSession session, LogicalPlan query, Hook.Use<Dataset<?>> rows) {
     return of(query)
         .flatMap(
@@ -65,18 +65,18 @@ final class Lineage {
   }
 
   /** The reads of a plan whose scans are built; null if there may be others. */
-  static List<Reading> ofOptimized(LogicalPlan plan) {
-    List<Reading> all = of(plan).map(ArrayList::new).orElse(null);
+  static List<QuestDbRead> ofOptimized(LogicalPlan plan) {
+    List<QuestDbRead> all = of(plan).map(ArrayList::new).orElse(null);
     if (all != null) {
       Trees.nodes(plan).forEach(node -> addScans(node, all));
     }
     return all;
   }
 
-  private static List<Reading> withScans(
-      SparkSession session, Hook.Use<Dataset<?>> rows, List<Reading> reads)
+  private static List<QuestDbRead> withScans(
+      SparkSession session, Hook.Use<Dataset<?>> rows, List<QuestDbRead> reads)
       throws ReflectiveOperationException {
-    List<Reading> all = new ArrayList<>(reads);
+    List<QuestDbRead> all = new ArrayList<>(reads);
     if (!session.sharedState().cacheManager().isEmpty()) {
       Trees.nodes(rows.get().queryExecution().withCachedData())
           .forEach(node -> addScans(node, all));
@@ -84,8 +84,8 @@ final class Lineage {
     return List.copyOf(all);
   }
 
-  private static void addScans(Object part, List<Reading> reads) {
-    if (part instanceof Reading.OfScan scan) {
+  private static void addScans(Object part, List<QuestDbRead> reads) {
+    if (part instanceof QuestDbRead.OfScan scan) {
       reads.add(scan);
     } else if (part instanceof InMemoryRelation cached) {
       addScans(cached.cachedPlan(), reads);
@@ -96,13 +96,13 @@ final class Lineage {
     }
   }
 
-  private static List<Reading> withAncestors(Deque<RDD<?>> open, List<Reading> reads)
+  private static List<QuestDbRead> withAncestors(Deque<RDD<?>> open, List<QuestDbRead> reads)
       throws ReflectiveOperationException {
     Set<Integer> seen = new HashSet<>();
     while (!open.isEmpty()) {
       RDD<?> rdd = open.pop();
       if (seen.add(rdd.id())) {
-        if (readersOf(rdd) instanceof Reading read) {
+        if (readersOf(rdd) instanceof QuestDbRead read) {
           reads.add(read);
         }
         for (Dependency<?> parent : Scala.list(Scala.call(rdd, "dependencies"), Dependency.class)) {

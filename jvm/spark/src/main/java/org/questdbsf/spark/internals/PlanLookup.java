@@ -78,7 +78,7 @@ public final class PlanLookup {
   }
 
   /** The reads of this thread's statement, with the filters that Spark has pushed into them. */
-  public static Optional<List<Reading>> scans() {
+  public static Optional<List<QuestDbRead>> scans() {
     return Hook.STATEMENT
         .attempt(() -> running(SparkSession.active()))
         .flatMap(

@@ -37,7 +37,7 @@ import org.apache.spark.sql.internal.SQLConf;
 import org.apache.spark.sql.types.DataTypes;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
-import org.questdbsf.spark.internals.Reading.OfScan;
+import org.questdbsf.spark.internals.QuestDbRead.OfScan;
 import org.questdbsf.spark.internals.WriteTarget.PlannedTable;
 
 /**
@@ -85,7 +85,7 @@ public final class PushdownRule {
   /** Lets the condition of a statement that removes rows use {@code date_trunc}. */
   private static LogicalPlan removing(LogicalPlan statement, Object target) {
     return target instanceof DataSourceV2Relation relation
-            && PlannedTable.unwrap(relation.table()) instanceof Reading.OfTable table
+            && PlannedTable.unwrap(relation.table()) instanceof QuestDbRead.OfTable table
         ? Trees.mapExpressions(
             statement, new DateTruncs(column -> table.isDesignated(column.name()))::asRange)
         : statement;
@@ -109,9 +109,9 @@ public final class PushdownRule {
                     c -> source.outputSet().contains(c) && table.isDesignated(c.name())));
   }
 
-  private static Optional<Reading.OfTable> tableOf(LogicalPlan plan) {
+  private static Optional<QuestDbRead.OfTable> tableOf(LogicalPlan plan) {
     return plan instanceof DataSourceV2Relation relation
-            && relation.table() instanceof Reading.OfTable reader
+            && relation.table() instanceof QuestDbRead.OfTable reader
         ? Optional.of(reader).filter(table -> table.pushes(relation.options()))
         : Optional.empty();
   }
@@ -151,7 +151,7 @@ public final class PushdownRule {
       return plan;
     }
     return plan instanceof DataSourceV2ScanRelation relation
-            && relation.scan() instanceof Reading.OfScan scan
+            && relation.scan() instanceof QuestDbRead.OfScan scan
             && scan.isOneTaskOfGroups()
         ? new Repartition(1, false, plan)
         : Trees.mapChildren(plan, PushdownRule::unshuffled);

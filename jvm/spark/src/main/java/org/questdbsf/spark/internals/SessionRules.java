@@ -26,9 +26,9 @@ final class SessionRules {
     if (EXTENDED.in(EngineContext.shared()).add(extensions)) {
       extensions.injectResolutionRule(
           session -> new Guarded(Hook.PLAN, SessionRules::refuseRowChanges));
-      extensions.injectResolutionRule(session -> new Guarded(Hook.PLAN, TableNames::qualify));
+      extensions.injectResolutionRule(session -> new Guarded(Hook.PLAN, NamespaceRules::qualify));
       extensions.injectPlanNormalizationRule(
-          session -> new Guarded(Hook.PLAN, TableNames::uncache));
+          session -> new Guarded(Hook.PLAN, NamespaceRules::uncache));
       extensions.injectPostHocResolutionRule(
           session -> new Guarded(Hook.PLAN, plan -> MultiInsert.ordered(plan)));
       extensions.injectPlanNormalizationRule(

@@ -25,7 +25,7 @@ import org.apache.spark.sql.util.CaseInsensitiveStringMap;
  */
 public record WritePlan(
     Answer byName,
-    Optional<List<Reading>> reads,
+    Optional<List<QuestDbRead>> reads,
     Supplier<Optional<Dataset<?>>> rows,
     StreamPlan stream,
     Set<String> outdatedLengths) {
@@ -50,7 +50,7 @@ public record WritePlan(
 
   static WritePlan of(LogicalPlan query, StreamPlan stream) {
     // Real-Time Mode broadcasts each table, so its reads end before the first row is written.
-    Optional<List<Reading>> reads =
+    Optional<List<QuestDbRead>> reads =
         stream.realTime() == Answer.YES ? Optional.of(List.of()) : Lineage.of(query);
     return new WritePlan(Answer.YES, reads, Optional::empty, stream, OutdatedLengths.in(query));
   }

@@ -13,8 +13,8 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.message.FieldFault;
 import org.questdbsf.message.MessageLayout;
 import org.questdbsf.message.MessageParser;
+import org.questdbsf.message.PathStep;
 import org.questdbsf.message.Sighting;
-import org.questdbsf.message.Step;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.encode.RowFault;
@@ -120,7 +120,7 @@ public final class MessageRows {
     if (time >= 0 && values[slots[time]] == null) {
       throw fault(
           columns[slots[time]].name(),
-          "field '" + Step.text(layout.columns().get(time).path()) + "'",
+          "field '" + PathStep.text(layout.columns().get(time).path()) + "'",
           "it is missing or null in the message, but it is the designated timestamp"
               + Sighting.instead(parser.sightings().get(time).otherKeys()));
     }

@@ -9,6 +9,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.questdbsf.admission.SuspendedTables;
+import org.questdbsf.admission.TableSpec;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.EscapingLogger;
@@ -32,8 +34,6 @@ import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Snapshot.LaneReport;
 import org.questdbsf.status.SenderState;
-import org.questdbsf.table.SuspendedTables;
-import org.questdbsf.table.TableSpec;
 import org.slf4j.Logger;
 
 /**

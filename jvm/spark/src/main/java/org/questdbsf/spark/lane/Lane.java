@@ -2,6 +2,8 @@ package org.questdbsf.spark.lane;
 
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import org.questdbsf.admission.TableCheck;
+import org.questdbsf.admission.TableDigests;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
@@ -15,8 +17,6 @@ import org.questdbsf.spark.report.Snapshot.Connection;
 import org.questdbsf.spark.report.Snapshot.LaneReport;
 import org.questdbsf.status.SenderCounters;
 import org.questdbsf.status.SenderState;
-import org.questdbsf.table.TableCheck;
-import org.questdbsf.table.TableDigests;
 import org.slf4j.Logger;
 
 /**

@@ -9,6 +9,9 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.questdbsf.admission.SchemaMatch;
+import org.questdbsf.admission.TableCheck;
+import org.questdbsf.admission.TableSpec;
 import org.questdbsf.convert.LostPrecision;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -29,9 +32,6 @@ import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.status.SenderState;
-import org.questdbsf.table.SchemaMatch;
-import org.questdbsf.table.TableCheck;
-import org.questdbsf.table.TableSpec;
 
 /**
  * Holds a lane's blocks, one for each table, in the column types that the table was last seen to

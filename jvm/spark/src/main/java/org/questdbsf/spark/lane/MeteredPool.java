@@ -5,6 +5,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.questdbsf.admission.SuspendedTables;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.log.SegmentBudget;
@@ -19,7 +20,6 @@ import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Snapshot.LaneReport;
 import org.questdbsf.status.SenderState;
-import org.questdbsf.table.SuspendedTables;
 import org.questdbsf.target.SlotTarget;
 
 /**

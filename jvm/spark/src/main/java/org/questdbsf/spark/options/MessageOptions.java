@@ -10,7 +10,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.questdbsf.error.Escaping;
-import org.questdbsf.message.Step;
+import org.questdbsf.message.PathStep;
 
 /** Reads the options that say where a JSON message has its values, and how it spells them. */
 public final class MessageOptions {
@@ -70,7 +70,7 @@ public final class MessageOptions {
   }
 
   /** Reads {@code json_rows}; null if it is not set. */
-  public static List<Step> rows(SfOptions options) {
+  public static List<PathStep> rows(SfOptions options) {
     return options
         .text(SfOption.JSON_ROWS)
         .map(text -> path(SfOption.JSON_ROWS, text.strip(), List.of()))
@@ -78,12 +78,12 @@ public final class MessageOptions {
   }
 
   /** Reads a path, which begins at the row unless it begins with {@code $}. */
-  public static List<Step> path(SfOption option, String text, List<Step> row) {
+  public static List<PathStep> path(SfOption option, String text, List<PathStep> row) {
     boolean fromRoot = text.matches(FROM_ROOT);
     boolean itself = text.equals("@");
     try {
-      List<Step> steps =
-          Step.parse(itself ? "" : text.substring(fromRoot ? 1 : 0).replace("[*]", ""));
+      List<PathStep> steps =
+          PathStep.parse(itself ? "" : text.substring(fromRoot ? 1 : 0).replace("[*]", ""));
       return Stream.concat(fromRoot ? Stream.empty() : row.stream(), steps.stream()).toList();
     } catch (IllegalArgumentException e) {
       throw OptionRules.invalid(
@@ -93,8 +93,8 @@ public final class MessageOptions {
   }
 
   /** Refuses a path from the root that picks an element of an array that is split into rows. */
-  public static void checkOutside(String text, List<Step> rows) {
-    List<Step> path = path(SfOption.JSON_FIELDS, text, List.of());
+  public static void checkOutside(String text, List<PathStep> rows) {
+    List<PathStep> path = path(SfOption.JSON_FIELDS, text, List.of());
     int shared = 0;
     while (shared < Math.min(path.size(), rows.size())
         && Objects.equals(path.get(shared).key(), rows.get(shared).key())

@@ -24,7 +24,7 @@ import org.questdbsf.config.SafeMaximum;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.message.MessageLayout;
-import org.questdbsf.message.Step;
+import org.questdbsf.message.PathStep;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.options.MessageOptions;
 import org.questdbsf.spark.options.OptionRules;
@@ -224,7 +224,7 @@ public final class FlatSchema {
         laidOut.add(message.orElseThrow().layOut(name(columns.get(i)), way, format));
       }
     }
-    List<Step> rows = message.orElseThrow().rows();
+    List<PathStep> rows = message.orElseThrow().rows();
     if (!formats.isEmpty()) {
       throw OptionRules.invalid(
           "json_formats names %s, but the message has no such column.".formatted(formats.keySet()));

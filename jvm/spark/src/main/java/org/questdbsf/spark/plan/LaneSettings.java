@@ -4,24 +4,24 @@ import java.io.Serializable;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import org.questdbsf.admission.RetentionFloor;
+import org.questdbsf.admission.TableSpec;
+import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SecretRef;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ReadOnlyPartitions;
-import org.questdbsf.overwrite.Numbering;
-import org.questdbsf.overwrite.Replaced;
-import org.questdbsf.overwrite.StagedWrite;
 import org.questdbsf.qwp.frame.FramePeek;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.table.RetentionFloor;
-import org.questdbsf.table.TableSpec;
-import org.questdbsf.table.TableSpec.OnMissingTable;
+import org.questdbsf.staged.Numbering;
+import org.questdbsf.staged.Replaced;
+import org.questdbsf.staged.StagedWrite;
 
 /**
  * The settings that a task needs to borrow a lane. Sent to the executors.

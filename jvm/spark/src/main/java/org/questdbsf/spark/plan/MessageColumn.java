@@ -22,7 +22,7 @@ import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
 import org.questdbsf.message.MessageLayout;
 import org.questdbsf.message.MessageParser;
-import org.questdbsf.message.Step;
+import org.questdbsf.message.PathStep;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.options.MessageOptions;
@@ -38,7 +38,11 @@ import org.questdbsf.spark.options.SfOptions;
  * @param paths of {@code json_fields}, by folded name
  */
 public record MessageColumn(
-    StructType frame, int ordinal, StructType fields, List<Step> rows, Map<String, String> paths) {
+    StructType frame,
+    int ordinal,
+    StructType fields,
+    List<PathStep> rows,
+    Map<String, String> paths) {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   /**
@@ -91,16 +95,16 @@ public record MessageColumn(
     if (rows != null && given != null) {
       MessageOptions.checkOutside(given, rows);
     }
-    List<Step> row = rows == null ? List.of() : rows;
-    List<Step> path =
+    List<PathStep> row = rows == null ? List.of() : rows;
+    List<PathStep> path =
         new ArrayList<>(
             given == null ? row : MessageOptions.path(SfOption.JSON_FIELDS, given, row));
     if (given == null) {
-      path.add(Step.folding(top.name()));
+      path.add(PathStep.folding(top.name()));
     }
     Set<Integer> required = new HashSet<>(top.nullable() ? Set.of() : MessageLayout.whole(path));
     for (StructField field : way.subList(1, way.size())) {
-      path.add(Step.folding(field.name()));
+      path.add(PathStep.folding(field.name()));
       if (!field.nullable()) {
         required.add(path.size());
       }

@@ -6,6 +6,8 @@ import java.time.ZoneOffset;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.spark.TaskContext;
+import org.questdbsf.admission.RecordedCast;
+import org.questdbsf.admission.TableSpec;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.TableDescription;
@@ -15,8 +17,6 @@ import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
-import org.questdbsf.table.RecordedCast;
-import org.questdbsf.table.TableSpec;
 import org.slf4j.Logger;
 
 /**

@@ -13,13 +13,13 @@ import java.util.stream.Collectors;
 import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructField;
+import org.questdbsf.admission.RecordedCast;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.overwrite.Numbering;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
-import org.questdbsf.table.RecordedCast;
+import org.questdbsf.staged.Numbering;
 
 /**
  * How the rows of one query are written: built once by {@link SchemaCheck} on the driver, used by

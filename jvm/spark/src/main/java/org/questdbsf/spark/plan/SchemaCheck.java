@@ -19,8 +19,8 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.options.ColumnLists;
+import org.questdbsf.spark.options.OptionErrors;
 import org.questdbsf.spark.options.OptionRules;
-import org.questdbsf.spark.options.Refusals;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
@@ -35,7 +35,7 @@ public final class SchemaCheck {
   private final StructField[] fields;
   private final Map<String, Integer> ordinals = new HashMap<>();
   private final List<String> skipped = new ArrayList<>();
-  private final ColumnTypes types;
+  private final TypeChoice types;
 
   private SchemaCheck(SfOptions options, StructType schema, TableDescription live) {
     this.options = options;
@@ -43,7 +43,7 @@ public final class SchemaCheck {
     for (int i = 0; i < fields.length; i++) {
       ordinals.put(Names.fold(fields[i].name()), i);
     }
-    this.types = new ColumnTypes(options, requestedTypes(), live);
+    this.types = new TypeChoice(options, requestedTypes(), live);
   }
 
   /**
@@ -159,7 +159,7 @@ public final class SchemaCheck {
     if (!refused) {
       return;
     }
-    Refusals refusals = new Refusals();
+    OptionErrors refusals = new OptionErrors();
     if (!names.isEmpty()) {
       refusals.add(
           new SfException(

@@ -4,6 +4,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.questdbsf.admission.TableSpec;
+import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
@@ -18,8 +20,6 @@ import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
-import org.questdbsf.table.TableSpec;
-import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** Converts the sink's options to the engine's settings. */
 public final class SenderSettings {

@@ -5,13 +5,13 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.spark.sql.types.DataType;
+import org.questdbsf.admission.RecordedCast;
+import org.questdbsf.admission.TableSpec;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
-import org.questdbsf.table.RecordedCast;
-import org.questdbsf.table.TableSpec;
 
 /** Finds the columns whose Spark types a read cannot tell from their types in QuestDB. */
 public final class TypesToRecord {

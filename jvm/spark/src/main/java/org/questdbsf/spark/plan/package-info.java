@@ -2,7 +2,7 @@
  * The write plan: derived from options and schema before the first row, and sent to the executors.
  *
  * <p>Reading order: {@link org.questdbsf.spark.plan.FlatSchema} (structs and names) and {@code
- * ImpliedOptions}; {@link org.questdbsf.spark.plan.SchemaCheck} with {@code ColumnTypes}, {@link
+ * ImpliedOptions}; {@link org.questdbsf.spark.plan.SchemaCheck} with {@code TypeChoice}, {@link
  * org.questdbsf.spark.plan.SparkType} and {@link org.questdbsf.convert.ColumnType}; its result
  * {@link org.questdbsf.spark.plan.RowPlan}, with a {@code ColumnPlan} per column; {@link
  * org.questdbsf.spark.plan.SenderSettings} (the sink's options as the engine's); {@link

@@ -15,15 +15,15 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.ConnectSettings;
-import org.questdbsf.overwrite.StagedWrite;
-import org.questdbsf.overwrite.server.TimeRanges;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.TableVersion;
 import org.questdbsf.spark.internals.PlanLookup;
-import org.questdbsf.spark.internals.Reading;
+import org.questdbsf.spark.internals.QuestDbRead;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.WritePlan;
+import org.questdbsf.staged.StagedWrite;
+import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Finds the reads of a table in the plan of a write to that table. QuestDB has no snapshot across
@@ -37,7 +37,7 @@ public final class OwnReads {
   private static final String WRITE_ID = "questdb-sf.write";
 
   /** A Spark table that reads from QuestDB. */
-  public interface Reader extends Reading.OfTable {
+  public interface Reader extends QuestDbRead.OfTable {
     /** Its side that reads. */
     ReadTable readTable();
 
@@ -57,7 +57,7 @@ public final class OwnReads {
 
   /** A read; {@code seen} is null unless it is planned already, as that of an RDD or a cache is. */
   private record Read(ReadSource source, ConnectSettings servers, TableVersion seen) {
-    static Read of(Reading reading) {
+    static Read of(QuestDbRead reading) {
       if (reading instanceof ReadScan scan) {
         return new Read(scan.table().source(), scan.table().servers(), scan.seen());
       }

@@ -30,7 +30,6 @@ import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.overwrite.server.TimeRanges;
 import org.questdbsf.read.BatchSize;
 import org.questdbsf.read.CursorSettings;
 import org.questdbsf.read.ReadPlan;
@@ -41,18 +40,19 @@ import org.questdbsf.read.StoredRows;
 import org.questdbsf.read.TableLayout;
 import org.questdbsf.read.TableVersion;
 import org.questdbsf.spark.internals.Accumulators;
-import org.questdbsf.spark.internals.Reading;
+import org.questdbsf.spark.internals.QuestDbRead;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.read.ReadTable.Look;
+import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * One read with all that was pushed into it. It is planned once, on one server. Its tasks use only
  * that server, because another may not have the rows that were waited for.
  */
 public final class ReadScan
-    implements Batch, Reading.OfScan, SupportsReportStatistics, SupportsRuntimeV2Filtering {
+    implements Batch, QuestDbRead.OfScan, SupportsReportStatistics, SupportsRuntimeV2Filtering {
   /** One task reads a limit of up to this many rows. */
   private static final long SMALL_LIMIT = 1_000_000;
 

@@ -17,7 +17,7 @@ import org.questdbsf.read.CursorSettings;
 import org.questdbsf.read.ReadServers;
 import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.ScanRuns;
-import org.questdbsf.spark.internals.Reading;
+import org.questdbsf.spark.internals.QuestDbRead;
 
 /**
  * Opens the reader of a {@link ReadPartition} on an executor.
@@ -37,7 +37,7 @@ record ReaderFactory(
     String execution,
     UUID runs,
     boolean jarIsLate)
-    implements PartitionReaderFactory, Reading {
+    implements PartitionReaderFactory, QuestDbRead {
   static final String EXECUTION_ID = "spark.sql.execution.id";
 
   /**

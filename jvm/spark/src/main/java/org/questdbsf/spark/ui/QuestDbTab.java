@@ -115,7 +115,9 @@ public final class QuestDbTab {
         .map(
             write ->
                 new Shown(
-                    write, Condition.of(write), timelines.getOrDefault(write.id(), new Timeline())))
+                    write,
+                    HealthSummary.of(write),
+                    timelines.getOrDefault(write.id(), new Timeline())))
         .toList();
   }
 }

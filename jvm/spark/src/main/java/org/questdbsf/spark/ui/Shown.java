@@ -4,7 +4,7 @@ import org.questdbsf.spark.driver.WriteView;
 import org.questdbsf.spark.report.SfMetric;
 
 /** A write with all that the tab shows of it. */
-record Shown(WriteView write, Condition condition, Timeline timeline) {
+record Shown(WriteView write, HealthSummary condition, Timeline timeline) {
   /** What the user knows the write by. */
   String title() {
     return write.name() != null

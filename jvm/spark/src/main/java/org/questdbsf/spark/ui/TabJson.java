@@ -26,7 +26,7 @@ final class TabJson {
 
   private static void fill(ObjectNode json, Shown shown) {
     WriteView write = shown.write();
-    Condition condition = shown.condition();
+    HealthSummary condition = shown.condition();
     json.put("id", write.id()).put("kind", write.isStream() ? "stream" : "batch");
     json.put("name", write.name()).put("target", write.target()).put("servers", write.servers());
     json.put("began", write.began().toString()).put("running", write.running());

@@ -49,7 +49,7 @@ record TabTables(List<Shown> writes, Times times) {
   }
 
   private Html ended(Shown one) {
-    Condition outcome = one.condition();
+    HealthSummary outcome = one.condition();
     return Html.of(
         "<tr data-write=\"%s\"><td title=\"%1$s\">%s</td><td>%s</td><td class=\"%s\"><span"
             + " class=\"sf-badge\" data-state>%s</span> %s</td>%s</tr>",
@@ -113,7 +113,9 @@ record TabTables(List<Shown> writes, Times times) {
         part.id,
         executor.path("host").asText(),
         part.of.title(),
-        (idle ? Condition.Level.QUIET : part.isOk() ? Condition.Level.GOOD : Condition.Level.BAD)
+        (idle
+                ? HealthSummary.Level.QUIET
+                : part.isOk() ? HealthSummary.Level.GOOD : HealthSummary.Level.BAD)
             .css(),
         health,
         part.isOrphaned() ? "removed" : idle ? "idle" : health.split(" ", 2)[0],

@@ -27,7 +27,7 @@ final class Timeline {
           write.get(SfMetric.ROWS_WRITTEN),
           write.get(SfMetric.UNDELIVERED_ROWS),
           write.get(SfMetric.OLDEST_UNACKED_MILLIS),
-          !Condition.of(write).needsAttention());
+          !HealthSummary.of(write).needsAttention());
     }
 
     private Sample then(Sample next) {

@@ -10,7 +10,7 @@ import org.questdbsf.spark.ui.Timeline.Sample;
 /** Draws one write: what is wrong and what to do, its figures, and its charts. */
 record WriteCard(Shown shown, Times times) {
   Html draw() {
-    Condition condition = shown.condition();
+    HealthSummary condition = shown.condition();
     WriteView write = shown.write();
     return Html.of(
         """

@@ -3,7 +3,7 @@
  * asks no server, and changes nothing.
  *
  * <p>Reading order: {@link org.questdbsf.spark.ui.QuestDbTab} attaches the tab and samples each
- * write's {@code Timeline}; {@code Condition} says what a write's health means; {@code TabPage}
+ * write's {@code Timeline}; {@code HealthSummary} says what a write's health means; {@code TabPage}
  * draws the page from {@code WriteCard}, {@code Chart} and {@code TabTables}, and {@code TabJson}
  * gives the same figures. All markup is made through {@code Html}, which escapes every text.
  *

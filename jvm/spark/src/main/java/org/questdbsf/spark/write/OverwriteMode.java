@@ -3,13 +3,13 @@ package org.questdbsf.spark.write;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import org.apache.spark.sql.SparkSession;
-import org.questdbsf.overwrite.Replaced;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SparkType;
+import org.questdbsf.staged.Replaced;
 
 /** Tells the dynamic mode of an overwrite from the static one. */
 public final class OverwriteMode {

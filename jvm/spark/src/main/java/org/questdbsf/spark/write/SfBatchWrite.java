@@ -8,13 +8,13 @@ import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.net.ConnectionBudget;
-import org.questdbsf.overwrite.StagedWrite;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.spark.driver.BatchJob;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.ui.QuestDbTab;
+import org.questdbsf.staged.StagedWrite;
 import org.slf4j.Logger;
 
 /** One batch write on the driver. */

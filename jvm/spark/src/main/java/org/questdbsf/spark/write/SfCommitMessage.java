@@ -11,7 +11,6 @@ import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerTables;
-import org.questdbsf.overwrite.Committed;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.deadletter.RepeatedLetters;
 import org.questdbsf.spark.driver.QueryRegistry;
@@ -22,6 +21,7 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.staged.Committed;
 import org.slf4j.Logger;
 
 /**

@@ -16,6 +16,7 @@ import org.apache.spark.sql.connector.write.DataWriter;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.util.TaskCompletionListener;
+import org.questdbsf.admission.TableDigests;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
@@ -42,7 +43,6 @@ import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskRef;
 import org.questdbsf.spark.report.TaskReport;
-import org.questdbsf.table.TableDigests;
 import org.slf4j.Logger;
 
 /**

@@ -9,8 +9,6 @@ import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.SfException;
-import org.questdbsf.overwrite.Replaced;
-import org.questdbsf.overwrite.StagedWrite;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.SinkException;
@@ -26,6 +24,8 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.report.SfCustomMetrics;
 import org.questdbsf.spark.ui.QuestDbTab;
+import org.questdbsf.staged.Replaced;
+import org.questdbsf.staged.StagedWrite;
 
 /** One write: a batch write, or one micro-batch of a stream. */
 public final class SfWrite implements Write {

@@ -5,10 +5,10 @@ import org.apache.spark.sql.connector.write.SupportsTruncate;
 import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.internal.connector.SupportsStreamingUpdateAsAppend;
-import org.questdbsf.overwrite.Replaced;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.staged.Replaced;
 
 /**
  * Builds an append, an update by key, or an overwrite. Spark also treats a stream in complete mode

@@ -11,6 +11,7 @@ import org.apache.spark.sql.connector.write.DataWriter;
 import org.apache.spark.sql.connector.write.DataWriterFactory;
 import org.apache.spark.sql.connector.write.streaming.StreamingDataWriterFactory;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.admission.TableDigests;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectionBudget;
@@ -21,7 +22,6 @@ import org.questdbsf.sender.BuildInfo;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.table.TableDigests;
 
 /** Creates each task's writer. Serialized to the executors. */
 final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFactory {

@@ -7,6 +7,9 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.questdbsf.admission.RetentionFloor;
+import org.questdbsf.admission.TableCheck;
+import org.questdbsf.admission.TableSpec;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
@@ -16,9 +19,6 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.Errors;
 import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.table.RetentionFloor;
-import org.questdbsf.table.TableCheck;
-import org.questdbsf.table.TableSpec;
 import org.questdbsf.testserver.TestServer;
 
 /** Tests the per-row timestamp check for tables with a TTL. */

@@ -23,6 +23,7 @@ import org.apache.spark.unsafe.types.UTF8String;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.admission.RetentionFloor;
 import org.questdbsf.metadata.ReadOnlyPartitions;
 import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.SymbolDictionary;
@@ -31,7 +32,6 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
-import org.questdbsf.table.RetentionFloor;
 
 /** Runs of UnsafeRows give exactly the bytes and the errors of generic rows, taken one by one. */
 class RunsTest {

@@ -19,6 +19,7 @@ import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructType;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.config.Policy;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -32,7 +33,6 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RecordedColumns;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.report.TaskRef;
-import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** Dead letters contain row data, so other users on the host must not be able to read them. */
 class DeadLetterFilesTest {

@@ -6,10 +6,10 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.report.RunId;
-import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** Builds the settings that a driver with one task slot would send, without asking a server. */
 public final class Planned {

@@ -135,7 +135,7 @@ class SchemaCheckTest {
         name,
         DataTypes.StringType,
         true,
-        new MetadataBuilder().putString(ColumnTypes.TYPE_METADATA, type).build());
+        new MetadataBuilder().putString(TypeChoice.TYPE_METADATA, type).build());
   }
 
   @Test

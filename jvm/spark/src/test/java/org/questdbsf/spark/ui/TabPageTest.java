@@ -32,7 +32,8 @@ class TabPageTest {
   }
 
   private static String page(WriteView write, Timeline timeline) {
-    return new TabPage(List.of(new Shown(write, Condition.of(write), timeline)), List.of(), TIMES)
+    return new TabPage(
+            List.of(new Shown(write, HealthSummary.of(write), timeline)), List.of(), TIMES)
         .draw();
   }
 
@@ -42,7 +43,7 @@ class TabPageTest {
     for (String host : Arrays.asList("[::1]:9000", "db:9000", null)) {
       for (int attempts : List.of(0, 1, 7)) {
         WriteView write = write(new Health(kind, NOON, "a: b, <c>", host, attempts).text());
-        Condition condition = Condition.of(write);
+        HealthSummary condition = HealthSummary.of(write);
         assertEquals(List.of(NOON, "a: b, <c>"), List.of(condition.since(), condition.cause()));
         assertTrue(condition.needsAttention() && condition.advice().endsWith("."));
         String page = page(write, new Timeline());

@@ -1,0 +1,76 @@
+package org.questdbsf.admission;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TableState;
+import org.questdbsf.net.Endpoint;
+
+/** All that one sender knows of one table. Volatile fields are shared by producer and send loop. */
+final class KnownTable {
+  /**
+   * A table that has passed its check on a server.
+   *
+   * @param seen as it was looked up
+   * @param state the same, with what the check has created or added
+   * @param run that of the check
+   */
+  record Checked(TableState seen, TableState state, long run) {}
+
+  final String name; // in lower case
+  final InvisibleRows invisible;
+  volatile TableSpec spec; // null until rows are on their way
+  volatile TableState state; // as last seen in this run, or null
+  volatile RetentionFloor floor = new RetentionFloor();
+  volatile boolean stale; // it has been idle since the state was seen
+  volatile boolean requested; // to be checked even if it has no frames
+  volatile boolean evicted;
+  volatile long usedAt;
+  volatile long lastFsn = -1;
+
+  /** The earliest designated time in the frames that wait, or an earlier one. */
+  volatile long oldestMicros = Long.MAX_VALUE;
+
+  /** When a task's lookup began on which its first frame may rely; null after that frame. */
+  volatile Long askedByTask;
+
+  // Loop's thread only.
+  final Map<Endpoint, Checked> checked = new HashMap<>(2);
+  final Set<Endpoint> unprovenOn = new HashSet<>(2);
+  boolean unrecorded; // this sender has created it, and its types are not recorded yet
+  int failedRecordings;
+  private SchemaMatch match;
+
+  KnownTable(String name, long now) {
+    this.name = name;
+    this.usedAt = now;
+    this.invisible = new InvisibleRows(now);
+  }
+
+  /** Its description on a server as of the last check, or null. */
+  TableDescription on(Endpoint endpoint) {
+    Checked last = checked.get(endpoint);
+    return last == null ? null : last.state.table();
+  }
+
+  /** Whether a lookup shows that the table of the last check is gone. */
+  boolean isReplacedBy(Endpoint endpoint, TableState seen) {
+    TableDescription before = on(endpoint);
+    return before != null
+        && seen.failure() == null
+        && (seen.table() == null || !before.identity().equals(seen.table().identity()));
+  }
+
+  /** Compares its rows with the table on a server; null if it has no requirements. */
+  SchemaMatch match(Endpoint endpoint) {
+    TableSpec wanted = spec;
+    Checked last = checked.get(endpoint);
+    TableState facts = last == null ? TableState.MISSING : last.state;
+    if (wanted != null && (match == null || !match.isOf(wanted, facts))) {
+      match = new SchemaMatch(wanted, facts);
+    }
+    return match;
+  }
+}

@@ -1,0 +1,126 @@
+package org.questdbsf.admission;
+
+import java.time.DayOfWeek;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.temporal.ChronoUnit;
+import java.util.Locale;
+import java.util.concurrent.atomic.AtomicLong;
+import org.questdbsf.metadata.ServerRelease;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TableState;
+
+/**
+ * The time before which a table discards rows, by its TTL. The server counts a TTL from the earlier
+ * of the clock and the newest row of the table (measured), so that a backfill into an old table is
+ * legal. Any thread; times are microseconds since 1970.
+ */
+public final class RetentionFloor {
+  /** No floor: no timestamp is below this value. */
+  public static final long NONE = Long.MIN_VALUE;
+
+  private static final long MICROS = 1_000_000L;
+
+  /** A table whose newest row has this age counts as current. */
+  private static final long CURRENT_MICROS = 600 * MICROS;
+
+  private final AtomicLong newest = new AtomicLong(NONE);
+  private volatile int amount;
+  private volatile ChronoUnit unit = ChronoUnit.HOURS;
+
+  /**
+   * Updates the floor from the result of a table check.
+   *
+   * @param value TTL in units; 0: none
+   * @param unitName HOUR, DAY, WEEK, MONTH or YEAR
+   * @param newestMicros newest row of the table, or {@link #NONE}
+   */
+  void update(int value, String unitName, long newestMicros) {
+    unit = ChronoUnit.valueOf(unitName.toUpperCase(Locale.ROOT) + "S");
+    amount = value;
+    observe(newestMicros);
+  }
+
+  /**
+   * Updates the floor from a lookup. QuestDB Enterprise turns a TTL into a storage policy, which
+   * {@code tables()} does not show; there the requested one stands in.
+   *
+   * @param requested the option {@code ttl}, or null
+   */
+  void update(TableState state, ServerRelease release, String requested) {
+    TableDescription.Ttl ttl = state.table().retention();
+    if (requested != null && ttl.value() == 0 && release.mayHavePolicies()) {
+      ttl = TableDdl.parseTtl(requested);
+    }
+    update(ttl.value(), ttl.unit(), state.newestMicros());
+  }
+
+  /** Forgets the newest row after the table was replaced. */
+  void forget() {
+    newest.set(NONE);
+  }
+
+  /** Records a row that was written. */
+  public void observe(long micros) {
+    if (micros > newest.get()) {
+      newest.accumulateAndGet(micros, Math::max);
+    }
+  }
+
+  /** Whether the table has a TTL at all. */
+  public boolean isSet() {
+    return amount > 0;
+  }
+
+  /** Rows before this time are discarded by the server; {@link #NONE} if none are. */
+  public long micros(long nowMicros) {
+    long last = newest.get();
+    if (amount == 0 || last == NONE) {
+      return NONE;
+    }
+    long from = Math.min(nowMicros, last);
+    long seconds = Math.floorDiv(from, MICROS);
+    ZonedDateTime floor = Instant.ofEpochSecond(seconds).atZone(ZoneOffset.UTC).minus(amount, unit);
+    return floor.toEpochSecond() * MICROS + Math.floorMod(from, MICROS);
+  }
+
+  /**
+   * The time from which on the server keeps rows; {@link #NONE} if it keeps all. It discards whole
+   * partitions, so this is the start of the one that has the floor.
+   */
+  public long keptFrom(long nowMicros, String partitionBy) {
+    long floor = micros(nowMicros);
+    if (floor <= 0 || partitionBy.equals("NONE")) {
+      return NONE;
+    }
+    LocalDateTime time = LocalDateTime.ofEpochSecond(floor / MICROS, 0, ZoneOffset.UTC);
+    LocalDateTime day = time.truncatedTo(ChronoUnit.DAYS);
+    LocalDateTime start =
+        switch (partitionBy) {
+          case "HOUR" -> time.truncatedTo(ChronoUnit.HOURS);
+          case "WEEK" -> day.with(DayOfWeek.MONDAY);
+          case "MONTH" -> day.withDayOfMonth(1);
+          case "YEAR" -> day.withDayOfYear(1);
+          default -> day;
+        };
+    return start.toEpochSecond(ZoneOffset.UTC) * MICROS;
+  }
+
+  /**
+   * Whether the times of some rows need a look, because they may be too old or raise the floor.
+   * They need none while a feed writes current rows.
+   */
+  public boolean concerns(long oldestMicros, long nowMicros) {
+    return isSet()
+        && (newest.get() < nowMicros - CURRENT_MICROS
+            || oldestMicros < micros(nowMicros) + CURRENT_MICROS);
+  }
+
+  /** Returns the TTL in readable form, or "none". */
+  @Override
+  public String toString() {
+    return amount == 0 ? "none" : amount + " " + unit.name();
+  }
+}

@@ -1,0 +1,505 @@
+package org.questdbsf.admission;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
+import org.questdbsf.admission.KnownTable.Checked;
+import org.questdbsf.admission.SqlTableWatch.Schedule;
+import org.questdbsf.admission.TableSpec.OnMissingTable;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.RecordedTypes;
+import org.questdbsf.metadata.TableCache;
+import org.questdbsf.metadata.TableCache.Purpose;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TableState;
+import org.questdbsf.net.ConnectionLimit;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.runtime.Clock;
+import org.slf4j.Logger;
+
+/**
+ * Holds back a table's frames until the table is known, or has been created as requested, on the
+ * connected server. Otherwise the server would create it without keys. Each send loop has its own
+ * check, whose public methods any thread may call. Its tables are the {@link KnownTables}. Results
+ * stay valid until the connection or the table changes. {@link SqlTableWatch} notices such changes,
+ * and {@link DedupKeyRepair} repairs a table that the server has recreated.
+ *
+ * <p>Columns that the rows carry and the table lacks are legal: the server adds them. If there is
+ * {@linkplain SqlFailure#isNoSql no SQL}, one warning is logged and rows are sent unchecked, unless
+ * a requested guarantee depends on the check, or the rows would spoil a table that the server
+ * creates. A table that SQL cannot read is an error: rows sent to it are lost.
+ */
+public final class TableCheck implements AdmissionCheck {
+  private static final Logger LOG = EscapingLogger.of(TableCheck.class);
+
+  /**
+   * The age at which a new WebSocket causes the SQL connection to be replaced. The address may lead
+   * to another server by then.
+   */
+  private static final long SQL_AGE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /** A failure to record types makes the frames wait for so many attempts, and then only warns. */
+  private static final int RECORDING_ATTEMPTS = 3;
+
+  /** Another machine's clock may be ahead by this much. If it is more, its answers have no age. */
+  private static final long SKEW_MILLIS = 250;
+
+  /** An answer of another process, and when it came by this clock. */
+  record Told(TableDigests digests, long at) {}
+
+  private final SqlOverHttp sql;
+  private final Clock clock;
+  private final SuspendedTables suspended;
+  private final LongSupplier runBegan;
+  private final KnownTables known;
+  private final Schedule schedule;
+  private volatile Endpoint admitted;
+  private volatile long run;
+  private volatile Wait awaited;
+  private volatile Told told;
+
+  // Loop thread only.
+  private final DedupKeyRepair repair;
+  private Consumer<String> noticeListener = text -> {};
+
+  /** Checks through SQL on the host and port of the connection. */
+  public TableCheck(SqlOverHttp sql) {
+    this(sql, new SuspendedTables());
+  }
+
+  /** Creates a check that shares its record of suspended tables with other lanes. */
+  public TableCheck(SqlOverHttp sql, SuspendedTables suspended) {
+    this(sql, suspended, sql.context().clock()::nanoTime);
+  }
+
+  /**
+   * Creates a check for one of several lanes, which also share what they learn in a run.
+   *
+   * @param runBegan when the newest run had its first lane, in clock nanoseconds
+   */
+  public TableCheck(SqlOverHttp sql, SuspendedTables suspended, LongSupplier runBegan) {
+    this(sql, suspended, runBegan, Schedule.USUAL);
+  }
+
+  TableCheck(SqlOverHttp sql, SuspendedTables suspended, Schedule schedule) {
+    this(sql, suspended, sql.context().clock()::nanoTime, schedule);
+  }
+
+  private TableCheck(
+      SqlOverHttp sql, SuspendedTables suspended, LongSupplier runBegan, Schedule schedule) {
+    this.runBegan = runBegan;
+    this.suspended = suspended;
+    this.sql = sql;
+    this.clock = sql.context().clock();
+    this.repair = new DedupKeyRepair(sql);
+    this.known = new KnownTables(sql);
+    this.schedule = schedule;
+  }
+
+  /**
+   * Begins a later run: its tables are checked afresh before its first frame, and what happened to
+   * them since an earlier run is no error.
+   *
+   * @return false if the run is not later than the current one
+   */
+  public synchronized boolean begin(long number) {
+    if (number <= run) {
+      return false;
+    }
+    run = number;
+    known.clear(runBegan.getAsLong());
+    return true;
+  }
+
+  /** The cache of table descriptions that producers use. */
+  public KnownTables known() {
+    return known;
+  }
+
+  /**
+   * Sets a table's requirements, which are checked before its next frame is sent. Must be called
+   * before that frame is published, and again after the table was {@linkplain
+   * KnownTables#forgetIdle forgotten}.
+   */
+  public void require(TableSpec spec) {
+    KnownTable table = known.use(spec.table());
+    table.usedAt = clock.nanoTime();
+    if (!spec.equals(table.spec)) {
+      table.spec = spec;
+    }
+  }
+
+  /** As {@link #require}, but the next connection checks the table even if it has no frames. */
+  public void request(TableSpec spec) {
+    require(spec);
+    known.use(spec.table()).requested = true;
+  }
+
+  @Override
+  public void follow(LongSupplier ackedFsn, LongPredicate isReleased) {
+    known.follow(ackedFsn, isReleased);
+  }
+
+  @Override
+  public void expect(String table, long fsn, long oldestMicros) {
+    known.expect(table, fsn, oldestMicros);
+  }
+
+  /**
+   * Lets the next frames rely on another process's lookup, for as long as on one of their own.
+   *
+   * @param digests null if there is none, so that no earlier one is relied on
+   */
+  public void take(TableDigests digests) {
+    long age = digests == null ? Long.MIN_VALUE : clock.epochMillis() - digests.epochMillis();
+    if (age < -SKEW_MILLIS) {
+      told = null;
+    } else if (told == null || !told.digests.equals(digests)) {
+      told = new Told(digests, clock.nanoTime() - TimeUnit.MILLISECONDS.toNanos(Math.max(0, age)));
+    }
+  }
+
+  /** Carries a check over into this run, because neither table nor requirements have changed. */
+  void renew(Endpoint endpoint, KnownTable table, long thisRun) {
+    Checked last = table.checked.get(endpoint);
+    table.checked.put(endpoint, new Checked(last.seen(), last.state(), thisRun));
+    repair.remember(endpoint, table.spec, last.state().table(), thisRun);
+    known.put(endpoint, table.spec, last.state());
+  }
+
+  Told told() {
+    return told;
+  }
+
+  long run() {
+    return run;
+  }
+
+  SuspendedTables suspended() {
+    return suspended;
+  }
+
+  /**
+   * Creates or checks a table on the caller's thread, on the server that was admitted last. Does
+   * not {@linkplain #require require} it.
+   *
+   * @return false if no server answered
+   * @throws SfException if the table cannot be created, or takes no such rows
+   */
+  public boolean checkNow(TableSpec spec) throws InterruptedException {
+    Endpoint endpoint = admitted;
+    if (endpoint == null) {
+      return false;
+    }
+    TableCheck once = new TableCheck(sql, suspended); // this check's state belongs to the loop
+    once.begin(run);
+    try {
+      once.require(spec);
+      once.admit(endpoint);
+      TableDescription facts = known.put(endpoint, spec, once.known.get(spec.table())).table();
+      TableCompatibility.verifyRows(endpoint, spec, facts);
+      return true;
+    } catch (AdmissionDenied e) {
+      if (e.terminal()) {
+        throw e.error();
+      }
+      LOG.warn("{} The check is repeated before rows are sent.", e.getMessage());
+      return false;
+    }
+  }
+
+  /** The requirements of the tables in use. */
+  public Collection<TableSpec> required() {
+    return known.inUse().stream().map(table -> table.spec).filter(Objects::nonNull).toList();
+  }
+
+  /** The table's metadata; empty before its first check or if it cannot be checked. */
+  public Optional<TableDescription> facts(String table) {
+    return Optional.ofNullable(known.get(table)).map(TableState::table);
+  }
+
+  /** Returns the table's retention floor, which stays valid across reconnects. */
+  public RetentionFloor retentionFloor(String table) {
+    return known.floor(table);
+  }
+
+  /**
+   * Returns the lower-case names of the checked tables that are suspended on the last admitted
+   * server, as of its latest lookup. Any thread.
+   */
+  public Set<String> suspendedTables() {
+    Endpoint endpoint = admitted;
+    return endpoint == null
+        ? Set.of()
+        : suspended.among(name -> known.find(name) != null, endpoint);
+  }
+
+  /**
+   * Says why the producer waits for a server, or null when it has stopped; see {@link #awaited()}.
+   */
+  public void awaited(String cause) {
+    Wait last = awaited;
+    awaited = cause == null ? null : new Wait(last == null ? clock.now() : last.since(), cause);
+  }
+
+  @Override
+  public Wait awaited() {
+    return awaited;
+  }
+
+  /** Checks all tables as they are now, for a caller that sends no frames. */
+  public TableWatch admit(Endpoint endpoint) throws AdmissionDenied, InterruptedException {
+    known.distrustBefore(clock.nanoTime());
+    return admitAsOfRun(endpoint, false);
+  }
+
+  /**
+   * Checks the waiting tables. A denial of only some is left to their frames, so that the frames
+   * before them are sent. So is a failure that the server itself has answered, which may pass.
+   */
+  @Override
+  public TableWatch admit(Endpoint endpoint, long lostAt, Consumer<String> notices)
+      throws AdmissionDenied, InterruptedException {
+    noticeListener = notices;
+    TableCache.of(sql, endpoint).reconnectIfDialedBy(lostAt);
+    known.distrustBefore(lostAt);
+    sql.disconnectIfDialedBy(endpoint, clock.nanoTime() - SQL_AGE_NANOS);
+    SqlTableWatch watch = new SqlTableWatch(this, sql, endpoint, schedule);
+    List<AdmissionDenied> denials = watch.admit(Purpose.CONNECTION, false);
+    if (!denials.isEmpty() && denials.stream().allMatch(TableCheck::endsConnection)) {
+      throw denials.get(0);
+    }
+    return admitted(endpoint, watch);
+  }
+
+  private static boolean endsConnection(AdmissionDenied denied) {
+    return denied != null
+        && (denied.terminal()
+            || denied.error().getCause() instanceof SqlFailure e && e.isUnanswered());
+  }
+
+  /**
+   * As {@link #admit(Endpoint)}, but takes any lookup since the run began.
+   *
+   * @param backfilled whether to ask what old rows need
+   */
+  public TableWatch admitAsOfRun(Endpoint endpoint, boolean backfilled)
+      throws AdmissionDenied, InterruptedException {
+    SqlTableWatch watch = new SqlTableWatch(this, sql, endpoint, schedule);
+    for (AdmissionDenied denied : watch.admit(Purpose.WRITE, backfilled)) {
+      if (denied != null) {
+        throw denied;
+      }
+    }
+    return admitted(endpoint, watch);
+  }
+
+  private TableWatch admitted(Endpoint endpoint, TableWatch watch) {
+    admitted = endpoint;
+    known.ask(endpoint);
+    return watch;
+  }
+
+  /**
+   * Takes a table's new state. Checks it if it has new requirements or was replaced.
+   *
+   * @param asked it counts as missing only if it was at this time
+   * @return whether its keys were repaired
+   */
+  boolean follow(
+      Endpoint endpoint,
+      KnownTable table,
+      TableSpec spec,
+      TableState found,
+      boolean isNew,
+      long asked)
+      throws SqlFailure, AdmissionDenied, InterruptedException {
+    boolean byServer = spec.onMissing() == OnMissingTable.BY_SERVER;
+    TableState seen =
+        found.table() != null || byServer
+            ? found
+            : TableCache.of(sql, endpoint)
+                .state(spec.table(), Purpose.WRITE, asked, known.validFrom())
+                .orThrow();
+    Checked last = table.checked.get(endpoint);
+    if (!isNew && last != null && seen.equals(last.seen()) && (byServer || seen.table() != null)) {
+      known.put(endpoint, spec, last.state());
+      return false;
+    }
+    TableDescription before = table.on(endpoint);
+    boolean same = before != null && !table.isReplacedBy(endpoint, seen);
+    long thisRun = isNew || !same ? run : last.run();
+    if (before != null && !same) {
+      table.floor.forget();
+      repair.recall(endpoint, spec, before, last.run());
+    }
+    boolean repaired = seen.table() != null && repair.isDue(endpoint, spec, seen.table(), thisRun);
+    TableState state = seen;
+    if ((isNew || !same) && (seen.table() != null || !byServer)) {
+      TableDescription replaced = same || before == null || last.run() != thisRun ? null : before;
+      state = check(endpoint, table, spec, seen, replaced, repaired);
+      repair.remember(endpoint, spec, state.table(), thisRun);
+    }
+    if (!spec.uncastZones().isEmpty() || spec.leavesRecordToLoop() && state.lacksRecord()) {
+      state = state.with(RecordedTypes.forWrite(sql, endpoint, state));
+    }
+    table.checked.put(endpoint, new Checked(seen, known.put(endpoint, spec, state), thisRun));
+    return repaired;
+  }
+
+  /**
+   * Creates or repairs a table as requested, and verifies it.
+   *
+   * @param replaced the table that had its name earlier in this run, or null
+   */
+  private TableState check(
+      Endpoint endpoint,
+      KnownTable own,
+      TableSpec spec,
+      TableState seen,
+      TableDescription replaced,
+      boolean repairs)
+      throws AdmissionDenied, InterruptedException {
+    boolean created = seen.table() == null;
+    own.unrecorded |= created && spec.onMissing() == OnMissingTable.CREATE;
+    TableDescription table = created ? TableDdl.create(sql, endpoint, spec) : seen.table();
+    boolean byServer =
+        replaced != null
+            && mayBeAutoCreated(table)
+            && (own.unprovenOn.contains(endpoint) || !mayBeAutoCreated(replaced));
+    if (replaced != null && spec.onMissing() == OnMissingTable.FAIL) {
+      refuseAutoCreated(endpoint, replaced, table, byServer);
+    }
+    if (repairs || created && repair.isDue(endpoint, spec, table, run)) {
+      table = repair.enable(endpoint, spec, table);
+      String text = DedupKeyRepair.notice(endpoint, spec, table);
+      LOG.warn("{}", text);
+      noticeListener.accept(text);
+    }
+    // A table that was just made has no rows, and its record may have been written by another.
+    boolean isFresh = created || repairs || own.unrecorded;
+    TableState state =
+        isFresh ? TableState.of(table, null).with(table.besideRecord() ? null : Map.of()) : seen;
+    known.put(endpoint, spec, state);
+    TableCompatibility.verify(endpoint, spec, table);
+    TableCompatibility.verifyUpserts(sql, endpoint, spec, table);
+    own.unrecorded |= repairs || byServer;
+    record(endpoint, own, spec, table);
+    own.unprovenOn.remove(endpoint);
+    warnAboutKeys(endpoint, spec, table);
+    return state;
+  }
+
+  /** Only a send loop comes back after a failure. */
+  private void record(Endpoint endpoint, KnownTable own, TableSpec spec, TableDescription table)
+      throws AdmissionDenied, InterruptedException {
+    try {
+      boolean retries = known.isWaiting(own) && own.failedRecordings < RECORDING_ATTEMPTS;
+      TypeRecorder.update(sql, endpoint, spec, table, own.unrecorded, retries);
+    } catch (SqlFailure e) {
+      own.failedRecordings++;
+      throw retry(endpoint, spec, e);
+    }
+    own.unrecorded = false;
+    own.failedRecordings = 0;
+  }
+
+  /**
+   * With {@code on_missing_table=fail}, a table that disappears mid-stream fails the sender, even
+   * if the server recreated it from in-flight rows. A table that a user dropped and recreated is
+   * written to as usual.
+   *
+   * @param byServer whether the server seems to have recreated it from rows in flight
+   */
+  private static void refuseAutoCreated(
+      Endpoint endpoint, TableDescription before, TableDescription found, boolean byServer)
+      throws AdmissionDenied {
+    boolean lostKeys = !before.dedupKeys().isEmpty() && found.dedupKeys().isEmpty();
+    if (lostKeys || byServer) {
+      String keys =
+          lostKeys ? ", without the dedup keys " + String.join(", ", before.dedupKeys()) : "";
+      String problem =
+          ("was dropped mid-stream and recreated by the server or another client%s; restore the"
+                  + " correct table before you restart the query, or set create_table=on"
+                  + " (on_missing_table=create)")
+              .formatted(keys);
+      throw AdmissionDenied.of(
+          true, ErrorCode.TABLE_MISSING, endpoint, found.name(), problem, null);
+    }
+  }
+
+  /** A server-created table has no keys and the default name for its designated timestamp. */
+  private static boolean mayBeAutoCreated(TableDescription table) {
+    return table.dedupKeys().isEmpty()
+        && TableCompatibility.DEFAULT_TIMESTAMP.equalsIgnoreCase(table.designated().orElse(null));
+  }
+
+  /** The denial for a lookup that is repeated. */
+  static AdmissionDenied retry(Endpoint endpoint, TableSpec spec, SqlFailure e) {
+    String why = e.isUnanswered() ? ConnectionLimit.explain(e.describe()) : e.describe();
+    String login = e.isExpiredLogin() ? "; renew the token or password" : "";
+    String problem = "cannot be checked through SQL: " + why + login + "; will retry";
+    return AdmissionDenied.of(false, ErrorCode.CONNECT_FAILED, endpoint, spec.table(), problem, e);
+  }
+
+  /**
+   * Throws unless a table whose lookup has failed may go unchecked. One that was checked and cannot
+   * be read now may be in the middle of being dropped.
+   */
+  void requireSql(Endpoint endpoint, TableSpec spec, boolean isNew, SqlFailure e)
+      throws AdmissionDenied {
+    if (isNew && e.isStatementError()) {
+      String advice =
+          e.isInvalidMetadata() ? "Run DROP TABLE and create it again" : "See the server's log";
+      String problem =
+          "cannot be read, so rows sent to it could be lost: %s. %s"
+              .formatted(e.describe(), advice);
+      throw AdmissionDenied.of(true, ErrorCode.TABLE_MISMATCH, endpoint, spec.table(), problem, e);
+    }
+    // Only a description tells how to cast times, and this login may get one again.
+    boolean waitsForTypes = e.isWithdrawn() && !spec.uncastZones().isEmpty();
+    if (!e.isNoSql() || waitsForTypes || e.isExpiredLogin() && spec.mustBeChecked()) {
+      throw retry(endpoint, spec, e);
+    }
+    if (spec.mustBeChecked()) {
+      String problem =
+          ("cannot be checked through SQL: %s; give the user access to SQL and set sql_path (now"
+                  + " %s) to its path, or remove create_table, on_missing_table, require_dedup and"
+                  + " update_keys, which need it")
+              .formatted(e.describe(), sql.path());
+      throw AdmissionDenied.of(true, ErrorCode.TABLE_MISMATCH, endpoint, spec.table(), problem, e);
+    }
+  }
+
+  private void warnAboutKeys(Endpoint endpoint, TableSpec spec, TableDescription found) {
+    if (!spec.dedupKeys().isEmpty()
+        && !TableCompatibility.sameNames(
+            DedupKeyRepair.requestedKeys(spec, found), found.dedupKeys())) {
+      warnOnce(
+          "keys " + endpoint + " " + found.name() + " " + found.dedupKeys(),
+          "Table '{}' on {} already exists with dedup keys {} instead of the requested {}.",
+          found.name(),
+          endpoint,
+          found.dedupKeys(),
+          new TreeSet<>(spec.dedupKeys()));
+    }
+  }
+
+  private void warnOnce(String what, String format, Object... arguments) {
+    if (sql.context().warnOnce().isFirst(TableCheck.class, what)) { // once across all lanes
+      LOG.warn(format, arguments);
+    }
+  }
+}

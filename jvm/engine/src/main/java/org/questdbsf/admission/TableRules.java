@@ -1,0 +1,99 @@
+package org.questdbsf.admission;
+
+import static org.questdbsf.convert.ColumnConverter.invalid;
+
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.questdbsf.convert.ColumnType;
+import org.questdbsf.metadata.RecordedType;
+import org.questdbsf.metadata.TableState;
+import org.questdbsf.qwp.Names;
+
+/**
+ * The rules of a table's columns and times, by one description of it. Names ignore case, and the
+ * empty one stands for the designated timestamp. Thread-safe.
+ */
+public final class TableRules {
+  private final TableState state;
+  private final String designated;
+  private final boolean withoutNull;
+  private final Map<String, String> names = new HashMap<>(); // these two by folded name
+  private final Map<String, RecordedType> recorded = new HashMap<>();
+  private final Map<String, ColumnRules> columns = new ConcurrentHashMap<>(); // built on demand
+
+  /** Reads a description. A table that is missing has no columns. */
+  public TableRules(TableState state) {
+    this.state = state;
+    this.designated = state.table() == null ? "" : state.table().designated().orElse("");
+    this.withoutNull =
+        state.table() != null
+            && state.table().columns().values().stream().anyMatch(TableRules::lacksNull);
+    if (state.table() != null) {
+      state.table().columns().keySet().forEach(name -> names.put(Names.fold(name), name));
+    }
+    if (state.recorded() != null) {
+      state.recorded().forEach((name, type) -> recorded.put(Names.fold(name), type));
+    }
+  }
+
+  /** Each column is asked, so this does without the parser of types. */
+  private static boolean lacksNull(String type) {
+    return Set.of("BOOLEAN", "BYTE", "SHORT", "CHAR").contains(type);
+  }
+
+  public TableState state() {
+    return state;
+  }
+
+  /** Whether some column cannot store a null. Cheap. */
+  public boolean hasColumnsWithoutNull() {
+    return withoutNull;
+  }
+
+  /** A column's name as the table spells it; null if the table lacks it. */
+  public String nameOf(String column) {
+    return names.get(Names.fold(column.isEmpty() ? designated : column));
+  }
+
+  /** A column's type as the server spells it; null if the table lacks it. */
+  public String typeOf(String column) {
+    String name = nameOf(column);
+    return name == null ? null : state.table().columns().get(name);
+  }
+
+  /** Null if the table lacks the column, or if rows cannot carry its type. */
+  public ColumnRules column(String column) {
+    String name = nameOf(column);
+    return name == null ? null : columns.computeIfAbsent(name, this::build);
+  }
+
+  private ColumnRules build(String name) {
+    return ColumnType.find(typeOf(name))
+        .map(type -> new ColumnRules(name, type, recorded.get(Names.fold(name))))
+        .orElse(null);
+  }
+
+  /**
+   * Refuses a designated time whose row the server would acknowledge and then discard.
+   *
+   * @param keptFrom see {@link RetentionFloor#keptFrom}
+   * @throws org.questdbsf.error.SfException VALUE_INVALID
+   */
+  public void checkTime(long micros, long keptFrom) {
+    state.readOnly().check(micros);
+    if (micros < keptFrom) {
+      throw invalid(
+          ("time %s is older than the table's TTL allows (%s): the server would acknowledge the row"
+                  + " and discard it. Filter such rows, or raise the TTL")
+              .formatted(instant(micros), instant(keptFrom)));
+    }
+  }
+
+  private static Instant instant(long micros) {
+    return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
+  }
+}

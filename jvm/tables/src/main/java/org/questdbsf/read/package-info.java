@@ -1,0 +1,15 @@
+/**
+ * Reads tables, views and queries, without Spark.
+ *
+ * <p>Planning: {@link org.questdbsf.read.ServerChoice}, {@link org.questdbsf.read.ReadSource} with
+ * {@code QueryText} and {@code NamesInQuery}, {@link org.questdbsf.read.TableLayout} with {@code
+ * TableFeatures}, {@link org.questdbsf.read.StoredRows}, and {@link org.questdbsf.read.ReadPlan},
+ * which makes a {@link org.questdbsf.read.Select} for each range. Running one: {@link
+ * org.questdbsf.read.SelectCursor} with {@code ReadServers}, {@code RunningQuery}, {@code
+ * TableVersion}, {@code BatchSize} and {@code ReadPosition}. {@code ScanRuns} lets the cursors of a
+ * repeated read agree on a table.
+ *
+ * <p>Must not depend on: anything that only writes use.
+ */
+@org.questdbsf.Internal
+package org.questdbsf.read;

@@ -1,0 +1,149 @@
+package org.questdbsf.staged;
+
+import static org.questdbsf.metadata.Sql.identifier;
+import static org.questdbsf.metadata.Sql.literal;
+import static org.questdbsf.staged.server.StagingSql.statement;
+
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+
+/**
+ * What a write is about to do to its table. It is stored as a small table, which keeps other writes
+ * out of these times, and whose last row tells the next one how to finish. Its first column is all
+ * that 0.4.0 stores and reads.
+ *
+ * @param identity that of the table
+ * @param removes false for an append
+ * @param before how many rows the table had in these times
+ * @param views the materialized views to refresh
+ * @param alone whether it keeps out writes that replace other times too
+ * @param begun whether it may have left these times without some of their rows
+ */
+record Claim(
+    String identity,
+    boolean removes,
+    TimeRanges times,
+    long before,
+    NewRows rows,
+    List<String> views,
+    boolean alone,
+    boolean begun) {
+  private static final String FORMAT = "1";
+
+  static Claim toReplace(TableDescription table, TimeRanges times, NewRows rows, boolean alone) {
+    return new Claim(table.identity(), true, times, 0, rows, List.of(), alone, false);
+  }
+
+  static Claim toAppend(TableDescription table, TimeRanges times, long before, NewRows rows) {
+    return new Claim(table.identity(), false, times, before, rows, List.of(), false, false);
+  }
+
+  /** This claim just before it removes so many rows. */
+  Claim begun(long old, List<String> stale) {
+    return new Claim(identity, removes, times, old, rows, stale, alone, true);
+  }
+
+  /** This claim just before a swap, which leaves no gap but invalidates the views. */
+  Claim invalidating(List<String> stale) {
+    return new Claim(identity, removes, times, before, rows, stale, alone, begun);
+  }
+
+  void store(StagingSql db, String name) throws SqlFailure, InterruptedException {
+    db.create(name, "CREATE TABLE %s AS (%s)".formatted(identifier(name), row()));
+  }
+
+  /** Fails if another write has taken the claim over. */
+  void update(StagingSql db, String name) throws SqlFailure, InterruptedException {
+    db.repeatable("INSERT INTO %s %s".formatted(identifier(name), row()));
+  }
+
+  /** No table's name has a slash or a comma. */
+  private String row() {
+    String text =
+        Stream.<Object>of(
+                FORMAT,
+                identity,
+                removes,
+                times.edges(),
+                before,
+                rows.attempts(),
+                rows.restamped(),
+                rows.count(),
+                rows.cuts(),
+                views)
+            .map(
+                field ->
+                    field instanceof List<?> list
+                        ? list.stream().map(String::valueOf).collect(Collectors.joining(","))
+                        : field.toString())
+            .collect(Collectors.joining("/"));
+    return "SELECT %s claim, %s alone, %s begun FROM long_sequence(1)"
+        .formatted(literal(text), alone, begun);
+  }
+
+  /** Empty if it is gone, or if the server died while it was stored. */
+  static Optional<Claim> load(StagingSql db, String name, String staging)
+      throws SqlFailure, InterruptedException {
+    try {
+      return db.rows(statement("SELECT * FROM %s LIMIT -1", name)).stream()
+          .findAny()
+          .map(row -> parse(row, staging));
+    } catch (SqlFailure e) {
+      if (db.find(name).isEmpty()) {
+        return Optional.empty();
+      }
+      throw e;
+    } catch (IllegalArgumentException | DateTimeException e) {
+      throw new SfException(
+          ErrorCode.TABLE_MISMATCH,
+          "table '%s' describes an unfinished write in a form that this release cannot read. Run that write again with its own release, or drop the table."
+              .formatted(name),
+          e);
+    }
+  }
+
+  private static Claim parse(List<Object> row, String staging) {
+    String[] fields = String.valueOf(row.get(0)).split("/", -1);
+    if (fields.length != 10 || !fields[0].equals(FORMAT)) {
+      throw new IllegalArgumentException("not format " + FORMAT);
+    }
+    NewRows rows =
+        new NewRows(
+            staging,
+            list(fields[5], Long::valueOf),
+            Boolean.parseBoolean(fields[6]),
+            Long.parseLong(fields[7]),
+            list(fields[8], Instant::parse));
+    boolean removes = Boolean.parseBoolean(fields[2]);
+    return new Claim(
+        fields[1],
+        removes,
+        new TimeRanges(list(fields[3], Instant::parse)),
+        Long.parseLong(fields[4]),
+        rows,
+        list(fields[9], view -> view),
+        row.size() > 1 && (Boolean) row.get(1),
+        row.size() > 1 ? (Boolean) row.get(2) : removes);
+  }
+
+  private static <T> List<T> list(String field, Function<String, T> parse) {
+    return field.isEmpty() ? List.of() : Stream.of(field.split(",")).map(parse).toList();
+  }
+
+  /** Whether the two writes must not run at once. */
+  boolean excludes(Claim other) {
+    return (removes && other.removes && (alone || other.alone))
+        || ((removes || other.removes) && times.overlaps(other.times));
+  }
+}

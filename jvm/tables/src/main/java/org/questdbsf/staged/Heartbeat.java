@@ -1,0 +1,69 @@
+package org.questdbsf.staged;
+
+import static org.questdbsf.metadata.Sql.literal;
+import static org.questdbsf.staged.server.StagingSql.statement;
+
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.error.SfException;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.server.StagingSql;
+import org.slf4j.Logger;
+
+/**
+ * Shows other drivers that a write is alive, by empty transactions in its staging table. A server
+ * has no locks that end with their client.
+ */
+final class Heartbeat {
+  /** A write counts as dead once another has watched it for this long without a beat. */
+  static final long SILENCE_MILLIS = 10_000;
+
+  private static final Logger LOG = EscapingLogger.of(Heartbeat.class);
+  static final long BEAT_MILLIS = 2_000;
+
+  private final CountDownLatch stopped = new CountDownLatch(1);
+
+  void start(StagingSql db, String staging) {
+    Thread thread = new Thread(() -> run(db.once(), staging), "questdb-sf-heartbeat");
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  void stop() {
+    stopped.countDown();
+  }
+
+  /** Beats once, and returns the server's time just before that. */
+  static long beat(StagingSql db, String staging) throws SqlFailure, InterruptedException {
+    List<List<Object>> own =
+        db.rows(
+            "SELECT cast(now() AS long), maxUncommittedRows FROM tables() WHERE table_name = "
+                + literal(staging));
+    if (own.isEmpty()) {
+      throw new SfException(
+          ErrorCode.TABLE_MISMATCH,
+          "this write was silent for so long that another has dropped its table '%s'. Unless that was its retry, run it again."
+              .formatted(staging));
+    }
+    db.repeatable(
+        statement("ALTER TABLE %s SET PARAM maxUncommittedRows = ", staging) + own.get(0).get(1));
+    return (Long) own.get(0).get(0);
+  }
+
+  private void run(StagingSql db, String staging) {
+    try {
+      while (!stopped.await(BEAT_MILLIS, TimeUnit.MILLISECONDS)) {
+        try {
+          beat(db, staging);
+        } catch (SqlFailure | SfException e) {
+          LOG.debug("No heartbeat for table '{}'.", staging, e);
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

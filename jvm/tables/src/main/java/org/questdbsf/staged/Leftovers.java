@@ -1,0 +1,315 @@
+package org.questdbsf.staged;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.staged.server.Views;
+import org.slf4j.Logger;
+
+/**
+ * The tables of other staged writes to one table. Those of a dead write are dropped only when their
+ * rows are in the table, have been replaced, or were never complete. One thread at a time.
+ */
+final class Leftovers {
+  private static final Logger LOG = EscapingLogger.of(Leftovers.class);
+
+  /** When another write's table was first seen, and its number of transactions then. */
+  private record Seen(long millis, long logged) {}
+
+  private final StagingSql db;
+  private final StagingTables own;
+  private final Map<StagingTables, Seen> seen = new LinkedHashMap<>();
+
+  /** The claims of dead writes whose rows are kept. */
+  private final Map<StagingTables, Claim> kept = new LinkedHashMap<>();
+
+  /** The writes whose claims were taken over and dropped. */
+  private final Set<StagingTables> dead = new HashSet<>();
+
+  private boolean found;
+
+  Leftovers(StagingSql db, StagingTables own) {
+    this.db = db;
+    this.own = own;
+  }
+
+  /**
+   * Finishes what dead writes have begun to do to the table, and returns the claims of live ones.
+   */
+  List<Claim> recover() throws SqlFailure, InterruptedException {
+    while (true) {
+      Optional<List<Claim>> live = pass();
+      if (live.isPresent()) {
+        return live.get();
+      }
+    }
+  }
+
+  /** Empty if the tables have changed meanwhile, or while another write finishes a dead one. */
+  private Optional<List<Claim>> pass() throws SqlFailure, InterruptedException {
+    Set<String> tables = list();
+    found |= !tables.isEmpty();
+    List<Claim> live = new ArrayList<>();
+    for (StagingTables other : StagingTables.owners(own.table(), tables)) {
+      if (!seen.containsKey(other)) {
+        seen.put(other, look(other));
+      }
+      String held = other.claimIn(tables).orElse(null);
+      if (held != null) {
+        if (isDead(other, held)) {
+          takeOver(other, held);
+          return Optional.empty();
+        }
+        seen.put(other, look(other));
+        Optional<Claim> claim = Claim.load(db, other.ready(), other.staging());
+        if (claim.isEmpty()) {
+          return Optional.empty();
+        }
+        live.add(claim.get());
+      } else if (tables.contains(other.kept()) && !kept.containsKey(other)) {
+        load(other);
+      }
+    }
+    return Optional.of(live);
+  }
+
+  private Set<String> list() throws SqlFailure, InterruptedException {
+    Set<String> tables = StagingTables.list(db.sql(), db.host(), own.table()).keySet();
+    tables.removeIf(name -> name.equalsIgnoreCase(own.table()) || name.startsWith(own.staging()));
+    return tables;
+  }
+
+  private Seen look(StagingTables other) throws SqlFailure, InterruptedException {
+    return new Seen(db.millis(), db.logged(other.staging()));
+  }
+
+  /**
+   * Watches a write until it shows life, drops this table, or has been silent for too long. An
+   * outage silences every write, so the watch lasts at least two beats, and slow answers count
+   * little.
+   */
+  private boolean isDead(StagingTables other, String table)
+      throws SqlFailure, InterruptedException {
+    Seen first = seen.get(other);
+    long left =
+        Math.max(
+            Heartbeat.SILENCE_MILLIS - (db.millis() - first.millis), 2 * Heartbeat.BEAT_MILLIS);
+    for (long asked = db.millis();
+        db.logged(other.staging()) == first.logged && db.find(table).isPresent();
+        asked = db.millis()) {
+      left -= StagingSql.POLL_MILLIS + Math.min(db.millis() - asked, StagingSql.POLL_MILLIS);
+      if (left <= 0) {
+        return true;
+      }
+      Thread.sleep(StagingSql.POLL_MILLIS);
+    }
+    return false;
+  }
+
+  /** A user gives up kept rows by dropping their table. */
+  private void load(StagingTables other) throws SqlFailure, InterruptedException {
+    Optional<Claim> claim = Claim.load(db, other.kept(), other.staging());
+    if (claim.isPresent() && db.find(other.staging()).isPresent()) {
+      kept.put(other, claim.get());
+    } else {
+      drop(other);
+    }
+  }
+
+  /** Of several writes that try this, only one gets true. */
+  private boolean rename(String claim, String to) throws SqlFailure, InterruptedException {
+    try {
+      db.rows(StagingTables.rename(claim, to));
+      return true;
+    } catch (SqlFailure e) {
+      Thread.sleep(StagingSql.POLL_MILLIS); // another's rename may hold the table
+      if (db.find(claim).isPresent()) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
+  private void takeOver(StagingTables other, String held) throws SqlFailure, InterruptedException {
+    String taken = other.takenFrom(held);
+    db.awaitInsertsFrom(other.staging()); // they read the claim, which keeps it from being renamed
+    if (!rename(held, taken)) {
+      return;
+    }
+    boolean hasWoken = db.logged(other.staging()) != seen.get(other).logged;
+    Heartbeat heartbeat = new Heartbeat();
+    heartbeat.start(db, other.staging());
+    try {
+      if (hasWoken) { // it may have a deadline that has not passed
+        Thread.sleep(Heartbeat.SILENCE_MILLIS);
+      }
+      db.awaitInsertsFrom(other.staging());
+      Claim claim = Claim.load(db, taken, other.staging()).orElse(null);
+      if (claim != null && claim.removes()) {
+        finish(other, claim, taken);
+      }
+      if (claim != null && claim.removes() && (!claim.begun() || claim.rows().count() == 0)) {
+        db.drop(taken); // the table lacks nothing that this write has
+        dead.add(other);
+      } else {
+        rename(taken, other.kept());
+      }
+    } finally {
+      heartbeat.stop();
+    }
+  }
+
+  /**
+   * Inserts the rows of a dead write where it has left the table empty. It removes nothing, because
+   * others may have written there since.
+   */
+  private void finish(StagingTables other, Claim claim, String taken)
+      throws SqlFailure, InterruptedException {
+    TableDescription table = db.find(own.table()).orElse(null);
+    if (table == null) {
+      return;
+    }
+    if (claim.begun()
+        && claim.identity().equals(table.identity())
+        && db.find(other.staging()).filter(staging -> staging.keepsColumnsOf(table)).isPresent()) {
+      long present = db.count(table, claim.times());
+      if (present == 0 || present != claim.before()) {
+        fill(table, claim, taken);
+      }
+      if (present == 0 && db.awaitApplied(table.name())) {
+        db.discard(other.backup());
+        db.discard(other.staging());
+      }
+    }
+    if (!claim.views().isEmpty()) {
+      boolean changed = claim.begun() || !claim.identity().equals(table.identity());
+      new Views(db, table.name(), text -> LOG.warn("{}", text))
+          .revive(claim.views(), changed ? claim.times() : TimeRanges.none());
+    }
+  }
+
+  private void fill(TableDescription table, Claim claim, String taken)
+      throws SqlFailure, InterruptedException {
+    for (TimeRanges part : claim.rows().parts(claim.times())) {
+      if (db.count(table, part) == 0) {
+        LOG.warn(
+            "An earlier write left table '{}' without rows {}; its new rows are inserted now.",
+            table.name(),
+            part);
+        claim.rows().fill(db, table, part, taken);
+      }
+    }
+  }
+
+  /** Refuses to let a write read times that a dead one has left with a part of their rows. */
+  void requireWhole(TargetTable target, TimeRanges read) throws SqlFailure, InterruptedException {
+    for (Claim claim : kept.values()) {
+      if (claim.removes()
+          && claim.times().overlaps(read)
+          && !List.of(claim.before(), claim.rows().count())
+              .contains(db.count(target.table(), claim.times()))) {
+        throw target.unchanged(
+            ("this write reads the table, whose rows %s may be incomplete, because an earlier write"
+                 + " stopped while it replaced them. Its new rows are in table '%s'. Copy what is"
+                 + " missing, and drop that table")
+                .formatted(claim.times(), claim.rows().staging()));
+      }
+    }
+  }
+
+  /** Refuses an append if one that looks the same has died, and may have been committed. */
+  void requireFirst(Claim append, TableDescription table, boolean serverTime)
+      throws SqlFailure, InterruptedException {
+    for (StagingTables other : List.copyOf(kept.keySet())) {
+      Claim claim = kept.get(other);
+      if (claim.removes()
+          || claim.rows().count() != append.rows().count()
+          || !(serverTime || claim.times().equals(append.times()))) {
+        continue;
+      }
+      long present = db.count(table, claim.times());
+      if (present != claim.before() && (serverTime || table.dedupKeys().isEmpty())) {
+        throw new SfException(
+            ErrorCode.OUTCOME_UNKNOWN,
+            ("an earlier atomic append of %s rows %s to table '%s' has an unknown outcome, and this"
+                    + " one may repeat it, so nothing was written. The table had %s rows in these"
+                    + " times, and has %s now. Compare them with table '%s', and drop that table.")
+                .formatted(
+                    claim.rows().count(),
+                    claim.times(),
+                    table.name(),
+                    claim.before(),
+                    present,
+                    other.staging()));
+      }
+      drop(other);
+    }
+  }
+
+  /** After a write has replaced these times, drops what nobody needs. Returns what is left. */
+  Set<String> sweep(TimeRanges replaced) throws SqlFailure, InterruptedException {
+    if (!found) {
+      return Set.of();
+    }
+    Set<String> tables = list();
+    Set<String> running = new HashSet<>();
+    for (StagingTables other : seen.keySet()) {
+      if (kept.containsKey(other)) {
+        if (replaced.covers(kept.get(other).times())) {
+          drop(other);
+        }
+        continue;
+      }
+      for (String name : List.of(other.old(), other.backup(), other.copy(), other.staging())) {
+        if (!tables.contains(name)
+            || other.claimIn(tables).isPresent()
+            || tables.contains(other.kept())
+            || !isObsolete(name, replaced)) {
+          continue;
+        }
+        if (dead.contains(other) || isDead(other, name)) {
+          LOG.warn(
+              "Dropping table '{}', which a dead write to table '{}' has left.", name, own.table());
+          db.discard(name);
+        } else {
+          running.add(name);
+        }
+      }
+    }
+    Set<String> left = list();
+    left.removeAll(running);
+    return left;
+  }
+
+  /**
+   * A table without the hidden column may have had the table's name, and so rows of other writers.
+   */
+  private boolean isObsolete(String name, TimeRanges replaced)
+      throws SqlFailure, InterruptedException {
+    TableDescription table = db.find(name).orElse(null);
+    return table != null
+        && (table.columns().containsKey(Numbering.COLUMN)
+            || ((replaced.equals(TimeRanges.all()) || db.count(table, TimeRanges.all()) == 0)
+                && db.detached(name).isEmpty()));
+  }
+
+  private void drop(StagingTables other) throws SqlFailure, InterruptedException {
+    if (kept.containsKey(other)) {
+      db.discard(other.backup());
+    }
+    db.discard(other.staging());
+    db.drop(other.kept());
+    kept.remove(other);
+  }
+}

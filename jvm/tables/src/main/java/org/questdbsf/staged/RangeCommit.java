@@ -1,0 +1,328 @@
+package org.questdbsf.staged;
+
+import static org.questdbsf.staged.server.StagingSql.statement;
+
+import java.time.ZoneId;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.server.LogWindow;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.staged.server.Views;
+
+/**
+ * Changes the rows of a table within some times, in its {@link RangeLock}. It removes nothing
+ * unless it must: if the new rows have all keys of the old ones, one upsert replaces them.
+ * Otherwise it drops partitions and inserts, which are two transactions. An instance serves one
+ * write.
+ */
+final class RangeCommit {
+  private final StagingSql db;
+  private final TargetTable target;
+  private final StagingTables names;
+  private final RangeLock turn;
+  private final ReadRows read;
+  private final Views views;
+  private final Consumer<String> notes;
+  private Claim claim;
+  private long before;
+  private LogWindow window; // null if no time is watched
+  private long logged;
+  private BooleanSupplier unfinished = () -> false;
+
+  RangeCommit(
+      StagingSql db,
+      TargetTable target,
+      StagingTables names,
+      RangeLock turn,
+      ReadRows read,
+      Views views,
+      Consumer<String> notes) {
+    this.db = db;
+    this.target = target;
+    this.names = names;
+    this.turn = turn;
+    this.read = read;
+    this.views = views;
+    this.notes = notes;
+  }
+
+  /** Whether it has failed after it may have touched the table, so that its rows must be kept. */
+  boolean isUnfinished() {
+    return unfinished.getAsBoolean();
+  }
+
+  /**
+   * Waits for the turn to replace these times. Another write's gap would look like a view's
+   * history, and its transactions like a conflict, so a write that judges either runs alone.
+   */
+  Claim begin(TimeRanges times, NewRows rows) throws SqlFailure, InterruptedException {
+    TableDescription table = target.table();
+    boolean alone =
+        views.exist()
+            || !read.within(times).isEmpty()
+            || !target.partitions().cutBy(times).isEmpty();
+    claim = turn.take(() -> Claim.toReplace(table, times, rows, alone));
+    before = db.count(table, times);
+    return claim;
+  }
+
+  /** How many rows the times had when the turn began. */
+  long before() {
+    return before;
+  }
+
+  /** Replaces the rows by their keys if that leaves none of them, and says whether it did. */
+  boolean upsert(Staging staging) throws SqlFailure, InterruptedException {
+    TimeRanges times = claim.times();
+    NewRows rows = claim.rows();
+    if (before == 0
+        || !target.upserts()
+        || !new KeyCover(db, target.table(), staging.described(), rows).holds(times, before)
+        || target.partitions().readOnly().overlaps(staging.span())) {
+      return false;
+    }
+    staging.requireUnexpired(rows, times);
+    target.requireRunning();
+    watch(read.within(times));
+    TableDescription table = staging.widenTarget();
+    boolean once = sendUpsert(rows.insert(table, times, names.ready()));
+    LogWindow.Verdict verdict;
+    try {
+      verdict =
+          window == null
+              ? LogWindow.Verdict.HARMLESS
+              : once ? window.afterUpsert(times, before, rows.count()) : LogWindow.Verdict.UNPROVEN;
+      verify(table, once ? 1 : 2);
+    } catch (SqlFailure e) {
+      throw unverified(StagingSql.code(e), e.describe(), e);
+    } catch (SfException e) {
+      throw unverified(e.code(), e.detail(), e);
+    }
+    views.follow();
+    report(verdict, read.within(times));
+    return true;
+  }
+
+  /** An upsert may run twice. Returns false if it may have. */
+  private boolean sendUpsert(String upsert) throws SqlFailure, InterruptedException {
+    try {
+      db.slow(upsert);
+      return true;
+    } catch (SqlFailure lost) {
+      if (!lost.mayHaveRun()) {
+        throw lost;
+      }
+    }
+    try {
+      db.awaitInsertsFrom(names.staging());
+      db.slow(upsert);
+      return false;
+    } catch (SqlFailure e) {
+      throw unverified(StagingSql.code(e), e.describe(), e);
+    }
+  }
+
+  private SfException unverified(ErrorCode code, String why, Exception cause) {
+    return new SfException(
+        code,
+        "the upsert of the rows %s of table '%s' is not confirmed: %s. No row was removed. Look at these rows, and run the write again if they are the old ones."
+            .formatted(claim.times(), target.name(), why.replaceFirst("\\.$", "")),
+        cause);
+  }
+
+  /** Throws if what was read has changed, and from then on notes the transactions of others. */
+  private void watch(TimeRanges watched) throws SqlFailure, InterruptedException {
+    if (watched.isEmpty()) {
+      logged = db.logged(target.name());
+      return;
+    }
+    window = new LogWindow(db, target.table(), read.began());
+    logged = window.opened();
+    read.requireSame(claim.times());
+  }
+
+  /**
+   * Drops the partitions that hold the old rows, and inserts the new ones.
+   *
+   * @param staging null if there are no new rows
+   * @param zone as for {@link Partitions#holding}
+   * @param refreshed chooses the views to refresh among those without history
+   * @param backup whether the old rows were copied to {@link StagingTables#backup}
+   */
+  void replace(Staging staging, ZoneId zone, ViewChoice refreshed, boolean backup)
+      throws SqlFailure, InterruptedException {
+    TimeRanges times = claim.times();
+    TimeRanges partitions =
+        before == 0 ? TimeRanges.none() : target.partitions().holding(times, zone);
+    if (staging != null) {
+      staging.requireUnexpired(claim.rows(), times);
+      staging.requireWritable(claim.rows(), partitions);
+    }
+    target.requireRunning();
+    List<String> stale = before == 0 ? List.of() : refreshed.of(views.withoutHistory(times));
+    claim = claim.begun(before, stale);
+    TableDescription table = staging == null ? target.table() : staging.widenTarget();
+    if (staging != null && before > 0 && db.release().mayHavePolicies()) {
+      // A login that lacks this grant must learn of it before the rows are gone.
+      db.slow(statement("INSERT INTO %1$s SELECT * FROM %1$s WHERE false", table.name()));
+    }
+    TimeRanges beyond = partitions.and(times.not());
+    TimeRanges watched = read.within(times).or(beyond);
+    Removal removal = new Removal(db, table, partitions);
+    unfinished = removal::wasSent;
+    LogWindow.Verdict verdict = LogWindow.Verdict.HARMLESS;
+    try {
+      if (before == 0) {
+        logged = db.logged(table.name());
+        turn.announce(claim);
+      } else {
+        verdict = remove(removal, partitions, watched);
+      }
+      unfinished = () -> true;
+      for (TimeRanges part : claim.rows().parts(times)) {
+        claim.rows().fill(db, table, part, names.ready());
+      }
+      verify(table, claim.rows().parts(times).size() + (before == 0 ? 0 : 1));
+    } catch (SqlFailure e) {
+      if (!isUnfinished() || turn.wasLost()) {
+        throw e;
+      }
+      throw new SfException(StagingSql.code(e), failure(e.describe(), backup), e);
+    } catch (SfException e) {
+      if (turn.wasLost()) {
+        throw turn.lost(e);
+      }
+      throw isUnfinished() ? new SfException(e.code(), failure(e.detail(), backup), e) : e;
+    }
+    unfinished = () -> false;
+    if (before == 0) {
+      views.follow();
+    } else {
+      views.refresh(stale);
+      views.warnOfLive();
+    }
+    report(verdict, watched);
+  }
+
+  /** Narrows a list of views. */
+  interface ViewChoice {
+    List<String> of(List<String> views) throws InterruptedException;
+  }
+
+  private LogWindow.Verdict remove(Removal removal, TimeRanges partitions, TimeRanges watched)
+      throws SqlFailure, InterruptedException {
+    TableDescription table = target.table();
+    TimeRanges beyond = partitions.and(claim.times().not());
+    long[] dropped = {0};
+    removal.run(
+        wasLate -> {
+          watch(watched);
+          long rows = db.count(table, watched);
+          if (db.count(table, beyond) > 0) {
+            throw intruded(beyond);
+          }
+          dropped[0] = watched.isEmpty() ? 0 : db.count(table, partitions);
+          long deadline = turn.deadline(claim, wasLate);
+          // The last look waits for nothing, or a long log would use up the deadline.
+          if (!watched.isEmpty()
+              && db.count(statement("%s WHERE ", table.name()) + watched.sql(table)) != rows) {
+            throw beyond.isEmpty() ? target.unchanged(ReadRows.WRITTEN) : intruded(watched);
+          }
+          return deadline;
+        });
+    LogWindow.Verdict verdict =
+        window == null ? LogWindow.Verdict.HARMLESS : window.afterRemoval(watched, dropped[0]);
+    removal.confirm(logged);
+    return verdict;
+  }
+
+  private SfException intruded(TimeRanges times) {
+    return target.unchanged(
+        "another writer has just added rows %s, which would be removed too".formatted(times));
+  }
+
+  private String failure(String why, boolean backup) {
+    String cause = why.replaceFirst("\\.$", "");
+    if (claim.rows().count() == 0 && !backup) {
+      return "table '%s' may still have rows %s: %s. Run the statement again."
+          .formatted(target.name(), claim.times(), cause);
+    }
+    return "table '%s' may lack rows %s, because replacing them failed: %s. The new rows are kept in table '%s'%s. Run the write again."
+        .formatted(
+            target.name(),
+            claim.times(),
+            cause,
+            names.staging(),
+            backup ? ", and the old ones in table '%s'".formatted(names.backup()) : "");
+  }
+
+  /**
+   * A surplus is another writer's, if there is one.
+   *
+   * @param own how many transactions this write may have made since the last check
+   */
+  private void verify(TableDescription table, int own) throws SqlFailure, InterruptedException {
+    long sent = claim.rows().count();
+    long found = db.count(table, claim.times());
+    boolean mayShrink = !table.dedupKeys().isEmpty() || table.ttl().isPresent();
+    if ((found > sent && db.logged(table.name()) - logged <= own)
+        || (found < sent && !mayShrink)
+        || !db.require(table.name()).identity().equals(table.identity())) {
+      throw new SfException(
+          ErrorCode.TABLE_MISMATCH,
+          "another writer has changed them meanwhile (%s rows were inserted, and %s are there)"
+              .formatted(sent, found));
+    }
+  }
+
+  private void report(LogWindow.Verdict verdict, TimeRanges watched) {
+    if (verdict == LogWindow.Verdict.CONFLICT) {
+      throw new SfException(
+          ErrorCode.TABLE_MISMATCH,
+          ("table '%s' has the new rows %s, but another writer changed it between the last check"
+               + " and their replacement, and what it wrote %s may have been removed with the old"
+               + " rows. Let that writer send those rows again.")
+              .formatted(target.name(), claim.times(), watched));
+    } else if (verdict == LogWindow.Verdict.UNPROVEN) {
+      notes.accept(
+          ("Others wrote to table '%s' in the moment before its rows %s were replaced. Its counts"
+                  + " show no row of theirs in these times, but only a log that keeps each"
+                  + " transaction's times can prove that; see `questdb-sf manual rerunning`.")
+              .formatted(target.name(), watched));
+    }
+  }
+
+  void append(Staging staging, NewRows rows, Leftovers leftovers, boolean serverTime)
+      throws SqlFailure, InterruptedException {
+    TableDescription found = target.table();
+    TimeRanges times = staging.span();
+    claim = turn.take(() -> Claim.toAppend(found, times, db.count(found, times), rows));
+    leftovers.requireFirst(claim, found, serverTime);
+    staging.requireUnexpired(rows, TimeRanges.none());
+    staging.requireWritable(rows, TimeRanges.none());
+    TableDescription table = staging.widenTarget();
+    try {
+      db.slow(rows.insert(table, TimeRanges.all(), names.ready()));
+    } catch (SqlFailure | InterruptedException e) {
+      if (e instanceof SqlFailure refused && !refused.mayHaveRun()) {
+        throw refused;
+      }
+      StagingSql.keepInterrupt(e);
+      unfinished = () -> true;
+      throw new SfException(
+          ErrorCode.OUTCOME_UNKNOWN,
+          ("the outcome of the atomic append to table '%s' is unknown, because its answer was lost"
+               + " (%s). The table gets all %s rows or none, and nothing was repeated. When"
+               + " query_activity() no longer lists the insert, compare the table with table '%s',"
+               + " which keeps the rows, and drop that one.")
+              .formatted(table.name(), e.getMessage(), rows.count(), names.staging()),
+          e);
+    }
+  }
+}

@@ -1,0 +1,108 @@
+package org.questdbsf.staged;
+
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
+import java.util.Map;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.server.Checksums;
+import org.questdbsf.staged.server.LogWindow;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+
+/**
+ * The rows that a write has read from its own table. It must not replace those that another writer
+ * has changed since, which would undo that change. One thread at a time.
+ */
+final class ReadRows {
+  /**
+   * The dynamic mode does not know its times yet, so it remembers only so many of the newest rows.
+   */
+  private static final long MAX_SPARE_ROWS = 10_000_000;
+
+  static final String WRITTEN =
+      "this write reads the table, and another has changed it since that read, which this one would"
+          + " undo";
+
+  private final StagingSql db;
+  private final TargetTable target;
+  private final TableDescription table;
+  private TimeRanges read = TimeRanges.none();
+  private LogWindow.Counts began;
+  private Checksums checksums; // null where any transaction counts as a change
+
+  ReadRows(StagingSql db, TargetTable target) {
+    this.db = db;
+    this.target = target;
+    this.table = target.table();
+  }
+
+  /** See {@link StagedWrite#readsTable}. */
+  void remember(Replaced replaced, TimeRanges times, Map<String, Long> earlier)
+      throws SqlFailure, InterruptedException {
+    read = replaced instanceof Replaced.Times given ? times.and(given.ranges()) : times;
+    if (read.isEmpty()) {
+      return;
+    }
+    began = LogWindow.Counts.of(db, table);
+    if (!Map.of(table.identity(), began.first()).entrySet().containsAll(earlier.entrySet())) {
+      throw target.unchanged(
+          WRITTEN
+              + ". Spark keeps the rows of that read, so unpersist the DataFrame and load it"
+              + " again");
+    }
+    if (replaced instanceof Replaced.Touched touched) {
+      long surplus = db.count(table, read) - MAX_SPARE_ROWS;
+      Instant from = surplus > 0 ? db.timeOfRow(table, read, surplus).orElse(null) : null;
+      boolean hours = !touched.days().normalized().equals(ZoneOffset.UTC) || target.hasHours();
+      checksums =
+          Checksums.of(
+              db,
+              table,
+              read.and(TimeRanges.of(from, null)),
+              hours ? ChronoUnit.HOURS : ChronoUnit.DAYS);
+    } else if (replaced instanceof Replaced.Times) {
+      checksums = Checksums.of(db, table, read, ChronoUnit.DAYS);
+    }
+    // An earlier read is older than the checksums, so nothing may have come between them.
+    checksums = earlier.isEmpty() || !wasWritten(table.name()) ? checksums : null;
+  }
+
+  /** Those of these times that were read. */
+  TimeRanges within(TimeRanges times) {
+    return read.and(times);
+  }
+
+  /** The table's counts before the first read; null without one. */
+  LogWindow.Counts began() {
+    return began;
+  }
+
+  /**
+   * Whether the table, which may have another name by now, has got a transaction since the read.
+   */
+  boolean wasWritten(String name) throws SqlFailure, InterruptedException {
+    return began != null
+        && db.logged(name) != began.first()
+        && db.count(StagingSql.writes(name, began.first())) > 0;
+  }
+
+  /** Throws unless what was read of these times is known to be unchanged. */
+  void requireSame(TimeRanges times) throws SqlFailure, InterruptedException {
+    TimeRanges watched = within(times);
+    if (watched.isEmpty() || !wasWritten(table.name())) {
+      return;
+    }
+    if (checksums != null && !checksums.times().covers(watched)) {
+      throw target.unchanged(
+          ("this write reads the table, which has been written to since that read, and the dynamic"
+                  + " mode can watch only the newest %s rows. Name the times with"
+                  + " overwrite(condition)")
+              .formatted(MAX_SPARE_ROWS));
+    }
+    if (checksums == null || !checksums.stillHold(db, watched)) {
+      throw target.unchanged(WRITTEN);
+    }
+  }
+}

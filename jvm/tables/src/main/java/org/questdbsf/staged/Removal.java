@@ -1,0 +1,137 @@
+package org.questdbsf.staged;
+
+import static org.questdbsf.staged.server.StagingSql.statement;
+
+import java.util.concurrent.TimeUnit;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+
+/**
+ * Drops partitions with a statement that has no effect after a deadline. A server takes {@code
+ * now()} from the moment at which it logged the statement, however late it applies it.
+ */
+final class Removal {
+  /** It is shorter than the silence after which another write takes over. */
+  static final long LEASE_MICROS = TimeUnit.MILLISECONDS.toMicros(Heartbeat.SILENCE_MILLIS - 2_000);
+
+  private static final int MAX_LOGGED = 5;
+
+  /** Runs before each try. */
+  interface Check {
+    /**
+     * Throws unless the partitions may go, and returns the server's time up to which that holds.
+     *
+     * @param wasLate whether an earlier try has missed its deadline
+     */
+    long deadline(boolean wasLate) throws SqlFailure, InterruptedException;
+  }
+
+  private final StagingSql db;
+  private final TableDescription table;
+  private final TimeRanges partitions;
+  private boolean truncates;
+  private boolean sent;
+
+  Removal(StagingSql db, TableDescription table, TimeRanges partitions) {
+    this.db = db;
+    this.table = table;
+    this.partitions = partitions;
+    this.truncates = isWhole() && (!table.walEnabled() || table.partitionBy().equals("NONE"));
+  }
+
+  private boolean isWhole() {
+    return partitions.equals(TimeRanges.all());
+  }
+
+  /** Whether rows may be gone. */
+  boolean wasSent() {
+    return sent;
+  }
+
+  /** Returns when the server has logged the removal in time, and no other try can follow it. */
+  void run(Check check) throws SqlFailure, InterruptedException {
+    int late = 0;
+    for (long began = db.millis(); late < MAX_LOGGED; ) {
+      long deadline = check.deadline(late > 0);
+      boolean before = sent;
+      sent = true;
+      try {
+        db.once().slow(statementUntil(deadline));
+        if (truncates || db.nowMicros() < deadline || isEmpty()) {
+          return;
+        }
+      } catch (SqlFailure e) {
+        if (!e.mayHaveRun()) {
+          sent = before;
+          pauseOrThrow(e, began);
+          continue;
+        }
+        if (endsEmpty(deadline)) {
+          return;
+        } else if (truncates) {
+          throw e;
+        }
+      }
+      late++;
+    }
+    throw new SfException(
+        ErrorCode.CONNECT_FAILED,
+        "the server did not take the removal in time, in %s tries".formatted(MAX_LOGGED));
+  }
+
+  private String statementUntil(long deadline) {
+    return truncates
+        ? statement("TRUNCATE TABLE %s", table.name())
+        : statement("ALTER TABLE %s DROP PARTITION WHERE ", table.name())
+            + "%s AND cast(now() AS long) < %s".formatted(partitions.sql(table), deadline);
+  }
+
+  /** The server has turned the statement away unrun. */
+  private void pauseOrThrow(SqlFailure e, long began) throws SqlFailure, InterruptedException {
+    if (e.isDenied() && isWhole() && !truncates) {
+      truncates = true; // that is another grant
+    } else if (e.isPermanent()
+        || (db.timeoutMillis() > 0 && db.millis() - began > db.timeoutMillis())) {
+      throw e;
+    }
+    Thread.sleep(StagingSql.POLL_MILLIS);
+  }
+
+  /** A statement whose answer was lost may still be on its way until the deadline. */
+  private boolean endsEmpty(long deadline) throws SqlFailure, InterruptedException {
+    while (true) {
+      boolean over = db.nowMicros() >= deadline;
+      boolean empty = isEmpty();
+      if (over || empty) {
+        return empty;
+      }
+      Thread.sleep(StagingSql.POLL_MILLIS);
+    }
+  }
+
+  private boolean isEmpty() throws SqlFailure, InterruptedException {
+    return db.count(table, partitions) == 0;
+  }
+
+  /**
+   * Waits for the removal. Rows that are there afterwards must have come afterwards.
+   *
+   * @param logged the length of the table's log before the last try
+   */
+  void confirm(long logged) throws SqlFailure, InterruptedException {
+    try {
+      if (isEmpty() || db.logged(table.name()) > logged + 1) {
+        return;
+      }
+    } catch (SfException e) {
+      throw new SfException(
+          e.code(), e.detail() + " The removal is in its log, and takes effect with it", e);
+    }
+    throw new SfException(
+        ErrorCode.TABLE_MISMATCH, "the server did not drop the partitions (see its log)");
+  }
+}

@@ -1,0 +1,74 @@
+package org.questdbsf.staged;
+
+import static org.questdbsf.staged.server.StagingSql.statement;
+
+import java.util.UUID;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.RecordedTypes;
+import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+import org.slf4j.Logger;
+
+/**
+ * Drops the table that a failed statement has created empty, unless another job has written to it.
+ */
+public final class Rollback {
+  private static final Logger LOG = EscapingLogger.of(Rollback.class);
+
+  private final ServerTables server;
+  private final TableDescription created;
+  private String name;
+
+  public Rollback(ServerTables server, TableDescription created) {
+    this.server = server;
+    this.created = created;
+    this.name = created.name();
+  }
+
+  /** Never throws, which would hide why the statement failed. */
+  public void run() {
+    try {
+      if (server.describe(name).filter(now -> now.identity().equals(created.identity())).isPresent()
+          && !server.run(
+              (sql, host) -> drop(new StagingSql(sql, host, ServerTables.TIMEOUT_MILLIS)))) {
+        warn("it may have rows of another job");
+      }
+    } catch (SfException e) {
+      warn(e.getMessage());
+    }
+  }
+
+  private boolean drop(StagingSql db) throws SqlFailure, InterruptedException {
+    long counted = db.logged(name);
+    if (db.count(created, TimeRanges.all()) > 0) {
+      return false;
+    }
+    // No row can arrive under the new name, so none is lost between this check and the drop.
+    rename("failed_" + UUID.randomUUID().toString().replace("-", ""));
+    if (db.logged(name) > counted + 1) { // the rename is one
+      rename(created.name());
+      return false;
+    }
+    server.execute(statement("DROP TABLE %s", name));
+    RecordedTypes.forget(server, created);
+    return true;
+  }
+
+  private void rename(String to) {
+    server.execute(StagingTables.rename(name, to));
+    name = to;
+  }
+
+  private void warn(String why) {
+    LOG.warn(
+        "Table '{}' of the failed statement stays{}: {}. If you need none of its rows, run: {}",
+        created.name(),
+        name.equals(created.name()) ? "" : " as '" + name + "'",
+        why,
+        statement("DROP TABLE %s", name));
+  }
+}

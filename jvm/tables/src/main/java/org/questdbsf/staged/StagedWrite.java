@@ -1,0 +1,477 @@
+package org.questdbsf.staged;
+
+import static org.questdbsf.staged.server.StagingSql.statement;
+
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.ConnectFailure;
+import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.Retry;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.QwpLimits;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.staged.server.Views;
+import org.slf4j.Logger;
+
+/**
+ * A write whose rows go to a staging table, and reach their table once, when all are there. The
+ * steps are {@link #prepare}, {@link #numbering}, {@link #open}, {@link #commit} and always {@link
+ * #close}. Blocking and interruptible; one thread at a time.
+ *
+ * <p>Steps throw {@link SfException}, whose message says where the rows are.
+ */
+public final class StagedWrite {
+  private static final Logger LOG = EscapingLogger.of(StagedWrite.class);
+  private static final int DROP_ATTEMPTS = 10;
+  private static final long DROP_PAUSE_MILLIS = 1500;
+
+  private final SqlOverHttp sql;
+  private final List<Endpoint> hosts;
+  private final long timeoutMillis;
+
+  private final Heartbeat heartbeat = new Heartbeat();
+  private final List<String> notes = new ArrayList<>();
+  private StagingTables names;
+  private StagingSql db;
+  private Leftovers leftovers;
+  private TargetTable target;
+  private Staging staging;
+  private ReadRows read;
+  private Views views;
+  private RangeLock turn;
+  private RangeCommit range;
+  private Consumer<String> warnings = text -> LOG.warn("{}", text);
+  private boolean creates;
+  private boolean ifAbsent;
+  private boolean redefines;
+  private boolean isLikeTarget;
+  private Replaced replaced;
+  private Numbering numbering = Numbering.NONE;
+  private boolean refused;
+  private boolean serverTime;
+  private boolean committed;
+  private boolean inPlace;
+  private boolean releases; // whether the claim goes even if the other tables stay
+  private boolean mayGetRows; // from tasks that were killed, or from lost connections
+  private BooleanSupplier mustClean = () -> false;
+
+  /**
+   * Touches no server yet.
+   *
+   * @param timeoutMillis how long the server may apply nothing, or not answer; 0 for no limit
+   */
+  public StagedWrite(ConnectSettings servers, String table, Replaced replaced, long timeoutMillis) {
+    this.sql = new SqlOverHttp(servers).with(Retry.within(timeoutMillis));
+    this.hosts = servers.endpoints();
+    this.timeoutMillis = timeoutMillis;
+    this.replaced = replaced;
+    this.names = StagingTables.fresh(table);
+  }
+
+  /**
+   * A write that creates its table, with the statement that {@link #create} gets.
+   *
+   * @param ifAbsent whether it is no error if another writer creates the table first
+   */
+  public static StagedWrite creating(
+      ConnectSettings servers, String table, boolean ifAbsent, long timeoutMillis) {
+    StagedWrite write = new StagedWrite(servers, table, new Replaced.All(), timeoutMillis);
+    write.creates = true;
+    write.ifAbsent = ifAbsent;
+    return write;
+  }
+
+  /** Passes each later warning to a listener, instead of the log. */
+  public void warnThrough(Consumer<String> listener) {
+    warnings = listener;
+  }
+
+  public boolean creates() {
+    return creates;
+  }
+
+  public String table() {
+    return names.table();
+  }
+
+  /** The table that the tasks write to. */
+  public String staging() {
+    return names.staging();
+  }
+
+  /** Puts the user's table in place of the staging table, if an error of a check names that. */
+  public SfException forUser(SfException error) {
+    return staging == null || !error.detail().contains(staging())
+        ? error
+        : new SfException(
+            error.code(), error.detail().replace(staging(), table()), error.getCause());
+  }
+
+  public Replaced replaced() {
+    return replaced;
+  }
+
+  /**
+   * Finishes what dead writes have left, and checks that this one can be done. Call it before the
+   * write reads anything.
+   */
+  public void prepare() throws InterruptedException {
+    try {
+      Retry.within(timeoutMillis).first(sql.server(), hosts, this::prepareOn);
+    } catch (ConnectFailure e) {
+      throw notStaged(refused, e.getMessage());
+    }
+  }
+
+  private Endpoint prepareOn(Endpoint host) throws ConnectFailure, InterruptedException {
+    try {
+      TableOverwrite.recover(sql.with(Retry.NEVER), host, table()); // another host may be up
+      db = new StagingSql(sql, host, timeoutMillis);
+      if (hosts.size() > 1) { // replicas refuse this
+        db.create(staging(), names.createBare());
+        db.drop(staging());
+      }
+      leftovers = new Leftovers(db, names);
+      leftovers.recover();
+      target = creates ? TargetTable.absent(db, table()) : TargetTable.existing(db, table());
+      names = new StagingTables(target.name(), staging());
+      read = new ReadRows(db, target);
+      views = new Views(db, table(), this::note);
+      turn = new RangeLock(db, target, names, leftovers);
+      range = new RangeCommit(db, target, names, turn, read, views, this::note);
+      if (replaced instanceof Replaced.Touched && DynamicMode.isTimeless(target.table())) {
+        replaced = new Replaced.All();
+      }
+      checkEarly();
+      return host;
+    } catch (SqlFailure e) {
+      refused |= e.httpStatus() != 0;
+      throw e.on(host);
+    }
+  }
+
+  /** Without keys, bounds that cut other rows can be refused before any task runs. */
+  private void checkEarly() throws SqlFailure, InterruptedException {
+    if (replaced instanceof Replaced.Times times && !target.upserts()) {
+      target.partitions().holding(times.ranges(), null);
+    } else if (replaced instanceof Replaced.All && !creates) {
+      TableOverwrite.requireNoneDetached(db, table());
+    }
+  }
+
+  private SfException notStaged(boolean answered, String why) {
+    return new SfException(
+        answered ? ErrorCode.TABLE_MISMATCH : ErrorCode.CONNECT_FAILED,
+        ("cannot %s table '%s', because no staging table could be created: %s. The table is"
+             + " unchanged. This write needs a server that lets this user create, alter, rename and"
+             + " drop tables; or use a plain mode(\"append\").")
+            .formatted(
+                creates ? "create" : replaced instanceof Replaced.None ? "append to" : "overwrite",
+                table(),
+                why));
+  }
+
+  /**
+   * Makes the commit fail if rows that the write reads and replaces change from now on.
+   *
+   * @param times those that it may read
+   * @param earlier for reads that have run already, the fewest transactions that they have seen, by
+   *     the table's identity
+   */
+  public void readsTable(TimeRanges times, Map<String, Long> earlier) throws InterruptedException {
+    try {
+      leftovers.requireWhole(target, times);
+      read.remember(replaced, replaced instanceof Replaced.All ? TimeRanges.all() : times, earlier);
+    } catch (SqlFailure e) {
+      throw unchanged(e);
+    }
+  }
+
+  /**
+   * Creates the staging table of a write that replaces the table's definition with all its rows.
+   *
+   * @param statement null if only the recorded types change
+   */
+  public void create(String statement) throws InterruptedException {
+    redefines = true;
+    createStaging(statement);
+  }
+
+  private void createStaging(String statement) throws InterruptedException {
+    if (staging == null) {
+      mustClean = () -> true;
+      try {
+        staging = new Staging(db, target, names, statement);
+        isLikeTarget = !redefines && replaced instanceof Replaced.All && target.isLike(staging());
+      } catch (SqlFailure e) {
+        throw notStaged(e.httpStatus() != 0, e.getMessage());
+      }
+      heartbeat.start(db, staging());
+      LOG.info(
+          "New rows of table '{}' go to staging table '{}' on {}", table(), staging(), db.host());
+    }
+  }
+
+  /**
+   * Says what tasks must add to their rows.
+   *
+   * @param columns those of the rows, without the designated timestamp
+   * @param timedByServer whether the rows lack that timestamp
+   */
+  public Numbering numbering(Collection<String> columns, boolean timedByServer) {
+    TableDescription table = staging == null ? target.table() : staging.created();
+    if (timedByServer && replaced instanceof Replaced.Touched) {
+      throw new SfException(
+          ErrorCode.CONFIG_MISSING,
+          "a dynamic overwrite of table '%s' needs rows with their own times, and these get the server's. Set timestamp, or create the table with PARTITIONED BY (days(ts)). To replace all rows, set partitionOverwriteMode=static."
+              .formatted(table()));
+    }
+    Set<String> all =
+        Stream.concat(table.columns().keySet().stream(), columns.stream())
+            .map(Names::fold)
+            .collect(Collectors.toSet());
+    serverTime = timedByServer;
+    if (all.size() < QwpLimits.MAX_COLUMNS && !all.contains(Numbering.COLUMN)) {
+      numbering = table.dedupKeys().isEmpty() || serverTime ? Numbering.ROWS : Numbering.ATTEMPTS;
+    }
+    return numbering;
+  }
+
+  /** Readies the staging table for the tasks. */
+  public void open() throws InterruptedException {
+    createStaging(null);
+    mayGetRows = true;
+    try {
+      staging.number(numbering, serverTime);
+    } catch (SqlFailure e) {
+      throw notStaged(e.httpStatus() != 0, e.getMessage());
+    }
+  }
+
+  /** Moves the rows of these tasks to the table. Call it when they are acknowledged. */
+  public void commit(Committed sent) throws InterruptedException {
+    mayGetRows = sent.repeated();
+    try {
+      NewRows rows = staging.rows(sent);
+      mustClean = () -> !range.isUnfinished();
+      sweep(replaced instanceof Replaced.All ? replaceAll(rows) : insert(rows));
+      committed = true;
+    } catch (SqlFailure e) {
+      throw unchanged(e);
+    }
+  }
+
+  /** A swap copies no row, but only an upsert or a replacement in place keeps the table itself. */
+  private TimeRanges replaceAll(NewRows rows) throws SqlFailure, InterruptedException {
+    TimeRanges all = TimeRanges.all();
+    if (creates) {
+      TableDescription finished = staging.finished(rows);
+      heartbeat.stop();
+      if (!TableCreation.commit(db, finished, table())) {
+        String why =
+            "table '%s' already exists: another writer created it while this statement ran, so nothing was written. To add the rows to it, use INSERT INTO or mode(\"append\")."
+                .formatted(table());
+        if (!ifAbsent) {
+          throw new SfException(ErrorCode.TABLE_MISMATCH, why);
+        }
+        note("The " + why);
+        return TimeRanges.none();
+      }
+      return all;
+    }
+    Claim claim = range.begin(all, rows);
+    if (!redefines && range.upsert(staging)) {
+      return all;
+    }
+    TableOverwrite overwrite = new TableOverwrite(db, target, read, names, this::note);
+    List<String> belongings = target.belongings(views);
+    inPlace = !redefines && !(isLikeTarget && belongings.isEmpty());
+    if (inPlace) {
+      overwrite.backUp();
+      range.replace(staging, null, stale -> stale, true);
+      return all;
+    }
+    TableDescription finished = staging.finished(rows);
+    List<String> stale = views.withoutHistory(all);
+    turn.announce(claim.invalidating(stale));
+    heartbeat.stop();
+    releases = true;
+    mustClean = () -> !overwrite.isUnfinished();
+    overwrite.commit(finished, () -> views.refresh(stale));
+    if (!belongings.isEmpty()) {
+      note(
+          "Table '%s' has a new definition, so a new table has taken its name. That ends %s; set these up again."
+              .formatted(table(), String.join(" and ", belongings)));
+    }
+    return all;
+  }
+
+  /** Returns the times that it has replaced. */
+  private TimeRanges insert(NewRows rows) throws SqlFailure, InterruptedException {
+    TimeRanges times = TimeRanges.none();
+    if (replaced instanceof Replaced.Times given) {
+      times = given.ranges();
+      staging.requireWithin(rows, times);
+      replace(times, rows, null);
+    } else if (rows.count() > 0 && replaced instanceof Replaced.Touched touched) {
+      DynamicMode mode = new DynamicMode(db, target.table(), touched);
+      times = mode.times(rows.from(target.table(), staging.span()));
+      replace(times, rows, touched.days());
+      warnOfColumn(mode, times);
+    } else if (rows.count() > 0) {
+      range.append(staging, rows, leftovers, serverTime);
+    }
+    return times;
+  }
+
+  private void replace(TimeRanges times, NewRows rows, ZoneId zone)
+      throws SqlFailure, InterruptedException {
+    range.begin(times, rows);
+    if (!range.upsert(staging)) {
+      range.replace(staging, zone, stale -> stale, false);
+    }
+  }
+
+  private void warnOfColumn(DynamicMode mode, TimeRanges times) throws InterruptedException {
+    try {
+      mode.warning(times, range.before()).ifPresent(this::note);
+    } catch (SqlFailure | SfException e) { // the write has succeeded
+      LOG.warn("Cannot tell who chose the time of table '{}': {}", table(), e.getMessage());
+    }
+  }
+
+  /**
+   * After {@link #prepare}, removes the rows of {@link Replaced.Times} without new ones.
+   *
+   * @param savesHistory whether to copy the views' rows first, if the times have no lower bound
+   */
+  public void delete(boolean savesHistory) throws InterruptedException {
+    TimeRanges times = ((Replaced.Times) replaced).ranges();
+    RangeCommit.ViewChoice saved =
+        stale -> savesHistory && times.contains(Instant.EPOCH) ? views.saved(stale, times) : stale;
+    try {
+      if (db.count(target.table(), times) > 0 || !leftovers.recover().isEmpty()) {
+        mustClean = () -> !range.isUnfinished();
+        if (target.table().walEnabled() && hasBareStaging()) {
+          heartbeat.start(db, staging());
+        } else {
+          mustClean = () -> false;
+          turn.doWithoutClaim();
+        }
+        range.begin(times, NewRows.none(staging()));
+        range.replace(null, null, saved, false);
+      }
+      sweep(times);
+      committed = true;
+    } catch (SqlFailure e) {
+      throw unchanged(e);
+    } finally {
+      close();
+    }
+  }
+
+  /** A DELETE must also work for a login that may create no table, and on a disk that is full. */
+  private boolean hasBareStaging() throws SqlFailure, InterruptedException {
+    try {
+      db.once().create(staging(), names.createBare());
+      return true;
+    } catch (SqlFailure e) {
+      if (e.httpStatus() == 0) {
+        throw e;
+      }
+      LOG.info("Deleting from table '{}' without a claim: {}", table(), e.describe());
+      return false;
+    }
+  }
+
+  private SfException unchanged(SqlFailure e) throws InterruptedException {
+    return turn.wasLost() ? turn.lost(e) : target.unchanged(StagingSql.code(e), e.describe(), e);
+  }
+
+  /** Never throws, because the write has succeeded. */
+  private void sweep(TimeRanges times) {
+    try {
+      Set<String> left = leftovers.sweep(times);
+      if (!left.isEmpty()) {
+        note(
+            "Other writes to table '%s' may have left the tables %s. Unless one is still running, drop them when you no longer need their rows."
+                .formatted(table(), left));
+      }
+    } catch (SqlFailure | InterruptedException | SfException e) {
+      StagingSql.keepInterrupt(e);
+      LOG.info(
+          "The next write to table '{}' looks for staging tables again ({}).",
+          table(),
+          e.toString());
+    }
+  }
+
+  /** What the user should know about views, and about tables that are left. Each was a warning. */
+  public List<String> notes() {
+    return List.copyOf(notes);
+  }
+
+  private void note(String text) {
+    warnings.accept(text);
+    notes.add(text);
+  }
+
+  /**
+   * Drops this write's tables, unless a failed {@link #commit} has said that they keep its rows.
+   * Works on an interrupted thread too, and never throws.
+   */
+  public void close() {
+    heartbeat.stop();
+    boolean cleans = mustClean.getAsBoolean();
+    if (!cleans && !releases) {
+      return;
+    }
+    mustClean = () -> false;
+    releases = false;
+    boolean interrupted = Thread.interrupted();
+    // A claim that stays would put a known success in doubt, so a restart is waited out.
+    StagingSql cleanup = committed && !interrupted ? db : db.briefly();
+    try {
+      if (!creates) {
+        cleanup.drop(names.ready());
+      }
+      if (cleans && replaced instanceof Replaced.All) {
+        cleanup.discard(inPlace ? names.backup() : names.copy());
+      }
+      // Drop repeatedly: the server recreates the table when it reads late frames of killed tasks.
+      for (int i = 0;
+          cleans && i < DROP_ATTEMPTS && cleanup.discard(staging()) && mayGetRows;
+          i++) {
+        Thread.sleep(DROP_PAUSE_MILLIS);
+      }
+    } catch (SqlFailure | InterruptedException e) {
+      StagingSql.keepInterrupt(e);
+      LOG.warn(
+          "The staging table may be left on {} ({}). Run: {}",
+          db.host(),
+          e.toString(),
+          statement("DROP TABLE IF EXISTS %s", staging()));
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+}

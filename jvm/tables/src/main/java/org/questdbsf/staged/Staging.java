@@ -1,0 +1,270 @@
+package org.questdbsf.staged;
+
+import static org.questdbsf.metadata.Sql.identifier;
+import static org.questdbsf.staged.server.StagingSql.statement;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.RecordedTypes;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+
+/** The staging table of a running write. One thread at a time. */
+final class Staging {
+  /** A server holds a transaction in memory while it merges it. */
+  private static final long TRANSACTION_BYTES = 512L << 20;
+
+  private final StagingSql db;
+  private final TargetTable target;
+  private final StagingTables names;
+  private final String name;
+  private final TableDescription created;
+  private TableDescription table;
+  private Numbering numbering = Numbering.NONE;
+  private boolean serverTime;
+  private TimeRanges span = TimeRanges.none();
+  private boolean complete = true; // whether it could be the table as it stands
+
+  /** Creates the table with a statement, or like the target if that is null. */
+  Staging(StagingSql db, TargetTable target, StagingTables names, String create)
+      throws SqlFailure, InterruptedException {
+    this.db = db;
+    this.target = target;
+    this.names = names;
+    this.name = names.staging();
+    db.create(
+        name,
+        create == null
+            ? statement("CREATE TABLE %s (LIKE %s)", name, target.table().name())
+            : create);
+    this.created = db.require(name);
+    if (target.table() != null) {
+      RecordedTypes.copy(db.server(), target.table(), name);
+    }
+    if (create != null && target.skipsKeys()) {
+      setKeys(name, created.dedupKeys());
+    }
+  }
+
+  /** Adds the hidden column. */
+  void number(Numbering how, boolean timedByServer) throws SqlFailure, InterruptedException {
+    numbering = how;
+    if (numbering != Numbering.NONE) {
+      serverTime = timedByServer;
+      db.repeatable(
+          statement("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s LONG", name, Numbering.COLUMN));
+      Set<String> keys = new LinkedHashSet<>(created.dedupKeys());
+      keys.addAll(List.of(created.designated().orElseThrow(), Numbering.COLUMN));
+      if (!serverTime || !created.dedupKeys().isEmpty()) {
+        setKeys(name, keys);
+      }
+      requireApplied(name);
+    }
+  }
+
+  private void setKeys(String of, Collection<String> keys) throws SqlFailure, InterruptedException {
+    String list = keys.stream().map(Sql::identifier).collect(Collectors.joining(","));
+    String mode = target.skipsKeys() ? "SKIP" : "UPSERT";
+    db.repeatable(
+        statement("ALTER TABLE %s DEDUP ", of)
+            + (keys.isEmpty() ? "DISABLE" : "ENABLE %s KEYS(%s)".formatted(mode, list)));
+  }
+
+  private TableDescription requireApplied(String of) throws SqlFailure, InterruptedException {
+    if (!db.awaitApplied(of)) {
+      throw target.unchanged("the server did not apply the new rows (see its log)");
+    }
+    return db.find(of)
+        .filter(now -> !of.equals(name) || now.identity().equals(created.identity()))
+        .orElseThrow(() -> target.unchanged("its staging table was dropped"));
+  }
+
+  /** Waits until all rows are applied, and checks them against what the tasks have sent. */
+  NewRows rows(Committed sent) throws SqlFailure, InterruptedException {
+    table = requireApplied(name);
+    Set<Long> committed = sent.tasks().stream().map(Numbering::attempt).collect(Collectors.toSet());
+    boolean numbered = numbering != Numbering.NONE;
+    boolean keyed = !created.dedupKeys().isEmpty();
+    boolean repeated = sent.repeated();
+    long count = 0;
+    String time = "s." + identifier(table.designated().orElseThrow());
+    String query =
+        "SELECT %s, count(), cast(min(%s) AS long), cast(max(%2$s) AS long) FROM %s s"
+            .formatted(numbered ? Numbering.ATTEMPT : "0", time, identifier(name));
+    List<List<Object>> found = new ArrayList<>(db.slow(query));
+    found.removeIf(attempt -> attempt.get(1).equals(0L));
+    found.sort(Comparator.comparing(attempt -> (Long) attempt.get(2)));
+    for (List<Object> attempt : found) {
+      if (numbered && !committed.contains(attempt.get(0))) {
+        repeated = true;
+      } else {
+        count += (Long) attempt.get(1);
+        Instant first = TimeRanges.time((Long) attempt.get(2), table);
+        complete &= !(keyed && span.contains(first)); // two tasks may have the same key
+        span =
+            span.or(
+                TimeRanges.of(
+                    span.isEmpty() ? first : span.edges().get(0),
+                    TimeRanges.time((Long) attempt.get(3) + 1, table)));
+      }
+    }
+    repeated = numbered && (repeated || count > sent.rows());
+    complete &= !repeated && !(keyed && serverTime);
+    List<Long> attempts = repeated ? List.copyOf(committed) : List.of();
+    NewRows rows = new NewRows(name, attempts, repeated && serverTime, count, List.of());
+    count = rows.restamped() ? db.count(rows.from(table, TimeRanges.all())) : count;
+    if (count > sent.rows()
+        || (count < sent.rows() && !keyed && !sent.mayDrop() && table.ttl().isEmpty())) {
+      throw target.unchanged(
+          "its tasks sent %s rows, but the staging table has %s".formatted(sent.rows(), count));
+    }
+    return new NewRows(
+        name,
+        attempts,
+        rows.restamped(),
+        count,
+        rows.restamped() ? List.of() : cuts(count, sent.bytes()));
+  }
+
+  private List<Instant> cuts(long rows, long bytes) throws SqlFailure, InterruptedException {
+    long step = rows / (bytes / TRANSACTION_BYTES + 1) + 1;
+    return db.slices(table, span, rows, step).stream().skip(1).map(TimeRanges::start).toList();
+  }
+
+  /** The table as it is after {@link #rows}. */
+  TableDescription described() {
+    return table;
+  }
+
+  TableDescription created() {
+    return created;
+  }
+
+  /** From the first of the {@link #rows} to the last. */
+  TimeRanges span() {
+    return span;
+  }
+
+  /** Refuses rows that are not within the times which the write replaces. */
+  void requireWithin(NewRows rows, TimeRanges times) throws SqlFailure, InterruptedException {
+    long outside = countIn(rows, times.not());
+    if (outside > 0) {
+      throw new SfException(
+          ErrorCode.VALUE_INVALID,
+          ("%s new rows are outside the range that this write replaces, which is %s; the rows run"
+                  + " %s. Table '%s' is unchanged. Filter the rows, or widen the condition.")
+              .formatted(outside, times, span, target.name()));
+    }
+  }
+
+  /** Refuses rows that the target would take and discard, unless their partitions go first. */
+  void requireWritable(NewRows rows, TimeRanges removed) throws SqlFailure, InterruptedException {
+    if (removed.covers(span)) {
+      return;
+    }
+    TimeRanges readOnly = target.partitions().readOnly().and(removed.not()).and(span);
+    long refused = countIn(rows, readOnly);
+    if (refused > 0) {
+      throw new SfException(
+          ErrorCode.VALUE_INVALID,
+          ("%s new rows are in read-only partitions, %s: the server would acknowledge and discard"
+                  + " them. Table '%s' is unchanged. Filter such rows, or make the partitions"
+                  + " writable.")
+              .formatted(refused, readOnly, target.name()));
+    }
+  }
+
+  /**
+   * Refuses rows whose partitions the target's TTL would remove at once. Tasks see only their own.
+   */
+  void requireUnexpired(NewRows rows, TimeRanges replaced) throws SqlFailure, InterruptedException {
+    TableDescription into = target.table();
+    if (into.ttl().isEmpty() || span.isEmpty()) {
+      return;
+    }
+    Instant newest = db.newest(into, replaced.not()).orElse(Instant.EPOCH);
+    TimeRanges expired =
+        target
+            .partitions()
+            .expired(Collections.max(List.of(newest, span.edges().get(1).minusNanos(1))));
+    long refused = countIn(rows, expired);
+    if (refused > 0) {
+      throw new SfException(
+          ErrorCode.VALUE_INVALID,
+          ("%s new rows are older than the table's TTL allows, %s: the server would acknowledge and"
+                  + " discard them. Table '%s' is unchanged. Filter such rows, or raise the TTL.")
+              .formatted(refused, expired, target.name()));
+    }
+  }
+
+  private long countIn(NewRows rows, TimeRanges times) throws SqlFailure, InterruptedException {
+    return times.overlaps(span) ? db.count(rows.from(table, times)) : 0;
+  }
+
+  /** Gives the target the columns that the rows have added, and describes it. */
+  TableDescription widenTarget() throws SqlFailure, InterruptedException {
+    Map<String, String> added = new LinkedHashMap<>(table.columns());
+    added
+        .keySet()
+        .removeIf(
+            column ->
+                created.columns().containsKey(column)
+                    || (numbering != Numbering.NONE && column.equals(Numbering.COLUMN)));
+    if (added.isEmpty()) {
+      return target.table();
+    }
+    String of = target.table().name();
+    for (Map.Entry<String, String> column : added.entrySet()) {
+      db.repeatable(
+          statement("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s ", of, column.getKey())
+              + column.getValue());
+    }
+    TableDescription widened = requireApplied(of);
+    recordTypes(of);
+    return widened;
+  }
+
+  private void recordTypes(String of) throws SqlFailure, InterruptedException {
+    RecordedTypes.record(db.server(), of, RecordedTypes.of(db.sql(), db.host(), table));
+  }
+
+  /**
+   * Returns a table with just these rows and no hidden column: this one if it can be, or a copy.
+   */
+  TableDescription finished(NewRows rows) throws SqlFailure, InterruptedException {
+    if (complete) {
+      return numbering == Numbering.NONE ? table : unnumbered(name);
+    }
+    db.create(names.copy(), statement("CREATE TABLE %s (LIKE %s)", names.copy(), name));
+    TableDescription copy = unnumbered(names.copy());
+    recordTypes(copy.name());
+    for (TimeRanges part : rows.parts(TimeRanges.all())) {
+      rows.fill(db, copy, part, null);
+    }
+    requireApplied(copy.name());
+    db.discard(name);
+    return copy;
+  }
+
+  private TableDescription unnumbered(String of) throws SqlFailure, InterruptedException {
+    setKeys(of, created.dedupKeys());
+    db.until(
+        () -> !requireApplied(of).columns().containsKey(Numbering.COLUMN),
+        statement("ALTER TABLE %s DROP COLUMN %s", of, Numbering.COLUMN));
+    return requireApplied(of);
+  }
+}

@@ -1,0 +1,168 @@
+package org.questdbsf.staged;
+
+import static org.questdbsf.metadata.Sql.literal;
+import static org.questdbsf.staged.server.StagingSql.statement;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import java.util.zip.CRC32;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
+
+/**
+ * The names of the tables that one staged write uses. They derive from the table's name, so a later
+ * write finds those that were left. Their id ends in a checksum, so no table of a user is taken for
+ * one.
+ *
+ * @param staging the table that receives the new rows
+ */
+record StagingTables(String table, String staging) {
+  /** With four bytes each and the suffixes, these still fit the server's limit for a name. */
+  private static final int NAME_CHARACTERS = 24;
+
+  private static final int CHARACTERS_BEFORE_HASH = 22;
+  private static final int RANDOM_DIGITS = 6;
+  private static final int ID_DIGITS = 13;
+
+  /** Ids of eight digits are those of 0.3.0, or dates. Such tables are named, but never touched. */
+  private static final Pattern SUFFIX =
+      Pattern.compile(
+          "([0-9a-f]{8}|[0-9a-f]{13})(_old|_copy|_backup|_ready|_taken(_[0-9]+)?|_kept|_aside|_late_[0-9]+)?");
+
+  static StagingTables fresh(String table) {
+    return new StagingTables(
+        table, checked(prefix(table) + UUID.randomUUID().toString().substring(0, RANDOM_DIGITS)));
+  }
+
+  private static String checked(String start) {
+    CRC32 checksum = new CRC32();
+    checksum.update(Names.fold(start).getBytes(StandardCharsets.UTF_8));
+    return "%s%07x".formatted(start, checksum.getValue() >>> 4);
+  }
+
+  /** The writes that made any of these tables, which {@link #list} has found. */
+  static List<StagingTables> owners(String table, Collection<String> tables) {
+    int id = prefix(table).length();
+    return tables.stream()
+        .filter(name -> name.length() >= id + ID_DIGITS)
+        .map(name -> name.substring(0, id + ID_DIGITS))
+        .filter(name -> name.equals(checked(name.substring(0, id + RANDOM_DIGITS))))
+        .distinct()
+        .map(name -> new StagingTables(table, name))
+        .toList();
+  }
+
+  /** Tables that look as if 0.3.0 had stopped between its renames. Its ids had no checksum. */
+  static Optional<StagingTables> unchecked(String table, Map<String, Long> ids) {
+    return ids.keySet().stream()
+        .filter(name -> name.matches(".*_(?![0-9]+$)[0-9a-f]{8}"))
+        .map(name -> new StagingTables(table, name))
+        .filter(names -> ids.getOrDefault(names.old(), Long.MAX_VALUE) < ids.get(names.staging))
+        .findAny();
+  }
+
+  /** A long name is cut, and its hash keeps it apart from other names that begin alike. */
+  private static String prefix(String table) {
+    if (table.codePointCount(0, table.length()) <= NAME_CHARACTERS) {
+      return table + "_staging_";
+    }
+    String start = table.substring(0, table.offsetByCodePoints(0, CHARACTERS_BEFORE_HASH));
+    return "%s_%08x_staging_".formatted(start, Names.fold(table).hashCode());
+  }
+
+  /** The name that the table has from the first rename until it is dropped. */
+  String old() {
+    return staging + "_old";
+  }
+
+  /** The rows that count, if the staging table has others too. */
+  String copy() {
+    return staging + "_copy";
+  }
+
+  /** The write's {@link Claim}. */
+  String ready() {
+    return staging + "_ready";
+  }
+
+  /** The name that the claim has now, if it is among these tables and not yet {@link #kept}. */
+  Optional<String> claimIn(Collection<String> tables) {
+    return tables.stream()
+        .filter(name -> name.equals(ready()) || name.startsWith(staging + "_taken"))
+        .findAny();
+  }
+
+  /** The claim's name for the write that takes it over. No name returns, so each is a fence. */
+  String takenFrom(String claim) {
+    String taken = staging + "_taken";
+    if (!claim.startsWith(taken)) {
+      return taken;
+    }
+    return taken
+        + "_"
+        + (claim.equals(taken) ? 2 : Long.parseLong(claim.substring(taken.length() + 1)) + 1);
+  }
+
+  /** The old rows, while an overwrite replaces them in place. */
+  String backup() {
+    return staging + "_backup";
+  }
+
+  /** Creates the staging table without the table's columns, for a heartbeat. */
+  String createBare() {
+    return statement("CREATE TABLE %s (ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY YEAR WAL", staging);
+  }
+
+  /** That claim afterwards, if the rows are kept. */
+  String kept() {
+    return staging + "_kept";
+  }
+
+  /** The name for a table that another writer created between the two renames. */
+  String late(int number) {
+    return staging + "_late_" + number;
+  }
+
+  /** The ids of a table and of the tables of all its staged writes, by name in any case. */
+  static Map<String, Long> list(SqlOverHttp sql, Endpoint host, String table)
+      throws SqlFailure, InterruptedException {
+    String prefix = prefix(table);
+    String query =
+        ("SELECT table_name, id FROM tables() WHERE lower(table_name) = lower(%s)"
+                + " OR starts_with(lower(table_name), lower(%s))")
+            .formatted(literal(table), literal(prefix));
+    Map<String, Long> ids = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    for (List<Object> row : sql.query(host, query).rows()) {
+      String name = (String) row.get(0);
+      String suffix = name.substring(Math.min(prefix.length(), name.length()));
+      if (name.equalsIgnoreCase(table) || SUFFIX.matcher(suffix).matches()) {
+        ids.put(name, (Long) row.get(1));
+      }
+    }
+    return ids;
+  }
+
+  /**
+   * Tells the user how to finish. Nobody knows what the tables will be when the statements run, or
+   * how often they will run. So they drop nothing, and the last one undoes the first if there was
+   * no staging table to take the name.
+   */
+  String howToFinish(String fresh) {
+    String aside = staging + "_aside";
+    return ("To finish, run each of these statements, even if one fails. They drop nothing, and"
+            + " whatever has the table's name is kept as '%s': %s; %s; %s;")
+        .formatted(aside, rename(table, aside), rename(fresh, table), rename(aside, table));
+  }
+
+  static String rename(String from, String to) {
+    return statement("RENAME TABLE %s TO %s", from, to);
+  }
+}

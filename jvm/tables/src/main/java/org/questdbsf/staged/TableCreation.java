@@ -1,0 +1,73 @@
+package org.questdbsf.staged;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.metadata.RecordedTypes;
+import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.staged.server.StagingSql;
+import org.slf4j.Logger;
+
+/** Gives a staging table the name of a table that does not exist, so that it appears whole. */
+public final class TableCreation {
+  private static final Logger LOG = EscapingLogger.of(TableCreation.class);
+
+  private TableCreation() {}
+
+  /** Returns false if the name is taken by now. That other table is untouched. */
+  static boolean commit(StagingSql db, TableDescription finished, String table)
+      throws SqlFailure, InterruptedException {
+    try {
+      db.until(
+          () -> db.find(table).filter(now -> now.id() == finished.id()).isPresent(),
+          StagingTables.rename(finished.name(), table));
+    } catch (SqlFailure e) {
+      if (!e.mayHaveRun() && db.find(table).isPresent()) {
+        return false;
+      }
+      throw e;
+    }
+    RecordedTypes.renameTable(db.server(), finished, table);
+    return true;
+  }
+
+  /**
+   * Waits, for a bounded time, while another statement is creating a table. Spark chooses between
+   * an append and a creation by whether the table exists, and does not say which the user allows.
+   *
+   * @return whether there was such a statement
+   */
+  public static boolean await(SqlOverHttp sql, Endpoint host, String table)
+      throws SqlFailure, InterruptedException {
+    StagingSql db = new StagingSql(sql, host, ServerTables.TIMEOUT_MILLIS);
+    Map<StagingTables, Long> logged = new HashMap<>();
+    long began = db.millis();
+    long active = began;
+    while (db.millis() - active < Heartbeat.SILENCE_MILLIS
+        && db.millis() - began < db.timeoutMillis()) {
+      Set<String> tables = StagingTables.list(sql, host, table).keySet();
+      if (tables.isEmpty() || tables.contains(table)) {
+        break;
+      }
+      if (logged.isEmpty()) {
+        LOG.info("Waiting for another statement that may be creating table '{}'.", table);
+      }
+      List<StagingTables> others = StagingTables.owners(table, tables);
+      for (StagingTables other : others) {
+        Long now = db.logged(other.staging());
+        active = now.equals(logged.put(other, now)) ? active : db.millis();
+      }
+      if (others.isEmpty()) {
+        break;
+      }
+      Thread.sleep(StagingSql.POLL_MILLIS);
+    }
+    return !logged.isEmpty();
+  }
+}

@@ -1,0 +1,260 @@
+package org.questdbsf.staged;
+
+import static org.questdbsf.staged.server.StagingSql.statement;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.RecordedTypes;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.staged.TableSwap.Party;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+import org.slf4j.Logger;
+
+/**
+ * Replaces all rows of a table: a staging table takes its name. Renaming copies no row, so it takes
+ * no longer for a large table, and unlike TRUNCATE it can be undone. An instance serves one call.
+ */
+public final class TableOverwrite {
+  private static final Logger LOG = EscapingLogger.of(TableOverwrite.class);
+
+  /** A live overwrite is past its renames within this time. */
+  private static final long SWAP_MILLIS = 2_000;
+
+  private record Changed(Party table, String how) {}
+
+  private final TargetTable target;
+  private final ReadRows read;
+  private final StagingTables names;
+  private final Consumer<String> notes;
+  private StagingSql db;
+  private String staging;
+  private boolean unfinished;
+
+  TableOverwrite(
+      StagingSql db,
+      TargetTable target,
+      ReadRows read,
+      StagingTables names,
+      Consumer<String> notes) {
+    this.db = db;
+    this.read = read;
+    this.target = target;
+    this.names = names;
+    this.notes = notes;
+  }
+
+  /**
+   * Deals with an overwrite that is between its two renames, and stays there. If the table's name
+   * is still free, the old table gets it back. Otherwise the table with that name may be one that
+   * the server created, whose definition a new write must not copy.
+   *
+   * @return whether the table exists
+   * @throws SfException TABLE_MISMATCH if the user must decide
+   */
+  public static boolean recover(SqlOverHttp sql, Endpoint host, String table)
+      throws SqlFailure, InterruptedException {
+    for (long waited = 0; ; waited += StagingSql.POLL_MILLIS) {
+      Map<String, Long> ids = StagingTables.list(sql, host, table);
+      Set<String> tables = ids.keySet();
+      boolean exists = tables.remove(table);
+      StagingTables.unchecked(table, ids)
+          .ifPresent(
+              names -> {
+                throw undecided(names, tables);
+              });
+      List<StagingTables> stopped =
+          StagingTables.owners(table, tables).stream()
+              .filter(
+                  names ->
+                      tables.contains(names.old())
+                          && (tables.contains(names.staging()) || tables.contains(names.copy())))
+              .toList();
+      if (stopped.isEmpty()) {
+        if (!exists && !tables.isEmpty()) {
+          LOG.warn(
+              "Table '{}' does not exist, but overwrites of it may have left {}.", table, tables);
+        }
+        return exists;
+      } else if (waited >= SWAP_MILLIS) {
+        StagingTables names = stopped.get(0);
+        if (exists || stopped.size() > 1) {
+          throw undecided(names, tables);
+        }
+        sql.query(host, StagingTables.rename(names.old(), table));
+        LOG.warn(
+            "An earlier overwrite left table '{}' as '{}'; it is renamed back.",
+            table,
+            names.old());
+        return true;
+      }
+      Thread.sleep(StagingSql.POLL_MILLIS);
+    }
+  }
+
+  private static SfException undecided(StagingTables names, Set<String> left) {
+    String fresh = left.contains(names.copy()) ? names.copy() : names.staging();
+    return new SfException(
+        ErrorCode.TABLE_MISMATCH,
+        ("cannot overwrite table '%s': an earlier overwrite stopped between its two renames, so a"
+             + " table of that name may be one that the server created for another writer. The old"
+             + " rows and the definition are in table '%s', and that overwrite's rows in '%s';"
+             + " these tables are left: %s. If the table is as you want it, drop them. %s")
+            .formatted(names.table(), names.old(), fresh, left, names.howToFinish(fresh)));
+  }
+
+  /** Dropping the old table would delete its detached partitions from disk. */
+  static void requireNoneDetached(StagingSql db, String table)
+      throws SqlFailure, InterruptedException {
+    List<Object> detached = db.detached(table);
+    if (!detached.isEmpty()) {
+      throw new SfException(
+          ErrorCode.TABLE_MISMATCH,
+          ("cannot overwrite table '%s', which would delete its detached partitions %s. The table"
+               + " is unchanged. Move them out of its directory, or keep them by replacing a range,"
+               + " as in INSERT INTO t REPLACE WHERE ts >= '1900-01-01'.")
+              .formatted(table, Sql.abbreviate(detached.toString())));
+    }
+  }
+
+  /** Whether it has failed with an error that tells the user where the new rows are. */
+  boolean isUnfinished() {
+    return unfinished;
+  }
+
+  /**
+   * Copies the old rows for a write that replaces them in place, without keys and without a TTL.
+   */
+  void backUp() throws SqlFailure, InterruptedException {
+    TableDescription table = target.table();
+    db.slow(
+        statement(
+                "CREATE TABLE %s AS (SELECT * FROM %s) TIMESTAMP(%s)",
+                names.backup(), table.name(), table.designated().orElseThrow())
+            + " PARTITION BY %s BYPASS WAL".formatted(table.partitionBy()));
+  }
+
+  /**
+   * Puts a table in the target's place.
+   *
+   * @param afterRename runs if the target has lost its name, if only for a moment
+   */
+  void commit(TableDescription finished, Runnable afterRename)
+      throws SqlFailure, InterruptedException {
+    staging = finished.name();
+    RecordedTypes.renameTable(db.server(), finished, names.table());
+    target.requireSame();
+    read.requireSame(TimeRanges.all());
+    db = db.briefly();
+    TableSwap swap = new TableSwap(db.sql(), db.host(), names);
+    Party fresh = new Party(staging, finished.id());
+    unfinished = true; // from here on it may be all that there is under a known name
+    try {
+      exchange(swap, new Party(names.old(), target.table().id()), fresh);
+      Optional<Changed> changed = dropUnlessChanged(names.old());
+      if (changed.isPresent()) {
+        exchange(swap, fresh, changed.get().table);
+        throw target.unchanged(
+            "%s. The new rows, and any that others wrote just now, are in table '%s'"
+                .formatted(changed.get().how, staging));
+      }
+      unfinished = false;
+    } finally {
+      swap.lateTables().forEach(this::settleLateTable);
+      if (swap.hasRenamed()) {
+        afterRename.run();
+      }
+    }
+    LOG.info("Table '{}' was overwritten on {}", names.table(), db.host());
+  }
+
+  private void exchange(TableSwap swap, Party outgoing, Party incoming)
+      throws InterruptedException {
+    try {
+      swap.exchange(outgoing, incoming);
+    } catch (SqlFailure e) {
+      boolean keepsOld = swap.undo(outgoing, incoming) && incoming.name().equals(staging);
+      throw new SfException(StagingSql.code(e), unfinished(swap, keepsOld, e.describe()), e);
+    } catch (InterruptedException e) {
+      boolean keepsOld = swap.undo(outgoing, incoming) && incoming.name().equals(staging);
+      LOG.error("{}", unfinished(swap, keepsOld, "interrupted"));
+      throw e;
+    }
+  }
+
+  private String unfinished(TableSwap swap, boolean keepsOld, String why) {
+    String where =
+        keepsOld
+            ? "The table keeps its old rows, and all new rows are in table '%s'".formatted(staging)
+            : ("No row is lost: the new rows are in table '%s', and the old rows in '%s'. If one of"
+                    + " these is gone, it has the table's name")
+                .formatted(staging, names.old());
+    String late =
+        swap.lateTables().isEmpty()
+            ? ""
+            : ". Rows of other writers may be in tables whose names begin with '%s'"
+                .formatted(staging + "_late");
+    return "the last step of overwriting table '%s' failed on %s: %s. %s%s. %s"
+        .formatted(names.table(), db.host(), why, where, late, names.howToFinish(staging));
+  }
+
+  /**
+   * Drops the table that was replaced. It could still change between the last check and its rename,
+   * so it is checked once more, and returned instead if it did.
+   */
+  private Optional<Changed> dropUnlessChanged(String old) {
+    try {
+      db.awaitApplied(old);
+      TableDescription now = db.require(old);
+      Optional<String> change =
+          db.detached(old).isEmpty()
+              ? change(now)
+              : Optional.of("a partition was detached meanwhile");
+      if (change.isPresent()) {
+        return Optional.of(new Changed(new Party(old, now.id()), change.get()));
+      }
+      db.discard(old);
+    } catch (SqlFailure | InterruptedException | SfException e) {
+      StagingSql.keepInterrupt(e);
+      notes.accept("The old rows may still be in table '%s' (%s); drop it.".formatted(old, e));
+    }
+    return Optional.empty();
+  }
+
+  private Optional<String> change(TableDescription now) throws SqlFailure, InterruptedException {
+    if (target.isAltered(now)) {
+      return Optional.of(TargetTable.ALTERED);
+    }
+    return read.wasWritten(now.name()) ? Optional.of(ReadRows.WRITTEN) : Optional.empty();
+  }
+
+  /**
+   * Drops a late table if it is empty, and names it otherwise. Its rows are not copied: the server
+   * chose their types, and by now they could replace newer rows with the same keys.
+   */
+  private void settleLateTable(String late) {
+    try {
+      if (db.awaitApplied(late) && db.rows(statement("SELECT 1 FROM %s LIMIT 1", late)).isEmpty()) {
+        db.drop(late);
+        return;
+      }
+    } catch (SqlFailure | InterruptedException e) {
+      StagingSql.keepInterrupt(e);
+      LOG.debug("Cannot tell whether table '{}' is empty.", late, e);
+    }
+    notes.accept(
+        ("Rows that another writer sent to table '%s' during the swap are in table '%s'. Copy them"
+                + " with INSERT INTO ... SELECT if you need them, and drop that table.")
+            .formatted(names.table(), late));
+  }
+}

@@ -1,0 +1,145 @@
+package org.questdbsf.staged;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.Retry;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+
+/**
+ * Passes a table's name from one table to another. The server cannot do that in one step. Between
+ * the two renames the name is free, and another writer's row makes the server create a table with
+ * it. Such a late table holds acknowledged rows, so it is moved out of the way and not dropped.
+ *
+ * <p>The answer to a rename may be lost, so after any failure the ids of the tables tell what has
+ * happened. Blocking and interruptible; one thread at a time.
+ */
+final class TableSwap {
+  private static final long PAUSE_MILLIS = 50;
+  private static final int ATTEMPTS = 20;
+  private static final int MAX_LATE_TABLES = 50;
+
+  private final SqlOverHttp sql;
+  private final Endpoint host;
+  private final StagingTables names;
+  private int lateTables;
+  private boolean renamed;
+
+  TableSwap(SqlOverHttp sql, Endpoint host, StagingTables names) {
+    this.sql = sql;
+    this.host = host;
+    this.names = names;
+  }
+
+  /** A table's id, and the name that it has while it does not have the table's. */
+  record Party(String name, long id) {}
+
+  /** Renames the table to {@code outgoing}, and gives its name to {@code incoming}. */
+  void exchange(Party outgoing, Party incoming) throws SqlFailure, InterruptedException {
+    moveAside(outgoing);
+    renamed = true;
+    install(incoming, outgoing, false);
+  }
+
+  /** After a failed exchange, gives the name back. Returns whether {@code outgoing} has it. */
+  boolean undo(Party outgoing, Party incoming) throws InterruptedException {
+    try {
+      return install(outgoing, incoming, true);
+    } catch (SqlFailure e) {
+      return false;
+    }
+  }
+
+  /** Whether the table is known to have lost its name, if only for a moment. */
+  boolean hasRenamed() {
+    return renamed;
+  }
+
+  /** The names that late tables may have got. */
+  List<String> lateTables() {
+    return IntStream.rangeClosed(1, lateTables).mapToObj(names::late).toList();
+  }
+
+  private void moveAside(Party outgoing) throws SqlFailure, InterruptedException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        rename(names.table(), outgoing.name());
+        return;
+      } catch (SqlFailure e) {
+        if (isAt(list(), outgoing.name(), outgoing)) {
+          return;
+        }
+        pause(attempt, e);
+      }
+    }
+  }
+
+  /**
+   * Gives the table's name to {@code incoming}.
+   *
+   * @param other the table that had the name, or was to get it
+   * @param undoing whether the other keeps the name if it has it
+   * @return false if it does
+   */
+  private boolean install(Party incoming, Party other, boolean undoing)
+      throws SqlFailure, InterruptedException {
+    int attempt = 0;
+    while (true) {
+      try {
+        rename(incoming.name(), names.table());
+        return true;
+      } catch (SqlFailure e) {
+        Map<String, Long> ids = list();
+        if (isAt(ids, names.table(), incoming)) {
+          return true;
+        }
+        if (undoing && isAt(ids, names.table(), other)) {
+          return false;
+        }
+        // If the old table has moved on, this write has stalled, and the name is another write's.
+        boolean overtaken = !undoing && !ids.containsKey(other.name());
+        if (overtaken || !ids.containsKey(incoming.name()) || lateTables == MAX_LATE_TABLES) {
+          throw e;
+        }
+        // The server reserves the name of a new table before it lists the table.
+        if (!ids.containsKey(names.table()) || !moveLateTable()) {
+          pause(++attempt, e);
+        }
+      }
+    }
+  }
+
+  private boolean moveLateTable() throws SqlFailure, InterruptedException {
+    String name = names.late(++lateTables);
+    try {
+      rename(names.table(), name);
+      return true;
+    } catch (SqlFailure e) {
+      boolean moved = list().containsKey(name);
+      lateTables -= moved ? 0 : 1;
+      return moved;
+    }
+  }
+
+  private static boolean isAt(Map<String, Long> ids, String name, Party table) {
+    return Objects.equals(ids.get(name), table.id());
+  }
+
+  private static void pause(int attempt, SqlFailure e) throws SqlFailure, InterruptedException {
+    if (attempt >= ATTEMPTS) {
+      throw e;
+    }
+    Thread.sleep(PAUSE_MILLIS);
+  }
+
+  private void rename(String from, String to) throws SqlFailure, InterruptedException {
+    sql.with(Retry.NEVER).query(host, StagingTables.rename(from, to));
+  }
+
+  private Map<String, Long> list() throws SqlFailure, InterruptedException {
+    return StagingTables.list(sql, host, names.table());
+  }
+}

@@ -1,0 +1,156 @@
+package org.questdbsf.staged;
+
+import static org.questdbsf.metadata.Sql.literal;
+import static org.questdbsf.staged.server.StagingSql.statement;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.server.Partitions;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.Views;
+
+/** The table of a staged write, as it was when the write began. One thread at a time. */
+final class TargetTable {
+  /** The table's name, which a rename changes, and capacities, which the server raises itself. */
+  private static final Pattern INCIDENTAL = Pattern.compile("^[^(]*| CAPACITY [0-9]+");
+
+  static final String ALTERED = "it was altered, dropped or recreated meanwhile";
+
+  private final StagingSql db;
+  private final String name;
+  private final TableDescription table; // null if the write creates it
+  private final String ddl;
+
+  private TargetTable(StagingSql db, String name, TableDescription table)
+      throws SqlFailure, InterruptedException {
+    this.db = db;
+    this.name = name;
+    this.table = table;
+    this.ddl = table == null ? "" : ddl(name);
+  }
+
+  static TargetTable existing(StagingSql db, String given) throws SqlFailure, InterruptedException {
+    String name = db.require(given).name();
+    absent(db, name).requireApplied(); // LIKE does not see an ALTER that is still in the log
+    return new TargetTable(db, name, db.require(name));
+  }
+
+  static TargetTable absent(StagingSql db, String name) throws SqlFailure, InterruptedException {
+    return new TargetTable(db, name, null);
+  }
+
+  String name() {
+    return name;
+  }
+
+  /** Null if the write creates the table. */
+  TableDescription table() {
+    return table;
+  }
+
+  Partitions partitions() {
+    return new Partitions(db, table);
+  }
+
+  boolean hasHours() {
+    return partitions().areHours();
+  }
+
+  /** Whether its keys keep the first row, and not the last. */
+  boolean skipsKeys() {
+    return ServerTables.skipsKeys(ddl);
+  }
+
+  /** Whether a row is known to replace the one with its keys. */
+  boolean upserts() {
+    return !table.dedupKeys().isEmpty() && !ddl.isEmpty() && !skipsKeys();
+  }
+
+  /** What belongs to the table, and does not pass to another that takes its name. */
+  List<String> belongings(Views views) throws SqlFailure, InterruptedException {
+    List<String> found = new ArrayList<>();
+    if (db.release().mayHavePolicies()) {
+      found.add("its grants");
+    }
+    String clauses = ddl.substring(ddl.indexOf("\n)") + 1); // after the columns and their names
+    if (clauses.contains("IN VOLUME ")) {
+      found.add("its place on a volume");
+    }
+    if (clauses.contains("STORAGE POLICY")) {
+      found.add("its storage policy");
+    }
+    views
+        .live(name)
+        .ifPresentOrElse(
+            live -> live.forEach(view -> found.add("its live view '" + view + "'")),
+            () -> found.add("any live views"));
+    return found;
+  }
+
+  /** Whether another table is known to have the same definition. */
+  boolean isLike(String other) throws SqlFailure, InterruptedException {
+    return !ddl.isEmpty() && ddl(other).equals(ddl);
+  }
+
+  /** Throws if the table has another definition by now, or applies nothing. */
+  void requireSame() throws SqlFailure, InterruptedException {
+    requireApplied();
+    TableDescription now = db.find(name).orElse(null);
+    if (isAltered(now)) {
+      throw unchanged(ALTERED);
+    }
+  }
+
+  /** The table may have another name by now. */
+  boolean isAltered(TableDescription now) throws SqlFailure, InterruptedException {
+    return now == null
+        || now.id() != table.id()
+        || !now.columns().equals(table.columns())
+        || !now.dedupKeys().equals(table.dedupKeys())
+        || !now.ttl().equals(table.ttl())
+        || !ddl(now.name()).equals(ddl);
+  }
+
+  /** A suspended table would take a change, and apply it whenever it is resumed. */
+  void requireRunning() throws SqlFailure, InterruptedException {
+    if (!db.rows("SELECT 1 FROM wal_tables() WHERE suspended AND name = " + literal(name))
+        .isEmpty()) {
+      throw unchanged(ErrorCode.TABLE_SUSPENDED, "it is suspended, so first run " + resume(), null);
+    }
+  }
+
+  /** The table's log may hold an ALTER that was acknowledged, and that no query shows yet. */
+  private void requireApplied() throws SqlFailure, InterruptedException {
+    if (!db.awaitApplied(name)) {
+      throw unchanged(
+          "the server does not apply its write-ahead log, which may hold an ALTER TABLE. If it is"
+              + " suspended, run "
+              + resume());
+    }
+  }
+
+  private String resume() {
+    return statement("ALTER TABLE %s RESUME WAL", name);
+  }
+
+  private String ddl(String of) throws SqlFailure, InterruptedException {
+    return INCIDENTAL.matcher(ServerTables.definition(db.sql(), db.host(), of)).replaceAll("");
+  }
+
+  /** The error of a write that has failed before it touched the table. */
+  SfException unchanged(String why) {
+    return unchanged(ErrorCode.TABLE_MISMATCH, why, null);
+  }
+
+  SfException unchanged(ErrorCode code, String why, Throwable cause) {
+    String outcome = table == null ? "was not created" : "was not changed and keeps its rows";
+    return new SfException(
+        code, "table '%s' %s: %s. Run the write again.".formatted(name, outcome, why), cause);
+  }
+}

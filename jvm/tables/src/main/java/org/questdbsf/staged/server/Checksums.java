@@ -1,0 +1,83 @@
+package org.questdbsf.staged.server;
+
+import static org.questdbsf.metadata.Sql.identifier;
+
+import java.math.BigInteger;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+
+/**
+ * The number and a checksum of a table's rows, by hour or by day. A log does not say which times a
+ * transaction has changed, and a count misses an upsert and an UPDATE.
+ *
+ * @param columns the table as it was at first, so that a column which was added changes nothing
+ */
+public record Checksums(
+    TableDescription columns, TimeRanges times, ChronoUnit unit, Map<Instant, BigInteger> sums) {
+  /** A server hashes so many rows well within its time limit for a query. */
+  private static final long SLICE_ROWS = 1_000_000;
+
+  /** A sum of MD5 hashes leaves the bits above this one for the count. */
+  private static final int COUNT_SHIFT = 192;
+
+  /**
+   * Reads all rows of these times.
+   *
+   * @param unit HOURS or DAYS
+   */
+  public static Checksums of(
+      StagingSql db, TableDescription table, TimeRanges times, ChronoUnit unit)
+      throws SqlFailure, InterruptedException {
+    String query =
+        ("SELECT cast(timestamp_floor('%s', s.%s) AS long), count(),"
+                + " sum(cast(concat('0x', md5(concat(%s))) AS long256)) FROM %s s WHERE ")
+            .formatted(
+                unit == ChronoUnit.HOURS ? "h" : "d",
+                identifier(table.designated().orElseThrow()),
+                table.columns().entrySet().stream()
+                    .map(Checksums::asText)
+                    .collect(Collectors.joining(",',',")),
+                identifier(table.name()));
+    Map<Instant, BigInteger> sums = new HashMap<>();
+    for (TimeRanges slice : db.slices(table, times, db.count(table, times), SLICE_ROWS)) {
+      for (List<Object> row : db.slow(query + slice.sql(table))) {
+        BigInteger count = BigInteger.valueOf((Long) row.get(1)).shiftLeft(COUNT_SHIFT);
+        BigInteger hashes = new BigInteger(((String) row.get(2)).substring("0x".length()), 16);
+        sums.merge(TimeRanges.time((Long) row.get(0), table), count.add(hashes), BigInteger::add);
+      }
+    }
+    return new Checksums(table, times, unit, sums);
+  }
+
+  /** The length tells an empty text from a null. */
+  private static String asText(Map.Entry<String, String> column) {
+    String value = "s." + identifier(column.getKey());
+    return switch (column.getValue()) {
+      case "BINARY" -> "md5(" + value + ")";
+      case "VARCHAR", "STRING", "SYMBOL" -> "length(%1$s),':',%1$s".formatted(value);
+      case "TIMESTAMP", "TIMESTAMP_NS", "DATE" -> "cast(" + value + " AS long)";
+      default -> "cast(" + value + " AS varchar)";
+    };
+  }
+
+  /** Whether the table is known to have the same rows at some times. Reads these again. */
+  public boolean stillHold(StagingSql db, TimeRanges some) throws SqlFailure, InterruptedException {
+    if (!times.covers(some)) {
+      return false;
+    }
+    Map<Instant, BigInteger> before = new HashMap<>(sums);
+    before.keySet().removeIf(start -> !some.overlaps(unitAt(start)));
+    TimeRanges whole = TimeRanges.union(before.keySet().stream().map(this::unitAt).toList());
+    return before.equals(of(db, columns, whole.or(some).and(times), unit).sums);
+  }
+
+  private TimeRanges unitAt(Instant start) {
+    return TimeRanges.of(start, start.plus(1, unit));
+  }
+}

@@ -1,0 +1,191 @@
+package org.questdbsf.staged.server;
+
+import static org.questdbsf.metadata.Sql.literal;
+
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+
+/**
+ * The transactions of other writers between the last check of some times and the statement that
+ * changes them. No statement of a server can depend on its log, so these can only be judged
+ * afterwards, and the rows of a dropped partition are gone by then.
+ *
+ * <p>A log in parts has the first and the last time of each transaction, which settles the matter.
+ * The default log has neither, so the table's counts must speak for it: each transaction that was
+ * harmless has added or merged a row. That finds a lost row unless a larger transaction hides it,
+ * so it proves nothing, and the verdict says so.
+ */
+public final class LogWindow {
+  /** What the other writers' transactions may have met. */
+  public enum Verdict {
+    HARMLESS,
+    /** Nothing shows that they wrote to these times, but the log cannot prove it. */
+    UNPROVEN,
+    CONFLICT
+  }
+
+  /** Beside a feed, a few tries find a moment without a transaction. */
+  private static final int ATTEMPTS = 3;
+
+  /**
+   * A table's counts.
+   *
+   * @param first the counts include the transactions up to this one
+   * @param last they include none after this one
+   * @param merged the rows that keys have merged since the server started
+   */
+  public record Counts(long first, long last, long rows, long merged) {
+    /** Reads them, after the server has applied the log. */
+    public static Counts of(StagingSql db, TableDescription table)
+        throws SqlFailure, InterruptedException {
+      long first = db.logged(table.name());
+      for (int attempt = 1; ; attempt++) {
+        long rows = db.count(table, TimeRanges.all());
+        long merged =
+            table.dedupKeys().isEmpty()
+                ? 0
+                : db.number(
+                    "SELECT wal_dedup_row_count_since_start FROM tables() WHERE table_name = "
+                        + literal(table.name()));
+        long last = db.logged(table.name());
+        if (last == first || attempt == ATTEMPTS) {
+          return new Counts(first, last, rows, merged);
+        }
+        first = last;
+      }
+    }
+  }
+
+  /** One transaction; {@code times} is null if it has no rows, or if the log does not tell. */
+  private record Entry(long number, long writer, TimeRanges times) {}
+
+  private final StagingSql db;
+  private final TableDescription table;
+  private final Counts began;
+  private final Counts opened;
+
+  /**
+   * Opens the window.
+   *
+   * @param began the counts when the job began; what writers have done since was harmless
+   */
+  public LogWindow(StagingSql db, TableDescription table, Counts began)
+      throws SqlFailure, InterruptedException {
+    this.db = db;
+    this.table = table;
+    this.opened = Counts.of(db, table);
+    this.began = began == null ? opened : began;
+  }
+
+  /** The length of the log when the window was opened. */
+  public long opened() {
+    return opened.last;
+  }
+
+  /**
+   * Call it right after partitions were dropped.
+   *
+   * @param rows how many they had at the check
+   */
+  public Verdict afterRemoval(TimeRanges watched, long rows)
+      throws SqlFailure, InterruptedException {
+    long end = db.logged(table.name());
+    if (end - opened.last <= 1) {
+      return Verdict.HARMLESS;
+    }
+    Counts now = Counts.of(db, table);
+    List<Entry> span = entries(now.first);
+    List<Entry> window = span.stream().filter(entry -> entry.number <= end).toList();
+    if (window.size() <= 1) {
+      return Verdict.HARMLESS;
+    }
+    if (window.stream().anyMatch(entry -> entry.times != null)) {
+      List<Entry> rowless = window.stream().filter(entry -> entry.times == null).toList();
+      long drop = rowless.isEmpty() ? end : rowless.get(rowless.size() - 1).number;
+      boolean hit = window.stream().anyMatch(entry -> entry.number < drop && hits(entry, watched));
+      return hit || rowless.size() > 1 ? Verdict.CONFLICT : Verdict.HARMLESS;
+    }
+    long merged = now.merged - opened.merged;
+    long surplus = now.rows - (opened.rows - rows) + merged - (span.size() - 1);
+    return surplus < 0 || isNewMerge(merged) || (surplus > 0 && hasStranger(window, span))
+        ? Verdict.CONFLICT
+        : Verdict.UNPROVEN;
+  }
+
+  /**
+   * Call it right after an upsert, which removes another's row only by merging it.
+   *
+   * @param before how many rows these times had at the check
+   * @param sent how many the upsert has brought
+   */
+  public Verdict afterUpsert(TimeRanges times, long before, long sent)
+      throws SqlFailure, InterruptedException {
+    long end = db.logged(table.name());
+    if (end - opened.last <= 1) {
+      return Verdict.HARMLESS;
+    }
+    Counts now = Counts.of(db, table);
+    List<Entry> span = entries(now.first);
+    if (span.stream().filter(entry -> entry.number <= end).filter(mayHit(times)).count() <= 1) {
+      return Verdict.HARMLESS;
+    }
+    long merged = now.merged - opened.merged;
+    long ofOthers = merged - Math.max(before, sent - (db.count(table, times) - before));
+    if (now.rows - opened.rows + merged - sent < span.size() - 1 || isNewMerge(ofOthers)) {
+      return Verdict.CONFLICT;
+    }
+    return ofOthers > 0 ? Verdict.UNPROVEN : Verdict.HARMLESS;
+  }
+
+  private static boolean hits(Entry entry, TimeRanges times) {
+    return entry.times != null && times.overlaps(entry.times);
+  }
+
+  private static Predicate<Entry> mayHit(TimeRanges times) {
+    return entry -> entry.times == null || hits(entry, times);
+  }
+
+  /** Merged rows are harmless only if a feed has merged rows elsewhere during the whole job. */
+  private boolean isNewMerge(long merged) {
+    return merged > 0 && opened.merged == began.merged;
+  }
+
+  /** Whether a feed's rows may hide the transaction of a writer that has not been seen before. */
+  private boolean hasStranger(List<Entry> window, List<Entry> span)
+      throws SqlFailure, InterruptedException {
+    Set<Object> feeds =
+        db.slow("SELECT DISTINCT cast(walId AS long) FROM " + log(began.last, opened.last)).stream()
+            .map(row -> row.get(0))
+            .collect(Collectors.toSet());
+    return window.stream().filter(entry -> !feeds.contains(entry.writer)).count()
+            > 1 // this write is one
+        && span.stream().anyMatch(entry -> feeds.contains(entry.writer));
+  }
+
+  private List<Entry> entries(long last) throws SqlFailure, InterruptedException {
+    String query =
+        "SELECT sequencerTxn, cast(walId AS long), cast(minTimestamp AS long),"
+            + " cast(maxTimestamp AS long) FROM ";
+    return db.slow(query + log(opened.last, last)).stream()
+        .map(row -> new Entry((Long) row.get(0), (Long) row.get(1), times(row.get(2), row.get(3))))
+        .toList();
+  }
+
+  private static TimeRanges times(Object first, Object last) {
+    return first instanceof Long from && last instanceof Long to
+        ? TimeRanges.of(
+            Instant.EPOCH.plus(from, ChronoUnit.MICROS),
+            Instant.EPOCH.plus(to + 1, ChronoUnit.MICROS))
+        : null;
+  }
+
+  private String log(long after, long last) {
+    return StagingSql.writes(table.name(), after) + " AND sequencerTxn <= " + last;
+  }
+}

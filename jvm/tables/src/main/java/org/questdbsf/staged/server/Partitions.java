@@ -1,0 +1,179 @@
+package org.questdbsf.staged.server;
+
+import static org.questdbsf.staged.server.StagingSql.statement;
+
+import java.time.DayOfWeek;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.ReadOnlyPartitions;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+
+/**
+ * A table's partitions, which are in UTC. A server removes only whole partitions, and tests a
+ * condition only on their starts.
+ */
+public record Partitions(StagingSql db, TableDescription table) {
+  private static final int NAMED_BOUNDS = 2;
+
+  /** The partition of a time. */
+  public TimeRanges around(Instant time) {
+    if (table.partitionBy().equals("NONE")) {
+      return TimeRanges.all();
+    }
+    OffsetDateTime hour = time.atOffset(ZoneOffset.UTC).truncatedTo(ChronoUnit.HOURS);
+    OffsetDateTime day = hour.withHour(0);
+    ChronoUnit unit = ChronoUnit.valueOf(table.partitionBy() + "S");
+    OffsetDateTime start =
+        switch (unit) {
+          case HOURS -> hour;
+          case WEEKS -> day.with(DayOfWeek.MONDAY);
+          case MONTHS -> day.withDayOfMonth(1);
+          case YEARS -> day.withDayOfYear(1);
+          default -> day;
+        };
+    return TimeRanges.of(start.toInstant(), start.plus(1, unit).toInstant());
+  }
+
+  /** Whether the partitions are hours. Any others consist of whole days. */
+  public boolean areHours() {
+    return table.partitionBy().equals("HOUR");
+  }
+
+  /** The partitions that have rows. */
+  public TimeRanges filled() throws SqlFailure, InterruptedException {
+    return listed("numRows > 0");
+  }
+
+  /** The partitions for which the server acknowledges rows and then discards them. */
+  public TimeRanges readOnly() throws SqlFailure, InterruptedException {
+    return listed("readOnly");
+  }
+
+  /** The partitions that the table's TTL removes once it has a row of this time. */
+  public TimeRanges expired(Instant newest) throws SqlFailure, InterruptedException {
+    Instant now = Instant.EPOCH.plus(db.nowMicros(), ChronoUnit.MICROS);
+    TableDescription.Ttl ttl = table.retention();
+    Instant floor =
+        (newest.isBefore(now) ? newest : now)
+            .atOffset(ZoneOffset.UTC)
+            .minus(ttl.value(), ChronoUnit.valueOf(ttl.unit() + "S"))
+            .toInstant();
+    return floor.isAfter(Instant.EPOCH)
+        ? TimeRanges.of(null, around(floor).start())
+        : TimeRanges.none();
+  }
+
+  private TimeRanges listed(String condition) throws SqlFailure, InterruptedException {
+    String query = "SELECT name FROM %s WHERE NOT detached AND NOT attachable AND %s";
+    List<String> names =
+        db
+            .slow(query.formatted(StagingSql.call("table_partitions", table.name()), condition))
+            .stream()
+            .map(row -> (String) row.get(0))
+            .toList();
+    return TimeRanges.union(
+        ReadOnlyPartitions.of(names, table.partitionBy(), 0).ends().keySet().stream()
+            .map(start -> around(Instant.EPOCH.plus(start, ChronoUnit.MICROS)))
+            .toList());
+  }
+
+  /** The partitions that are partly within these times. */
+  public TimeRanges cutBy(TimeRanges times) {
+    return TimeRanges.union(cuttingBounds(times).stream().map(this::around).toList());
+  }
+
+  private List<Instant> cuttingBounds(TimeRanges times) {
+    return times.bounds().stream().filter(bound -> !around(bound).edges().contains(bound)).toList();
+  }
+
+  /**
+   * The partitions to remove for the rows of these times. A partition that a bound cuts is among
+   * them only if it has such rows.
+   *
+   * @param zone whose days or hours the dynamic mode has chosen as these times; else null
+   * @throws SfException SPARK_UNSUPPORTED if they have other rows too
+   */
+  public TimeRanges holding(TimeRanges times, ZoneId zone) throws SqlFailure, InterruptedException {
+    TimeRanges cut = cutBy(times);
+    if (cut.isEmpty()) {
+      return times;
+    }
+    db.requireApplied(table.name());
+    String inside = statement("%s s WHERE ", table.name()) + cut.and(times).sql(table);
+    TimeRanges taken =
+        TimeRanges.union(
+            db.spans(table, inside, areHours()).stream()
+                .map(span -> around(span.first()))
+                .toList());
+    TimeRanges others = taken.and(times.not());
+    long rows = others.isEmpty() ? 0 : db.count(table, others);
+    if (rows > 0) {
+      throw zone == null ? offEdges(times, taken, rows) : offDays(times, taken, rows, zone);
+    }
+    return times.and(cut.not()).or(taken);
+  }
+
+  private SfException offEdges(TimeRanges times, TimeRanges taken, long rows) {
+    String edges =
+        cuttingBounds(times).stream()
+            .filter(taken::contains)
+            .limit(NAMED_BOUNDS)
+            .map(
+                bound ->
+                    "The edges nearest to %s are %s and %s. "
+                        .formatted(
+                            bound, around(bound).edges().get(0), around(bound).edges().get(1)))
+            .collect(Collectors.joining());
+    TimeRanges fewer = times.and(taken.not());
+    String wider =
+        "To take the whole partitions, use %s.".formatted(times.or(taken).condition(table));
+    return refusal(
+        "Cannot remove the rows %s without %s others".formatted(times, rows),
+        edges
+            + (fewer.isEmpty()
+                ? ""
+                : "To leave those partitions out, use %s. ".formatted(fewer.condition(table)))
+            + wider,
+        times);
+  }
+
+  private SfException offDays(TimeRanges times, TimeRanges taken, long rows, ZoneId zone) {
+    boolean local =
+        times.bounds().stream().anyMatch(edge -> edge.getEpochSecond() % unitSeconds() != 0);
+    return refusal(
+        "Cannot overwrite partitions dynamically%s, which would remove %s rows of %s that get no new ones"
+            .formatted(
+                local ? " in the time zone " + zone : "", rows, areHours() ? "hours" : "days"),
+        "If you mean that, use overwrite(condition) with %s."
+            .formatted(times.or(taken).condition(table)),
+        times);
+  }
+
+  private long unitSeconds() {
+    return (areHours() ? ChronoUnit.HOURS : ChronoUnit.DAYS).getDuration().toSeconds();
+  }
+
+  private SfException refusal(String what, String advice, TimeRanges times) {
+    boolean wholeHours =
+        times.bounds().stream().allMatch(edge -> edge.equals(edge.truncatedTo(ChronoUnit.HOURS)));
+    return new SfException(
+        ErrorCode.SPARK_UNSUPPORTED,
+        ("%s: QuestDB removes only whole partitions, and table '%s' is partitioned by %s in UTC."
+                + " The table is unchanged. %s%s A table with dedup_keys can be replaced within any"
+                + " bounds, if the new rows have all keys of the old ones.")
+            .formatted(
+                what,
+                table.name(),
+                table.partitionBy(),
+                advice,
+                wholeHours ? " For local days, partition the table by hours." : ""));
+  }
+}

@@ -1,0 +1,55 @@
+package org.questdbsf.staged.server;
+
+import static org.questdbsf.metadata.Sql.identifier;
+import static org.questdbsf.staged.server.StagingSql.statement;
+
+import java.time.Instant;
+import java.util.List;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+
+/** The plain table that keeps the rows of a materialized view which DELETE takes from it. */
+record SavedHistory(StagingSql db, TableDescription view) {
+  String name() {
+    return view.name() + "_saved_history";
+  }
+
+  /**
+   * Adds the view's rows of these times, unless an earlier statement has saved them.
+   *
+   * @param baseStart the start of the base's first partition
+   * @return how many rows the view has in these times
+   */
+  long add(TimeRanges times, Instant baseStart) throws SqlFailure, InterruptedException {
+    long rows = db.count(view, times);
+    if (rows == 0) {
+      return 0;
+    }
+    String time = view.designated().orElseThrow();
+    db.repeatable(
+        statement(
+                "CREATE TABLE IF NOT EXISTS %s AS (SELECT * FROM %s WHERE false) TIMESTAMP(%s)",
+                name(), view.name(), time)
+            + " PARTITION BY %s WAL".formatted(view.partitionBy()));
+    TableDescription saved = db.require(name());
+    Instant oldest =
+        TimeRanges.time(
+            db.number(statement("SELECT cast(s.%s AS long) FROM %s s LIMIT 1", time, view.name())),
+            view);
+    // An earlier DELETE has cut this bucket, and has saved it while it was whole.
+    boolean isRest = db.count(saved, TimeRanges.of(oldest, baseStart)) > 0;
+    TimeRanges wanted = times.and(TimeRanges.of(isRest ? baseStart : oldest, null));
+    List<String> columns = view.columns().keySet().stream().map(Sql::identifier).toList();
+    String select = "SELECT s.%s FROM ".formatted(String.join(",s.", columns));
+    String where = " s WHERE " + wanted.sql(view);
+    db.slow(
+        "INSERT ATOMIC INTO %s (%s) ".formatted(identifier(name()), String.join(",", columns))
+            + (select + identifier(view.name()) + where)
+            + (db.count(saved, wanted) == 0
+                ? ""
+                : " EXCEPT " + select + identifier(name()) + where));
+    db.requireApplied(name());
+    return rows;
+  }
+}

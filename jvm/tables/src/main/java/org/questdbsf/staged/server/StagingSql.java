@@ -1,0 +1,286 @@
+package org.questdbsf.staged.server;
+
+import static org.questdbsf.metadata.Sql.identifier;
+import static org.questdbsf.metadata.Sql.literal;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.RecordedTypes;
+import org.questdbsf.metadata.ServerRelease;
+import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.TableCache;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.WalProgress;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.Retry;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+
+/**
+ * The SQL of a staged write, on its one host. Blocking and interruptible.
+ *
+ * @param timeoutMillis how long the server may apply nothing, or not answer; 0 for no limit
+ */
+public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis) {
+  /** How long a swap or a cleanup waits for the server. After that, the next write recovers. */
+  private static final long BRIEF_MILLIS = 10_000;
+
+  /** How long the answer to a statement that reads or copies rows may take. */
+  private static final int SLOW_MILLIS = 1_800_000;
+
+  private static final int ATTEMPTS = 5;
+
+  public static final long POLL_MILLIS = 250;
+
+  /** The first and the last time of the rows in one hour or day. */
+  public record Span(Instant first, Instant last) {}
+
+  /** Fills a statement with quoted names. */
+  public static String statement(String template, String... names) {
+    return template.formatted(Stream.of(names).map(Sql::identifier).toArray());
+  }
+
+  /** Returns these statements without a second try after a refusal or an outage. */
+  public StagingSql once() {
+    return new StagingSql(sql.with(Retry.NEVER), host, timeoutMillis);
+  }
+
+  /** Returns these statements with little patience for an outage. */
+  public StagingSql briefly() {
+    return new StagingSql(
+        sql.with(
+            Retry.within(timeoutMillis > 0 ? Math.min(timeoutMillis, BRIEF_MILLIS) : BRIEF_MILLIS)),
+        host,
+        timeoutMillis);
+  }
+
+  public List<List<Object>> rows(String query) throws SqlFailure, InterruptedException {
+    return sql.query(host, query).rows();
+  }
+
+  /** Runs a statement that reads or changes rows. A change is never repeated. */
+  public List<List<Object>> slow(String statement) throws SqlFailure, InterruptedException {
+    return sql.answeredWithin(SLOW_MILLIS).queryAside(host, statement).rows();
+  }
+
+  /** Runs a change that may run twice, again if its answer is lost. */
+  public void repeatable(String statement) throws SqlFailure, InterruptedException {
+    until(
+        () -> {
+          rows("SELECT 1"); // waits, because behind a proxy a restart looks like many lost answers
+          return false;
+        },
+        statement);
+  }
+
+  /** Runs a change. If its answer is lost, it runs again unless it has had its effect. */
+  public void until(SqlOverHttp.Statements<Boolean> done, String statement)
+      throws SqlFailure, InterruptedException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        rows(statement);
+        return;
+      } catch (SqlFailure e) {
+        if (!e.mayHaveRun() || attempt == ATTEMPTS) {
+          throw e;
+        }
+        if (done.run()) {
+          return;
+        }
+      }
+    }
+  }
+
+  /** Creates a table under a name that nobody else uses. */
+  public void create(String table, String statement) throws SqlFailure, InterruptedException {
+    until(() -> find(table).isPresent(), statement);
+  }
+
+  public void drop(String table) throws SqlFailure, InterruptedException {
+    repeatable(statement("DROP TABLE IF EXISTS %s", table));
+  }
+
+  /** Drops a table with its recorded types, and says whether it existed. */
+  public boolean discard(String table) throws SqlFailure, InterruptedException {
+    Optional<TableDescription> found = find(table);
+    if (found.isPresent()) {
+      drop(table);
+      if (found.get().besideRecord()) {
+        RecordedTypes.forget(server(), found.get());
+      }
+    }
+    return found.isPresent();
+  }
+
+  /** The server's release, as of the last lookup of a table. */
+  public ServerRelease release() {
+    return TableCache.of(sql, host).release();
+  }
+
+  /** The server's time. */
+  public long nowMicros() throws SqlFailure, InterruptedException {
+    return number("SELECT cast(now() AS long)");
+  }
+
+  /** The first value of a quick query; 0 if there is none. */
+  public long number(String query) throws SqlFailure, InterruptedException {
+    return rows(query).stream().mapToLong(row -> row.get(0) instanceof Long n ? n : 0).sum();
+  }
+
+  public Optional<TableDescription> find(String table) throws SqlFailure, InterruptedException {
+    return TableCache.of(sql, host).describe(table);
+  }
+
+  /** Describes a table, or throws TABLE_MISSING. */
+  public TableDescription require(String table) throws SqlFailure, InterruptedException {
+    return find(table)
+        .orElseThrow(
+            () ->
+                new SfException(
+                    ErrorCode.TABLE_MISSING,
+                    "table '%s' does not exist on %s. Create it, or run the write again if it was dropped meanwhile."
+                        .formatted(table, host)));
+  }
+
+  /** Waits for what a table's log holds now. Returns false if it is suspended, or is stuck. */
+  public boolean awaitApplied(String table) throws SqlFailure, InterruptedException {
+    return WalProgress.await(sql, host, table, timeoutMillis) == WalProgress.APPLIED;
+  }
+
+  /** As {@link #awaitApplied}, but throws TABLE_SUSPENDED. */
+  public void requireApplied(String table) throws SqlFailure, InterruptedException {
+    ServerTables.awaitApplied(sql, host, table, timeoutMillis);
+  }
+
+  /** The writers' transactions after one, for a FROM clause. A rename belongs to no writer. */
+  public static String writes(String table, long after) {
+    return call("wal_transactions", table) + " WHERE walId > 0 AND sequencerTxn > " + after;
+  }
+
+  /** The number of transactions in a table's log; -1 if it has none. */
+  public long logged(String table) throws SqlFailure, InterruptedException {
+    return WalProgress.logged(sql, host, table);
+  }
+
+  /** Counts rows, once the table's log is applied. */
+  public long count(TableDescription table, TimeRanges times)
+      throws SqlFailure, InterruptedException {
+    if (times.isEmpty()) {
+      return 0;
+    }
+    requireApplied(table.name());
+    return count(statement("%s WHERE ", table.name()) + times.sql(table));
+  }
+
+  /** The hours or the days that have rows, in a FROM clause that calls the table {@code s}. */
+  public List<Span> spans(TableDescription table, String from, boolean hours)
+      throws SqlFailure, InterruptedException {
+    String query =
+        "SELECT cast(min(%1$s) AS long), cast(max(%1$s) AS long), timestamp_floor('%2$s', %1$s) FROM %3$s"
+            .formatted(
+                "s." + identifier(table.designated().orElseThrow()), hours ? "h" : "d", from);
+    return slow(query).stream()
+        .map(
+            row ->
+                new Span(
+                    TimeRanges.time((Long) row.get(0), table),
+                    TimeRanges.time((Long) row.get(1), table)))
+        .toList();
+  }
+
+  /** The time of a row, counted from 0 among the rows of some times; empty if there are fewer. */
+  public Optional<Instant> timeOfRow(TableDescription table, TimeRanges times, long row)
+      throws SqlFailure, InterruptedException {
+    String query =
+        statement(
+            "SELECT cast(s.%s AS long) FROM %s s WHERE ",
+            table.designated().orElseThrow(), table.name());
+    return slow(query + times.sql(table) + " LIMIT " + row + "," + (row + 1)).stream()
+        .findAny()
+        .map(found -> TimeRanges.time((Long) found.get(0), table));
+  }
+
+  /** The time of a table's last row within some times. */
+  public Optional<Instant> newest(TableDescription table, TimeRanges times)
+      throws SqlFailure, InterruptedException {
+    String query =
+        statement(
+            "SELECT cast(s.%1$s AS long) FROM (SELECT %1$s FROM %2$s WHERE ",
+            table.designated().orElseThrow(), table.name());
+    List<Instant> edges = times.edges();
+    for (int i = edges.size() - 2; i >= 0; i -= 2) { // a server scans all rows for an OR
+      String range = TimeRanges.of(edges.get(i), edges.get(i + 1)).sql(table);
+      for (List<Object> row : slow(query + range + " LIMIT -1) s")) {
+        return Optional.of(TimeRanges.time((Long) row.get(0), table));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Cuts times, which have so many rows, into parts of about {@code step} rows. Rows with one time
+   * stay together.
+   */
+  public List<TimeRanges> slices(TableDescription table, TimeRanges times, long rows, long step)
+      throws SqlFailure, InterruptedException {
+    List<Instant> cuts = new ArrayList<>();
+    for (long row = step; row < rows; row += step) {
+      timeOfRow(table, times, row).ifPresent(cuts::add);
+    }
+    return times.cutAt(cuts.stream().sorted().toList());
+  }
+
+  public long count(String from) throws SqlFailure, InterruptedException {
+    return slow("SELECT count() FROM " + from).stream().mapToLong(row -> (Long) row.get(0)).sum();
+  }
+
+  /** An insert goes on when its client is gone, and commits just after it leaves this list. */
+  public void awaitInsertsFrom(String staging) throws SqlFailure, InterruptedException {
+    String running =
+        "SELECT query_id FROM query_activity() WHERE starts_with(query, 'INSERT') AND strpos(query, %s) > 0"
+            .formatted(literal(staging));
+    for (int quiet = 0; quiet < ATTEMPTS; quiet = rows(running).isEmpty() ? quiet + 1 : 0) {
+      Thread.sleep(POLL_MILLIS);
+    }
+  }
+
+  /** The partitions in a table's directory that no query sees, and that a drop would delete. */
+  public List<Object> detached(String table) throws SqlFailure, InterruptedException {
+    return slow(
+            "SELECT name FROM " + call("table_partitions", table) + " WHERE detached OR attachable")
+        .stream()
+        .map(row -> row.get(0))
+        .toList();
+  }
+
+  /** A function of a table, under a new alias: a cached plan would stay with an earlier table. */
+  public static String call(String function, String table) {
+    return "%s(%s) t%x".formatted(function, literal(table), ThreadLocalRandom.current().nextLong());
+  }
+
+  public long millis() {
+    return TimeUnit.NANOSECONDS.toMillis(sql.context().clock().nanoTime());
+  }
+
+  public ServerTables server() {
+    return new ServerTables(sql, List.of(host));
+  }
+
+  public static ErrorCode code(SqlFailure e) {
+    return e.httpStatus() == 0 ? ErrorCode.CONNECT_FAILED : ErrorCode.TABLE_MISMATCH;
+  }
+
+  public static void keepInterrupt(Exception e) {
+    if (e instanceof InterruptedException) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

@@ -1,0 +1,140 @@
+package org.questdbsf.staged;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.fixture.SqlGateway;
+import org.questdbsf.staged.server.TimeRanges;
+
+/** A write fails for what it may have undone, and for nothing else. */
+class ConflictsTest extends WithDays {
+  private static final Map<String, String> OTHERS =
+      Map.of(
+          "late row", "INSERT INTO {} VALUES ('2026-01-12T12:34', 'z', 1000, '')",
+          "late upsert", "INSERT INTO {} VALUES ('2026-01-12T12:00', 'a', 1, 'new')",
+          "update", "UPDATE {} SET note = '' WHERE ts = '2026-01-12T12:00'",
+          "feed",
+              "INSERT INTO {} VALUES ('2026-01-14T23:30', 'a', 400, ''), ('2026-01-15', 'a', 600,"
+                  + " '')");
+
+  /** Replaces the third day with rows that were computed from it. */
+  private void repair(String key) throws InterruptedException {
+    StagedWrite write = prepared(new Replaced.Times(THIRD));
+    write.readsTable(TimeRanges.all(), Map.of());
+    commit(write, "2026-01-12", 24, key, 2);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "late row, b, SELECT _staged_row, keeps its rows, 1120",
+    "late upsert, a, SELECT _staged_row, keeps its rows, 120",
+    "update, b, SELECT _staged_row, keeps its rows, 120",
+    "late row, b, false begun, keeps its rows, 1120",
+    "late row, b, true begun, keeps its rows, 1120",
+    "late row, b, DROP PARTITION WHERE, may have been removed, 144",
+    "late upsert, b, DROP PARTITION WHERE, may have been removed, 144",
+    "late upsert, a, INSERT ATOMIC, may have been removed, 144",
+    "update, a, INSERT ATOMIC, may have been removed, 144"
+  })
+  void aChangeOfWhatWasReadFailsTheWrite(
+      String other, String key, String moment, String error, long sum) {
+    create(KEYS);
+    onceBefore(moment, () -> sql(OTHERS.get(other)));
+    assertRefused(error, () -> repair(key));
+    assertSum(sum);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "feed, b, SELECT _staged_row, false",
+    "feed, b, DROP PARTITION WHERE, true",
+    "feed, a, INSERT ATOMIC, false",
+    "late row, a, INSERT ATOMIC, false",
+    "late row, b, INSERT ATOMIC, false"
+  })
+  void aRowThatStaysFailsNothing(String other, String key, String moment, boolean unproven)
+      throws Exception {
+    create(KEYS);
+    onceBefore(moment, () -> sql(OTHERS.get(other)));
+    repair(key);
+    assertSum(1144);
+    assertEquals(unproven ? 1 : 0, warnings.size(), warnings::toString);
+  }
+
+  @Test
+  void aReadOfOtherTimesConflictsWithNothing() throws Exception {
+    create("");
+    StagedWrite write = prepared(new Replaced.Times(THIRD));
+    write.readsTable(times(null, "2026-01-12T00:00:00Z"), Map.of());
+    sql(OTHERS.get("late row"));
+    commit(write, "2026-01-12", 24, "a", 2);
+    assertSum(144);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {DROP, INSERT})
+  void aStatementThatWasTurnedAwayIsSentAgain(String words) throws Exception {
+    create("");
+    AtomicInteger refusals = new AtomicInteger(2);
+    gateway.rule =
+        statement ->
+            statement.contains(words) && refusals.getAndDecrement() > 0
+                ? SqlGateway.Answer.error(400, "Resource Group admission queue is full")
+                : null;
+    replaceThird("a");
+    assertSum(144);
+  }
+
+  @Test
+  void aSuspendedTableGetsNoRemoval() {
+    create("");
+    server.sql("ALTER TABLE " + table + " SUSPEND WAL");
+    assertRefused("RESUME WAL", () -> prepared(new Replaced.Times(THIRD)).delete(true));
+    sql("ALTER TABLE {} RESUME WAL");
+    assertSum(120);
+  }
+
+  @Test
+  void aDeleteNeedsNoGrantToCreateTables() throws Exception {
+    create("");
+    gateway.answer("CREATE TABLE", SqlGateway.Answer.error(400, "Access denied"));
+    prepared(new Replaced.Times(THIRD)).delete(true);
+    assertSum(96);
+  }
+
+  /** The statement arrives after the retry, which has taken its sender for dead. */
+  @ParameterizedTest
+  @CsvSource({"DROP PARTITION WHERE, b", "INSERT ATOMIC, a"})
+  void aStalledWriteUndoesNothing(String step, String key) throws Exception {
+    create(KEYS);
+    CountDownLatch stalled = new CountDownLatch(1);
+    CountDownLatch awake = new CountDownLatch(1);
+    gateway.rule =
+        statement -> {
+          if (statement.contains(step) || stalled.getCount() == 0) {
+            stalled.countDown();
+            awake.await();
+          }
+          return null;
+        };
+    FutureTask<Void> first =
+        new FutureTask<>(
+            () -> assertRefused("another has taken over", () -> replaceThird(key)), null);
+    new Thread(first).start();
+    stalled.await();
+    // It removes nothing of the first write's, whose rows the server could therefore still read.
+    StagedWrite retry = prepared(new Replaced.None(), "127.0.0.1:" + server.port());
+    retry.close();
+    sql("UPDATE {} SET v = 3 WHERE ts IN '2026-01-12'");
+    awake.countDown();
+    first.get();
+    assertEquals(168L, value("SELECT sum(v) FROM {}"));
+  }
+}

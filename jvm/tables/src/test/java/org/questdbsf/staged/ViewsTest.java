@@ -1,0 +1,105 @@
+package org.questdbsf.staged;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.Database.assertTrueEventually;
+
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.questdbsf.fixture.SqlGateway;
+import org.questdbsf.staged.server.TimeRanges;
+
+/** A materialized view follows its table, unless that would erase its history. */
+class ViewsTest extends WithDays {
+  private void createView(String suffix, String base, String bucket) throws InterruptedException {
+    sql(
+        "CREATE MATERIALIZED VIEW {}%s AS (SELECT ts, sum(v) v FROM {}%s SAMPLE BY %s) PARTITION BY YEAR"
+            .formatted(suffix, base, bucket));
+    assertTrueEventually(
+        () -> Objects.equals(sumOf(suffix), value("SELECT sum(v) FROM {}")), "the view is filled");
+  }
+
+  private Object sumOf(String suffix) {
+    return value("SELECT sum(v) FROM {}" + suffix);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"a, 1h", "b, 1h", "b, 1M", "b, 1d ALIGN TO CALENDAR TIME ZONE 'America/New_York'"})
+  void aViewWithoutHistoryIsRightWhenTheWriteEnds(String key, String bucket) throws Exception {
+    create(KEYS);
+    sql("ALTER TABLE {} SET TTL 90 DAYS");
+    createView("_v", "", bucket);
+    createView("_w", "_v", "1y");
+    replaceThird(key);
+    assertEquals(List.of(144L, 144L, List.of()), List.of(sumOf("_v"), sumOf("_w"), warnings));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "1h|SET TTL 3 DAYS",
+        "1M|SET TTL 3 DAYS",
+        "1d|DROP PARTITION LIST '2026-01-11'",
+        "1M|DROP PARTITION LIST '2026-01-11'"
+      })
+  void historyStaysAndIsNamed(String bucket, String loss) throws Exception {
+    create("");
+    createView("_v", "", bucket);
+    sql("ALTER TABLE {} " + loss);
+    assertTrueEventually(
+        () ->
+            loss.contains("TTL")
+                || "invalid"
+                    .equals(
+                        value(
+                            "SELECT view_status FROM materialized_views() WHERE view_name ="
+                                + " '{}_v'")),
+        "the server has noticed");
+    replaceThird("a");
+    assertFalse(wasSent("REFRESH"));
+    assertEquals(120L, sumOf("_v"));
+    assertWarned("'{}_v' may be invalid");
+  }
+
+  @Test
+  void anInvalidViewWithoutHistoryIsRevived() throws Exception {
+    create("");
+    createView("_v", "", "1h");
+    sql("UPDATE {} SET v = 0 WHERE ts IN '2026-01-10'");
+    replaceThird("a");
+    assertEquals(120L, sumOf("_v"));
+    assertTrue(wasSent("REFRESH") && warnings.isEmpty());
+  }
+
+  @Test
+  void eachRetentionAddsToOneTableOfSavedRows() throws Exception {
+    create("");
+    createView("_v", "", "1h");
+    createView("_m", "", "1M");
+    for (String end : List.of("2026-01-11", "2026-01-11", "2026-01-13")) {
+      prepared(new Replaced.Times(times(null, end + "T00:00:00Z"))).delete(true);
+    }
+    assertEquals(List.of(48L, 72L), List.of(sumOf("_v"), sumOf("_v_saved_history")));
+    assertEquals(List.of(48L, 120L), List.of(sumOf("_m"), sumOf("_m_saved_history")));
+    assertWarned("SET TTL");
+    prepared(new Replaced.Times(TimeRanges.all())).delete(false);
+    assertEquals(
+        List.of(0L, 72L), List.of(value("SELECT count() FROM {}_v"), sumOf("_v_saved_history")));
+  }
+
+  @Test
+  void rowsThatCannotBeSavedStayInTheView() throws Exception {
+    create("");
+    createView("_v", "", "1h");
+    gateway.answer("_saved_history", SqlGateway.Answer.error(400, "Access denied"));
+    prepared(new Replaced.Times(times(null, "2026-01-11T00:00:00Z"))).delete(true);
+    assertSum(96);
+    assertEquals(120L, sumOf("_v"));
+    assertWarned("could not be saved");
+  }
+}

@@ -1,0 +1,132 @@
+package org.questdbsf.staged;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
+import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.SfException;
+import org.questdbsf.fixture.SqlGateway;
+import org.questdbsf.fixture.WithTestServer;
+import org.questdbsf.staged.server.TimeRanges;
+
+/**
+ * A table of five days from 10 January 2026, with the value 1 in each hour. SQL fills the staging
+ * tables in place of tasks.
+ */
+@Timeout(120)
+abstract class WithDays extends WithTestServer {
+  static final String KEYS = "DEDUP UPSERT KEYS(ts, k)";
+  static final TimeRanges THIRD = times("2026-01-12T00:00:00Z", "2026-01-13T00:00:00Z");
+  static final String DROP = "DROP PARTITION WHERE";
+  static final String INSERT = "INSERT ATOMIC";
+
+  final SqlGateway gateway = new SqlGateway();
+  final List<String> warnings = new CopyOnWriteArrayList<>();
+
+  @AfterEach
+  void closeGateway() {
+    gateway.close();
+  }
+
+  static TimeRanges times(String start, String end) {
+    return TimeRanges.of(start == null ? null : Instant.parse(start), Instant.parse(end));
+  }
+
+  /** Runs a statement, in which {} is the table. */
+  void sql(String statement) {
+    server.sql(statement.replace("{}", table));
+    server.awaitApplied(table);
+  }
+
+  Object value(String query) {
+    return queryApplied(query.replace("{}", table)).get(0)[0];
+  }
+
+  void create(String clauses) {
+    sql(
+        "CREATE TABLE {} (ts TIMESTAMP, k SYMBOL, v LONG, note VARCHAR) TIMESTAMP(ts) PARTITION BY"
+            + " DAY WAL "
+            + clauses);
+    sql(
+        "INSERT INTO {} SELECT timestamp_sequence('2026-01-10', 3600000000L), 'a', 1, 'old' FROM"
+            + " long_sequence(120)");
+  }
+
+  StagedWrite prepared(Replaced replaced) throws InterruptedException {
+    return prepared(replaced, gateway.endpoint().toString());
+  }
+
+  StagedWrite prepared(Replaced replaced, String addr) throws InterruptedException {
+    StagedWrite write =
+        new StagedWrite(
+            SenderConfig.parse("ws::addr=" + addr + ";").connectSettings(),
+            table,
+            replaced,
+            60_000);
+    write.warnThrough(warnings::add);
+    write.prepare();
+    return write;
+  }
+
+  /** Commits a row with this key and value, and without a note, for each of some hours. */
+  void commit(StagedWrite write, String first, int hours, String key, int value)
+      throws InterruptedException {
+    try {
+      write.numbering(List.of("k", "v"), false);
+      write.open();
+      server.sql(
+          "INSERT INTO %s (ts, k, v, _staged_row) SELECT timestamp_sequence('%s', 3600000000L), '%s', %s, x FROM long_sequence(%s)"
+              .formatted(write.staging(), first, key, value, hours));
+      write.commit(new Committed(List.of(0L), hours, 0, false, false));
+    } finally {
+      write.close();
+    }
+  }
+
+  /** Gives each hour of the third day the value 2. */
+  void replaceThird(String key) throws InterruptedException {
+    commit(prepared(new Replaced.Times(THIRD)), "2026-01-12", 24, key, 2);
+  }
+
+  /** Runs steps just before the next statement with these words reaches the server. */
+  void onceBefore(String words, Executable steps) {
+    AtomicBoolean done = new AtomicBoolean();
+    gateway.rule =
+        statement -> {
+          if (statement.contains(words) && !done.getAndSet(true)) {
+            assertDoesNotThrow(steps);
+          }
+          return null;
+        };
+  }
+
+  boolean wasSent(String words) {
+    return gateway.statements.stream().anyMatch(statement -> statement.contains(words));
+  }
+
+  void assertSum(long sum) {
+    assertEquals(sum, value("SELECT sum(v) FROM {}"));
+    assertEquals(
+        0L, value("SELECT count() FROM tables() WHERE starts_with(table_name, '{}_staging')"));
+  }
+
+  void assertWarned(String words) {
+    assertTrue(
+        warnings.stream().anyMatch(text -> text.contains(words.replace("{}", table))),
+        warnings::toString);
+  }
+
+  static void assertRefused(String words, Executable write) {
+    String message = assertThrows(SfException.class, write).getMessage();
+    assertTrue(message.contains(words), message);
+  }
+}
