@@ -49,6 +49,7 @@ class PackageRulesTest {
                   "Instant.now()",
                   "Date.<init>()",
                   "System.nanoTime()",
+                  "Thread.sleep(long)",
                   "System.currentTimeMillis()")),
           Map.entry(
               "constants",

@@ -125,7 +125,7 @@ class PackagesTest {
   }
 
   @Test
-  @DisplayName("Only runtime reads the system clock")
+  @DisplayName("Only runtime reads the system clock, or sleeps")
   void clock() {
     RULES.clock();
   }

@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.metadata.Sql;
@@ -17,6 +16,7 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.Wait;
 
 /**
  * Restores the dedup keys of a table that was dropped and that the server recreated from in-flight
@@ -37,7 +37,7 @@ final class DedupKeyRepair {
   /** A lane that has itself seen an evicted table {@linkplain #recall recalls} it. */
   private static final int MOST_TABLES = 256;
 
-  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long TIMEOUT_MILLIS = 10_000;
   private static final long POLL_MILLIS = 20;
 
   private final SqlOverHttp sql;
@@ -115,8 +115,8 @@ final class DedupKeyRepair {
     TableDescription current = found;
     String statement = null;
     try {
-      long end = clock.nanoTime() + TIMEOUT_NANOS;
-      while (clock.nanoTime() - end < 0) {
+      Wait wait = Wait.every(clock, POLL_MILLIS).atMost(TIMEOUT_MILLIS);
+      while (!wait.isOver()) {
         Set<String> keys = requestedKeys(spec, current);
         if (!keys.isEmpty() && TableCompatibility.sameNames(keys, current.dedupKeys())) {
           return current;
@@ -125,7 +125,7 @@ final class DedupKeyRepair {
           statement = statement(current.name(), keys);
           sql.query(endpoint, statement);
         }
-        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+        wait.pause();
         Optional<TableDescription> next = TableCache.of(sql, endpoint).describe(spec.table());
         if (next.isEmpty() || !next.get().identity().equals(found.identity())) {
           throw denied(false, endpoint, spec, "it was dropped again", null);

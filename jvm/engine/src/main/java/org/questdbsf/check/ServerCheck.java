@@ -17,23 +17,15 @@ import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Credentials;
 import org.questdbsf.net.Endpoint;
-import org.questdbsf.net.PortProbe;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.sql.SqlResult;
-import org.questdbsf.net.ws.ConnectionEvents;
-import org.questdbsf.net.ws.QwpConnection;
-import org.questdbsf.net.ws.SchemeProbe;
-import org.questdbsf.runtime.EngineContext;
 
 /**
- * Checks the servers of a connect string and a table: connects and logs in as a sender does, sends
- * no frame, and changes nothing. The timeout is five seconds per server. Not thread-safe.
+ * Checks the servers of a connect string and a table: probes each server, and changes nothing. The
+ * timeout is five seconds per server. Not thread-safe.
  */
 public final class ServerCheck {
-  private static final long ATTEMPT_MILLIS = 5000;
-  private static final long CLOSE_MILLIS = 100;
-
   private final ConnectSettings settings;
   private final SqlOverHttp sql;
   private final CheckReport report;
@@ -41,7 +33,7 @@ public final class ServerCheck {
 
   /** Creates a check without contacting any server. */
   public ServerCheck(SenderConfig config, CheckReport report) {
-    this.settings = config.connectSettings().within(ATTEMPT_MILLIS);
+    this.settings = config.connectSettings().within(ServerProbe.MILLIS);
     this.sql = new SqlOverHttp(settings);
     this.report = report;
     boolean anonymous = settings.credentials() == Credentials.NONE;
@@ -67,23 +59,21 @@ public final class ServerCheck {
   /** Tries to connect and reports the outcome. Returns whether an HTTP server responded. */
   private boolean connect(Endpoint endpoint) throws InterruptedException {
     String about = "server " + endpoint;
-    try (QwpConnection connection =
-        QwpConnection.open(endpoint, settings, ConnectionEvents.IGNORED)) {
-      connection.close(CLOSE_MILLIS);
-      report.ok(about, "speaks QWP" + details(connection));
+    ServerProbe probe = new ServerProbe(settings);
+    try {
+      report.ok(about, "speaks QWP" + details(probe.greet(endpoint, 1)));
       report.ok(about, login);
       describeTls(about);
       return true;
-    } catch (ConnectFailure e) {
-      ConnectFailure failure = PortProbe.explain(e, settings, EngineContext.shared().clock());
-      report.error(about, failure.getMessage(), advice(failure));
+    } catch (ConnectFailure failure) {
+      report.error(about, failure.getMessage(), advice(failure, probe));
       return failure.httpStatus() != 0 && !failure.isOfProxy();
     }
   }
 
-  private static String details(QwpConnection connection) {
-    String role = connection.role().isEmpty() ? "" : ", role " + connection.role();
-    int cap = connection.maxBatchBytes();
+  private static String details(ServerProbe.Greeting server) {
+    String role = server.role().isEmpty() ? "" : ", role " + server.role();
+    int cap = server.maxBatchBytes();
     return role + (cap == 0 ? "" : ", accepts messages of up to " + cap + " bytes");
   }
 
@@ -105,17 +95,18 @@ public final class ServerCheck {
     }
   }
 
-  private String advice(ConnectFailure failure) throws InterruptedException {
+  private String advice(ConnectFailure failure, ServerProbe probe) throws InterruptedException {
     return switch (failure.kind()) {
       case AUTH -> "set username and password, or token, in the connect string";
       case ROLE_TOPOLOGY, ROLE_TRANSIENT -> "add the primary to addr";
       case VERSION, DURABLE_NOT_GRANTED -> "use another server, or remove the setting";
       case WRONG_PORT -> "use the port of the web console";
-      case TRANSPORT, MISCONFIGURED -> transportAdvice(failure);
+      case TRANSPORT, MISCONFIGURED -> transportAdvice(failure, probe);
     };
   }
 
-  private String transportAdvice(ConnectFailure failure) throws InterruptedException {
+  private String transportAdvice(ConnectFailure failure, ServerProbe probe)
+      throws InterruptedException {
     if (failure.httpStatus() == 404 && !failure.isOfProxy()) {
       return "use a QuestDB that speaks QWP, and the port of its web console";
     }
@@ -126,8 +117,7 @@ public final class ServerCheck {
     if (failure.isOfProxy() || failure.httpStatus() != 0) {
       return "for what a proxy needs, see `questdb-sf manual cloud`";
     }
-    if ((settings.tls() || failure.hungUp())
-        && SchemeProbe.speaksOther(failure.endpoint(), settings)) {
+    if (probe.speaksOtherScheme(failure, 1)) {
       return settings.tls()
           ? "this port answers without TLS; use ws:: instead of wss::, or the port that has TLS"
           : "this port speaks TLS; use wss:: (tls=on)";

@@ -1,6 +1,7 @@
 /**
- * Server requests for {@code questdb-sf check} that send no frames. {@link
- * org.questdbsf.check.ServerCheck} checks servers and tables and fills a {@link
+ * Server requests that send no frames. {@link org.questdbsf.check.ServerProbe} finds out whether a
+ * sender could connect, and why not. For {@code questdb-sf check}, {@link
+ * org.questdbsf.check.ServerCheck} also checks tables, and fills a {@link
  * org.questdbsf.check.CheckReport}; {@link org.questdbsf.command.CheckCommand} is the program that
  * the Python package starts.
  *

@@ -268,7 +268,7 @@ public final class DrainCommand {
         SenderState state = drainer.delivery().state();
         progress.println(count() + "; " + describe(state));
       }
-      Thread.sleep(POLL_MILLIS);
+      context.clock().sleep(POLL_MILLIS);
     }
   }
 

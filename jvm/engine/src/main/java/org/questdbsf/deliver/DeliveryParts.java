@@ -3,7 +3,6 @@ package org.questdbsf.deliver;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.questdbsf.Stable;
@@ -24,6 +23,7 @@ import org.questdbsf.replay.ReplayPlan;
 import org.questdbsf.replay.SymbolEpochs;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
+import org.questdbsf.runtime.Wait;
 import org.questdbsf.slot.dir.Slot;
 import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.slot.log.SegmentKeeper;
@@ -267,17 +267,14 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
     if (sfDir == null) {
       return null;
     }
-    long start = context.clock().nanoTime();
-    for (long pause = 1; ; pause = Math.min(2 * pause, FULL_RETRY_MILLIS)) {
+    for (Wait wait = Wait.doubling(context.clock(), 1, FULL_RETRY_MILLIS); ; wait.pause()) {
       try {
         return openSlot(sfDir);
       } catch (SfException e) {
-        long waited = TimeUnit.NANOSECONDS.toMillis(context.clock().nanoTime() - start);
-        if (e.code() != ErrorCode.DISK_FULL || waited >= config.appendDeadlineMillis()) {
+        if (e.code() != ErrorCode.DISK_FULL || wait.millis() >= config.appendDeadlineMillis()) {
           throw e;
         }
       }
-      Thread.sleep(pause);
     }
   }
 

@@ -15,6 +15,7 @@ import org.questdbsf.metadata.UnionQuery.Row;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.runtime.Clock;
 import org.slf4j.Logger;
 
 /**
@@ -121,7 +122,7 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
   /** Null if the record has changes in its log. */
   private List<Row> readIfApplied(TableDescription table, String question)
       throws SqlFailure, InterruptedException {
-    long began = sql.context().clock().nanoTime();
+    long began = clock().nanoTime();
     Map<String, List<Row>> answers = UnionQuery.run(sql, host, List.of(BEHIND, question), false);
     if (!answers.get(BEHIND).isEmpty()) {
       return null;
@@ -232,9 +233,13 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
         if (lasts || e.isStatementError() && !missing || attempt == ATTEMPTS) {
           throw e;
         }
-        Thread.sleep((attempt - 1) * PAUSE_MILLIS);
+        clock().sleep((attempt - 1) * PAUSE_MILLIS);
       }
     }
+  }
+
+  Clock clock() {
+    return sql.context().clock();
   }
 
   /** Removes all rows of a table. Its partition stays if another table with its id has it. */

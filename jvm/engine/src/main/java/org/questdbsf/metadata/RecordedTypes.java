@@ -14,6 +14,7 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.runtime.Wait;
 import org.slf4j.Logger;
 
 /**
@@ -36,6 +37,8 @@ public final class RecordedTypes {
 
   /** How long a write waits to see whether a column that it lacks is in the table's log. */
   private static final long SETTLE_MILLIS = 500;
+
+  private static final int SETTLE_LOOKS = 5;
 
   /**
    * A column that a write creates.
@@ -111,8 +114,9 @@ public final class RecordedTypes {
             + Sql.literal(view.name());
     List<List<Object>> found = entries.rows(definition);
     // A server leaves a view out while it creates the file of its state.
-    for (long pause = SETTLE_MILLIS / 16; found.isEmpty() && pause <= SETTLE_MILLIS; pause *= 2) {
-      Thread.sleep(pause);
+    Wait wait = Wait.doubling(entries.clock(), SETTLE_MILLIS / 16, SETTLE_MILLIS);
+    for (int look = 0; found.isEmpty() && look < SETTLE_LOOKS; look++) {
+      wait.pause();
       found = entries.rows(definition);
     }
     if (found.isEmpty()) {

@@ -175,7 +175,9 @@ final class TableLookup {
         pause = pause();
         aside = !mustList() && lacking(own()).allMatch(Question::isSlow);
       }
-      TimeUnit.NANOSECONDS.sleep(pause);
+      if (pause > 0) {
+        clock.sleep(TimeUnit.NANOSECONDS.toMillis(pause - 1) + 1);
+      }
       if (aside) {
         sql.inTurnAside(host, () -> ask(planAside()));
       } else {

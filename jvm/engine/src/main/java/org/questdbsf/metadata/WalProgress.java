@@ -61,7 +61,7 @@ public enum WalProgress {
       if (Boolean.TRUE.equals(wal.value(0, "suspended"))) {
         return SUSPENDED;
       }
-      Thread.sleep(Math.min(pause, PAUSE_MILLIS));
+      clock.sleep(Math.min(pause, PAUSE_MILLIS));
       long took = TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - asked);
       idle = inAll || now == applied ? idle + Math.min(took, 1000) : 0; // an outage is not a stall
       applied = now;

@@ -5,6 +5,8 @@ import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.Wait;
 import org.slf4j.Logger;
 
 /**
@@ -43,7 +45,7 @@ public record Retry(long millis, long firstPause, long longestPause, Runnable ca
   public <T> T rounds(Server server, Round<T> attempts)
       throws ConnectFailure, InterruptedException {
     Backoff backoff = backoff();
-    long start = server.clock.nanoTime();
+    Wait wait = Wait.every(server.clock, 0).atMost(millis);
     for (long nextLog = 0; ; ) {
       cancellation.run();
       HostRound round = new HostRound();
@@ -51,8 +53,8 @@ public record Retry(long millis, long firstPause, long longestPause, Runnable ca
       if (result.isPresent()) {
         return result.get();
       }
-      long waited = TimeUnit.NANOSECONDS.toMillis(server.clock.nanoTime() - start);
-      long left = millis == 0 ? Long.MAX_VALUE : millis - waited;
+      long waited = wait.millis();
+      long left = wait.millisLeft();
       if (left <= 0 || !round.mayPass()) {
         throw round.asOne();
       }
@@ -60,7 +62,7 @@ public record Retry(long millis, long firstPause, long longestPause, Runnable ca
         nextLog = waited + TimeUnit.MINUTES.toMillis(1);
         LOG.warn("Waiting for QuestDB, {} s so far: {}", waited / 1000, round.describe());
       }
-      pause(Math.min(left, backoff.nextSleepMillis()));
+      pause(server.clock, Math.min(left, backoff.nextSleepMillis()));
     }
   }
 
@@ -70,10 +72,10 @@ public record Retry(long millis, long firstPause, long longestPause, Runnable ca
   }
 
   /** Sleeps, unless it is cancelled. */
-  public void pause(long pauseMillis) throws InterruptedException {
+  public void pause(Clock clock, long pauseMillis) throws InterruptedException {
     for (long left = pauseMillis; left > 0; left -= POLL_MILLIS) {
       cancellation.run();
-      Thread.sleep(Math.min(left, POLL_MILLIS));
+      clock.sleep(Math.min(left, POLL_MILLIS));
     }
   }
 }

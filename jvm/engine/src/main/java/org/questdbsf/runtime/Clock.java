@@ -37,4 +37,9 @@ public interface Clock {
 
   /** Wall-clock time at the best available precision. */
   Instant now();
+
+  /** Lets real time pass. A loop that polls uses {@link Wait}. */
+  default void sleep(long millis) throws InterruptedException {
+    Thread.sleep(millis);
+  }
 }

@@ -2,7 +2,8 @@
  * Process-wide state. {@link org.questdbsf.runtime.EngineContext} owns it: the {@link
  * org.questdbsf.runtime.Clock}, the disk, {@link org.questdbsf.runtime.WarnOnce}, and whatever
  * higher packages declare as {@link org.questdbsf.runtime.PerContext}: threads, event loops,
- * registries by server. Only this package reads the system clock or has mutable static state.
+ * registries by server. Only this package reads the system clock, sleeps or has mutable static
+ * state. Code that must poll uses {@link org.questdbsf.runtime.Wait}.
  *
  * <p>{@link org.questdbsf.runtime.LogContext} sets the MDC fields of a thread's log lines.
  *

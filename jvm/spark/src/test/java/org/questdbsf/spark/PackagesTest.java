@@ -125,7 +125,7 @@ class PackagesTest {
   }
 
   @Test
-  @DisplayName("The sink does not read the system clock")
+  @DisplayName("The sink reads the time and sleeps only through a Clock")
   void clock() {
     RULES.clock();
   }

@@ -202,7 +202,7 @@ public final class SelectCursor implements AutoCloseable {
 
   private void start() throws QueryInterrupted, InterruptedException {
     if (attemptsWithoutRows > 0) {
-      servers.retry().pause(backoff.nextSleepMillis());
+      servers.retry().pause(servers.sql().context().clock(), backoff.nextSleepMillis());
     }
     rowsAtStart = position.rows();
     skipping = position.rowsAtTime() > 0;

@@ -112,7 +112,7 @@ final class Leftovers {
       if (left <= 0) {
         return true;
       }
-      Thread.sleep(StagingSql.POLL_MILLIS);
+      db.clock().sleep(StagingSql.POLL_MILLIS);
     }
     return false;
   }
@@ -133,7 +133,7 @@ final class Leftovers {
       db.rows(StagingTables.rename(claim, to));
       return true;
     } catch (SqlFailure e) {
-      Thread.sleep(StagingSql.POLL_MILLIS); // another's rename may hold the table
+      db.clock().sleep(StagingSql.POLL_MILLIS); // another's rename may hold the table
       if (db.find(claim).isPresent()) {
         throw e;
       }
@@ -152,7 +152,7 @@ final class Leftovers {
     heartbeat.start(db, other.staging());
     try {
       if (hasWoken) { // it may have a deadline that has not passed
-        Thread.sleep(Heartbeat.SILENCE_MILLIS);
+        db.clock().sleep(Heartbeat.SILENCE_MILLIS);
       }
       db.awaitInsertsFrom(other.staging());
       Claim claim = Claim.load(db, taken, other.staging()).orElse(null);

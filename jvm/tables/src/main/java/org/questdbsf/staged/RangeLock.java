@@ -6,6 +6,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.runtime.Wait;
 import org.questdbsf.staged.server.StagingSql;
 
 /**
@@ -34,14 +35,14 @@ final class RangeLock {
     this.leftovers = leftovers;
   }
 
-  /** Makes this a turn that others cannot see. It only waits for theirs. */
+  /** Makes this a lock that others cannot see. It only waits for theirs. */
   void doWithoutClaim() {
     stored = false;
   }
 
   /** Each write stores its claim before it looks for others, so of two at least one gives way. */
   Claim take(SqlOverHttp.Statements<Claim> wanted) throws SqlFailure, InterruptedException {
-    for (long began = db.millis(); ; ) {
+    for (Wait wait = db.poll(); ; ) {
       claim = wanted.run();
       if (stored) {
         claim.store(db, names.ready());
@@ -57,11 +58,11 @@ final class RangeLock {
       }
       while (!rivals.isEmpty()) {
         if (rivals.stream().noneMatch(rival -> rival.times().overlaps(claim.times()))) {
-          began = db.millis(); // a queue of writes to other times is no fault
-        } else if (db.timeoutMillis() > 0 && db.millis() - began > db.timeoutMillis()) {
+          wait.extend(); // a queue of writes to other times is no fault
+        } else if (wait.isOver()) {
           throw target.unchanged("another write is still replacing its rows " + claim.times());
         }
-        Thread.sleep(ThreadLocalRandom.current().nextLong(MAX_PAUSE_MILLIS));
+        db.clock().sleep(ThreadLocalRandom.current().nextLong(MAX_PAUSE_MILLIS));
         rivals = rivals();
       }
     }

@@ -7,6 +7,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.runtime.Wait;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 
@@ -55,7 +56,7 @@ final class Removal {
   /** Returns when the server has logged the removal in time, and no other try can follow it. */
   void run(Check check) throws SqlFailure, InterruptedException {
     int late = 0;
-    for (long began = db.millis(); late < MAX_LOGGED; ) {
+    for (Wait wait = db.poll(); late < MAX_LOGGED; ) {
       long deadline = check.deadline(late > 0);
       boolean before = sent;
       sent = true;
@@ -67,7 +68,7 @@ final class Removal {
       } catch (SqlFailure e) {
         if (!e.mayHaveRun()) {
           sent = before;
-          pauseOrThrow(e, began);
+          pauseOrThrow(e, wait);
           continue;
         }
         if (endsEmpty(deadline)) {
@@ -91,25 +92,23 @@ final class Removal {
   }
 
   /** The server has turned the statement away unrun. */
-  private void pauseOrThrow(SqlFailure e, long began) throws SqlFailure, InterruptedException {
+  private void pauseOrThrow(SqlFailure e, Wait wait) throws SqlFailure, InterruptedException {
     if (e.isDenied() && isWhole() && !truncates) {
       truncates = true; // that is another grant
-    } else if (e.isPermanent()
-        || (db.timeoutMillis() > 0 && db.millis() - began > db.timeoutMillis())) {
+    } else if (e.isPermanent() || wait.isOver()) {
       throw e;
     }
-    Thread.sleep(StagingSql.POLL_MILLIS);
+    wait.pause();
   }
 
   /** A statement whose answer was lost may still be on its way until the deadline. */
   private boolean endsEmpty(long deadline) throws SqlFailure, InterruptedException {
-    while (true) {
+    for (Wait wait = db.poll(); ; wait.pause()) {
       boolean over = db.nowMicros() >= deadline;
       boolean empty = isEmpty();
       if (over || empty) {
         return empty;
       }
-      Thread.sleep(StagingSql.POLL_MILLIS);
     }
   }
 

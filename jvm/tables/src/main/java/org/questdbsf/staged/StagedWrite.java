@@ -459,7 +459,7 @@ public final class StagedWrite {
       for (int i = 0;
           cleans && i < DROP_ATTEMPTS && cleanup.discard(staging()) && mayGetRows;
           i++) {
-        Thread.sleep(DROP_PAUSE_MILLIS);
+        db.clock().sleep(DROP_PAUSE_MILLIS);
       }
     } catch (SqlFailure | InterruptedException e) {
       StagingSql.keepInterrupt(e);

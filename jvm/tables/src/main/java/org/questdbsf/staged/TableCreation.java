@@ -11,6 +11,7 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.runtime.Wait;
 import org.questdbsf.staged.server.StagingSql;
 import org.slf4j.Logger;
 
@@ -47,10 +48,8 @@ public final class TableCreation {
       throws SqlFailure, InterruptedException {
     StagingSql db = new StagingSql(sql, host, ServerTables.TIMEOUT_MILLIS);
     Map<StagingTables, Long> logged = new HashMap<>();
-    long began = db.millis();
-    long active = began;
-    while (db.millis() - active < Heartbeat.SILENCE_MILLIS
-        && db.millis() - began < db.timeoutMillis()) {
+    Wait silence = db.poll().atMost(Heartbeat.SILENCE_MILLIS);
+    for (Wait wait = db.poll(); !silence.isOver() && !wait.isOver(); wait.pause()) {
       Set<String> tables = StagingTables.list(sql, host, table).keySet();
       if (tables.isEmpty() || tables.contains(table)) {
         break;
@@ -61,12 +60,13 @@ public final class TableCreation {
       List<StagingTables> others = StagingTables.owners(table, tables);
       for (StagingTables other : others) {
         Long now = db.logged(other.staging());
-        active = now.equals(logged.put(other, now)) ? active : db.millis();
+        if (!now.equals(logged.put(other, now))) {
+          silence.extend();
+        }
       }
       if (others.isEmpty()) {
         break;
       }
-      Thread.sleep(StagingSql.POLL_MILLIS);
     }
     return !logged.isEmpty();
   }

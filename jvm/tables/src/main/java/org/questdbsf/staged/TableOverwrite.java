@@ -98,7 +98,7 @@ public final class TableOverwrite {
             names.old());
         return true;
       }
-      Thread.sleep(StagingSql.POLL_MILLIS);
+      sql.context().clock().sleep(StagingSql.POLL_MILLIS);
     }
   }
 

@@ -128,11 +128,11 @@ final class TableSwap {
     return Objects.equals(ids.get(name), table.id());
   }
 
-  private static void pause(int attempt, SqlFailure e) throws SqlFailure, InterruptedException {
+  private void pause(int attempt, SqlFailure e) throws SqlFailure, InterruptedException {
     if (attempt >= ATTEMPTS) {
       throw e;
     }
-    Thread.sleep(PAUSE_MILLIS);
+    sql.context().clock().sleep(PAUSE_MILLIS);
   }
 
   private void rename(String from, String to) throws SqlFailure, InterruptedException {

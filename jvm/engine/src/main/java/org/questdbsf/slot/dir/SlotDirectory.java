@@ -46,6 +46,7 @@ public final class SlotDirectory {
   private static final Logger LOG = EscapingLogger.of(SlotDirectory.class);
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_-][A-Za-z0-9_.-]{0,199}");
   private static final String UNREPLAYABLE = ".unreplayable-";
+  private static final int MAX_ERROR_BYTES = 1 << 20;
 
   /** The file that marks an {@code sf_dir}. It is written once. */
   public static final String MARKER = ".questdb-sf";
@@ -129,6 +130,32 @@ public final class SlotDirectory {
     } catch (IOException e) {
       throw failed("list the slots of " + sfDir, e);
     }
+  }
+
+  /** The names in a directory, whether or not they are slots. It reads none of them. */
+  public static List<String> names(Path sfDir, DiskIo io) throws IOException {
+    return io.list(sfDir);
+  }
+
+  /** The file whose presence keeps adopters away from a slot. */
+  public static Path failedMark(Path slot) {
+    return slot.resolve(MetadataFile.FAILED);
+  }
+
+  /** Whether a slot's last owner has recorded that it stopped with an error. */
+  public static boolean hasError(Path slot, DiskIo io) {
+    try {
+      return io.exists(failedMark(slot)) || io.exists(slot.resolve(MetadataFile.LAST_ERROR));
+    } catch (IOException e) {
+      return false; // sf_dir may contain anything
+    }
+  }
+
+  /** The text of that error. It is empty if the disk had no room for it. */
+  public static String error(Path slot, DiskIo io) throws IOException {
+    Path file =
+        io.exists(failedMark(slot)) ? failedMark(slot) : slot.resolve(MetadataFile.LAST_ERROR);
+    return new String(io.read(file, MAX_ERROR_BYTES), StandardCharsets.UTF_8).strip();
   }
 
   /** Inspects one slot without locking it. A missing slot appears empty. See {@link #list}. */

@@ -12,6 +12,10 @@ class AsksTheSystem {
     return System.nanoTime();
   }
 
+  void pause() throws InterruptedException {
+    Thread.sleep(1);
+  }
+
   long millis() {
     return System.currentTimeMillis();
   }

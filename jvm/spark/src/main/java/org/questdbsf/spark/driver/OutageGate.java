@@ -9,6 +9,8 @@ import java.time.Instant;
 import java.util.SplittableRandom;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.SparkSession;
+import org.questdbsf.check.ServerProbe;
+import org.questdbsf.check.ServerProbe.Unreachable;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
@@ -16,7 +18,6 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.net.Backoff;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.LogContext;
-import org.questdbsf.spark.driver.ServerProbe.Unreachable;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.ui.QueryStatus;
 import org.questdbsf.spark.report.Health;
@@ -47,7 +48,6 @@ public final class OutageGate implements AutoCloseable {
   private final String streamId;
   private final Clock clock;
   private final SenderConfig config;
-  private final ServerProbe probe;
   private final ServerWatch serverWatch;
   private final Watched watched = new Watched();
   private final QueryStatus status;
@@ -69,7 +69,6 @@ public final class OutageGate implements AutoCloseable {
     this.streamId = streamId;
     this.clock = clock;
     this.config = run.settings().config();
-    this.probe = new ServerProbe(run.settings());
     this.serverWatch = ServerWatch.of(config.connectSettings());
     this.status = new QueryStatus(session, streamId);
     this.phaseBegan = clock.nanoTime();
@@ -93,7 +92,7 @@ public final class OutageGate implements AutoCloseable {
 
     @Override
     public ServerProbe probe() {
-      return probe;
+      return new ServerProbe(config.connectSettings());
     }
 
     @Override
@@ -203,7 +202,7 @@ public final class OutageGate implements AutoCloseable {
     long nextNote = began;
     long nextAsk = began;
     for (int attempts = 1; ; attempts++) {
-      Unreachable unreachable = probe.attempt();
+      Unreachable unreachable = ServerProbe.outage(config.connectSettings()).orElse(null);
       if (unreachable == null) {
         routeless = false;
         return;
@@ -239,7 +238,7 @@ public final class OutageGate implements AutoCloseable {
             unreachable.host());
       }
       run.ledger().driverWaits(Health.of(state, unreachable.cause()));
-      Thread.sleep(Math.min(backoff.nextSleepMillis(), millisLeft(now - began, state)));
+      clock.sleep(Math.min(backoff.nextSleepMillis(), millisLeft(now - began, state)));
       if (status.stopped()) { // foreachBatch may write on a thread that stop() does not interrupt
         throw new InterruptedException();
       }
@@ -263,7 +262,7 @@ public final class OutageGate implements AutoCloseable {
     String description = context.getLocalProperty(DESCRIPTION);
     context.setJobDescription("Waiting for QuestDB: " + fromDriver.cause());
     try {
-      String cause = Sessions.askExecutor(context, probe);
+      String cause = Sessions.askExecutor(context, new ExecutorProbe(run.settings()));
       return cause.isEmpty() ? null : new Unreachable(fromDriver.host(), cause);
     } catch (Exception e) { // Scala throws checked exceptions without declaring them
       if (e instanceof InterruptedException || status.stopped()) {

@@ -2,15 +2,9 @@ package org.questdbsf.spark.driver;
 
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
+import org.questdbsf.check.ServerProbe;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Server;
-import org.questdbsf.net.ws.CloseInfo;
-import org.questdbsf.net.ws.ConnectionEvents;
-import org.questdbsf.net.ws.QwpConnection;
-import org.questdbsf.net.ws.ServerReply;
 import org.questdbsf.runtime.EngineContext;
 
 /**
@@ -25,7 +19,7 @@ final class ServerWatch {
 
   /** A stream that is watched for. */
   interface Stream {
-    /** Connects with the stream's settings. */
+    /** Returns a new probe with the stream's settings. */
     ServerProbe probe();
 
     /** Whether the watch should connect now, if it has no connection. */
@@ -69,7 +63,7 @@ final class ServerWatch {
     try {
       long pause = PAUSE_MILLIS;
       while (hasStreams()) {
-        Thread.sleep(pause);
+        EngineContext.shared().clock().sleep(pause);
         Stream needy = streams.stream().filter(Stream::needsWatch).findFirst().orElse(null);
         if (needy != null) {
           pause = hold(needy.probe()) ? PAUSE_MILLIS : Math.min(2 * pause, MAX_PAUSE_MILLIS);
@@ -87,33 +81,17 @@ final class ServerWatch {
 
   /** Connects, and waits until the connection closes. Returns false if there was none. */
   private boolean hold(ServerProbe probe) throws InterruptedException {
-    AtomicReference<QwpConnection> opened = new AtomicReference<>();
-    Semaphore closed = new Semaphore(0);
-    ServerProbe.Unreachable unreachable = probe.attempt(new Events(closed), opened::set);
-    try (QwpConnection connection = opened.get()) {
-      streams.forEach(stream -> stream.attempted(unreachable));
+    try (ServerProbe.Held connection = probe.hold().orElse(null)) {
+      streams.forEach(stream -> stream.attempted(probe.outage().orElse(null)));
       if (connection == null) {
         return false;
       }
       boolean over = false;
       while (!over) {
-        over = closed.tryAcquire(MAX_PAUSE_MILLIS, TimeUnit.MILLISECONDS) || !hasStreams();
+        over = connection.awaitEnd(MAX_PAUSE_MILLIS) || !hasStreams();
       }
       streams.forEach(Stream::lost);
       return true;
     }
-  }
-
-  private record Events(Semaphore closed) implements ConnectionEvents {
-    @Override
-    public void onClosed(CloseInfo info) {
-      closed.release();
-    }
-
-    @Override
-    public void onReply(ServerReply reply, int bytes) {}
-
-    @Override
-    public void onWritable() {}
   }
 }

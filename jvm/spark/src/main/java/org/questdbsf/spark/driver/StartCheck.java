@@ -18,6 +18,7 @@ import org.questdbsf.admission.TableCheck;
 import org.questdbsf.admission.TableCompatibility;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.admission.TableSpec.OnMissingTable;
+import org.questdbsf.check.ServerProbe;
 import org.questdbsf.config.ClearCredentials;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.convert.ConversionRules;
@@ -69,7 +70,7 @@ public final class StartCheck {
 
   private SfOptions options;
   private SenderConfig config;
-  private FirstConnect connect;
+  private ServerProbe probe;
   private Endpoint server; // null if none was reached
   private String connectFailure;
   private String tableState = PlanPreview.UNKNOWN;
@@ -221,7 +222,7 @@ public final class StartCheck {
   /** Comes first, or the checks would create a table whose name an earlier overwrite left free. */
   private void recoverOverwrite(String table) throws InterruptedException {
     try {
-      TableOverwrite.recover(new SqlOverHttp(connect.bounded(1)), server, table);
+      TableOverwrite.recover(new SqlOverHttp(probe.bounded()), server, table);
     } catch (SqlFailure e) {
       LOG.debug("Cannot look for earlier overwrites; this one looks again when it begins.", e);
     }
@@ -235,7 +236,7 @@ public final class StartCheck {
       return;
     }
     try {
-      SqlOverHttp sql = new SqlOverHttp(connect.bounded(1));
+      SqlOverHttp sql = new SqlOverHttp(probe.bounded());
       var types = RecordedTypes.forWrite(sql, server, state);
       plan = recorded.applyTo(plan, options, live, types);
       recorded = recorded.having(live);
@@ -347,11 +348,12 @@ public final class StartCheck {
 
   /** Finds the first host that accepts a connection, if any. */
   private void connect() throws InterruptedException {
-    connect = new FirstConnect(config.connectSettings());
-    server = connect.reach().orElse(null);
+    probe = new ServerProbe(config.connectSettings());
+    server = probe.reach().orElse(null);
     if (server == null) {
-      connect.throwIfPermanent(options.is(SfOption.INITIAL_CONNECT, "wait"));
-      connectFailure = connect.failures();
+      ConnectRefusal.throwIfPermanent(
+          probe.failures(), options.is(SfOption.INITIAL_CONNECT, "wait"));
+      connectFailure = probe.failures().describe();
     }
     note = server == null ? connectFailure : server.toString();
   }
@@ -363,8 +365,7 @@ public final class StartCheck {
 
   private TableCheck tableCheck(TableSpec required) {
     TableCheck check =
-        new TableCheck(
-            new SqlOverHttp(connect.bounded(1)), new SuspendedTables(), () -> lookupBegan);
+        new TableCheck(new SqlOverHttp(probe.bounded()), new SuspendedTables(), () -> lookupBegan);
     check.begin(number);
     check.require(required);
     return check;

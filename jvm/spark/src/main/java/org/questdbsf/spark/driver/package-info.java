@@ -1,7 +1,7 @@
 /**
  * The driver's side of a query run: checks before the first row, and the executors' reports.
  *
- * <p>Reading order: {@link org.questdbsf.spark.driver.StartCheck} with {@code FirstConnect} (the
+ * <p>Reading order: {@link org.questdbsf.spark.driver.StartCheck} with {@code ConnectRefusal} (the
  * first attempt to reach a server), {@link org.questdbsf.spark.driver.SparkRules} (unsupported
  * uses), and {@link org.questdbsf.spark.driver.PlanPreview} (the same for Python, without a write);
  * {@link org.questdbsf.spark.driver.QueryRegistry} (the queries of this driver), {@link

@@ -1,9 +1,7 @@
 package org.questdbsf.spark.lane;
 
 import java.util.List;
-import org.questdbsf.net.Endpoint;
-import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.check.ServerProbe;
 import org.questdbsf.spark.plan.LaneSettings;
 
 /**
@@ -39,7 +37,7 @@ public final class AfterStop {
         () -> {
           try {
             do {
-              Thread.sleep(PROBE_MILLIS);
+              pools.clock().sleep(PROBE_MILLIS);
             } while (!answers(run));
             pools.of(run);
           } catch (InterruptedException e) {
@@ -52,17 +50,6 @@ public final class AfterStop {
   }
 
   private static boolean answers(LaneSettings run) throws InterruptedException {
-    SqlOverHttp sql = new SqlOverHttp(run.config().connectSettings().within(PROBE_MILLIS));
-    for (Endpoint host : run.config().endpoints()) {
-      try {
-        sql.query(host, "SELECT 1");
-        return true;
-      } catch (SqlFailure e) {
-        if (e.httpStatus() != 0 && e.httpStatus() < 500) { // a proxy may answer for its server
-          return true;
-        }
-      }
-    }
-    return false;
+    return ServerProbe.outage(run.config().connectSettings().within(PROBE_MILLIS)).isEmpty();
   }
 }

@@ -37,7 +37,7 @@ final class EmptySlots {
   static void removeStale(Path sfDir, EngineContext engine) {
     Instant limit = engine.clock().now().minus(STALE);
     try {
-      for (String name : engine.disk().list(sfDir)) {
+      for (String name : SlotDirectory.names(sfDir, engine.disk())) {
         if (OF_QUERY.matcher(name).matches() && changedBefore(sfDir.resolve(name), limit)) {
           remove(sfDir.resolve(name), engine);
         }

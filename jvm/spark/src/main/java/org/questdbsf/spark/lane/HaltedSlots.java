@@ -1,19 +1,15 @@
 package org.questdbsf.spark.lane;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import org.questdbsf.error.SfException;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.dir.SlotDirectory;
 import org.questdbsf.slot.dir.SlotInfo;
-import org.questdbsf.slot.files.MetadataFile;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.report.Health;
@@ -24,8 +20,6 @@ import org.questdbsf.status.SenderState;
  * matter which process stopped, nor which one drains the slot. Thread-safe.
  */
 public final class HaltedSlots {
-  private static final List<String> MARKS = List.of(MetadataFile.FAILED, MetadataFile.LAST_ERROR);
-  private static final int MAX_MARK_BYTES = 1 << 20;
   private static final String NO_CAUSE = "no reason is recorded, as on a full disk; see the log";
 
   private final EngineContext engine;
@@ -82,14 +76,13 @@ public final class HaltedSlots {
 
   private List<String> causes() throws IOException {
     List<String> causes = new ArrayList<>();
-    if (engine.disk().list(sfDir).stream().allMatch(name -> mark(sfDir.resolve(name)).isEmpty())) {
+    if (SlotDirectory.names(sfDir, engine.disk()).stream()
+        .noneMatch(name -> SlotDirectory.hasError(sfDir.resolve(name), engine.disk()))) {
       return causes; // the usual case, without reading any slot
     }
     for (SlotInfo slot : SlotDirectory.list(sfDir, engine.disk())) {
-      Optional<Path> mark = mark(slot.directory());
-      if (mark.isPresent() && isInScope(slot)) {
-        byte[] cause = engine.disk().read(mark.get(), MAX_MARK_BYTES);
-        String text = new String(cause, StandardCharsets.UTF_8).strip();
+      if (SlotDirectory.hasError(slot.directory(), engine.disk()) && isInScope(slot)) {
+        String text = SlotDirectory.error(slot.directory(), engine.disk());
         causes.add(describe(slot.directory().toString(), text.isEmpty() ? NO_CAUSE : text));
       }
     }
@@ -98,10 +91,6 @@ public final class HaltedSlots {
 
   static String describe(String slot, String cause) {
     return "slot " + slot + " is halted: " + cause;
-  }
-
-  private Optional<Path> mark(Path slot) {
-    return MARKS.stream().map(slot::resolve).filter(Files::exists).findFirst();
   }
 
   private boolean isInScope(SlotInfo slot) {

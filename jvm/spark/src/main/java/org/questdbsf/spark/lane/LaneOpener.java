@@ -27,10 +27,9 @@ import org.questdbsf.runtime.LogContext;
 import org.questdbsf.runtime.PerContext;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
+import org.questdbsf.slot.dir.FreeSlot;
 import org.questdbsf.slot.dir.Slot;
-import org.questdbsf.slot.dir.SlotDirectory;
 import org.questdbsf.slot.log.SegmentBudget;
-import org.questdbsf.slot.log.SegmentKeeper;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.RowRange;
 import org.questdbsf.status.SenderState;
@@ -165,7 +164,7 @@ final class LaneOpener {
               Thread.currentThread(),
               new SenderState(Kind.BACKPRESSURE, engine.clock().now(), e.detail(), null, 0));
           warn(e);
-          Thread.sleep(POLL_MILLIS);
+          engine.clock().sleep(POLL_MILLIS);
         } else if (e.code() != ErrorCode.BACKPRESSURE_TIMEOUT) {
           throw e;
         } else if (!shared.idleLanes().closeOne(budget)) {
@@ -240,8 +239,10 @@ final class LaneOpener {
       builder.name(name).errorHandler(error -> errors.onError(error, name, rows(frameRows, error)));
       return new Lane(builder.build(), check, null, frameRows, Lane.nextIncarnation(engine));
     }
-    Slot slot = openSlot();
-    disk = DiskId.of(config.sfDir().orElseThrow());
+    Path sfDir = config.sfDir().orElseThrow();
+    String prefix = settings.options().slotPrefix(config.senderId());
+    Slot slot = FreeSlot.open(sfDir, prefix, config.ringSettings(), budget, engine);
+    disk = DiskId.of(sfDir);
     String directory = slot.directory().toString();
     builder.errorHandler(error -> errors.onError(error, directory, rows(frameRows, error)));
     Sender sender = builder.openedSlot(slot).target(target(config, check.required())).build();
@@ -250,46 +251,6 @@ final class LaneOpener {
 
   private static RowRange rows(FrameRows frameRows, SenderError error) {
     return frameRows.find(error.fromFsn()).orElse(RowRange.UNKNOWN);
-  }
-
-  /** Opens the first free, empty slot. Slots that hold frames are left to the adopter. */
-  private Slot openSlot() throws InterruptedException {
-    Path dir = config.sfDir().orElseThrow();
-    SlotDirectory.prepare(dir, engine.disk(), engine.warnOnce());
-    String prefix = settings.options().slotPrefix(config.senderId());
-    int from = 0;
-    while (true) {
-      String name = SlotDirectory.firstFreeName(dir, prefix, from, engine.disk());
-      from = Integer.parseInt(name.substring(name.lastIndexOf('-') + 1)) + 1;
-      Slot slot = tryOpen(dir, name);
-      if (slot == null) {
-        continue; // lost the race for the lock
-      }
-      if (slot.startedEmpty()) {
-        return slot;
-      }
-      slot.close();
-    }
-  }
-
-  private Slot tryOpen(Path dir, String name) throws InterruptedException {
-    SegmentBudget.Share share = budget.open(config.segmentBytes());
-    Slot slot = null;
-    try {
-      slot =
-          Slot.open(
-              dir, name, config.ringSettings(), share, SegmentKeeper.of(engine), engine.disk());
-      return slot;
-    } catch (SfException e) {
-      if (e.code() == ErrorCode.SLOT_LOCKED) {
-        return null;
-      }
-      throw e;
-    } finally {
-      if (slot == null) {
-        share.close();
-      }
-    }
   }
 
   /** Returns the content of a slot's {@code .target} file. */

@@ -258,7 +258,7 @@ public final class LanePools implements AutoCloseable {
     long stoppedAt = clock().nanoTime();
     try {
       while (isDraining(stoppedAt)) {
-        Thread.sleep(DRAIN_STEP_MILLIS);
+        clock().sleep(DRAIN_STEP_MILLIS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -22,6 +22,7 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.Wait;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.spark.encode.DesignatedRange;
 import org.questdbsf.spark.encode.RowEncoder;
@@ -242,7 +243,8 @@ final class LaneTables {
    */
   private TableState lookUp(String table, LaneSettings task, boolean again, boolean old)
       throws InterruptedException {
-    long began = clock.nanoTime();
+    long budget = task.config().reconnectMaxDurationMillis();
+    Wait wait = Wait.every(clock, RETRY_MILLIS).atMost(budget);
     try {
       while (true) {
         try {
@@ -254,7 +256,7 @@ final class LaneTables {
             return null; // the send loop refuses a table that cannot be read
           }
           check.awaited("table '%s' cannot be looked up: %s".formatted(table, e.describe()));
-          awaitConnection(table, task.config().reconnectMaxDurationMillis(), began, e);
+          awaitConnection(table, budget, wait, e);
         }
       }
     } finally {
@@ -262,12 +264,11 @@ final class LaneTables {
     }
   }
 
-  private void awaitConnection(String table, long budgetMillis, long began, SqlFailure failure)
+  private void awaitConnection(String table, long budgetMillis, Wait wait, SqlFailure failure)
       throws InterruptedException {
-    boolean late =
-        budgetMillis > 0 && clock.nanoTime() - began > TimeUnit.MILLISECONDS.toNanos(budgetMillis);
+    boolean late = wait.isOver();
     do {
-      Thread.sleep(RETRY_MILLIS);
+      wait.pause();
       sender.checkError();
     } while (sender.state().kind() == SenderState.Kind.RECONNECTING);
     if (late) {

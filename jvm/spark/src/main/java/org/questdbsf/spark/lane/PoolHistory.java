@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.questdbsf.slot.files.MetadataFile;
+import org.questdbsf.slot.dir.SlotDirectory;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Snapshot.LaneReport;
@@ -41,7 +41,7 @@ final class PoolHistory implements LanePool.Listener {
       closed.removeFirst();
     }
     if (failing.remove(lane)) {
-      marks.add(Path.of(lane.slot(), MetadataFile.FAILED));
+      marks.add(SlotDirectory.failedMark(Path.of(lane.slot())));
     }
   }
 

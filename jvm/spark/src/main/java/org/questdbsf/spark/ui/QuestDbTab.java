@@ -75,7 +75,7 @@ public final class QuestDbTab {
   private void sampleWhileActive() {
     try {
       while (goesOn(sample())) {
-        Thread.sleep(Timeline.STEP_MILLIS);
+        clock.sleep(Timeline.STEP_MILLIS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

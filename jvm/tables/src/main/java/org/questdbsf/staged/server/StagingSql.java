@@ -23,6 +23,8 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.Retry;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.Wait;
 
 /**
  * The SQL of a staged write, on its one host. Blocking and interruptible.
@@ -247,8 +249,9 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis) {
     String running =
         "SELECT query_id FROM query_activity() WHERE starts_with(query, 'INSERT') AND strpos(query, %s) > 0"
             .formatted(literal(staging));
+    Wait wait = poll();
     for (int quiet = 0; quiet < ATTEMPTS; quiet = rows(running).isEmpty() ? quiet + 1 : 0) {
-      Thread.sleep(POLL_MILLIS);
+      wait.pause();
     }
   }
 
@@ -266,8 +269,17 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis) {
     return "%s(%s) t%x".formatted(function, literal(table), ThreadLocalRandom.current().nextLong());
   }
 
+  /** Begins a wait for a change on the server, which may last as long as a statement may. */
+  public Wait poll() {
+    return Wait.every(clock(), POLL_MILLIS).atMost(timeoutMillis);
+  }
+
+  public Clock clock() {
+    return sql.context().clock();
+  }
+
   public long millis() {
-    return TimeUnit.NANOSECONDS.toMillis(sql.context().clock().nanoTime());
+    return TimeUnit.NANOSECONDS.toMillis(clock().nanoTime());
   }
 
   public ServerTables server() {

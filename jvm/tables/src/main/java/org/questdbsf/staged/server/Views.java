@@ -16,6 +16,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.runtime.Wait;
 
 /**
  * The views of a table. A server invalidates a materialized view when its base loses rows, and only
@@ -290,10 +291,10 @@ public final class Views {
     long target = applied(view.base);
     db.rows("EXPLAIN " + view.sql); // a refresh erases the view even if its query fails
     View seen = current(view);
-    for (long began = db.millis();
-        !seen.isInvalid() && db.millis() - began < INVALIDATION_MILLIS;
-        seen = current(view)) {
-      Thread.sleep(POLL_MILLIS);
+    Wait wait = Wait.every(db.clock(), POLL_MILLIS).atMost(INVALIDATION_MILLIS);
+    while (!seen.isInvalid() && !wait.isOver()) {
+      wait.pause();
+      seen = current(view);
     }
     Object earlier = seen.lastFinish;
     db.repeatable(statement("REFRESH MATERIALIZED VIEW %s FULL", view.name));
@@ -317,8 +318,8 @@ public final class Views {
    */
   private void await(View before, long target, Predicate<View> isNew)
       throws SqlFailure, InterruptedException {
-    long limit = ServerTables.TIMEOUT_MILLIS;
-    for (long active = db.millis(); db.millis() - active < limit; Thread.sleep(POLL_MILLIS)) {
+    Wait wait = Wait.every(db.clock(), POLL_MILLIS).atMost(ServerTables.TIMEOUT_MILLIS);
+    for (; !wait.isOver(); wait.pause()) {
       View now = current(before);
       if (!now.isInvalid() && now.appliedTxn >= target && isNew.test(now)) {
         return;
@@ -326,9 +327,11 @@ public final class Views {
       if (now.status.equals("refreshing") || !Objects.equals(now.lastStart, before.lastStart)) {
         db.requireApplied(now.name);
       }
-      active = now.status.equals("refreshing") ? db.millis() : active;
+      if (now.status.equals("refreshing")) {
+        wait.extend();
+      }
       boolean failed = now.isInvalid() && !Objects.equals(now.lastStart, before.lastStart);
-      limit = failed ? FAILURE_MILLIS : ServerTables.TIMEOUT_MILLIS;
+      wait.atMost(failed ? FAILURE_MILLIS : ServerTables.TIMEOUT_MILLIS);
     }
     throw new SfException(
         ErrorCode.TABLE_MISMATCH, "its refresh has failed or not begun; see materialized_views().");

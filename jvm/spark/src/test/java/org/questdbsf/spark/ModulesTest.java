@@ -1,0 +1,115 @@
+package org.questdbsf.spark;
+
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.tngtech.archunit.core.domain.Dependency;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.questdbsf.fixture.RuntimeRules;
+import org.questdbsf.read.ReadPlan;
+import org.questdbsf.sender.Sender;
+import org.questdbsf.spark.write.SfTable;
+
+/** Checks the borders between the modules. The build already keeps them in their order. */
+class ModulesTest {
+  private static final String ROOT = "org.questdbsf.";
+
+  /** What every module may use of the engine: errors, settings, and SQL about tables. */
+  private static final String COMMON =
+      "error runtime config net net.sql metadata convert qwp qwp.result ";
+
+  /** A capital names a single class, whose package is otherwise closed. */
+  private static final String ENGINE_FOR_SPARK =
+      COMMON
+          + "sender status reject orphan admission check message qwp.encode slot.dir "
+          + "slot.log.SegmentBudget deliver.OutageClock target.SlotTarget "
+          + "qwp.frame.FramePeek qwp.frame.StoredFrame";
+
+  private static final String ENGINE_FOR_TABLES = COMMON + "net.query";
+  private static final String TABLES_FOR_SPARK = "read staged staged.server.TimeRanges";
+
+  private static final JavaClasses ENGINE = moduleOf(Sender.class);
+  private static final JavaClasses TABLES = moduleOf(ReadPlan.class);
+  private static final JavaClasses SPARK = moduleOf(SfTable.class);
+
+  @Test
+  void sparkUsesWhatTheEngineOffersIt() {
+    assertUses(ENGINE_FOR_SPARK, SPARK, ENGINE);
+  }
+
+  @Test
+  void sparkUsesWhatTheTablesOfferIt() {
+    assertUses(TABLES_FOR_SPARK, SPARK, TABLES);
+  }
+
+  @Test
+  void theTablesUseWhatTheEngineOffersThem() {
+    assertUses(ENGINE_FOR_TABLES, TABLES, ENGINE);
+  }
+
+  @Test
+  void readsAndStagedWritesAreApart() {
+    assertUses(
+        "", TABLES.that(resideInAPackage("..read")), TABLES.that(resideInAPackage("..staged..")));
+    assertUses(
+        "", TABLES.that(resideInAPackage("..staged..")), TABLES.that(resideInAPackage("..read")));
+    slices().matching(ROOT + "(**)").should().beFreeOfCycles().check(TABLES);
+  }
+
+  @Test
+  void theTablesLeaveTimeAndStateToTheRuntime() {
+    RuntimeRules.clock(ROOT + "runtime").check(TABLES);
+    RuntimeRules.constants(ROOT + "runtime").check(TABLES);
+  }
+
+  @Test
+  void noTwoClassesShareAName() {
+    Map<String, List<String>> byName = new TreeMap<>();
+    Stream.of(ENGINE, TABLES, SPARK)
+        .flatMap(JavaClasses::stream)
+        .filter(c -> c.isTopLevelClass() && !c.getSimpleName().equals("package-info"))
+        .filter(c -> !c.isAnnotatedWith(Deprecated.class)) // old names of types that have moved
+        .forEach(
+            c ->
+                byName.computeIfAbsent(c.getSimpleName(), n -> new ArrayList<>()).add(c.getName()));
+    assertEquals(List.of(), byName.values().stream().filter(same -> same.size() > 1).toList());
+  }
+
+  /** All that is used must be offered, and all that is offered must be used. */
+  private static void assertUses(String offers, JavaClasses user, JavaClasses module) {
+    Set<String> offered = new TreeSet<>(List.of(offers.split(" ")));
+    offered.remove("");
+    Set<String> used = new TreeSet<>();
+    user.stream()
+        .flatMap(c -> c.getDirectDependenciesFromSelf().stream())
+        .map(Dependency::getTargetClass)
+        .filter(c -> module.contain(c.getName()))
+        .filter(c -> c.getPackageName().startsWith(ROOT)) // the root has only annotations
+        .forEach(c -> used.add(offered.contains(packageOf(c)) ? packageOf(c) : nameOf(c)));
+    assertEquals(offered, used);
+  }
+
+  private static String packageOf(JavaClass c) {
+    return c.getPackageName().substring(ROOT.length());
+  }
+
+  private static String nameOf(JavaClass c) {
+    return c.getName().substring(ROOT.length()).replaceFirst("\\$.*", "");
+  }
+
+  private static JavaClasses moduleOf(Class<?> member) {
+    return new ClassFileImporter()
+        .importUrl(member.getProtectionDomain().getCodeSource().getLocation());
+  }
+}
