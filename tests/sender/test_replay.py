@@ -72,6 +72,13 @@ def replay(server, directory, lines, **flags):
     return [json.loads(text)["row_number"] for text in left]
 
 
+def test_a_map_with_a_very_long_key_is_replayed(server, table, tmp_path):
+    create(server, table, "v VARCHAR")
+    lines = [line(table, 0, {"ts": TIME, "v": {"k" * 60_000: 1}}, types={"v": "JSON"})]
+    assert replay(server, tmp_path, lines) == []
+    server.assert_rows(table, "length(v)", [[60_006]])
+
+
 def test_each_value_is_stored_exactly_or_stays(server, table, tmp_path):
     create(server, table, "n LONG, " + ", ".join(f"c{n} {v[0]}" for n, v in enumerate(VALUES)))
     lines = [

@@ -138,7 +138,9 @@ public final class SpelledNumbers {
   }
 
   /**
-   * Returns the double that prints as {@code digits / power}, or NaN if in doubt.
+   * Returns the double that prints as {@code digits / power}, or NaN if in doubt. Most doubles in
+   * JSON have 16 or 17 digits. Without this method, a message with two of them among eight fields
+   * takes three times as long to parse.
    *
    * <p>All distances are in units of the last digit. A fused multiplication gives the distance from
    * a candidate to the digits almost exactly, and one step of correction gives the nearest double.

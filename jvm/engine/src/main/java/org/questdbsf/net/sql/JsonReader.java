@@ -1,16 +1,24 @@
 package org.questdbsf.net.sql;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonFactoryBuilder;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonParser.NumberType;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.StreamReadFeature;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
- * Reads one JSON text (RFC 8259) into Map (in order), List, String, Long (a whole number that
- * fits), Double (any other number), Boolean and null. Strict: no trailing text, no duplicate names,
- * no comments, no lone surrogates, no deeper than 64. Hand-written, to avoid adding a JSON library
- * to a cluster's class path.
+ * Reads one JSON text into Map (in order), List, String, Long (a whole number that fits), Double
+ * (any other number), Boolean and null. Strict: no trailing text, no duplicate names, no lone
+ * surrogates, no deeper than 64.
  */
 public final class JsonReader {
 
@@ -27,228 +35,123 @@ public final class JsonReader {
   public record Digits(String text) {}
 
   private static final int MAX_DEPTH = 64;
+  private static final int LONG_DIGITS = 20;
 
-  private final String text;
+  // Names may be data, so the factory must not remember them.
+  private static final JsonFactory FACTORY =
+      new JsonFactoryBuilder()
+          .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+          .disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
+          .streamReadConstraints(anyLength())
+          .build();
+
+  private final JsonParser in;
   private final boolean keepDigits;
-  private int at;
-  private int depth;
 
-  private JsonReader(String text, boolean keepDigits) {
-    this.text = text;
+  private JsonReader(JsonParser in, boolean keepDigits) {
+    this.in = in;
     this.keepDigits = keepDigits;
+  }
+
+  /** A dead letter may hold any text, also as the key of a map. */
+  private static StreamReadConstraints anyLength() {
+    StreamReadConstraints.Builder limits = StreamReadConstraints.builder();
+    try {
+      limits.getClass().getMethod("maxNameLength", int.class).invoke(limits, Integer.MAX_VALUE);
+    } catch (ReflectiveOperationException e) {
+      // The Jackson of Spark 3.5 has no such limit.
+    }
+    return limits.maxStringLength(Integer.MAX_VALUE).maxNumberLength(Integer.MAX_VALUE).build();
   }
 
   /** Reads a text that holds exactly one value. */
   public static Object read(String text) throws MalformedJsonException {
-    return read(new JsonReader(text, false));
+    return read(text, false);
   }
 
   /** As {@link #read(String)}, but every number becomes {@link Digits}. */
   public static Object readExactly(String text) throws MalformedJsonException {
-    return read(new JsonReader(text, true));
+    return read(text, true);
   }
 
-  private static Object read(JsonReader reader) throws MalformedJsonException {
-    reader.skipSpace();
-    Object value = reader.readValue();
-    reader.skipSpace();
-    if (reader.at < reader.text.length()) {
-      throw reader.malformed("unexpected text after the value");
+  private static Object read(String text, boolean keepDigits) throws MalformedJsonException {
+    try (JsonParser in = FACTORY.createParser(text)) {
+      return new JsonReader(in, keepDigits).whole();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e); // cannot happen in memory
     }
-    return value;
   }
 
-  private Object readValue() throws MalformedJsonException {
-    return switch (peek()) {
-      case '{' -> readObject();
-      case '[' -> readArray();
-      case '"' -> readString();
-      case 't' -> readLiteral("true", true);
-      case 'f' -> readLiteral("false", false);
-      case 'n' -> readLiteral("null", null);
-      default -> readNumber();
+  private Object whole() throws IOException, MalformedJsonException {
+    try {
+      in.nextToken();
+      Object value = value(0);
+      require(in.nextToken() == null, "unexpected text after the value");
+      return value;
+    } catch (JsonProcessingException e) {
+      throw malformed("invalid JSON"); // Jackson's text quotes the input, which may have a secret
+    }
+  }
+
+  private Object value(int depth) throws IOException, MalformedJsonException {
+    require(in.hasCurrentToken(), "unexpected end of input");
+    require(
+        depth < MAX_DEPTH || !in.currentToken().isStructStart(), "nested deeper than " + MAX_DEPTH);
+    return switch (in.currentToken()) {
+      case START_OBJECT -> object(depth + 1);
+      case START_ARRAY -> array(depth + 1);
+      case VALUE_STRING -> text();
+      case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> keepDigits ? new Digits(in.getText()) : number();
+      case VALUE_TRUE, VALUE_FALSE -> in.getBooleanValue();
+      default -> null;
     };
   }
 
-  private Map<String, Object> readObject() throws MalformedJsonException {
-    enter();
+  private Map<String, Object> object(int depth) throws IOException, MalformedJsonException {
     Map<String, Object> object = new LinkedHashMap<>();
-    for (boolean more = !skip('}'); more; more = continues('}')) {
-      if (peek() != '"') {
-        throw malformed("expected a name");
-      }
-      int nameAt = at;
-      String name = readString();
-      skipSpace();
-      expect(':');
-      skipSpace();
+    while (in.nextToken() == JsonToken.FIELD_NAME) {
+      String name = text();
       if (object.containsKey(name)) {
-        at = nameAt;
         throw malformed("duplicate name " + name);
       }
-      object.put(name, readValue());
+      in.nextToken();
+      object.put(name, value(depth));
     }
-    depth--;
     return object;
   }
 
-  private List<Object> readArray() throws MalformedJsonException {
-    enter();
+  private List<Object> array(int depth) throws IOException, MalformedJsonException {
     List<Object> array = new ArrayList<>();
-    for (boolean more = !skip(']'); more; more = continues(']')) {
-      array.add(readValue());
+    while (in.nextToken() != JsonToken.END_ARRAY) {
+      array.add(value(depth));
     }
-    depth--;
     return array;
   }
 
-  private void enter() throws MalformedJsonException {
-    if (++depth > MAX_DEPTH) {
-      throw malformed("nested deeper than " + MAX_DEPTH);
-    }
-    at++;
-    skipSpace();
+  private String text() throws IOException, MalformedJsonException {
+    String text = in.getText();
+    boolean whole = text.codePoints().noneMatch(c -> Character.getType(c) == Character.SURROGATE);
+    require(whole, "lone surrogate in a string");
+    return text;
   }
 
-  /** Consumes the delimiter after an element: true for a comma, false for {@code end}. */
-  private boolean continues(char end) throws MalformedJsonException {
-    skipSpace();
-    if (skip(end)) {
-      return false;
+  private Object number() throws IOException {
+    if (in.hasToken(JsonToken.VALUE_NUMBER_INT)
+        && in.getTextLength() <= LONG_DIGITS
+        && in.getNumberType() != NumberType.BIG_INTEGER) {
+      return in.getLongValue();
     }
-    expect(',');
-    skipSpace();
-    return true;
+    return Double.valueOf(in.getText());
   }
 
-  private String readString() throws MalformedJsonException {
-    int start = at;
-    expect('"');
-    StringBuilder s = new StringBuilder();
-    for (char c = next(); c != '"'; c = next()) {
-      if (c == '\\') {
-        s.append(readEscape());
-      } else if (c < ' ') {
-        at--;
-        throw malformed("control character in a string");
-      } else {
-        s.append(c);
-      }
-    }
-    if (s.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE)) {
-      at = start;
-      throw malformed("lone surrogate in a string");
-    }
-    return s.toString();
-  }
-
-  private char readEscape() throws MalformedJsonException {
-    char c = next();
-    return switch (c) {
-      case '"', '\\', '/' -> c;
-      case 'b' -> '\b';
-      case 'f' -> '\f';
-      case 'n' -> '\n';
-      case 'r' -> '\r';
-      case 't' -> '\t';
-      case 'u' -> readUnit();
-      default -> {
-        at--;
-        throw malformed("unknown escape");
-      }
-    };
-  }
-
-  private char readUnit() throws MalformedJsonException {
-    int unit = 0;
-    for (int i = 0; i < 4; i++) {
-      if (!HexFormat.isHexDigit(peek())) {
-        throw malformed("expected four hexadecimal digits");
-      }
-      unit = unit << 4 | HexFormat.fromHexDigit(next());
-    }
-    return (char) unit;
-  }
-
-  private Object readNumber() throws MalformedJsonException {
-    int start = at;
-    skip('-');
-    if (!skip('0')) {
-      skipDigits();
-    }
-    if (skip('.')) {
-      skipDigits();
-    }
-    if (skip('e') || skip('E')) {
-      if (!skip('+')) {
-        skip('-');
-      }
-      skipDigits();
-    }
-    String number = text.substring(start, at);
-    if (keepDigits) {
-      return new Digits(number);
-    }
-    try {
-      return Long.valueOf(number);
-    } catch (NumberFormatException e) {
-      return Double.valueOf(number); // has a fraction or an exponent, or is too large for a long
-    }
-  }
-
-  private void skipDigits() throws MalformedJsonException {
-    int start = at;
-    while (at < text.length() && text.charAt(at) >= '0' && text.charAt(at) <= '9') {
-      at++;
-    }
-    if (at == start) {
-      throw malformed("expected a digit or a value");
-    }
-  }
-
-  private Object readLiteral(String literal, Object value) throws MalformedJsonException {
-    if (!text.startsWith(literal, at)) {
-      throw malformed("expected a value");
-    }
-    at += literal.length();
-    return value;
-  }
-
-  private boolean skip(char c) {
-    if (at < text.length() && text.charAt(at) == c) {
-      at++;
-      return true;
-    }
-    return false;
-  }
-
-  private void expect(char c) throws MalformedJsonException {
-    if (peek() != c) {
-      throw malformed("expected '" + c + "'");
-    }
-    at++;
-  }
-
-  private char next() throws MalformedJsonException {
-    char c = peek();
-    at++;
-    return c;
-  }
-
-  private char peek() throws MalformedJsonException {
-    if (at >= text.length()) {
-      throw malformed("unexpected end of input");
-    }
-    return text.charAt(at);
-  }
-
-  private void skipSpace() {
-    while (at < text.length() && " \t\r\n".indexOf(text.charAt(at)) >= 0) {
-      at++;
+  private void require(boolean holds, String otherwise) throws MalformedJsonException {
+    if (!holds) {
+      throw malformed(otherwise);
     }
   }
 
   private MalformedJsonException malformed(String what) {
-    return new MalformedJsonException(what + " at character " + at);
+    return new MalformedJsonException(
+        what + " at character " + in.currentLocation().getCharOffset());
   }
 }
