@@ -1,7 +1,5 @@
 # Each target builds its prerequisites and skips those that are up to date. Run `make` to list the targets.
 .DEFAULT_GOAL := help
-.PHONY: help setup build server test test-slow test-all lint test-versions conformance mistakes demo docker docker-pull docker-stop integration kills soak drops fit reads interop torture hostile \
-  clusters crowd ui far aged reruns proofs selftest audit bench docs screenshots reference format clean distclean
 SHELL := /bin/bash
 ARGS ?=
 # The server to run against: testserver, or real (the QuestDB in QUESTDB_JAR or QUESTDB_IMAGE).
@@ -9,22 +7,31 @@ SERVER ?= testserver
 export SERVER
 # Packages are installed without bytecode. If Python cannot cache it, every process compiles pandas and PySpark again.
 unexport PYTHONDONTWRITEBYTECODE
+PROVE = .venv/bin/python -m integration.proofs $@ $(ARGS)
+.PHONY: $(shell sed -n 's/^\([a-z-]*\):.*/\1/p' Makefile)
 
-help: ## list the targets
-	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile | expand -t 16
-
-setup: ## install JDK 17, Gradle 9 and .venv if they are missing
-	@tools/setup.sh system venv
+##@ To begin with
 
 build: setup ## build the jars, build/m2 and the wheel, and print their paths as JSON
 	@tools/build.sh
 
-server: setup ## run `questdb-sf server` on QUESTDB_ADDR (default localhost:9000); ARGS="--ack-delay-millis 200"
-	@tools/server.sh $(ARGS)
-
 test: ## the everyday tests: linters, types, JUnit, and pytest on one Spark and one server; ARGS="junit" selects parts
 	@tools/setup.sh system python
 	@.venv/bin/python tools/run_tests.py $(or $(ARGS),fast)
+
+lint: ## formatters, linters, types, and the wording and links of the pages
+	@$(MAKE) --no-print-directory test ARGS="lint java-lint"
+
+format: setup ## format the Java and Python sources
+	@tools/format.sh
+
+server: setup ## run `questdb-sf server` on QUESTDB_ADDR (default localhost:9000); ARGS="--ack-delay-millis 200"
+	@tools/server.sh $(ARGS)
+
+demo: build ## stream flights into QuestDB through an outage; SERVER=real; ARGS="--keep" keeps the files
+	@.venv/bin/python examples/demo/run.py $(ARGS)
+
+##@ More tests
 
 test-slow: ## the rest of what a change must pass: executors, restarts, earlier releases, docs, the wheel, Spark 3.5
 	@$(MAKE) --no-print-directory test ARGS=slow
@@ -32,22 +39,109 @@ test-slow: ## the rest of what a change must pass: executors, restarts, earlier 
 test-all: ## both of the above, and the nightly tests: more clusters, more installs, and all of Spark 3.5
 	@$(MAKE) --no-print-directory test ARGS="fast slow nightly"
 
-lint: ## formatters, linters, types, and the wording and links of the pages
-	@$(MAKE) --no-print-directory test ARGS="lint java-lint"
-
 test-versions: build ## test the same jar on Spark 3.5.0, 3.5.9, 4.0, 4.1, 4.2 and 4.3
 	@tools/setup.sh spark 3.5.0 spark 3.5 spark 4.0 spark 4.1 spark 4.2 spark 4.3
 	@tools/setup.sh wheel 3.5.0 wheel 3.5 wheel 4.0 wheel 4.1 wheel 4.2 wheel 4.3
-	@.venv/bin/python integration/release/run_versions.py $(ARGS)
+	@$(PROVE)
+
+audit: build ## check the bundled libraries for known vulnerabilities; exits 3 if OSV is unavailable
+	@.venv/bin/python tools/audit.py $(ARGS)
+
+##@ Proofs; ARGS=--help lists the options of each
+
+proofs: build ## run a short sample of every long proof, as root; SERVER=real; ARGS="fit reads" selects proofs
+	@$(PROVE)
+
+selftest: build ## inject faults into copies of the engine and check that tests fail; ARGS="--list", "--fault CRC"
+	@tools/docker.sh ready
+	@$(PROVE)
 
 conformance: build ## run the tests that talk to a server; SERVER=real or QUESTDB_IMAGE=… selects a real QuestDB
-	@.venv/bin/python -m integration.conformance.run $(ARGS)
+	@$(PROVE)
+
+integration: build ## test the sink against QuestDB in a container; SERVER=real or QUESTDB_IMAGE=… selects the image
+	@tools/docker.sh ready
+	@$(PROVE)
+
+kills: build ## SIGKILL the driver, executors and server mid-stream; SERVER=real; ARGS="--scenario driver --runs 2"
+	@$(PROVE)
+
+soak: build ## stream on a cluster through packet loss, partitions and kills, as root; SERVER=real; ARGS="--minutes 30"
+	@tools/setup.sh network
+	@$(PROVE)
+
+clusters: build ## run the manual's command lines on Kafka, YARN, Kubernetes, and with proxies and S3, as root; SERVER=real; ARGS="cloud" selects one
+	@tools/setup.sh maven network
+	@$(PROVE)
+
+crowd: build ## run more lanes than the server accepts connections; SERVER=real; ARGS="executors" or "lanes"
+	@$(PROVE)
+
+far: build ## count requests and compare values behind a relay of 80 ms; SERVER=real; ARGS="--only flush --tables 20"
+	@$(PROVE)
+
+aged: build ## play a year of writes beside a grown database, and measure what grows; SERVER=real; ARGS="--only year --days 30 --tables 100 --hours 500"
+	@$(PROVE)
+
+drops: build ## drop, rename, truncate and alter tables under full load; SERVER=real; ARGS="--rounds 20"
+	@$(PROVE)
+
+fit: build ## write every pair of source type and column type through every way in; SERVER=real; ARGS="--cases 300 --seed 7"
+	@$(PROVE)
+
+reads: build ## compare reads of many kinds of table, TPC-H, TPC-DS and Spark's SQL tests with Parquet; SERVER=real; ARGS="--spark 3.5 --parts tpcds --queries q64"
+	@tools/setup.sh maven spark 3.5 wheel 3.5
+	@tools/install.sh build/venvs/3.5/bin/python -r tools/requirements-reads.txt
+	@tools/install.sh .venv/bin/python -r tools/requirements-reads.txt
+	@$(PROVE)
+
+reruns: build ## replace days, overwrite and append through failed tasks and kills; SERVER=real; ARGS="--sequences 8 --steps rename"
+	@$(PROVE)
+
+interop: build ## drain the released client's slots, and let it drain ours; SERVER=real; ARGS="--only killed"
+	@$(PROVE)
+
+torture: build ## damage slots and read them with both the engine and the Python package; ARGS="--each 100"
+	@. tools/env.sh && run_gradle -q :questdb-sf-engine:testClasses
+	@. tools/env.sh && PYTHONPATH=python/src $(PROVE)
+
+hostile: setup ## test against a misbehaving server; ARGS="floods" selects modes by name
+	@. tools/env.sh && run_gradle -q :questdb-sf-engine:hostile $(if $(ARGS),-Pmodes="$(ARGS)")
 
 mistakes: build ## make 55 user mistakes on Spark and count the lines of each error
-	@.venv/bin/python -m integration.mistakes.run
+	@$(PROVE)
 
-demo: build ## stream flights into QuestDB through an outage; SERVER=real; ARGS="--keep" keeps the files
-	@.venv/bin/python examples/demo/run.py $(ARGS)
+ui: build ## watch the tab in Spark's UI through an outage, in Chromium; SERVER=real; ARGS="--spark 4.3 --plain"
+	@tools/setup.sh browser spark 3.5 wheel 3.5
+	@$(PROVE)
+
+##@ Speed
+
+bench: setup ## measure speed against the floor, the released client and JDBC; SERVER=real; ARGS="--only KEY --profile", "--jmh"
+	@tools/bench.sh $(ARGS)
+
+scale: setup ## measure the cost of many lanes, tables and symbols, and of recovery; ARGS="tables" selects curves
+	@. tools/env.sh && run_gradle -q :questdb-sf-bench:scale -Pcurves="$(ARGS)"
+
+##@ Pages and releases
+
+docs: setup ## build the HTML docs in build/docs; warnings are errors
+	@.venv/bin/python -m sphinx -W --keep-going -q -b html docs build/docs && echo build/docs/index.html
+
+reference: setup ## regenerate the reference pages and Python tables from the code
+	@. tools/env.sh && run_gradle -q :questdb-sf-spark:reference
+
+screenshots: build docs ## regenerate the screenshots in docs/images; needs prometheus and grafana
+	@tools/setup.sh browser
+	@.venv/bin/python tools/screenshots.py
+
+release: setup ## dry-run a release and check that the build is reproducible; ARGS=--publish signs, uploads and tags
+	@tools/release.sh $(ARGS)
+
+##@ The machine
+
+setup: ## install JDK 17, Gradle 9 and .venv if they are missing
+	@tools/setup.sh system venv
 
 docker: build ## start Docker if needed and build the image for `make integration`
 	@tools/docker.sh image
@@ -59,93 +153,6 @@ docker-pull: ## download the QuestDB image that QUESTDB_IMAGE names
 docker-stop: ## stop everything that `make docker` started
 	@tools/docker.sh down
 
-integration: build ## test the sink against QuestDB in a container; SERVER=real or QUESTDB_IMAGE=… selects the image
-	@tools/docker.sh ready
-	@.venv/bin/python -m integration.container.run $(ARGS)
-
-kills: build ## SIGKILL the driver, executors and server mid-stream; SERVER=real; ARGS="--scenario driver --runs 2"
-	@.venv/bin/python -m integration.kills.run $(ARGS)
-
-clusters: build ## run the manual's command lines on Kafka, YARN, Kubernetes, and with proxies and S3, as root; SERVER=real; ARGS="cloud" selects one
-	@tools/setup.sh maven network
-	@.venv/bin/python -m integration.clusters.run $(ARGS)
-
-crowd: build ## run more lanes than the server accepts connections; SERVER=real; ARGS="executors" or "lanes"
-	@.venv/bin/python -m integration.crowd.run $(ARGS)
-
-ui: build ## watch the tab in Spark's UI through an outage, in Chromium; SERVER=real; ARGS="--spark 4.3 --plain"
-	@tools/setup.sh browser spark 3.5 wheel 3.5
-	@.venv/bin/python -m integration.ui.run $(ARGS)
-
-far: build ## count requests and compare values behind a relay of 80 ms; SERVER=real; ARGS="--only flush --tables 20"
-	@.venv/bin/python -m integration.far.run $(ARGS)
-
-aged: build ## play a year of writes beside a grown database, and measure what grows; SERVER=real; ARGS="--only year --days 30 --tables 100 --hours 500"
-	@.venv/bin/python -m integration.aged.run $(ARGS)
-
-reruns: build ## replace days, overwrite and append through failed tasks and kills; SERVER=real; ARGS="--sequences 8 --steps rename"
-	@.venv/bin/python -m integration.reruns.run $(ARGS)
-
-soak: build ## stream on a cluster through packet loss, partitions and kills, as root; SERVER=real; ARGS="--minutes 30"
-	@tools/setup.sh network
-	@.venv/bin/python -m integration.soak.run $(ARGS)
-
-drops: build ## drop, rename, truncate and alter tables under full load; SERVER=real; ARGS="--rounds 20"
-	@.venv/bin/python -m integration.drops.run $(ARGS)
-
-fit: build ## write every pair of source type and column type through every way in; SERVER=real; ARGS="--cases 300 --seed 7"
-	@.venv/bin/python -m integration.fit.run $(ARGS)
-
-reads: build ## compare reads of many kinds of table, TPC-H, TPC-DS and Spark's SQL tests with Parquet; SERVER=real; ARGS="--spark 3.5 --parts tpcds --queries q64"
-	@tools/setup.sh maven spark 3.5 wheel 3.5
-	@tools/install.sh build/venvs/3.5/bin/python -r tools/requirements-reads.txt
-	@tools/install.sh .venv/bin/python -r tools/requirements-reads.txt
-	@.venv/bin/python -m integration.reads.run $(ARGS)
-
-interop: build ## drain the released client's slots, and let it drain ours; SERVER=real; ARGS="--only killed"
-	@.venv/bin/python -m integration.interop.run $(ARGS)
-
-hostile: setup ## test against a misbehaving server; ARGS="floods" selects modes by name
-	@. tools/env.sh && run_gradle -q :questdb-sf-engine:hostile $(if $(ARGS),-Pmodes="$(ARGS)")
-
-torture: build ## damage slots and read them with both the engine and the Python package; ARGS="--each 100"
-	@. tools/env.sh && run_gradle -q :questdb-sf-engine:testClasses
-	@. tools/env.sh && PYTHONPATH=python/src .venv/bin/python -m integration.torture.run $(ARGS)
-
-selftest: build ## inject faults into copies of the engine and check that tests fail; ARGS="--list", "--fault CRC"
-	@tools/docker.sh ready
-	@.venv/bin/python -m integration.selftest.run $(ARGS)
-
-proofs: build ## run a short sample of every long proof, as root; SERVER=real; ARGS="fit reads" selects proofs
-	@.venv/bin/python -m integration.proofs.run $(ARGS)
-
-audit: build ## check the bundled libraries for known vulnerabilities; exits 3 if OSV is unavailable
-	@.venv/bin/python tools/audit.py $(ARGS)
-
-bench: setup ## measure speed against the floor, the released client and JDBC; SERVER=real; ARGS="--only KEY --profile", "--jmh"
-	@tools/bench.sh $(ARGS)
-
-.PHONY: scale
-scale: setup ## measure the cost of many lanes, tables and symbols, and of recovery; ARGS="tables" selects curves
-	@. tools/env.sh && run_gradle -q :questdb-sf-bench:scale -Pcurves="$(ARGS)"
-
-docs: setup ## build the HTML docs in build/docs; warnings are errors
-	@.venv/bin/python -m sphinx -W --keep-going -q -b html docs build/docs && echo build/docs/index.html
-
-screenshots: build docs ## regenerate the screenshots in docs/images; needs prometheus and grafana
-	@tools/setup.sh browser
-	@.venv/bin/python tools/screenshots.py
-
-reference: setup ## regenerate the reference pages and Python tables from the code
-	@. tools/env.sh && run_gradle -q :questdb-sf-spark:reference
-
-.PHONY: release
-release: setup ## dry-run a release and check that the build is reproducible; ARGS=--publish signs, uploads and tags
-	@tools/release.sh $(ARGS)
-
-format: setup ## format the Java and Python sources
-	@tools/format.sh
-
 clean: ## remove build output but keep downloads
 	rm -rf jvm/*/build build/m2 build/dist build/bench build/docs build/test-results out .gradle \
 	  python/src/questdb_sf/jars dist spark-warehouse metastore_db derby.log
@@ -154,3 +161,6 @@ clean: ## remove build output but keep downloads
 
 distclean: clean docker-stop ## also remove .venv and build/, and stop the engine that `make docker` started
 	rm -rf .venv build
+
+help: ## list the targets
+	@sed -n 's/^##@ \(.*\)/\1/p; s/^\([a-z-]*\):.*## /  \1\t/p' Makefile | expand -t 17

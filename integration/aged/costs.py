@@ -12,7 +12,7 @@ from typing import Any
 from integration.aged.database import NOW, RetentionLedger
 from integration.aged.writers import PATIENCE_SECONDS, REST_SECONDS
 from integration.far.flushes import PAUSE_SECONDS, add_rows, connect_string, deliver
-from integration.far.ledger import Ledger
+from integration.proofs.ledger import Ledger
 from questdb_sf import Sender
 from tests.harness.database import QuestDb
 from tests.harness.gateway import Gateway

@@ -6,7 +6,7 @@ import time
 from collections import Counter
 from datetime import date
 
-from integration.far.ledger import Ledger
+from integration.proofs.ledger import Ledger
 from tests.harness.database import QuestDb
 from tests.harness.reports import say
 

@@ -14,7 +14,7 @@ import pyarrow as pa
 from integration.aged.database import RetentionLedger
 from integration.far.flushes import add_rows, connect_string
 from integration.far.statements import Statements
-from integration.rows import SCHEMA, row
+from integration.proofs.workload import SCHEMA, row
 from questdb_sf import Sender
 from questdb_sf.spark import counters
 from tests.harness.gateway import Gateway

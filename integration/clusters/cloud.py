@@ -9,7 +9,7 @@ import signal
 import sys
 from pathlib import Path
 
-from integration.clusters import proxies, s3, software, verdict
+from integration.clusters import messages, proxies, s3, software
 from integration.clusters.machine import Machine
 from integration.clusters.scenarios import Platform
 from integration.clusters.stream import TABLE, Stream, command
@@ -61,7 +61,7 @@ class Cloud(Platform):
         )
         self._job = command("cloud.md", "spark-submit")
         self._check = command("cloud.md", "export QDB_CLIENT_CONF")
-        self._read = verdict.Verdict()
+        self._read = messages.Mismatches()
 
     def _files(self, folder: str) -> dict[str, bytes]:
         return self._store.files(f"rides/{folder}", "*.jsonl" if folder == "letters" else "[0-9]*")
@@ -69,7 +69,7 @@ class Cloud(Platform):
     def _kill(self) -> None:
         self.machine.kill("org.apache.spark.deploy.SparkSubmit")
 
-    def judge(self) -> verdict.Verdict:
+    def judge(self) -> messages.Mismatches:
         """Adds what Spark has read, and fails if a log shows a secret."""
         found = super().judge() | self._read
         work = self.machine.work
@@ -138,7 +138,7 @@ class Cloud(Platform):
         )
         self._tunneled("read", forward + submit)
         rows = json.loads((self.machine.work / "read.json").read_bytes())
-        self._read = verdict.judge(topic.rides, topic.malformed, rows, letters)
+        self._read = messages.judge(topic.rides, topic.malformed, rows, letters)
 
     def _tunneled(self, name: str, text: str, status: int = 0) -> None:
         log = self.machine.work / "tinyproxy.log"

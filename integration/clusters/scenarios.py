@@ -13,8 +13,8 @@ from integration.clusters import software
 from integration.clusters.hadoop import Hadoop, hdfs_files, local_files
 from integration.clusters.kubernetes import LAUNCHER, Node
 from integration.clusters.machine import Machine
+from integration.clusters.messages import Mismatches
 from integration.clusters.stream import TABLE, Stream, command
-from integration.clusters.verdict import Verdict
 from tests.harness.waiting import eventually
 
 BACKLOG = 100_000
@@ -47,7 +47,7 @@ class Platform(ABC):
             self.stream.await_end()
         self._running = None
 
-    def judge(self) -> Verdict:
+    def judge(self) -> Mismatches:
         """Compares all messages so far."""
         return self.stream.judge()
 

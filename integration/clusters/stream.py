@@ -9,7 +9,7 @@ import subprocess
 import time
 from collections.abc import Callable, Iterator, Mapping
 
-from integration.clusters import software, verdict
+from integration.clusters import messages, software
 from integration.clusters.kafka import Topic, start_broker
 from integration.clusters.machine import QUICK_JVM, Machine, unread_bytes
 from tests.harness.pages import ANY_BLOCK
@@ -167,13 +167,13 @@ class Stream:
             self.server.kill()
             self.server.start()
 
-    def judge(self) -> verdict.Verdict:
+    def judge(self) -> messages.Mismatches:
         """Lets the job finish some more messages, and compares all since the first."""
         self.topic.send(1010)
         self.await_commit()
         with contextlib.suppress(AssertionError):  # The verdict names what is missing.
             self.server.await_count(TABLE, len(self.topic.rides), 60)
         self.server.await_applied(TABLE)
-        rows = self.server.sql(f"SELECT {verdict.COLUMNS} FROM {TABLE}")
+        rows = self.server.sql(f"SELECT {messages.COLUMNS} FROM {TABLE}")
         letters = self._files("letters").values()
-        return verdict.judge(self.topic.rides, self.topic.malformed, rows, letters)
+        return messages.judge(self.topic.rides, self.topic.malformed, rows, letters)

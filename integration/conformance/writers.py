@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import threading
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
@@ -11,9 +10,10 @@ from typing import Any
 import pyarrow as pa
 
 from integration.conformance.events import DAY_MICROS, row
+from integration.proofs.writer import Writer
 from questdb_sf.sender import Sender
 from questdb_sf.slots import list_slots
-from tests.harness.sending import DRAIN_SECONDS, START, open_sender
+from tests.harness.sending import START, open_sender
 from tests.harness.server import ServerProcess
 from tests.harness.spark import write_stream
 from tests.harness.waiting import eventually
@@ -28,8 +28,6 @@ ARROW = pa.schema(
     }
 )
 LANES = 3
-LANE_ROWS = 1_000_000
-"""Lane n's row numbers start at n times this value."""
 WRITE_ROWS, FRAME_ROWS = 200, 50
 BATCH_ROWS = 1_000
 SPARK_ROW = (
@@ -52,79 +50,44 @@ FIRST_FRAMES_ROWS = 2 * 100
 """The rows in the first frames that a stream's two lanes send after an event."""
 
 
-class Lane:
-    """A sender and the thread that continuously writes to it."""
-
-    def __init__(self, number: int, sender: Sender, table: str) -> None:
-        self.sender = sender
-        self.first = self.next = self.after = number * LANE_ROWS
-        """``next`` is the next row to write, and ``after`` is the first row written after the event."""
-        self._error: BaseException | None = None
-        self._table = table
-        self._lock = threading.Lock()
-        self._stop = threading.Event()
-        self._thread = threading.Thread(target=self._run)
-        self._thread.start()
-
-    def _run(self) -> None:
-        try:
-            while not self._stop.is_set():
-                with self._lock:
-                    numbers = range(self.next, self.next + WRITE_ROWS)
-                    self.next = numbers.stop
-                self.sender.write(arrow(numbers), table=self._table, timestamp="ts", symbols=["s"])
-            assert self.sender.drain(DRAIN_SECONDS), self.sender.state
-            assert self.sender.counters().frames_dropped == 0
-        except BaseException as error:
-            self._error = error
-
-    def written(self, since: int, writes: int) -> bool:
-        """Whether ``writes`` writes have started since row ``since``. Raises if the lane failed."""
-        self.check()
-        return self.next >= since + writes * WRITE_ROWS
-
-    def event_is_over(self) -> None:
-        """Marks all further rows as written after the event."""
-        with self._lock:
-            self.after = self.next
-
-    def stop(self) -> None:
-        """Stops writing and waits until all rows are acknowledged or the lane fails."""
-        self._stop.set()
-        self._thread.join()
-
-    def check(self) -> None:
-        """Raises the lane's error, if any."""
-        if self._error is not None:
-            raise self._error
-
-
 class Lanes:
     """Several lanes that write to one table."""
 
     def __init__(self, senders: list[Sender], table: str) -> None:
-        self.each = [Lane(number, sender, table) for number, sender in enumerate(senders)]
+        sizes = range(WRITE_ROWS, WRITE_ROWS + 1)
+        self.each = [
+            Writer(sender, number, table, lambda numbers, _: arrow(numbers), sizes, "s")
+            for number, sender in enumerate(senders)
+        ]
 
     def await_writes(self, writes: int) -> None:
-        """Waits until each lane has started ``writes`` more writes."""
-        since = {lane: lane.next for lane in self.each}
-        eventually("writes", lambda: all(x.written(first, writes) for x, first in since.items()))
+        """Waits until each lane has started ``writes`` more writes. Raises if one has failed."""
+        until = {lane: lane.next + writes * WRITE_ROWS for lane in self.each}
+
+        def written() -> bool:
+            self._check()
+            return all(lane.next >= row for lane, row in until.items())
+
+        eventually("writes", written)
 
     def event_is_over(self) -> None:
-        """See :meth:`Lane.event_is_over`."""
         for lane in self.each:
             lane.event_is_over()
 
     def stop(self) -> None:
-        """Stops all lanes, ignoring their errors."""
+        """Stops all lanes, and waits until each has its acknowledgements or has failed."""
         for lane in self.each:
             lane.stop()
+            lane.join()
 
     def finish(self) -> None:
-        """Stops all lanes and raises the first error."""
+        """Stops all lanes and raises if one has failed."""
         self.stop()
-        for lane in self.each:
-            lane.check()
+        self._check()
+        assert not any(lane.sender.counters().frames_dropped for lane in self.each)
+
+    def _check(self) -> None:
+        assert [lane.problem for lane in self.each if lane.problem] == []
 
     @property
     def before(self) -> set[int]:

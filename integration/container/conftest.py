@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from integration.container.run import REPORT
+from integration.container.proof import REPORT
 from tests.harness.spark import end_writes, fast_settings, session
 
 

@@ -29,8 +29,8 @@ from integration.container.streams import (
     sink_options,
     unacked_frames,
 )
-from integration.rows import (
-    Verdict,
+from integration.proofs.workload import (
+    Comparison,
     add_files,
     await_rows,
     designated,
@@ -334,7 +334,7 @@ def judge(
         return streams.moving(FILES)
 
     await_rows(questdb, streams.queries, len(numbers), moving)
-    surplus = Verdict.of(questdb, PLAIN, numbers).surplus
+    surplus = Comparison.of(questdb, PLAIN, numbers).surplus
     plain = streams.queries[PLAIN]
     try:
         eventually(
@@ -355,7 +355,7 @@ def settle(questdb: Container, line: Line, fed: Iterable[int], once: int, may_re
     :param may_repeat: the maximum number of other duplicates in the table without keys
     """
     numbers = list(fed)
-    keyed, plain = (Verdict.of(questdb, table, numbers) for table in (KEYED, PLAIN))
+    keyed, plain = (Comparison.of(questdb, table, numbers) for table in (KEYED, PLAIN))
     early = [number for number in plain.repeated if number < once]
     line |= {
         "fed": len(numbers),

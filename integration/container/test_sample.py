@@ -10,8 +10,9 @@ import sys
 import pytest
 
 from integration.container import engine
-from integration.proofs.run import bounded
+from integration.proofs.proof import LIMIT_SECONDS
 from integration.proofs.samples import SAMPLES
+from tests.harness.processes import bounded
 
 
 @pytest.fixture
@@ -29,13 +30,17 @@ def docker():
         yield
 
 
-def test_no_row_is_lost_when_the_container_ends_with_frames_in_flight(
-    docker, tmp_path, monkeypatch
-):
+def test_no_row_is_lost_when_the_container_ends_with_frames_in_flight(docker, tmp_path):
     report, log = tmp_path / "report.json", tmp_path / "log"
-    monkeypatch.setenv("QUESTDB_SF_REPORT", str(report))
-    command = [sys.executable, "-m", "integration.container.run", *SAMPLES["integration"].arguments]
-    assert bounded(command, log) == 0, log.read_text()
+    command = [
+        sys.executable,
+        "-m",
+        "integration.proofs",
+        "integration",
+        *SAMPLES["integration"].arguments,
+    ]
+    status, output = bounded(command, log, LIMIT_SECONDS, {"QUESTDB_SF_REPORT": str(report)})
+    assert status == 0, output
     lines = json.loads(report.read_text())
     assert sorted(line["commit_on"] for line in lines) == ["ack", "store"]
     assert all(line["on_their_way"] and line["unacked_frames"] for line in lines)

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import statistics
+from collections import Counter
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from integration.crowd.bystander import Bystander
+from integration.proofs import workload
 from questdb_sf.spark import counters
 from tests.harness.server import ServerProcess
 from tests.harness.servers import new_server
@@ -27,8 +30,7 @@ class Outcome:
     peak_connections: int
     others_answered: int
     others_refused: int
-    lost: int
-    twice: int
+    rows: Counter[str]
     unhealthy_batches: int
     connection_wait_millis: int
 
@@ -42,7 +44,8 @@ def _start(spark: Any, server: ServerProcess, table: str, tasks: int) -> Any:
     return (
         source.options(rowsPerBatch=ROWS, numPartitions=tasks)
         .load()
-        .selectExpr("value AS id", "timestamp_millis(value) AS ts")
+        .selectExpr("value AS id")
+        .selectExpr(*workload.EXPRESSIONS)
         .writeStream.format("questdb-sf")
         .options(**options)
         .trigger(processingTime=f"{SECONDS} seconds")
@@ -64,9 +67,17 @@ def _await_batches(queries: list[Any], count: int) -> None:
     eventually(f"{count} micro-batches", lambda: all(map(reached, queries)), pause=0.5)
 
 
-def _missing(server: ServerProcess, table: str, rows: int) -> int:
+def _compare(server: ServerProcess, table: str, batches: int) -> Counter[str]:
+    committed = ROWS * batches
+    with suppress(AssertionError):  # Executors still send what `store` has committed.
+        eventually("all rows", lambda: not _compared(server, table, committed).lost, 60, 0.5)
+    return _compared(server, table, committed).counts()
+
+
+def _compared(server: ServerProcess, table: str, committed: int) -> workload.Comparison:
+    """A stream may have begun further micro-batches before it stopped."""
     server.await_applied(table)
-    return rows - int(server.sql(f"SELECT count_distinct(id) FROM {table} WHERE id < {rows}")[0][0])
+    return workload.Comparison.of(server, table, range(committed + 10 * ROWS), committed)
 
 
 def run(spark: Any, work: Path, *, limit: int, tasks: int, batches: int, restart: bool) -> Outcome:
@@ -89,14 +100,9 @@ def run(spark: Any, work: Path, *, limit: int, tasks: int, batches: int, restart
         finally:
             for query in queries:
                 query.stop()
-        lost = twice = 0
+        rows = Counter[str]()
         for table, progresses in zip(MODES, done, strict=True):
-            rows = ROWS * len(progresses)
-            try:  # Executors still send what `store` has committed.
-                eventually("all rows", lambda t=table, n=rows: not _missing(server, t, n), 60, 0.5)
-            except AssertionError:
-                lost += _missing(server, table, rows)
-            twice += server.sql(f"SELECT count() - count_distinct(id) FROM {table}")[0][0]
+            rows += _compare(server, table, len(progresses))
         peak = other.end()
     timed = [progress for progresses in done for progress in progresses[_OPENING_BATCHES:]]
     return Outcome(
@@ -104,8 +110,7 @@ def run(spark: Any, work: Path, *, limit: int, tasks: int, batches: int, restart
         peak,
         other.answered,
         other.refused,
-        lost,
-        twice,
+        rows,
         sum(progress["sink"]["metrics"]["health"] != "ok" for progress in timed),
         waited,
     )

@@ -8,11 +8,19 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from enum import Enum
 
-from integration.drops.lanes import Lane, Part, Rhythm
+import pyarrow as pa
+
+from integration.drops.lanes import FRAME_ROWS, Lane
+from integration.proofs import workload
+from integration.proofs.writer import Rhythm, Writer
 from tests.harness.database import QuestDb
 
 LONGEST_BEFORE = 0.3
 LONGEST_AFTER = 0.3
+SIZES = range(1, 4 * FRAME_ROWS + 1)
+"""A write becomes up to four frames that go out together."""
+FACTORS = {"extra": 3, "added": 7}
+"""The columns that events drop and add, each with the multiple of the id that it holds."""
 
 
 class Event(Enum):
@@ -63,6 +71,14 @@ class Plan:
         """The table's name after a RENAME."""
         return f"{self.table}_renamed"
 
+    def rows(self, numbers: range, is_after: bool) -> pa.Table:
+        """The rows of the workload with ``extra``, and with ``added`` once the table has that."""
+        table = workload.arrow(numbers)
+        for column in FACTORS if is_after and self.event is Event.ADD_COLUMN else ["extra"]:
+            values = [number * FACTORS[column] for number in numbers]
+            table = table.append_column(column, pa.array(values, pa.int64()))
+        return table
+
     @staticmethod
     def of(seed: int, number: int, lanes: int) -> Plan:
         """Cycles through the events and picks everything else at random."""
@@ -79,42 +95,51 @@ class Plan:
         )
 
 
-def run(questdb: QuestDb, lanes: Sequence[Lane], plan: Plan) -> list[Part]:
-    """Runs a round. Returns each lane's part once it is fully acknowledged or has failed."""
+def run(questdb: QuestDb, lanes: Sequence[Lane], plan: Plan) -> list[Writer]:
+    """Runs a round. Returns each lane's writer once it is fully acknowledged or has failed."""
     questdb.sql(create(plan))
-    parts = [
-        lane.work(plan.table, rhythm, f"{plan.seed}-{lane.number}")
-        for lane, rhythm in zip(lanes, plan.rhythms, strict=True)
+    writers = [
+        Writer(
+            lane.sender,
+            number,
+            plan.table,
+            plan.rows,
+            SIZES,
+            "sym",
+            plan.rhythms[number],
+            plan.seed,
+        )
+        for number, lane in enumerate(lanes)
     ]
     try:
-        for part in parts:
-            part.begun.wait()
+        for writer in writers:
+            writer.begun.wait()
         time.sleep(plan.before)  # a random delay
-        for part in parts:
-            part.event_is_near()
-        for part in parts:
-            part.ready.wait()
-        happen(questdb, plan, parts)
+        for writer in writers:
+            writer.event_is_near()
+        for writer in writers:
+            writer.ready.wait()
+        happen(questdb, plan, writers)
         time.sleep(plan.after)
     finally:
-        for part in parts:
-            part.stop()
-        for part in parts:
-            part.join()
-    return parts
+        for writer in writers:
+            writer.stop()
+        for writer in writers:
+            writer.join()
+    return writers
 
 
 def create(plan: Plan) -> str:
     """Returns the CREATE statement. It needs IF NOT EXISTS: after a DROP, a frame may auto-create the table first."""
-    columns = "id LONG, sym SYMBOL, name VARCHAR, value DOUBLE, extra LONG, ts TIMESTAMP"
+    columns = workload.DEFINITIONS.replace(", ts ", ", extra LONG, ts ")
     keys = " DEDUP UPSERT KEYS(ts, id)" if plan.keyed else ""
     return f"CREATE TABLE IF NOT EXISTS '{plan.table}' ({columns}) TIMESTAMP(ts) PARTITION BY DAY WAL{keys}"
 
 
-def happen(questdb: QuestDb, plan: Plan, parts: Sequence[Part]) -> None:
+def happen(questdb: QuestDb, plan: Plan, writers: Sequence[Writer]) -> None:
     """Runs the event. It must not delete rows that are published after its statement returns."""
     questdb.sql(STATEMENTS[plan.event].format(table=plan.table, renamed=plan.renamed))
-    for part in parts:
-        part.event_is_over(add_column=plan.event is Event.ADD_COLUMN)
+    for writer in writers:
+        writer.event_is_over()
     if plan.event is Event.DROP_AND_CREATE:
         questdb.sql(create(plan))

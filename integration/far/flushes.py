@@ -9,8 +9,8 @@ from typing import Any
 
 import questdb
 
-from integration.far.ledger import Ledger
-from integration.rows import row
+from integration.proofs.ledger import Ledger
+from integration.proofs.workload import row
 from questdb_sf import Micros, Sender
 from tests.harness.spark import START_MICROS
 from tests.harness.waiting import PATIENCE_SECONDS

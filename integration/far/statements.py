@@ -7,28 +7,20 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any
 
-from integration.far.ledger import Ledger
+from integration.proofs.ledger import Ledger
+from integration.proofs.workload import EXPRESSIONS
 from tests.harness.gateway import Gateway
-from tests.harness.spark import START_MICROS
 
 MOST_FOR_SMALL, MOST_FOR_BATCH = 5, 25
 """The requests that a statement on one table may make, and a batch to any number of tables."""
 
 _RUNS = 4
-_ROW = (
-    "id",
-    "concat('s', id % 23) AS sym",
-    "if(id % 11 = 0, NULL, concat('name ', id, ' ä')) AS name",
-    "id / 8 AS value",
-    "if(id % 7 = 0, NULL, int(id * 31 % 100003)) AS number",
-    "id % 3 = 0 AS flag",
-    f"timestamp_micros({START_MICROS} + id * 1000 + id % 1000) AS ts",
-)
-"""The values of :func:`integration.rows.row`."""
 
 
 def _select(ids: range, tasks: int, *more: str) -> str:
-    return f"SELECT {', '.join((*_ROW, *more))} FROM range({ids.start}, {ids.stop}, 1, {tasks})"
+    return (
+        f"SELECT {', '.join((*EXPRESSIONS, *more))} FROM range({ids.start}, {ids.stop}, 1, {tasks})"
+    )
 
 
 class Statements:

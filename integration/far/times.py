@@ -15,7 +15,7 @@ _FIRST = date(2026, 1, 5)
 
 
 def write_and_compare(spark: Any, server: QuestDb, addr: str) -> Counter[str]:
-    """Gives each task a table of its own. Counts as :meth:`integration.far.ledger.Ledger.compare` does."""
+    """Gives each task a table of its own. Counts as :meth:`integration.proofs.ledger.Ledger.compare` does."""
 
     def write(to: str, first: int, tasks: int, day_type: str, wall_type: str) -> None:
         day = f"string(DATE '{_FIRST}' + int(id))"

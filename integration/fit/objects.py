@@ -21,7 +21,7 @@ import numpy as np
 import pandas as pd
 import polars as pl
 
-from integration.fit.verdict import Verdict
+from integration.fit.findings import Findings
 from questdb_sf import DataError, Nanos, Sender
 from tests.harness.database import QuestDb
 from tests.harness.sending import DRAIN_SECONDS
@@ -138,8 +138,8 @@ def plan(seed: int, cases: int | None = None) -> list[Case]:
     return chance.sample(every, min(cases or len(every), len(every)))
 
 
-def run(server: QuestDb, cases: Sequence[Case], verdict: Verdict) -> None:
-    """Writes each case into a new column, and enters it in the verdict."""
+def run(server: QuestDb, cases: Sequence[Case], findings: Findings) -> None:
+    """Writes each case into a new column, and enters it in the findings."""
     for start in range(0, len(cases), _CASES_PER_TABLE):
         table = f"fit_objects_{start}"
         columns = {f"c{n}": case for n, case in enumerate(cases[start : start + _CASES_PER_TABLE])}
@@ -158,7 +158,7 @@ def run(server: QuestDb, cases: Sequence[Case], verdict: Verdict) -> None:
         rows = _read(server, table)
         for n, (name, case) in enumerate(columns.items()):
             cells = [rows[at].get(name) for at in (2 * n, 2 * n + 1) if at in rows]
-            _judge(verdict, name, case, cells, refusals.get(name))
+            _judge(findings, name, case, cells, refusals.get(name))
         server.sql(f"DROP TABLE {table}")
 
 
@@ -180,15 +180,15 @@ def _read(server: QuestDb, table: str) -> dict[int, dict[str, Any]]:
     }
 
 
-def _judge(verdict: Verdict, name: str, case: Case, cells: list[Any], said: str | None) -> None:
+def _judge(findings: Findings, name: str, case: Case, cells: list[Any], said: str | None) -> None:
     way, *pair = case
     what = ascii([one.given for one in pair])
-    verdict.cases.add((what, way, "objects"))
-    verdict.rows += len(pair)
+    findings.cases.add((what, way, "objects"))
+    findings.rows += len(pair)
     families = {one.family for one in pair} - {"null"}
     if cells and (said or cells != [one.meaning for one in pair]):
-        verdict.faults["altered"].append(f"{what} ({way}): stored {cells}")
+        findings.faults["altered"].append(f"{what} ({way}): stored {cells}")
     elif not cells and f"'{name}'" not in (said or ""):
-        verdict.faults["stranded"].append(f"{what} ({way}): not refused by name; {said!r:.300}")
+        findings.faults["stranded"].append(f"{what} ({way}): not refused by name; {said!r:.300}")
     elif said and len(families) < 2 and None not in families:
-        verdict.faults["differing"].append(f"{what} ({way}): {said!r:.300}")
+        findings.faults["differing"].append(f"{what} ({way}): {said!r:.300}")

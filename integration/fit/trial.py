@@ -10,9 +10,9 @@ from pathlib import Path
 from typing import Any
 
 from integration.fit import pairs
+from integration.fit.findings import Findings, read
 from integration.fit.messages import JSON_WAYS
 from integration.fit.pairs import KEY, Group, Pair, Row
-from integration.fit.verdict import Verdict, read
 from integration.fit.ways import WAYS, Setting, Way
 from tests.harness.database import QuestDb
 from tests.harness.relay import Relay
@@ -54,8 +54,8 @@ def _cases(trial: Trial) -> int:
     )
 
 
-def run(spark: Any, server: QuestDb, work: Path, trial: Trial, verdict: Verdict) -> None:
-    """Runs a trial and enters its rows in the verdict. All ways share the tables, which are dropped at the end."""
+def run(spark: Any, server: QuestDb, work: Path, trial: Trial, findings: Findings) -> None:
+    """Runs a trial and enters its rows in the findings. All ways share the tables, which are dropped at the end."""
     situation, tables = trial
     ids = itertools.count()
 
@@ -85,7 +85,7 @@ def run(spark: Any, server: QuestDb, work: Path, trial: Trial, verdict: Verdict)
             for way in ways:
                 first = [row for _, _, row in write(way, ordinary=True)]
                 way.settle()
-                verdict.judge_ordinary(way, first)
+                findings.judge_ordinary(way, first)
             for table, group in tables.items():
                 _alter(server, table, group.pairs)
             time.sleep(LOOKUP_SECONDS)
@@ -95,7 +95,7 @@ def run(spark: Any, server: QuestDb, work: Path, trial: Trial, verdict: Verdict)
             way.settle()
     found = {table: read(server, table, group.pairs) for table, group in tables.items()}
     for way, table, row in written:
-        verdict.judge(way, row, found[table].get(row.id, []))
+        findings.judge(way, row, found[table].get(row.id, []))
     for table in tables:
         server.sql(f"DROP TABLE {table}")
 

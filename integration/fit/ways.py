@@ -281,7 +281,7 @@ class _Sending(Way):
         return super().expected(row)
 
     def settle(self) -> None:
-        # A sender that has halted leaves its rows stranded, and the verdict says so.
+        # A sender that has halted leaves its rows stranded, and the findings say so.
         with contextlib.suppress(QuestDBSfError):
             self._sender.drain(PATIENCE_SECONDS)
         self._read_letters(self.work / ".rejected")

@@ -2,7 +2,7 @@
 
 import pytest
 
-from integration.interop import cases, run
+from integration.interop import cases, proof
 
 pytest.importorskip("questdb", reason="the released client is not installed")
 
@@ -11,7 +11,7 @@ def test_the_clients_drain_each_others_slots(server, tmp_path):
     chosen = [
         case for case in cases.every() if case.shape.segment == "8k" and case.ending == cases.KILLED
     ]
-    assert run.outcome(server, tmp_path, chosen) == {
+    assert proof.outcome(server, tmp_path, chosen) == {
         "ours_to_theirs": 9,
         "theirs_to_ours": 5,
         "failed": 0,

@@ -9,8 +9,6 @@ A relay lets each drain send only a part of the slot, so every kill finds frames
 from __future__ import annotations
 
 import contextlib
-import os
-import signal
 import subprocess
 import sys
 import time
@@ -24,7 +22,7 @@ from uuid import UUID
 from integration.kills.scenario import FRAME_ROWS, ROWS, Kill, Outcome, Plan
 from questdb_sf import dead_letters, slots
 from questdb_sf.sender import Micros, Sender
-from tests.harness.driver import wait_for_end
+from tests.harness.processes import Group
 from tests.harness.relay import Relay
 from tests.harness.sending import START
 from tests.harness.server import ServerProcess
@@ -99,20 +97,12 @@ def _draining(slot: Path, addr: str) -> Iterator[subprocess.Popen[bytes]]:
     """Runs the command and its JVM, and sends both SIGKILL at the end of the block."""
     target = f"ws::addr={addr};sf_min_free_bytes=0;on_schema_error=drop;"
     with (slot.parent.parent / "drain.log").open("ab") as log:
-        process = subprocess.Popen(
-            [sys.executable, "-m", "questdb_sf.cli", "slots", "drain", str(slot)],
-            env={**os.environ, "QDB_CLIENT_CONF": target},
-            stdout=log,
-            stderr=log,
-            start_new_session=True,
-        )
+        command = [sys.executable, "-m", "questdb_sf.cli", "slots", "drain", str(slot)]
+        group = Group(command, log, {"QDB_CLIENT_CONF": target})
     try:
-        yield process
+        yield group.leader
     finally:
-        with contextlib.suppress(ProcessLookupError):
-            os.killpg(process.pid, signal.SIGKILL)
-        process.wait()
-        wait_for_end(process.pid)
+        group.kill()
 
 
 def _judge(server: ServerProcess, table: str, slot: Path, outcome: Outcome) -> None:

@@ -28,7 +28,7 @@ from pathlib import Path
 from typing import Any
 
 from integration.kills.server import reach
-from integration.rows import Verdict, add_files, await_rows, make_feed, unacked_ids
+from integration.proofs.workload import Comparison, add_files, await_rows, make_feed, unacked_ids
 from tests.harness.driver import Driver, DriverEnded
 from tests.harness.gateway import Gateway
 from tests.harness.server import ServerProcess
@@ -381,7 +381,7 @@ class _Run:
 
     def _judge(self) -> None:
         keyed, plain = (
-            Verdict.of(self.server, self.tables[kind], range(ROWS)) for kind in (KEYED, PLAIN)
+            Comparison.of(self.server, self.tables[kind], range(ROWS)) for kind in (KEYED, PLAIN)
         )
         if self.outcome.problem:
             # The run was aborted, so missing rows do not count as lost.

@@ -1,4 +1,4 @@
-"""The environment for :mod:`integration.mistakes.run`: a Spark session, working servers, and ports without QWP."""
+"""The environment for :mod:`integration.mistakes.proof`: a Spark session, working servers, and ports without QWP."""
 
 from __future__ import annotations
 

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from integration.mistakes.bench import bench
-from integration.mistakes.run import MISTAKES, ONE_LINERS, make, summary
+from integration.mistakes.proof import MISTAKES, ONE_LINERS, make, summary
 
 
 @pytest.mark.scripted

@@ -1,1 +1,1 @@
-"""``make proofs``: a short sample of every long proof, so that none breaks unnoticed."""
+"""What the long proofs share: the ``runner``, the rows of the ``workload``, and the ``verdict``."""

@@ -34,7 +34,7 @@ class Sample:
 SAMPLES = {
     "conformance": Sample("-n 1 -k test_protocol.py", "passed"),
     "integration": Sample("--short -k 'stop_and_start-ack or sigkill-store'", "runs"),
-    "kills": Sample("--scenario server --mode store --runs 1 --again", "runs"),
+    "kills": Sample("--scenario server --mode store --runs 1", "runs"),
     # With this seed, the one fault is a kill of the server.
     "soak": Sample("--minutes 0.1 --faults 1 --trigger-seconds 1 --seed 19", "rows"),
     # A run fails unless the engine rejects an OK, which takes a few drops.
@@ -56,7 +56,7 @@ SAMPLES = {
     "test-versions": Sample(
         "3.5 --rows 1000",
         "versions",
-        "tools/setup.sh spark 3.5 wheel 3.5 && .venv/bin/python integration/release/run_versions.py",
+        "tools/setup.sh spark 3.5 wheel 3.5 && .venv/bin/python -m integration.proofs test-versions",
     ),
     "demo": Sample("", "rows_in_questdb"),
     "crowd": Sample("lanes --batches 2", "peak_connections"),

@@ -8,12 +8,12 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from integration.kills.run import say
 from integration.reads.answers import Answer, ask
 from integration.reads.driver import Driver, HungError
 from integration.reads.sources import CATALOG
 from integration.reads.trial import reason
 from tests.harness.database import QuestDb
+from tests.harness.reports import say
 from tests.harness.ways import load
 
 _PER_TABLE = 40

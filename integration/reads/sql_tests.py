@@ -8,13 +8,13 @@ from collections import Counter
 from collections.abc import Callable
 from typing import Any
 
-from integration.kills.run import say
 from integration.reads import sql_files
 from integration.reads.answers import Answer, ask
 from integration.reads.driver import Driver, HungError
 from integration.reads.sources import CATALOG
 from integration.reads.sql_files import Statement
 from integration.reads.trial import reason
+from tests.harness.reports import say
 
 _KEPT_TYPES = re.compile(
     r"boolean|\w*int|float|double|decimal.*|string|binary|date|timestamp(_ntz)?"

@@ -6,11 +6,11 @@ from collections.abc import Callable
 from pathlib import Path
 from statistics import median
 
-from integration.kills.run import say
 from integration.reads.answers import Answer, ask
 from integration.reads.driver import Driver, HungError
 from integration.reads.packages import duckdb_with, spark_texts
 from integration.reads.sources import CATALOG
+from tests.harness.reports import say
 
 QUERIES = 103
 SCALE = 0.01

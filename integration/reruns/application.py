@@ -4,12 +4,10 @@ from __future__ import annotations
 
 import os
 import signal
-import subprocess
 import sys
 import tempfile
 import threading
-from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager
 from functools import cache
 from multiprocessing.connection import Client, Connection, Listener
 from pathlib import Path
@@ -17,8 +15,8 @@ from typing import Any
 
 from integration.reruns.jobs import BY_SESSION, NAMES, SCHEMA, SPELLINGS, Job
 from integration.reruns.model import Row, Statement
-from tests.harness.driver import REPOSITORY, wait_for_end
 from tests.harness.ports import free_port
+from tests.harness.processes import Group
 from tests.harness.relay import in_background
 from tests.harness.spark import Feed, fast_settings, session, write_stream
 from tests.harness.waiting import PATIENCE_SECONDS, eventually
@@ -52,35 +50,18 @@ class Application:
         self._port = free_port()
         arguments = map(str, (self._home, self._master, self._addr, self._port))
         with (self._home / "driver.log").open("wb") as log:
-            self._process = subprocess.Popen(
+            self._group = Group(
                 [sys.executable, "-m", __name__, *arguments],
-                cwd=REPOSITORY,
-                env={
-                    **os.environ,
-                    "RERUNS_KEY": self._key.hex(),
-                    "SPARK_LOCAL_DIRS": str(self._home),
-                },
-                stdin=subprocess.PIPE,
-                stdout=log,
-                stderr=log,
-                start_new_session=True,
+                log,
+                {"RERUNS_KEY": self._key.hex(), "SPARK_LOCAL_DIRS": str(self._home)},
             )
 
     def kill(self) -> None:
         """Sends SIGKILL to Python and the JVM. A cluster's executors end when they notice."""
-        if self._process.poll() is None:
-            os.killpg(self._process.pid, signal.SIGKILL)
-        self._process.communicate()
-        wait_for_end(self._process.pid)
+        self._group.kill()
 
-    @contextmanager
-    def frozen(self) -> Iterator[None]:
-        """Stops Python and the JVM with SIGSTOP."""
-        os.killpg(self._process.pid, signal.SIGSTOP)
-        try:
-            yield
-        finally:
-            os.killpg(self._process.pid, signal.SIGCONT)
+    def frozen(self) -> AbstractContextManager[None]:
+        return self._group.frozen()
 
     def log(self) -> str:
         return (self._home / "spark.log").read_text(encoding="utf-8")
@@ -100,7 +81,7 @@ class Application:
         assert not error, f"the stream failed: {error}"
 
     def _ask(self, *request: object) -> str:
-        eventually("a driver", lambda: (self._home / "ready").exists() or self._process.poll())
+        eventually("a driver", lambda: (self._home / "ready").exists() or self._group.leader.poll())
         with Client(("127.0.0.1", self._port), authkey=self._key) as connection:
             connection.send(request)
             assert connection.poll(3 * PATIENCE_SECONDS), "the job hangs"

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from integration.reruns import run
+from integration.proofs import runner
 from integration.reruns.application import Application
 from integration.reruns.generator import Generator
 from integration.reruns.model import Row, Statement
@@ -66,5 +66,6 @@ def test_each_wrong_row_is_found(
 
 @pytest.mark.parametrize("victim", ["driver", "server"])
 def test_the_whole_proof_kills_at_every_step(victim: str) -> None:
-    rounds = run.plan(run.arguments(["--seed", str(SEED)]))
+    proof, options = runner.parse(["reruns", "--seed", str(SEED)])
+    rounds = proof.plan(options)
     assert {step for who, steps in rounds if who == victim for step in steps} == set(STEPS)

@@ -11,7 +11,7 @@ import pyspark
 import pytest
 
 from integration.selftest.faults import FAULTS, Fault
-from integration.selftest.run import plant
+from integration.selftest.proof import plant
 from tests.harness.reports import REPOSITORY
 
 ENGINE = REPOSITORY / "jvm/engine/build/classes/java/main"

@@ -1,15 +1,15 @@
-"""The Spark application of a soak run: four streams of :func:`integration.rows.row`, restarted when they fail."""
+"""The Spark application of a soak run: four streams of the workload's rows, restarted when they fail."""
 
 from __future__ import annotations
 
 from pathlib import Path
 from typing import Any
 
-from integration.kills.run import say
+from integration.proofs.workload import EXPRESSIONS
 from integration.soak.network import ADDRESSES, DRIVER
+from tests.harness.reports import say
 from tests.harness.spark import (
     LOG_FORMAT,
-    START_MICROS,
     fast_settings,
     keyed,
     offset_logged,
@@ -33,16 +33,6 @@ _RETENTIONS = (
     "spark.sql.streaming.numRecentProgressUpdates",
     "spark.sql.streaming.minBatchesToRetain",
 )
-_COLUMNS = (
-    "id",
-    "concat('s', id % 23) AS sym",
-    "if(id % 11 = 0, null, concat('name ', id, ' ä')) AS name",
-    "id / 8 AS value",
-    "if(id % 7 = 0, null, int(id * 31 % 100003)) AS number",
-    "id % 3 = 0 AS flag",
-    f"timestamp_micros({START_MICROS} + id * 1000 + id % 1000) AS ts",
-)
-"""The rows come from the rate source, because a file source remembers each file and so grows."""
 
 
 class Streams:
@@ -97,9 +87,10 @@ class Streams:
         }
         if kind == "plain":
             del options["dedup_keys"]
+        # A file source would remember each file, and so grow.
         source = self._spark.readStream.format("rate")
         numbers = source.options(rowsPerSecond=ROWS_PER_SECOND, numPartitions=2).load()
-        frame = numbers.selectExpr("value AS id").selectExpr(*_COLUMNS)
+        frame = numbers.selectExpr("value AS id").selectExpr(*EXPRESSIONS)
         return write_stream(frame, self._checkpoint(table), options, processingTime=self._trigger)
 
     def stop(self) -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from integration.torture.run import GRAVE, torture
+from integration.torture.proof import GRAVE, torture
 
 
 def test_no_fault_loses_or_alters_a_frame_in_silence_and_both_readers_agree() -> None:

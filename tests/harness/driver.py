@@ -11,7 +11,6 @@ The application exits when its queries finish, a query fails, the file ``stop`` 
 
 from __future__ import annotations
 
-import contextlib
 import json
 import os
 import signal
@@ -23,10 +22,11 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any
 
+from tests.harness.processes import Group
+from tests.harness.reports import REPOSITORY
 from tests.harness.spark import Feed, last_progress, recent_progress, session, write_stream
 from tests.harness.waiting import eventually
 
-REPOSITORY = Path(__file__).resolve().parents[2]
 HOLD_SECONDS = 240
 PIECE_ROWS = 10
 
@@ -60,7 +60,7 @@ class Driver:
         }
         self._path = [str(part) for part in (package, REPOSITORY) if part is not None]
         self._queries: list[str] = []
-        self._process: subprocess.Popen[bytes] | None = None
+        self._group: Group | None = None
 
     def checkpoint(self, query: str) -> Path:
         """Returns a query's checkpoint directory."""
@@ -92,26 +92,23 @@ class Driver:
             "handlers": handlers,
         }
         with (self.work / "driver.log").open("ab") as output:
-            self._process = subprocess.Popen(
+            self._group = Group(
                 [sys.executable, "-m", "tests.harness.driver", json.dumps(settings)],
-                cwd=self.work,
-                env={
-                    **os.environ,
+                output,
+                {
                     "PYTHONPATH": os.pathsep.join([*self._path, *inherited_path()]),
                     "SPARK_WORKER_DIR": str(self.work / "executors"),
                 },
-                stdout=output,
-                stderr=output,
-                start_new_session=True,
+                self.work,
             )
         return self
 
     def check(self) -> None:
         """Raises :class:`DriverEnded` if the application has exited with a non-zero status."""
-        if self._process is not None and self._process.poll() not in (None, 0):
+        if self._group is not None and self._group.leader.poll() not in (None, 0):
             told = [event["message"] for event in self._told() if event["event"] == "failed"]
             raise DriverEnded(
-                f"the driver ended with {self._process.returncode}: {(told or [self.log()])[-1][-1500:]}"
+                f"the driver ended with {self._group.leader.returncode}: {(told or [self.log()])[-1][-1500:]}"
             )
 
     def events(self, name: str | None = None) -> list[dict[str, Any]]:
@@ -144,13 +141,13 @@ class Driver:
 
     def executors(self) -> list[int]:
         """Returns the pids of the running executors, identified by process group and main class."""
-        assert self._process is not None
+        assert self._group is not None
         found = []
         for entry in Path("/proc").iterdir():
             if not entry.name.isdigit():
                 continue
             try:
-                ours = os.getpgid(int(entry.name)) == self._process.pid
+                ours = os.getpgid(int(entry.name)) == self._group.leader.pid
                 arguments = (entry / "cmdline").read_bytes().split(b"\0") if ours else []
             except OSError:
                 continue  # the process has exited
@@ -160,31 +157,27 @@ class Driver:
 
     def stop(self, seconds: float) -> None:
         """Stops the queries and waits for the application to exit. Raises :class:`TimeoutError` if it does not."""
-        assert self._process is not None
+        assert self._group is not None
         (self.work / "stop").touch()
         try:
-            self._process.wait(max(seconds, 1))
+            self._group.leader.wait(max(seconds, 1))
         except subprocess.TimeoutExpired:
             raise TimeoutError(f"the driver did not stop within {seconds:.0f} s") from None
         self.check()
         self.kill()
 
     def kill(self) -> None:
-        """Sends SIGKILL to the whole group and waits for it to exit. No hooks run and nothing is flushed."""
-        process, self._process = self._process, None
-        if process is not None:
-            with contextlib.suppress(ProcessLookupError):  # the group may already be gone
-                os.killpg(process.pid, signal.SIGKILL)
-            process.wait()
-            wait_for_end(process.pid)
+        """Sends SIGKILL to the whole group and waits for it to exit."""
+        group, self._group = self._group, None
+        if group is not None:
+            group.kill()
 
     def kill_python(self) -> None:
         """Sends SIGKILL to Python only and waits for the JVM to exit on its own."""
-        process, self._process = self._process, None
-        assert process is not None
-        process.kill()
-        process.wait()
-        wait_for_end(process.pid)
+        group, self._group = self._group, None
+        assert group is not None
+        group.leader.kill()
+        group.await_end()
 
     def __enter__(self) -> Driver:
         return self
@@ -201,18 +194,6 @@ class Driver:
 def inherited_path() -> list[str]:
     """Returns this process's PYTHONPATH, so that the application imports the same packages."""
     return [part for part in os.environ.get("PYTHONPATH", "").split(os.pathsep) if part]
-
-
-def wait_for_end(group: int) -> None:
-    """Waits until every process in a killed group has exited and released its locks and connections."""
-    deadline = time.monotonic() + 60
-    while time.monotonic() < deadline:
-        try:
-            os.killpg(group, 0)
-        except ProcessLookupError:
-            return
-        time.sleep(0.02)
-    raise AssertionError(f"process group {group} is still there")
 
 
 def main() -> None:

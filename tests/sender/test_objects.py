@@ -12,7 +12,7 @@ import pyarrow as pa
 import pytest
 
 from integration.fit import objects
-from integration.fit.verdict import FAULTS, Verdict
+from integration.fit.findings import FAULTS, Findings
 from questdb_sf import DataError
 from questdb_sf.sender._write_args import as_table
 from tests.harness.sending import DRAIN_SECONDS, open_sender
@@ -26,10 +26,10 @@ def frame(values: list[Any]) -> Any:
 
 
 def test_a_sample_of_make_fit(server: ServerProcess) -> None:
-    verdict = Verdict()
-    objects.run(server, objects.plan(seed=1, cases=120), verdict)
-    assert verdict.faults == {name: [] for name in FAULTS}
-    assert verdict.rows == 240
+    findings = Findings()
+    objects.run(server, objects.plan(seed=1, cases=120), findings)
+    assert findings.faults == {name: [] for name in FAULTS}
+    assert findings.rows == 240
 
 
 def test_ticks_stay_apart_in_a_column_a_level_and_categories(

@@ -5,7 +5,7 @@ import time
 import pytest
 
 from integration.far import flushes
-from integration.far.ledger import Ledger
+from integration.proofs.ledger import Ledger
 from questdb_sf import Sender
 from tests.harness.gateway import Gateway
 from tests.harness.spark import rows_received

@@ -10,8 +10,8 @@ from integration.fit import trial
 from integration.fit.agreement import allowed, cases, compare
 from integration.fit.agreement.judge import Seen, judge, observe
 from integration.fit.agreement.model import WAYS, Absent, Row, Stored, Way
+from integration.fit.findings import FAULTS, Findings
 from integration.fit.pairs import SOURCES, Group, Pair
-from integration.fit.verdict import FAULTS, Verdict
 from questdb_sf import Sender
 from tests.harness.server import REPOSITORY
 
@@ -21,12 +21,12 @@ MICROS = 1_767_605_400_000_000
 
 
 def test_each_value_is_stored_exactly_or_refused_by_name(spark, server, tmp_path):
-    verdict = Verdict()
+    findings = Findings()
     for one in trial.plan(seed=1, cases=200):
-        trial.run(spark, server, tmp_path, one, verdict)
-    assert verdict.faults == {name: [] for name in FAULTS}
-    assert len(verdict.cases) >= 200
-    tried = {(way, situation) for _, way, situation in verdict.cases}
+        trial.run(spark, server, tmp_path, one, findings)
+    assert findings.faults == {name: [] for name in FAULTS}
+    assert len(findings.cases) >= 200
+    tried = {(way, situation) for _, way, situation in findings.cases}
     assert tried == {
         (way.name, situation) for way in trial.ALL_WAYS for situation in way.situations
     }
@@ -35,19 +35,18 @@ def test_each_value_is_stored_exactly_or_refused_by_name(spark, server, tmp_path
 def test_a_senders_missing_values_do_not_become_zeros(spark, server, tmp_path):
     source = {one.name: one for one in SOURCES}
     pairs = [Pair(source["boolean"], "INT"), Pair(source["decimal18"], "BYTE")]
-    verdict = Verdict()
-    trial.run(spark, server, tmp_path, ("up", {"zeros": Group(pairs, ("arrow", "row"))}), verdict)
-    assert verdict.faults == {name: [] for name in FAULTS}
-    assert len(verdict.cases) == 8
+    findings = Findings()
+    trial.run(spark, server, tmp_path, ("up", {"zeros": Group(pairs, ("arrow", "row"))}), findings)
+    assert findings.faults == {name: [] for name in FAULTS}
+    assert len(findings.cases) == 8
 
 
 def test_all_ways_in_agree(spark, server, tmp_path):
-    verdict = Verdict()
-    compare.run(spark, server, tmp_path, cases.plan(seed=12, cases=1000), verdict)
-    assert verdict.complaints() == {name: [] for name in (*FAULTS, "disagreements")}
-    assert verdict.ways == {str(way) for way in WAYS}
-    assert verdict.summary()["ways"] >= 7
-    assert verdict.exit_status() == 0
+    findings = Findings()
+    compare.run(spark, server, tmp_path, cases.plan(seed=12, cases=1000), findings)
+    assert findings.complaints() == {name: [] for name in (*FAULTS, "disagreements")}
+    assert findings.ways == {str(way) for way in WAYS}
+    assert findings.summary()["ways"] >= 7
 
 
 def test_a_way_that_swaps_bytes_fails_the_run(spark, server, tmp_path, monkeypatch):
@@ -58,12 +57,11 @@ def test_a_way_that_swaps_bytes_fails_the_run(spark, server, tmp_path, monkeypat
         row(sender, table, columns=columns | {"uuid_object": swapped}, at=at)
 
     monkeypatch.setattr(Sender, "row", swapping)
-    verdict = Verdict()
-    compare.run(spark, server, tmp_path, [SUITE["plain.uuid_object"]], verdict)
-    [disagreement] = verdict.disagreements
+    findings = Findings()
+    compare.run(spark, server, tmp_path, [SUITE["plain.uuid_object"]], findings)
+    [disagreement] = findings.disagreements
     assert disagreement.endswith(" by row, row_outage, row_replay")
-    assert len(verdict.faults["altered"]) == 3
-    assert verdict.exit_status() == 1
+    assert len(findings.faults["altered"]) == 3
 
 
 @pytest.mark.parametrize(
@@ -99,10 +97,9 @@ def test_the_verdict_of_a_case(series, position, outcomes, faults):
     seen = {
         way: Seen(one if isinstance(one, Absent) else Stored(one)) for way, one in outcomes.items()
     }
-    verdict = Verdict()
-    judge(SUITE[series].cases[position], seen, verdict)
-    assert [name for name, lines in verdict.complaints().items() if lines] == faults
-    assert verdict.exit_status() == bool(faults)
+    findings = Findings()
+    judge(SUITE[series].cases[position], seen, findings)
+    assert [name for name, lines in findings.complaints().items() if lines] == faults
 
 
 @pytest.mark.parametrize(

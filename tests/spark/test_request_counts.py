@@ -2,8 +2,8 @@
 
 import pytest
 
-from integration.far.ledger import Ledger
 from integration.far.statements import MOST_FOR_BATCH, MOST_FOR_SMALL, Statements
+from integration.proofs.ledger import Ledger
 from tests.harness.gateway import Gateway
 from tests.harness.spark import end_writes, time_zone
 

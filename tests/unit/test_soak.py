@@ -6,17 +6,13 @@ from pathlib import Path
 
 import pytest
 
-from integration.rows import Verdict, row
-from integration.soak import run
+from integration.proofs import runner
+from integration.proofs.verdict import Verdict
+from integration.proofs.workload import Comparison, row
+from integration.soak import growth, proof
 from integration.soak.faults import FAULTS, plan
 from integration.soak.footprint import JVM_OPTIONS, Footprint
-from integration.soak.verdict import (
-    DESCRIPTOR_ALLOWANCE,
-    HEAP_ALLOWANCE,
-    NONE_ALLOWED,
-    Outcome,
-    holds,
-)
+from integration.soak.growth import DESCRIPTOR_ALLOWANCE, HEAP_ALLOWANCE
 
 ROWS = [list(row(number).values()) for number in range(10)]
 LEAK = """
@@ -57,12 +53,12 @@ def held(heap=0, descriptors=0, pid=1):
 
 
 def failures(rows=ROWS, keyed=True, committed=10, early=None, late=None):
-    outcome = Outcome(early={"executor": early or held()}, late={"executor": late or held()})
-    outcome.add(Verdict.of(Table(rows), "t", range(10)), committed, keyed)
-    summary = outcome.summary()
-    found = {name: summary[name] for name in NONE_ALLOWED if summary[name]}
-    assert holds(summary) == (not found)
-    return found
+    """Each figure over its bar, and under ``problems`` any other failure."""
+    verdict = Verdict()
+    proof.enter(verdict, Comparison.of(Table(rows), "t", range(10), committed), keyed)
+    growth.enter(verdict, {"executor": early or held()}, {"executor": late or held()})
+    keys = [problem.split()[0] for problem in verdict.problems()]
+    return {key if key in verdict.figures else "problems": verdict.figures.get(key) for key in keys}
 
 
 @pytest.mark.parametrize(
@@ -89,7 +85,8 @@ def test_the_verdict(seen, expected):
 def test_a_run_that_shows_nothing_fails():
     assert list(failures(rows=[], committed=0)) == ["problems"]
     assert list(failures(late=held(pid=2))) == ["problems"]
-    assert not holds(Outcome().summary())
+    growth.enter(unmeasured := Verdict(), {}, {})
+    assert unmeasured.problems()
 
 
 def test_work_in_progress_is_not_growth():
@@ -120,4 +117,5 @@ def test_a_seed_repeats_its_faults_and_each_round_has_every_kind():
 def test_a_machine_without_the_tools_is_refused(tmp_path: Path, monkeypatch):
     monkeypatch.setenv("PATH", str(tmp_path))
     monkeypatch.setenv("SERVER", "testserver")
-    assert run.main(["--minutes", "1"]) == 2
+    with pytest.raises(SystemExit, match="2"):
+        runner.main(["soak", "--minutes", "1"])

@@ -13,7 +13,7 @@ from integration.fit.agreement import tables
 from integration.fit.agreement.entries import Passage, Report, can_express
 from integration.fit.agreement.judge import Seen, judge, observe
 from integration.fit.agreement.model import WAYS, Case, Row, Series, Way
-from integration.fit.verdict import Verdict
+from integration.fit.findings import Findings
 from tests.harness.database import QuestDb
 from tests.harness.relay import Relay
 from tests.harness.spark import end_writes
@@ -23,8 +23,10 @@ Batches = Mapping[tuple[Way, str], Sequence[Row]]
 """The rows of each way and table."""
 
 
-def run(spark: Any, server: QuestDb, work: Path, suite: Sequence[Series], verdict: Verdict) -> None:
-    """Enters the cases of a suite in the verdict. All ways share the tables, which are dropped at the end."""
+def run(
+    spark: Any, server: QuestDb, work: Path, suite: Sequence[Series], findings: Findings
+) -> None:
+    """Enters the cases of a suite in the findings. All ways share the tables, which are dropped at the end."""
     by_table = defaultdict(list)
     for series in suite:
         by_table[f"fit_{series.table.name}"].append(series)
@@ -51,7 +53,7 @@ def run(spark: Any, server: QuestDb, work: Path, suite: Sequence[Series], verdic
         for row, one in observe(rows, cells, report.refusals, report.counted.get((way, table), 0)):
             seen[row.case][way] = one
     for case, by_way in seen.items():
-        judge(case, by_way, verdict)
+        judge(case, by_way, findings)
     for table in by_table:
         server.sql(f"DROP TABLE {table}")
 

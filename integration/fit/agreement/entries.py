@@ -74,7 +74,7 @@ class Passage:
             sender.flush()
 
     def deliver(self) -> None:
-        """Waits until no row is on its way. A sender that has halted leaves its rows lost, and the verdict says so."""
+        """Waits until no row is on its way. A sender that has halted leaves its rows lost, and the findings say so."""
         await_slots(self._work)
         for sender, _, _ in self._senders:
             with contextlib.suppress(QuestDBSfError):

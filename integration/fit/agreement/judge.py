@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 from integration.fit import oracle
 from integration.fit.agreement import allowed
 from integration.fit.agreement.model import DESIGNATED, Absent, Case, Outcome, Row, Stored, Way
-from integration.fit.verdict import Verdict
+from integration.fit.findings import Findings
 
 _NAMES_OF_DESIGNATED = rf"\b({DESIGNATED}|designated timestamp|TTL)\b"
 """A TTL concerns no other column."""
@@ -46,24 +46,24 @@ def observe(
             yield row, Seen(Absent.LOST, f"{counted} of {silent} such rows were counted")
 
 
-def judge(case: Case, seen: Mapping[Way, Seen], verdict: Verdict) -> None:
+def judge(case: Case, seen: Mapping[Way, Seen], findings: Findings) -> None:
     """Enters a case. The ways disagree if their outcomes differ, unless each is allowed."""
     faults = {way: _fault(one, allowed.outcomes(way, case)) for way, one in seen.items()}
     ways_by_outcome = defaultdict(list)
     for way, (outcome, said) in seen.items():
-        verdict.cases.add((case, str(way), "agreement"))
-        verdict.rows += 1
+        findings.cases.add((case, str(way), "agreement"))
+        findings.rows += 1
         ways_by_outcome[_shown(outcome) + " and refused" * _is_both(seen[way])].append(str(way))
         if isinstance(outcome, Stored):
-            verdict.ways.add(str(way))
+            findings.ways.add(str(way))
         if fault := faults[way]:
             wanted = " or ".join(map(_shown, allowed.outcomes(way, case)))
-            verdict.faults[fault].append(
+            findings.faults[fault].append(
                 f"{case} ({way}): {_shown(outcome)}, but must be {wanted}; {said!r:.300}"
             )
     if any(faults.values()) and len(ways_by_outcome) > 1:
         sides = (f"{shown} by {', '.join(ways)}" for shown, ways in ways_by_outcome.items())
-        verdict.disagreements.append(f"{case}: {'; '.join(sides)}")
+        findings.disagreements.append(f"{case}: {'; '.join(sides)}")
 
 
 def _fault(seen: Seen, wanted: Sequence[Outcome]) -> str | None:

@@ -13,7 +13,7 @@ COLUMNS = '"partition", offset, CAST("at" AS LONG), city, fare'
 
 
 @dataclass(frozen=True)
-class Verdict:
+class Mismatches:
     """The partitions and offsets of the messages that went wrong.
 
     A row that is there twice, or that no good message explains, counts as altered. A letter without its message's text
@@ -25,8 +25,8 @@ class Verdict:
     letters_lost: frozenset[Any] = frozenset()
     letters_twice: frozenset[Any] = frozenset()
 
-    def __or__(self, other: Verdict) -> Verdict:
-        return Verdict(**{name: vars(self)[name] | more for name, more in vars(other).items()})
+    def __or__(self, other: Mismatches) -> Mismatches:
+        return Mismatches(**{name: vars(self)[name] | more for name, more in vars(other).items()})
 
     def counts(self) -> dict[str, int]:
         """The number of messages of each kind."""
@@ -38,7 +38,7 @@ def judge(
     malformed: Mapping[Any, bytes | None],
     rows: Sequence[Sequence[Any]],
     letter_files: Iterable[bytes],
-) -> Verdict:
+) -> Mismatches:
     """Judges ``rows``, which have :data:`COLUMNS`, and the contents of the dead letters' files."""
     malformed = {place: sent for place, sent in malformed.items() if sent is not None}
     stored = Counter((row[0], row[1]) for row in rows)
@@ -49,7 +49,7 @@ def judge(
         for place, letter in zip(places, letters, strict=True)
         if place in malformed and _bytes(letter["value"]) == malformed[place]
     }
-    return Verdict(
+    return Mismatches(
         lost=frozenset(rides.keys() - stored.keys()),
         altered=frozenset(
             (partition, offset)

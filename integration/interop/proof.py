@@ -1,27 +1,23 @@
-"""``make interop``: this project and the released client (PyPI ``questdb``) drain each other's slots.
+"""This project and the released client (PyPI ``questdb``) drain each other's slots.
 
 Each slot gets rows in three steps: its history, the writer's last rows in an outage, and the reader's own rows. Then
-SQL checks every row. Prints progress to stderr, and one JSON line to stdout. Exits 0 if nothing failed.
+SQL checks every row.
 """
 
 from __future__ import annotations
 
 import argparse
-import json
-import signal
-import sys
-import tempfile
 from collections.abc import Callable, Iterable, Sequence
-from contextlib import ExitStack
 from pathlib import Path
 
 from integration.interop import cases
 from integration.interop.cases import Case
 from integration.interop.client import OURS, TABLE, THEIRS, Client, ClientError, symbol
-from integration.kills.run import running_server, say
+from integration.proofs.runner import Run
 from questdb_sf import slots
 from tests.harness.ports import free_port
 from tests.harness.relay import Relay
+from tests.harness.reports import say
 from tests.harness.server import ServerProcess
 from tests.harness.waiting import eventually
 
@@ -167,19 +163,12 @@ def outcome(server: ServerProcess, work: Path, chosen: Sequence[Case]) -> dict[s
     }
 
 
-def main(arguments: Sequence[str] | None = None) -> int:
-    parser = argparse.ArgumentParser(prog="interop", description=(__doc__ or "").splitlines()[0])
+def arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--only", default="", help="run the cases with this text in their name")
-    only = parser.parse_args(arguments).only
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    with ExitStack() as stack:
-        work = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="interop-")))
-        server = stack.enter_context(running_server(work / "server"))
-        (work / "sf").mkdir()
-        result = outcome(server, work / "sf", [c for c in cases.every() if only in str(c)])
-    print(json.dumps(result))
-    return 1 if result["failed"] or result["lost"] or result["altered"] else 0
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+def prove(run: Run) -> None:
+    run.verdict.none_of("failed", "lost", "altered")
+    (run.work / "sf").mkdir()
+    chosen = [case for case in cases.every() if run.options.only in str(case)]
+    run.verdict.add(outcome(run.server(), run.work / "sf", chosen))

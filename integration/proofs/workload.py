@@ -1,4 +1,4 @@
-"""Generates the rows for integration and kill runs, and verifies tables with SQL."""
+"""The rows that the proofs write, whose values follow from their ids, and their comparison with a table."""
 
 from __future__ import annotations
 
@@ -12,16 +12,33 @@ from typing import Any
 
 from questdb_sf import frames, slots
 from tests.harness.database import QuestDb
-from tests.harness.spark import Feed
+from tests.harness.reports import say
+from tests.harness.spark import START_MICROS, Feed
 
 SCHEMA = "id LONG, sym STRING, name STRING, value DOUBLE, number INT, flag BOOLEAN, ts TIMESTAMP"
 COLUMNS = ("id", "sym", "name", "value", "number", "flag", "ts")
+DEFINITIONS = (
+    "id LONG, sym SYMBOL, name VARCHAR, value DOUBLE, number INT, flag BOOLEAN, ts TIMESTAMP"
+)
+EXPRESSIONS = (
+    "id",
+    "concat('s', id % 23) AS sym",
+    "if(id % 11 = 0, NULL, concat('name ', id, ' ä')) AS name",
+    "id / 8 AS value",
+    "if(id % 7 = 0, NULL, int(id * 31 % 100003)) AS number",
+    "id % 3 = 0 AS flag",
+    f"timestamp_micros({START_MICROS} + id * 1000 + id % 1000) AS ts",
+)
+"""The values of :func:`row` in Spark SQL."""
+MOST_ROWS = 86_400_000
+"""A row has a millisecond of one day."""
 STILL_SECONDS = 20
 
 
 def row(number: int) -> dict[str, Any]:
     """Returns a row whose values, including occasional nulls, are derived from ``number``."""
     minutes, millis = divmod(number, 60_000)
+    hours, minutes = divmod(minutes, 60)
     return {
         "id": number,
         "sym": f"s{number % 23}",
@@ -29,8 +46,26 @@ def row(number: int) -> dict[str, Any]:
         "value": number / 8,
         "number": None if number % 7 == 0 else number * 31 % 100_003,
         "flag": number % 3 == 0,
-        "ts": f"2024-01-01T00:{minutes:02d}:{millis // 1000:02d}.{millis % 1000:03d}{number % 1000:03d}Z",
+        "ts": f"2024-01-01T{hours:02d}:{minutes:02d}:{millis // 1000:02d}.{millis % 1000:03d}{number % 1000:03d}Z",
     }
+
+
+def arrow(numbers: Iterable[int]) -> Any:
+    """Returns these rows as an Arrow table."""
+    import pyarrow as pa
+
+    types = (
+        pa.int64(),
+        pa.string(),
+        pa.string(),
+        pa.float64(),
+        pa.int32(),
+        pa.bool_(),
+        pa.string(),
+    )
+    schema = pa.schema(zip(COLUMNS, types, strict=True))
+    table = pa.Table.from_pylist([row(number) for number in numbers], schema)
+    return table.cast(schema.set(len(COLUMNS) - 1, pa.field("ts", pa.timestamp("us", "UTC"))))
 
 
 def make_feed(directory: Path, files: int, size: int) -> Feed:
@@ -63,8 +98,8 @@ def await_rows(
     """Waits until each table has ``rows`` distinct rows.
 
     Also returns if the counts are unchanged and ``moving`` is false for :data:`STILL_SECONDS`. The missing rows will
-    then never arrive, and the verdict reports them. Raises :class:`TimeoutError` if rows are pending but none arrives
-    for ``seconds``.
+    then never arrive, and the comparison reports them. Raises :class:`TimeoutError` if rows are pending but none
+    arrives for ``seconds``.
     """
     names = list(tables)
     began = since = time.monotonic()
@@ -103,7 +138,7 @@ def unacked_ids(sf_dir: Path) -> dict[str, list[list[int]]]:
 
 
 @dataclass(frozen=True)
-class Verdict:
+class Comparison:
     """The result of comparing a table with the rows that were fed to it."""
 
     table: str
@@ -118,21 +153,34 @@ class Verdict:
     """The total number of extra copies."""
 
     @staticmethod
-    def of(questdb: QuestDb, table: str, fed: Iterable[int]) -> Verdict:
-        """Reads and compares the whole table. A missing table counts as empty."""
+    def of(
+        questdb: QuestDb, table: str, fed: Iterable[int], committed: int = MOST_ROWS
+    ) -> Comparison:
+        """Reads and compares the whole table. A missing table counts as empty.
+
+        :param committed: rows from this id on belong to a micro-batch that was stopped, and may be missing
+        """
         wanted = set(fed)
+        required = {number for number in wanted if number < committed}
         names = ", ".join([*COLUMNS[:-1], designated(questdb, table)])
         there = questdb.sql(f"SELECT {names} FROM '{table}'") if questdb.count(table) else []
         copies = Counter(values[0] for values in there)
-        return Verdict(
+        return Comparison(
             table,
-            len(wanted),
+            len(required),
             len(there),
-            sorted(wanted - set(copies)),
+            sorted(required - set(copies)),
             [v for v in there if v[0] not in wanted or v != list(row(v[0]).values())],
             sorted(number for number, count in copies.items() if count > 1),
             len(there) - len(copies),
         )
+
+    def counts(self) -> Counter[str]:
+        """Counts the ``rows``, and those that are ``lost``, ``altered`` or there ``twice``. Prints examples."""
+        for line in self.examples():
+            say(line)
+        lost, altered = len(self.lost), len(self.altered)
+        return Counter(rows=self.fed, lost=lost, altered=altered, twice=self.surplus)
 
     def examples(self) -> list[str]:
         """Returns one line per kind of mismatch, including permitted duplicates."""

@@ -1,46 +1,41 @@
-"""``make selftest``: injects faults into the engine and checks that the tests detect them.
+"""Injects faults into the engine and checks that the tests detect them.
 
-Each fault is applied to a copy of one source file under ``build/selftest``. The compiled classes replace the originals
-in copies of the jars (kill runs, scenarios, demo, drops, fit) or precede them on the class path (JUnit). Nothing else
-changes. Every proof (test run) must first pass without a fault, then fail with each fault that lists it.
-
-Prints progress to stderr and one JSON line to stdout. Exits 0 only if every fault is caught.
+Each fault is applied to a copy of one source file under ``build/proofs/selftest``. The compiled classes replace the
+originals in copies of the jars (kill runs, scenarios, demo, drops, fit) or precede them on the class path (JUnit).
+Nothing else changes. Every proof (test run) must first pass without a fault, then fail with each fault that lists it.
 """
 
 from __future__ import annotations
 
 import argparse
-import contextlib
 import json
 import os
 import re
 import shutil
-import signal
 import subprocess
 import sys
-import time
 import zipfile
 from collections.abc import Iterable, Mapping, Sequence
-from contextlib import ExitStack
 from dataclasses import asdict
+from functools import partial
 from pathlib import Path
 from typing import Any
 
-from integration.kills import run as kills
+from integration.kills import proof as kills
 from integration.kills.scenario import Plan
+from integration.proofs import runner
 from integration.selftest.faults import FAULTS, Demo, Drops, Fault, Fit, JUnit, Proof, Scenario
+from tests.harness import processes
+from tests.harness.reports import REPOSITORY, say
 from tests.harness.server import ServerProcess
 
-REPOSITORY = Path(__file__).resolve().parents[2]
 PACKAGE = REPOSITORY / "python/src/questdb_sf"
-WORK = REPOSITORY / "build/selftest"
+WORK = runner.WORK / "selftest"
 WITH_ENVIRONMENT = ("bash", "-c", '. "$0" && "$@"', str(REPOSITORY / "tools/env.sh"))
 KILL_PATIENCE, DEMO_PATIENCE, SCENARIO_PATIENCE, JUNIT_PATIENCE = 120, 240, 400, 180
 SAMPLE_PATIENCE = 360
 EVENT_SECONDS = 15
 """How long a JUnit test waits for an event. With a fault, some events never come."""
-END_SECONDS = 60
-"""How long a timed-out proof may take to clean up."""
 
 
 class NotPlanted(Exception):
@@ -51,77 +46,55 @@ class NoVerdict(Exception):
     """A proof failed without finding wrong rows, so the result is inconclusive."""
 
 
-def main(arguments: Sequence[str] | None = None) -> int:
-    parser = argparse.ArgumentParser(prog="selftest", description=(__doc__ or "").splitlines()[0])
+def arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--fault", action="append", help="only faults whose name contains this text; repeatable"
     )
-    parser.add_argument("--list", action="store_true", help="list the faults and exit")
-    chosen = parser.parse_args(arguments)
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    faults = [f for f in FAULTS if not chosen.fault or any(text in f.name for text in chosen.fault)]
-    if chosen.list:
-        print("\n".join(fault.name for fault in faults))
-        return 0
-    began = time.monotonic()
-    with ExitStack() as stack:
-        stack.enter_context(kills.alone(WORK.with_suffix(".lock")))
-        shutil.rmtree(WORK, ignore_errors=True)
-        WORK.mkdir(parents=True)
-        result = Selftest(stack).run(faults)
-    result["seconds"] = round(time.monotonic() - began, 1)
-    print(json.dumps(result))
-    return 0 if faults and result["caught"] == result["planted"] and not result["broken"] else 1
+    parser.add_argument("--list", action="store_true", help="only list the faults")
+
+
+def prove(run: runner.Run) -> None:
+    texts = run.options.fault or [""]
+    faults = [fault for fault in FAULTS if any(text in fault.name for text in texts)]
+    run.verdict.figures["planted"] = 0 if run.options.list else len(faults)
+    if run.options.list:
+        say("\n".join(fault.name for fault in faults))
+    else:
+        run.verdict.at_least({"caught": max(1, len(faults))})
+        Selftest(run).run(faults)
 
 
 class Selftest:
-    """One selftest run. Resources start on first use and close with the stack."""
+    """One selftest run. Its server starts on first use."""
 
-    def __init__(self, stack: ExitStack) -> None:
-        self._stack = stack
+    def __init__(self, run: runner.Run) -> None:
+        self._run, self._verdict = run, run.verdict
         self._server: ServerProcess | None = None
-        self._classpath = ""
-
-    def run(self, faults: Sequence[Fault]) -> dict[str, Any]:
-        """Runs all baselines, then all faults."""
         self._classpath = engine_tests()
-        broken = []
-        for proof in baselines(faults):
-            try:
-                failure, seconds = self._timed(proof, None)
-            except NoVerdict as error:
-                kills.say(f"NO VERDICT without a fault   {error}")
-                broken.append(str(error))
-                continue
-            kills.say(f"without a fault   {label(proof)}: {failure or 'passes'}; {seconds:.1f} s")
-            if failure:
-                broken.append(label(proof))
-        caught: list[str] = []
-        missed: list[str] = []
-        for fault in faults:
-            try:
-                root = WORK / re.sub(r"[^a-z]+", "-", fault.name.lower())
-                classes = plant([fault], root, self._classpath)
-                results = [(proof, *self._timed(proof, classes)) for proof in fault.proofs]
-            except (NotPlanted, NoVerdict) as error:
-                kills.say(f"NOTHING SHOWN for '{fault.name}': {error}")
-                broken.append(f"{fault.name}: {error}")
-                continue
-            good = all(failure for _, failure, _ in results)
-            kills.say(f"{'caught' if good else 'NOT CAUGHT':10}  {fault.name}")
-            for proof, failure, seconds in results:
-                kills.say(f"            {label(proof)}: {failure or 'passes'}; {seconds:.1f} s")
-            (caught if good else missed).append(fault.name)
-        return {
-            "planted": len(faults),
-            "caught": len(caught),
-            "missed": missed,
-            "broken": broken,
-        }
 
-    def _timed(self, proof: Proof, classes: Path | None) -> tuple[str | None, float]:
-        began = time.monotonic()
-        return self._failure(proof, classes), time.monotonic() - began
+    def run(self, faults: Sequence[Fault]) -> None:
+        """Runs all baselines, then all faults."""
+        for proof in baselines(faults):
+            self._verdict.attempt(f"{label(proof)} without a fault", partial(self._baseline, proof))
+        for fault in faults:
+            self._verdict.attempt(fault.name, partial(self._catch, fault))
+
+    def _baseline(self, proof: Proof) -> None:
+        if failure := self._failure(proof, None):
+            self._verdict.fail(f"{label(proof)} fails without a fault: {failure}")
+
+    def _catch(self, fault: Fault) -> None:
+        classes = plant(
+            [fault], WORK / re.sub(r"[^a-z]+", "-", fault.name.lower()), self._classpath
+        )
+        failures = {label(proof): self._failure(proof, classes) for proof in fault.proofs}
+        caught = all(failures.values())
+        self._verdict.add({"caught": caught})
+        say(f"{'caught' if caught else 'NOT CAUGHT':10}  {fault.name}")
+        for name, failure in failures.items():
+            say(f"            {name}: {failure or 'passes'}")
+        if not caught:
+            self._verdict.fail(f"not caught: {fault.name}")
 
     def _failure(self, proof: Proof, classes: Path | None) -> str | None:
         """Runs a proof with or without faulty classes. Returns a description of the failure, or None if it passed.
@@ -137,15 +110,15 @@ class Selftest:
             return scenario(proof, package)
         if isinstance(proof, Drops):
             options = [f"--rounds={proof.rounds}", f"--seed={proof.seed}", "--fail-fast"]
-            return sample(proof, ["integration.drops.run", *options], package)
+            return sample(proof, ["drops", *options], package)
         if isinstance(proof, Fit):
             options = [f"--cases={proof.cases}", f"--seed={proof.seed}"]
-            return sample(proof, ["integration.fit.run", *options], package)
+            return sample(proof, ["fit", *options], package)
         return self._kill(proof, package)
 
     def _kill(self, plan: Plan, package: Path | None) -> str | None:
         if self._server is None:
-            self._server = self._stack.enter_context(kills.running_server(WORK / "server"))
+            self._server = self._run.server()
         outcome = kills.one(plan, self._server, WORK / "kills", KILL_PATIENCE, package)
         if outcome.good:
             return None
@@ -342,12 +315,14 @@ def scenario(proof: Scenario, package: Path | None) -> str | None:
     return wrong_rows(proof, lines[0], "\n".join(errors))
 
 
-def sample(proof: Drops | Fit, module: Sequence[str], package: Path | None) -> str | None:
-    """Runs a part of ``make drops`` or ``make fit``. ``module`` is its module and arguments."""
+def sample(proof: Drops | Fit, words: Sequence[str], package: Path | None) -> str | None:
+    """Runs a part of ``make drops`` or ``make fit``. ``words`` are its name and arguments."""
     path = {} if package is None else {"PYTHONPATH": str(package)}
     if isinstance(proof, Drops):  # only July's server acknowledges rows that it discards
         path["QUESTDB_SF_TESTSERVER_LIKE"] = "july"
-    status, output = bounded([sys.executable, "-m", *module], REPOSITORY, path, SAMPLE_PATIENCE)
+    status, output = bounded(
+        [sys.executable, "-m", "integration.proofs", *words], REPOSITORY, path, SAMPLE_PATIENCE
+    )
     if status is None:
         raise NoVerdict(f"{label(proof)}: not done within {SAMPLE_PATIENCE} s")
     if status == 0:
@@ -361,35 +336,5 @@ def sample(proof: Drops | Fit, module: Sequence[str], package: Path | None) -> s
 def bounded(
     command: Sequence[str], folder: Path, environment: dict[str, str], seconds: float
 ) -> tuple[int | None, str]:
-    """Runs a program with a time limit. Returns its exit status (None on timeout) and its output."""
-    process = subprocess.Popen(
-        command,
-        cwd=folder,
-        env={**os.environ, **environment},
-        stdout=subprocess.PIPE,
-        stderr=subprocess.STDOUT,
-        text=True,
-        start_new_session=True,
-    )
-    try:
-        output, _ = process.communicate(timeout=seconds)
-    except subprocess.TimeoutExpired:
-        return None, ""
-    finally:
-        end(process)
-    return process.returncode, output
-
-
-def end(process: subprocess.Popen[str]) -> None:
-    """Sends SIGINT so that the process can remove its containers, then kills the rest of its group."""
-    if process.poll() is None:
-        process.send_signal(signal.SIGINT)
-        with contextlib.suppress(subprocess.TimeoutExpired):
-            process.communicate(timeout=END_SECONDS)
-    with contextlib.suppress(ProcessLookupError):
-        os.killpg(process.pid, signal.SIGKILL)
-    process.wait()
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    """Returns a program's exit status, or None if the time ran out, and its output."""
+    return processes.bounded(command, WORK / "last.log", seconds, environment, folder)

@@ -1,4 +1,4 @@
-"""Damages slots and counts the outcomes. Prints progress to stderr, then one JSON line.
+"""Damages slots and counts the outcomes.
 
 - `refused`: the reader refused the slot and gave a reason.
 - `recovered`: all unacknowledged frames are present.
@@ -17,20 +17,20 @@ import os
 import shutil
 import sys
 import tempfile
-import time
 from collections import Counter
 from collections.abc import Sequence
 from itertools import islice
 from pathlib import Path
 
+from integration.proofs.runner import Run
 from integration.torture import damage, readers
 from integration.torture.damage import Fault, Whole
 from integration.torture.readers import Engine, Reading
 from questdb_sf import slots
 from questdb_sf._engine.jar import jar_path
 from questdb_sf.slots._side_files import DICTIONARY, MANIFEST
+from tests.harness.reports import REPOSITORY
 
-REPOSITORY = Path(__file__).resolve().parents[2]
 TESTS = REPOSITORY / "jvm/engine/build/classes/java/test"
 RECORDED = REPOSITORY / "jvm/engine/src/test/resources/slots"
 COUNTS = ("cases", "refused", "recovered", "torn", "lost_silently", "altered", "hung", "disagree")
@@ -206,25 +206,15 @@ def torture(each: int, classpath: Sequence[Path] | None = None) -> dict[str, int
             return dict(run.counts)
 
 
-def _arguments(arguments: Sequence[str] | None) -> argparse.Namespace:
-    parser = argparse.ArgumentParser(description=__doc__)
+def arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--each", type=int, default=1, help="run only every n-th case")
     parser.add_argument(
         "--classpath", help="class path of the engine and its tests (default: the build output)"
     )
-    return parser.parse_args(arguments)
 
 
-def main(arguments: Sequence[str] | None = None) -> int:
-    """Runs the cases. Returns 1 if any outcome is in :data:`GRAVE`."""
-    options = _arguments(arguments)
-    started = time.monotonic()
-    where = [Path(p) for p in options.classpath.split(os.pathsep)] if options.classpath else None
-    counts = torture(options.each, where)
-    print(f"{time.monotonic() - started:.0f} s", file=sys.stderr)
-    print(json.dumps(counts))
-    return 1 if any(counts[what] for what in GRAVE) else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+def prove(run: Run) -> None:
+    run.verdict.none_of(*GRAVE)
+    given = run.options.classpath
+    where = [Path(part) for part in given.split(os.pathsep)] if given else None
+    run.verdict.add(torture(run.options.each, where))

@@ -1,28 +1,25 @@
-"""``make conformance``: runs every test that talks to a server. ``SERVER`` or ``QUESTDB_IMAGE`` selects the server.
+"""Runs every test that talks to a server. ``SERVER`` or ``QUESTDB_IMAGE`` selects the server.
 
 This covers the tests here, all other tests that need a server, and the demo. Tests that the server cannot support, such
 as scripted ones, are counted as not applicable, with the reason. ``ARGS`` are passed to pytest and skip the demo, e.g.
 ``ARGS="-k reading"``.
-
-Prints progress and a table to stderr, and one JSON line to stdout. Exits 0 if nothing fails.
 """
 
 from __future__ import annotations
 
-import json
 import os
 import shutil
 import subprocess
 import sys
-import tempfile
 import time
 from collections import Counter, defaultdict
 from collections.abc import Iterator
-from pathlib import Path
 
-from tests.harness import servers
-from tests.harness.reports import REPOSITORY, Case, cases, run, say, short
+from integration.proofs.runner import Run
+from tests.harness import reports
+from tests.harness.reports import REPOSITORY, Case, cases, say, short
 
+PASSES_ON = True
 RESULTS = REPOSITORY / "build/test-results/conformance"
 WORKERS = 3
 """More workers than a small machine has cores, because most tests spend their time waiting."""
@@ -33,40 +30,25 @@ COUNTED = ("predicates", "predicates_differing")
 """Properties that tests record, whose sums the last line shows."""
 
 
-def main(arguments: list[str]) -> int:
+def prove(run: Run) -> None:
+    run.verdict.none_of("failed")
+    run.verdict.at_least({"passed": 1})
     if os.environ.get("QUESTDB_IMAGE"):
         os.environ["SERVER"] = "image"
         subprocess.run(["tools/docker.sh", "ready"], cwd=REPOSITORY, check=True)
-    began = time.monotonic()
-    version = server_version()
-    say(f"server: {servers.kind()}, version {version}", sys.stderr)
-    done = pytest(arguments)
-    if not arguments:
+    run.server().kill()  # It tells its version. The tests start their own.
+    done = pytest(run.options.others)
+    if not run.options.others:
         done.append(demo())
     for line in table(done):
-        say(line, sys.stderr)
-    say(f"{time.monotonic() - began:.0f} s", sys.stderr)
+        say(line)
     counts = Counter(case.outcome for case in done)
-    result = {
-        "server": servers.kind(),
-        "version": version,
+    run.verdict.figures |= {
         "passed": counts["passed"],
         "failed": counts["failed"],
         "not_applicable": counts["skipped"],
         **{key: sum(int(case.properties.get(key, 0)) for case in done) for key in COUNTED},
     }
-    print(json.dumps(result))
-    return 1 if counts["failed"] or not counts["passed"] else 0
-
-
-def server_version() -> str:
-    """Starts the selected server and returns its version."""
-    work = Path(tempfile.mkdtemp(prefix="questdb-sf-conformance-"))
-    try:
-        with servers.new_server(work / "root") as server:
-            return server.version()
-    finally:
-        shutil.rmtree(work, ignore_errors=True)
 
 
 def pytest(arguments: list[str]) -> list[Case]:
@@ -75,7 +57,7 @@ def pytest(arguments: list[str]) -> list[Case]:
     command = [sys.executable, "-m", "pytest", "-q", "-rfE", "-m", "on_server", "--timeout=900"]
     spread = ["-n", str(WORKERS), "--dist", "loadfile"]
     report = f"--junitxml={RESULTS}/pytest.xml"
-    status, _ = run(
+    status, _ = reports.run(
         [*command, *spread, report, *FOLDERS, *arguments],
         TESTS_SECONDS,
         out=sys.stderr,
@@ -90,7 +72,7 @@ def pytest(arguments: list[str]) -> list[Case]:
 def demo() -> Case:
     """Runs the demo as one test case."""
     began = time.monotonic()
-    status, _ = run([sys.executable, "examples/demo/run.py"], DEMO_SECONDS, out=sys.stderr)
+    status, _ = reports.run([sys.executable, "examples/demo/run.py"], DEMO_SECONDS, out=sys.stderr)
     outcome = "failed" if status else "passed"
     return Case("demo", "flights through an outage", outcome, "", time.monotonic() - began)
 
@@ -112,7 +94,3 @@ def table(done: list[Case]) -> Iterator[str]:
     for case in done:
         if case.outcome == "failed":
             yield f"FAILED {case.where}: {case.name}: {short(case.reason)}"
-
-
-if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))

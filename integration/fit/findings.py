@@ -27,7 +27,7 @@ def read(server: QuestDb, table: str, pairs: Sequence[Pair]) -> dict[int, list[d
     return copies
 
 
-class Verdict:
+class Findings:
     """The cases so far, and a line for each row that went wrong."""
 
     def __init__(self) -> None:
@@ -88,7 +88,3 @@ class Verdict:
     def complaints(self) -> dict[str, list[str]]:
         """The lines that fail a run, by their key in the summary."""
         return self.faults | {"disagreements": self.disagreements}
-
-    def exit_status(self) -> int:
-        """0 if there is no complaint."""
-        return 1 if any(self.complaints().values()) else 0

@@ -1,59 +1,53 @@
-"""``make far``: writes and reads in New York's time zone through a relay of 80 ms, and compares every value."""
+"""Writes and reads in New York's time zone through a relay of 80 ms, and compares every value."""
 
 from __future__ import annotations
 
 import argparse
-import json
-import os
-import sys
-import tempfile
-import time
 from collections import Counter
 from collections.abc import Sequence
-from contextlib import ExitStack
 from functools import cached_property
-from pathlib import Path
 from typing import Any
 
 from integration.far import flushes, times
-from integration.far.judge import Judge
-from integration.far.ledger import Ledger
 from integration.far.statements import MOST_FOR_BATCH, MOST_FOR_SMALL, Statements
+from integration.proofs.ledger import Ledger
+from integration.proofs.runner import NEW_YORK, Run, in_new_york
 from tests.harness import class_archives, servers
 from tests.harness.gateway import Gateway
 from tests.harness.reports import say
-from tests.harness.spark import end_writes, session
+from tests.harness.spark import end_writes
 
-ROUND_TRIP, ZONE = 0.08, "America/New_York"
+ROUND_TRIP = 0.08
 MOST_VS_RELEASED = 4
 PARTS = ("flush", "times", "requests", "shared")
 """``times`` leaves recorded types, so the statements of ``requests`` must look at those too."""
 
 
-class Proof:
-    """Has a method for each of the ``PARTS``. ``stack`` ends what they start."""
+def arguments(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS, help="parts to run")
+    parser.add_argument("--tables", type=int, default=200, help="of a flush and of a batch")
+    parser.add_argument("--rounds", type=int, default=11, help="timed flushes of each client")
+    parser.add_argument("--frames", type=int, default=500, help="of each write with shared commits")
 
-    def __init__(self, stack: ExitStack, options: argparse.Namespace) -> None:
-        self._stack, self._options = stack, options
-        self._work = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="far-")))
-        self._server = stack.enter_context(servers.new_server(self._work / "root"))
-        self._ledger = Ledger(self._server)
-        self._counts: Counter[str] = Counter()
-        self._judge = Judge()
 
-    def run(self, parts: Sequence[str]) -> dict[str, Any]:
-        """Goes on after a part that raises, so that its rows are compared too."""
-        for part in parts:
-            self._judge.attempt(part, getattr(self, part))
-        self._counts.update(self._ledger.compare())
-        for key in ("lost", "altered", "twice"):
-            self._judge.at_most(key, self._counts[key], 0)
-        about = {
-            "server": servers.kind(),
-            "rows": self._counts["rows"],
-            "failed": self._judge.failed,
-        }
-        return self._judge.figures | about
+def prove(run: Run) -> None:
+    in_new_york()
+    class_archives.use_in_children()
+    run.verdict.none_of("lost", "altered", "twice")
+    ledger = Ledger(run.server())
+    parts = Parts(run, ledger)
+    for part in PARTS:
+        if part in run.options.only:
+            run.verdict.attempt(part, getattr(parts, part))
+    run.verdict.add(ledger.compare())
+
+
+class Parts:
+    """Has a method for each of the ``PARTS``."""
+
+    def __init__(self, run: Run, ledger: Ledger) -> None:
+        self._run, self._options, self._verdict = run, run.options, run.verdict
+        self._ledger, self._server = ledger, ledger.server
 
     def flush(self) -> None:
         with Gateway(self._server, ROUND_TRIP) as gateway:
@@ -62,7 +56,8 @@ class Proof:
             )
         say(f"a later flush took {ours:.2f} s, and {released:.2f} s with the released client")
         key = f"flush_{len(self._tables)}_tables_vs_released"
-        self._judge.at_most(key, round(ours / released, 2), MOST_VS_RELEASED)
+        self._verdict.figures[key] = round(ours / released, 2)
+        self._verdict.at_most({key: MOST_VS_RELEASED})
 
     def requests(self) -> None:
         with Gateway(self._server, ROUND_TRIP) as gateway:
@@ -77,7 +72,7 @@ class Proof:
 
     def times(self) -> None:
         with Gateway(self._server, ROUND_TRIP) as gateway:
-            self._counts.update(times.write_and_compare(self._spark, self._server, gateway.addr))
+            self._verdict.add(times.write_and_compare(self._spark, self._server, gateway.addr))
             end_writes(self._spark)
 
     def shared(self) -> None:
@@ -99,7 +94,7 @@ class Proof:
             say(f"{name}: {of_sender} frames of Sender and {of_sink} of the sink shared a commit")
             assert of_sender and of_sink, "no frames arrived together; raise --frames"
             shared += gateway.deferred_frames
-        self._judge.figures["frames_sharing_commits"] = shared
+        self._verdict.figures["frames_sharing_commits"] = shared
 
     def _tell_10_2(self, gateway: Gateway) -> None:
         if servers.scriptable():
@@ -111,7 +106,8 @@ class Proof:
         gateway.before = lambda data: data.replace(real, told)
 
     def _judge_requests(self, name: str, made: Sequence[str], most: int) -> None:
-        self._judge.at_most(f"requests_{name}", len(made), most)
+        self._verdict.figures[f"requests_{name}"] = len(made)
+        self._verdict.at_most({f"requests_{name}": most})
         if len(made) > most:
             for request, count in Counter(one[:150] for one in made).most_common(12):
                 say(f"{count:5} {request}")
@@ -122,28 +118,4 @@ class Proof:
 
     @cached_property
     def _spark(self) -> Any:
-        settings = {"spark.sql.session.timeZone": ZONE, "spark.ui.enabled": "false"}
-        spark = session("far", self._work, times.TASKS, settings)
-        self._stack.callback(spark.stop)
-        return spark
-
-
-def main(words: Sequence[str]) -> int:
-    """Returns the exit status."""
-    parser = argparse.ArgumentParser(prog="make far", description=__doc__)
-    parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS, help="parts to run")
-    parser.add_argument("--tables", type=int, default=200, help="of a flush and of a batch")
-    parser.add_argument("--rounds", type=int, default=11, help="timed flushes of each client")
-    parser.add_argument("--frames", type=int, default=500, help="of each write with shared commits")
-    options = parser.parse_args(words)
-    os.environ["TZ"] = ZONE
-    time.tzset()
-    class_archives.use_in_children()
-    with ExitStack() as stack:
-        result = Proof(stack, options).run([part for part in PARTS if part in options.only])
-    print(json.dumps(result))
-    return 1 if result["failed"] else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+        return self._run.spark({"spark.sql.session.timeZone": NEW_YORK}, times.TASKS)

@@ -1,26 +1,21 @@
 """Common user mistakes and the errors that Python shows for them. Run by ``make mistakes`` and by a test.
 
 All mistakes share one Spark session and the test server. Each is measured by the exception's line count, its error code
-and the time to fail. Prints a table to stderr and one JSON line to stdout. Exits 0 if every mistake quickly raises the
-expected error and nearly all errors fit on one line.
+and the time to fail. Every mistake must quickly raise the expected error, and nearly all errors must fit on one line.
 """
 
 from __future__ import annotations
 
-import json
-import shutil
-import sys
-import tempfile
 import time
 import traceback
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
-from pathlib import Path
 from typing import Any
 
 from integration.mistakes.bench import Bench, bench
+from integration.proofs.runner import Run
 from tests.harness.reports import say
-from tests.harness.spark import feed, session
+from tests.harness.spark import feed
 from tests.harness.testserver import TestServer
 
 ONE_LINERS = 49
@@ -240,27 +235,16 @@ def table(shown: list[Shown]) -> Iterator[str]:
     for one in shown:
         first = one.text.splitlines()[0] if one.text else "no error"
         yield f"{one.name:32} {one.seconds:>5.1f} {one.lines:>5}  {first}"
-    yield from (one.wrong for one in shown if one.wrong)
 
 
-def main() -> int:
-    """Entry point of ``make mistakes``."""
-    work = Path(tempfile.mkdtemp(prefix="questdb-sf-mistakes-"))
-    try:
-        spark = session("mistakes", work)
-        say(f"Spark {spark.version}", sys.stderr)
-        with TestServer(work / "root") as server, bench(spark, server, work) as made:
-            shown = make(made)
-        spark.stop()
-    finally:
-        shutil.rmtree(work, ignore_errors=True)
+def prove(run: Run) -> None:
+    run.verdict.at_least({"one_liners": ONE_LINERS})
+    run.verdict.at_most({"slowest_seconds": SLOWEST_SECONDS})
+    spark = run.spark({})
+    with TestServer(run.work / "root") as server, bench(spark, server, run.work) as made:
+        shown = make(made)
     for line in table(shown):
-        say(line, sys.stderr)
-    result = summary(shown)
-    print(json.dumps(result))
-    good = result["one_liners"] >= ONE_LINERS and result["slowest_seconds"] <= SLOWEST_SECONDS
-    return 0 if good and not any(one.wrong for one in shown) else 1
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+        say(line)
+    run.verdict.figures |= summary(shown)
+    for wrong in filter(None, (one.wrong for one in shown)):
+        run.verdict.fail(wrong)

@@ -1,4 +1,4 @@
-"""``make ui``: Chromium watches the tab "QuestDB" through an outage, with ``ack`` and ``store`` on two executors.
+"""Chromium watches the tab "QuestDB" through an outage, with ``ack`` and ``store`` on two executors.
 
 The page is loaded once, and must follow by itself. Its figures are compared with ``counters`` during and after the
 outage. Screenshots go to ``build/ui``.
@@ -8,11 +8,9 @@ from __future__ import annotations
 
 import argparse
 import json
-import os
 import shutil
 import subprocess
 import sys
-import tempfile
 import time
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
@@ -21,7 +19,8 @@ from typing import Any
 
 from playwright.sync_api import sync_playwright
 
-from tests.harness import servers, tab
+from integration.proofs.runner import Run, in_new_york
+from tests.harness import tab
 from tests.harness.gateway import Gateway
 from tests.harness.reports import REPOSITORY, say
 from tests.harness.spark import ROW, Feed, rows
@@ -156,39 +155,32 @@ class Watch:
         self.mismatches += [f"{when} the outage, {one}" for one in wrong]
 
 
-def main(words: Sequence[str]) -> int:
-    """Returns the exit status."""
-    parser = argparse.ArgumentParser(prog="make ui", description=__doc__)
+def arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--spark", nargs="+", choices=PYTHONS, default=list(PYTHONS))
     parser.add_argument("--plain", action="store_true", help="no markup, for the README's picture")
-    options = parser.parse_args(words)
-    os.environ["TZ"] = "America/New_York"
+
+
+def prove(run: Run) -> None:
+    in_new_york()
     PICTURES.mkdir(parents=True, exist_ok=True)
-    mismatches, errors, seconds = [], [], 0.0
-    with ExitStack() as stack:
-        work = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="ui-")))
-        server = stack.enter_context(servers.new_server(work / "root"))
-        chromium = stack.enter_context(sync_playwright()).chromium
-        browser = chromium.launch(executable_path=shutil.which("chromium"), args=QUIET)
-        for spark in options.spark:
-            with ExitStack() as own:
-                watch = Watch(own, spark, server, work / spark.replace(".", ""), options.plain)
-                page = browser.new_page(viewport={"width": 1280, "height": 800})
-                own.callback(page.close)  # before Spark ends, or its next request would fail
-                seconds = max(seconds, watch.run(page))
-            for problem in watch.mismatches + watch.console_errors:
-                say(f"Spark {spark}: {problem}")
-            mismatches += watch.mismatches
-            errors += watch.console_errors
-    result = {
-        "sparks": len(options.spark),
-        "mismatches": len(mismatches),
-        "console_errors": len(errors),
-        "seconds_to_show_outage": round(seconds, 1),
-    }
-    print(json.dumps(result))
-    return 1 if mismatches or errors or seconds > MOST_SECONDS else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+    run.verdict.none_of("mismatches", "console_errors")
+    run.verdict.at_most({"seconds_to_show_outage": MOST_SECONDS})
+    server, seconds = run.server(), 0.0
+    chromium = run.enter_context(sync_playwright()).chromium
+    browser = chromium.launch(executable_path=shutil.which("chromium"), args=QUIET)
+    for spark in run.options.spark:
+        with ExitStack() as own:
+            watch = Watch(own, spark, server, run.work / spark.replace(".", ""), run.options.plain)
+            page = browser.new_page(viewport={"width": 1280, "height": 800})
+            own.callback(page.close)  # before Spark ends, or its next request would fail
+            seconds = max(seconds, watch.run(page))
+        for problem in watch.mismatches + watch.console_errors:
+            say(f"Spark {spark}: {problem}")
+        run.verdict.add(
+            {
+                "sparks": 1,
+                "mismatches": len(watch.mismatches),
+                "console_errors": len(watch.console_errors),
+            }
+        )
+    run.verdict.figures["seconds_to_show_outage"] = round(seconds, 1)

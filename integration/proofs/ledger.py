@@ -5,10 +5,8 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Sequence
 
-from integration.rows import Verdict
+from integration.proofs.workload import DEFINITIONS, Comparison
 from tests.harness.database import QuestDb
-
-_COLUMNS = "id LONG, sym SYMBOL, name VARCHAR, value DOUBLE, number INT, flag BOOLEAN, ts TIMESTAMP"
 
 
 class Ledger:
@@ -20,14 +18,14 @@ class Ledger:
         self._next = 0
 
     def create(self, prefix: str, count: int = 1) -> list[str]:
-        """Creates tables for the rows of :mod:`integration.rows`, and returns their names."""
+        """Creates tables for the rows of :mod:`integration.proofs.workload`, and returns their names."""
         names = [f"{prefix}_{n}" for n in range(count)]
         for name in names:
             self.create_table(name)
         return names
 
     def create_table(self, name: str, *more_columns: str) -> None:
-        columns = ", ".join((_COLUMNS, *more_columns))
+        columns = ", ".join((DEFINITIONS, *more_columns))
         self.server.sql(f"CREATE TABLE {name} ({columns}) TIMESTAMP(ts) PARTITION BY DAY WAL")
         self._fed[name] = []
 
@@ -45,11 +43,7 @@ class Ledger:
 
     def _compare(self, table: str) -> Counter[str]:
         self.server.await_applied(table)
-        verdict = Verdict.of(self.server, table, self._fed[table])
-        for line in verdict.examples():
-            print(line, flush=True)
-        lost, altered = len(verdict.lost), len(verdict.altered)
-        return Counter(rows=verdict.fed, lost=lost, altered=altered, twice=verdict.surplus)
+        return Comparison.of(self.server, table, self._fed[table]).counts()
 
     def assert_exact(self) -> None:
         found = self.compare()

@@ -1,25 +1,22 @@
-"""``make reruns``: applies generated statements to tables and to a model, through failed tasks and kills.
+"""Applies generated statements to tables and to a model, through failed tasks and kills.
 It then replaces rows beside views, feeds and readers, and thaws frozen jobs after their retries.
-
-Prints what differs, and one JSON line. A failed run leaves its files in build/reruns.
 """
 
 from __future__ import annotations
 
 import argparse
 import itertools
-import json
 import random
 import re
-import shutil
-import sys
 import time
 from collections import Counter
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import ExitStack
 from functools import partial
+from pathlib import Path
 
 from integration.cluster.standalone import Standalone
+from integration.proofs.runner import Run, seeded
 from integration.reruns.application import Application
 from integration.reruns.generator import Generator
 from integration.reruns.live import Live
@@ -27,10 +24,9 @@ from integration.reruns.sequence import Sequence
 from integration.reruns.stalls import VOLUME, stalls
 from integration.reruns.steps import STALLS, STEPS, Step
 from tests.harness import class_archives, servers
-from tests.harness.server import REPOSITORY
+from tests.harness.reports import say
 from tests.harness.waiting import eventually
 
-WORK = REPOSITORY / "build/reruns"
 WRONG = (
     *("lost", "twice", "touched_outside", "tables_left", "failed"),
     *("view_rows_lost", "views_wrong_unwarned", "views_left_needlessly"),
@@ -64,21 +60,20 @@ def plan(options: argparse.Namespace) -> list[Round]:
     return rounds
 
 
-class Proof:
+class Reruns:
     """One server and one cluster. A round's sequences begin while those of the round before run their jobs again."""
 
-    def __init__(self, stack: ExitStack, seed: int, statements: int) -> None:
-        self._seed = seed
-        self._begin = partial(Sequence.begin, statements=statements)
+    def __init__(self, stack: ExitStack, work: Path, options: argparse.Namespace) -> None:
+        self._stack, self._work, self._seed = stack, work, options.seed
+        self._begin = partial(Sequence.begin, statements=options.statements)
         self._pool = stack.enter_context(ThreadPoolExecutor(256))
-        self._stack = stack
-        (WORK / VOLUME).mkdir(parents=True)
-        environment = SHORT_LIVED_SERVER | {"QDB_CAIRO_VOLUMES": f"{VOLUME} -> {WORK / VOLUME}"}
+        (work / VOLUME).mkdir()
+        environment = SHORT_LIVED_SERVER | {"QDB_CAIRO_VOLUMES": f"{VOLUME} -> {work / VOLUME}"}
         self._server = stack.enter_context(
-            servers.new_server(WORK / "root", environment=environment)
+            servers.new_server(work / "root", environment=environment)
         )
-        cluster = stack.enter_context(Standalone(WORK / "cluster", cores=8))
-        self._spark = Application(WORK, cluster.master, self._server.addr)
+        cluster = stack.enter_context(Standalone(work / "cluster", cores=8))
+        self._spark = Application(work, cluster.master, self._server.addr)
         stack.callback(self._spark.kill)
         self._all: list[Sequence] = []
 
@@ -94,9 +89,7 @@ class Proof:
             self._kill(victim, jobs)
             counts.update(["kills", f"{victim}_kills"])
             where = ", ".join(map(str, steps))
-            print(
-                f"{time.monotonic() - began:.0f} s: killed the {victim}: {where}", file=sys.stderr
-            )
+            say(f"{time.monotonic() - began:.0f} s: killed the {victim}: {where}")
             running = [self._pool.submit(_finish, one, job) for one, job in jobs.items()]
         for task in running:
             task.result()
@@ -116,7 +109,7 @@ class Proof:
         steps = random.Random(self._seed).sample(steps, min(count, len(steps)))
         if not steps:
             return Counter()
-        driver = Application(WORK, "local[16]", self._server.addr)
+        driver = Application(self._work, "local[16]", self._server.addr)
         self._stack.callback(driver.kill)
         return stalls(self._server, driver, self._spark, steps)
 
@@ -146,18 +139,18 @@ def _finish(sequence: Sequence, job: Future[None]) -> None:
         sequence.attempt(Sequence.finish)
 
 
-def polled(rows: int) -> dict[str, float]:
+def polled(work: Path, rows: int) -> dict[str, float]:
     """Times both paths, on a server with its usual settings and a driver that has done nothing else."""
-    with servers.new_server(WORK / "timed") as server:
-        spark = Application(WORK, "local[2]", server.addr)
+    with servers.new_server(work / "timed") as server:
+        spark = Application(work, "local[2]", server.addr)
         try:
             return Live(server, spark, 0).polled(rows)
         finally:
             spark.kill()
 
 
-def arguments(words: list[str]) -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="make reruns", description=__doc__)
+def arguments(parser: argparse.ArgumentParser) -> None:
+    seeded(parser)
     parser.add_argument("--sequences", type=int, default=100)
     parser.add_argument("--statements", type=int, default=2, help="before the one that is killed")
     parser.add_argument("--server-kills", type=int, default=18)
@@ -170,34 +163,23 @@ def arguments(words: list[str]) -> argparse.Namespace:
     )
     parser.add_argument("--stalls", type=int, default=99, help="the most steps to freeze a job at")
     parser.add_argument("--polled-rows", type=int, default=10_000_000, help="of the timed day")
-    parser.add_argument("--seed", type=int, default=random.randrange(10**6))
-    options = parser.parse_args(words)
+
+
+def obstacle(options: argparse.Namespace) -> str | None:
     if options.sequences and not plan(options):
-        parser.error(f"give a sequence, a kill, and one of the steps {', '.join(map(str, STEPS))}")
-    return options
+        return f"give a sequence, a kill, and one of the steps {', '.join(map(str, STEPS))}"
+    return None
 
 
-def main(words: list[str]) -> int:
-    """Returns the exit status."""
-    options = arguments(words)
-    print(f"seed {options.seed}", file=sys.stderr)
+def prove(run: Run) -> None:
+    options, verdict = run.options, run.verdict
     class_archives.use_in_children()
-    shutil.rmtree(WORK, ignore_errors=True)
-    with ExitStack() as stack:
-        proof = Proof(stack, options.seed, options.statements)
-        counts = proof.run(plan(options))
-        counts += proof.beside_others(options.scenarios)
-        counts += proof.frozen(options.stalls, options.steps)
-    result: dict[str, object] = {
-        key: counts[key] for key in ("sequences", "kills", "stalls", *WRONG, *sorted(counts))
-    }
-    result |= polled(options.polled_rows) if options.polled_rows else {}
-    print(json.dumps(result | {"seed": options.seed, "server": servers.kind()}))
-    if any(result[key] for key in WRONG):
-        return 1
-    shutil.rmtree(WORK, ignore_errors=True)
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+    verdict.add(dict.fromkeys(("sequences", "kills", "stalls"), 0))
+    verdict.none_of(*WRONG)
+    with ExitStack() as stack:  # The timed part has the machine to itself.
+        reruns = Reruns(stack, run.work, options)
+        verdict.add(reruns.run(plan(options)))
+        verdict.add(reruns.beside_others(options.scenarios))
+        verdict.add(reruns.frozen(options.stalls, options.steps))
+    if options.polled_rows:
+        verdict.add(polled(run.work, options.polled_rows))

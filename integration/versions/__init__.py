@@ -1,0 +1,1 @@
+"""``make test-versions``: the same jar on every Spark."""
