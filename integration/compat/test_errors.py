@@ -1,7 +1,6 @@
 """Programs for a release meet the errors that they met then, and leave the same rows."""
 
 import json
-import sys
 from pathlib import Path
 
 import pytest
@@ -51,19 +50,19 @@ def addr(server):
 
 
 @pytest.mark.parametrize("release", RESULTS)
-def test_python(addr, tmp_path, release):
-    lines = output([sys.executable, PROGRAMS / release / "errors.py", addr, tmp_path], tmp_path)
+def test_python(python, addr, tmp_path, release):
+    lines = python(PROGRAMS / release / "errors.py", addr, tmp_path)
     assert [json.loads(line) for line in lines] == [RESULTS[release]]
 
 
 @pytest.mark.parametrize(
     ("step", "seen"), [("", "DROP"), ("on_schema_error=halt;", "VALUE_INVALID")]
 )
-def test_a_handler_of_3535b3ed_needs_its_upgrade_step(server, tmp_path, step, seen):
+def test_a_handler_of_3535b3ed_needs_its_upgrade_step(python, server, tmp_path, step, seen):
     """A known break, which its errors.py avoids: 3535b3ed raised the error without the step."""
     server.sql("CREATE TABLE bytes (n BYTE, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL")
     stored = f"ws::addr={server.addr};sf_dir={tmp_path}/sf;sf_min_free_bytes=0;{step}"
-    assert output([sys.executable, PROGRAMS / "3535b3ed/handler.py", stored], tmp_path) == [seen]
+    assert python(PROGRAMS / "3535b3ed/handler.py", stored) == [seen]
 
 
 def test_java(addr, tmp_path):

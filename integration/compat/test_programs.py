@@ -3,11 +3,11 @@
 import json
 import os
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 
+from integration.compat.conftest import ENVIRONMENT
 from tests.compat import writer
 from tests.compat.releases import RELEASES, copy_of
 from tests.harness.waiting import PATIENCE_SECONDS
@@ -79,17 +79,14 @@ SHELL_RESULTS = {
 
 
 def output(command, directory):
-    path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
-    environment = {**os.environ, "PATH": path, "SPARK_LOCAL_IP": "127.0.0.1"}
     return subprocess.check_output(
-        command, cwd=directory, env=environment, text=True, timeout=PATIENCE_SECONDS
+        command, cwd=directory, env=os.environ | ENVIRONMENT, text=True, timeout=PATIENCE_SECONDS
     ).splitlines()
 
 
 @pytest.mark.parametrize("release", RELEASES)
-def test_python(server, table, tmp_path, release):
-    program = PROGRAMS / release / "program.py"
-    lines = output([sys.executable, program, server.addr, table, tmp_path], tmp_path)
+def test_python(python, server, table, tmp_path, release):
+    lines = python(PROGRAMS / release / "program.py", server.addr, table, tmp_path)
     assert json.loads(lines[-1]) == PYTHON_RESULTS[release]
     server.assert_rows(table, "n, ts::LONG", [[n, n * 1_000_000] for n in range(4)])
 
