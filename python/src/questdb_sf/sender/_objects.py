@@ -2,6 +2,10 @@
 
 Arrow infers a type from the first values and forces the others into it. It cuts nanoseconds, drops the time of day
 after a date, and reads a number beside a time as a time. So it only gets values that it is known to keep.
+
+Dates and times in any mixture become TIMESTAMP, or TIMESTAMP_NS if one has nanoseconds. Integers become LONG. Among
+floats they become DOUBLE, unless that would round one. Among decimals they become a DECIMAL with the largest scale of
+the column. All other mixtures are refused.
 """
 
 from __future__ import annotations

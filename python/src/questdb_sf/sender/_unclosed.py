@@ -2,6 +2,10 @@
 
 A sender that the garbage collector finds stays alive here until its rows are acknowledged, however long that takes
 within its own limits. At exit all senders close at the same time, so each waits for its own timeout only.
+An ``atexit`` hook that was registered before ``Sender`` was imported runs after that.
+
+A dropped sender keeps its memory meanwhile. So if many were dropped just now and are still sending, a new sender
+waits briefly for the oldest of them.
 """
 
 from __future__ import annotations

@@ -15,6 +15,10 @@ import org.questdbsf.metadata.RecordedType;
 /**
  * Converts values for a column that has a recorded Spark type, so that a read returns the result of
  * Spark's own cast to that type. A value is refused if the cast would lose part of it.
+ *
+ * <p>For a DATE, a TimestampNTZ must be midnight, and so must an instant in the session's zone. For
+ * a TIMESTAMP_NTZ, a Date becomes its midnight, and an instant becomes the local time in the
+ * session's zone. An integer is stored without a cast.
  */
 public final class RecordedCast implements Serializable {
   private static final long serialVersionUID = 1L;

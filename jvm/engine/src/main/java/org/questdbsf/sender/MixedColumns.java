@@ -16,6 +16,10 @@ import org.questdbsf.qwp.encode.TableBlock;
  * The converters for a table whose rows have had several types in one column. A column that the
  * table lacks has the type of its first value, because the server will add it with that. Producer's
  * thread only.
+ *
+ * <p>While an outage hides the table, each change of a type begins a new frame instead, so that no
+ * value is converted on a guess. If the column then turns out to be new, integers and floats make
+ * it a DOUBLE, and any other mixture gives it the type of its first value.
  */
 final class MixedColumns {
   private final Map<String, ColumnType> firstTypes = new HashMap<>(); // by folded name

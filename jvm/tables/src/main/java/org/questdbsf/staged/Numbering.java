@@ -6,6 +6,10 @@ import java.util.function.LongSupplier;
  * What tasks put into the hidden column of a staging table. Its upper half is the attempt of a
  * task, so that only committed attempts count. The column is a key, so that a resent row replaces
  * itself.
+ *
+ * <p>The lower half is the row's number. The key costs the server most where millions of rows have
+ * the same time. A table of 2,048 columns has no room for it, so there a surplus of rows fails the
+ * write.
  */
 public enum Numbering {
   /** The lower half counts the attempt's rows. */

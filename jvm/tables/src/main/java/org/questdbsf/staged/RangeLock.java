@@ -16,6 +16,13 @@ import org.questdbsf.staged.server.StagingSql;
  * <p>The write may only have stalled, so the server must refuse whatever it sends after that. An
  * insert reads the claim's table, and fails without it. A DROP PARTITION can read no table, so it
  * has a {@link #deadline} instead, which passes before anybody may take over. One thread at a time.
+ *
+ * <p>A write waits for another that has the same times. It also waits for one with other times if
+ * either reads what it replaces, if a bound cuts a partition, or if the table has materialized
+ * views.
+ *
+ * <p>A DELETE that may create no table has no claim, and so has only the deadline. A table without
+ * a WAL or without partitions is truncated, which takes no deadline.
  */
 final class RangeLock {
   private static final long MAX_PAUSE_MILLIS = 1_000;

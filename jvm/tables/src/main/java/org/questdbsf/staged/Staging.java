@@ -23,7 +23,12 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 
-/** The staging table of a running write. One thread at a time. */
+/**
+ * The staging table of a running write. One thread at a time.
+ *
+ * <p>An overwrite first copies the rows that count to another table if a task or a frame may have
+ * been repeated, or if the table has keys and the times of two tasks overlap.
+ */
 final class Staging {
   /** A server holds a transaction in memory while it merges it. */
   private static final long TRANSACTION_BYTES = 512L << 20;

@@ -15,7 +15,14 @@ import org.questdbsf.runtime.Wait;
 import org.questdbsf.staged.server.StagingSql;
 import org.slf4j.Logger;
 
-/** Gives a staging table the name of a table that does not exist, so that it appears whole. */
+/**
+ * Gives a staging table the name of a table that does not exist, so that it appears whole.
+ *
+ * <p>If another writer takes the name first, CREATE TABLE AS SELECT writes nothing, and fails
+ * unless it says IF NOT EXISTS. A {@code saveAsTable} waits for another that is creating its table.
+ * Only the dynamic mode creates its table before the rows, so that several jobs can bring their
+ * days at once.
+ */
 public final class TableCreation {
   private static final Logger LOG = EscapingLogger.of(TableCreation.class);
 

@@ -30,6 +30,17 @@ import org.slf4j.Logger;
  * A schema cannot tell whether a column has nulls, since all columns of a file are nullable, so the
  * time columns of the rows are read once before the write. A lone timestamp is instead taken on
  * {@linkplain TimeTrial trial}, and has daily partitions. An instance serves one statement.
+ *
+ * <p>The choice is the first column whose values all fit. Timestamps of any kind are tried first,
+ * then nanoseconds that were read as a Long, and then dates. The partitions are the finest of days,
+ * months and years that gives few enough of them. These cases differ:
+ *
+ * <p>A table that starts empty takes its only timestamp, or else a time column that is NOT NULL, or
+ * else the server's time. If the times may differ between runs, as with {@code rand()}, it takes
+ * the only timestamp or else the server's time. With {@code dedup_keys} or {@code ttl} it takes the
+ * only timestamp or the only date whatever its values, and the user must choose among several. With
+ * {@code on_row_error=dead_letter} it takes the only timestamp whatever its values. With {@code
+ * commit_on=store}, or a type with nanoseconds, a lone timestamp is read before the write too.
  */
 final class TimeChoice {
   private static final Logger LOG = EscapingLogger.of(TimeChoice.class);

@@ -28,6 +28,11 @@ import org.questdbsf.spark.options.SfOptions;
 /**
  * Checks {@code dead_letter_dir} on the driver at the start of a write. The first bad row may come
  * weeks later, and its letter is its only copy.
+ *
+ * <p>The check creates and removes a hidden file; on a cluster, an executor does that for a local
+ * directory. The path's scheme decides whether a directory is local, and the links of {@code
+ * viewfs://} are not followed. A local directory inside a persistent {@code sf_dir} counts as
+ * persistent.
  */
 public final class DeadLetterCheck {
   /**

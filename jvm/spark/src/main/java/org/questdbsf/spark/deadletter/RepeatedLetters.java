@@ -31,6 +31,10 @@ import org.slf4j.Logger;
  * chosen attempts keep all their copies of the row. An interrupted removal therefore loses nothing,
  * and a row that only an earlier run saved is kept. {@code dlq replay} counts in the same way, for
  * the copies that remain.
+ *
+ * <p>A copy remains if it is on a disk that the driver cannot see, or if in {@code foreachBatch}
+ * the first was replayed or corrected before the restart. A replay skips such a row if both files
+ * are in one directory.
  */
 public final class RepeatedLetters {
   private static final Logger LOG = EscapingLogger.of(RepeatedLetters.class);

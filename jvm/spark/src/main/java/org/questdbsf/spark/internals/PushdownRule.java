@@ -44,6 +44,10 @@ import org.questdbsf.spark.internals.WriteTarget.PlannedTable;
  * Rewrites the parts of a plan that read from QuestDB, just before Spark pushes work to its scans.
  * Spark's interfaces hide {@code date_trunc} from a scan, turn an average of longs into a sum that
  * can overflow, and do not say whether a scan is in a subquery or among joins.
+ *
+ * <p>Among joined tables, only the largest from QuestDB gets the keys of a join. A scan gets none
+ * if it is small, occurs twice among the joins, or is in a subquery of an expression. A count in a
+ * correlated subquery stays in Spark, which would turn a pushed 0 into null.
  */
 public final class PushdownRule {
   /** Fewer rows arrive in one batch anyway. */

@@ -39,6 +39,8 @@ import org.slf4j.Logger;
 /**
  * Drains and tracks the slots that ended processes left in {@code sf_dir}. Keeps their errors until
  * a pool reports them to the driver. Thread-safe.
+ *
+ * <p>It looks for orphans when the executor writes its first row, and then every 30 seconds.
  */
 final class Adopter implements DrainListener, AutoCloseable {
   private static final Logger LOG = EscapingLogger.of(Adopter.class);

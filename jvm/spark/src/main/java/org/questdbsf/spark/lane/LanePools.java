@@ -35,6 +35,9 @@ import org.slf4j.Logger;
  * The lane pools of an executor, keyed by settings, and what they share: budgets, adopters, threads
  * and the {@link Reporter}. Spark gives a task nothing that outlives it, so tasks use {@link
  * #shared}. Thread-safe.
+ *
+ * <p>Writes with equal options and schema share a pool, and so its gauges. Lanes share a budget if
+ * they have the same servers and the same {@code sf_dir}.
  */
 public final class LanePools implements AutoCloseable {
   private static final Logger LOG = EscapingLogger.of(LanePools.class);

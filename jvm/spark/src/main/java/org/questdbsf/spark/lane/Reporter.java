@@ -30,6 +30,9 @@ import org.slf4j.Logger;
  * restarts with other settings gets a new pool while the old one may still be sending. Tasks carry
  * reports in their commit messages; between commits they go through a {@link Channel}, if there is
  * one. Thread-safe.
+ *
+ * <p>Of idle queries, an executor reports only on those that it served last, and on those whose
+ * slots hold frames. Without the plugin, it also keeps reporting those with {@code sf_dir}.
  */
 public final class Reporter {
   private static final Logger LOG = EscapingLogger.of(Reporter.class);

@@ -40,6 +40,13 @@ import org.questdbsf.spark.report.TaskRef;
  * query, batch, partition, row number, the columns holding the designated timestamp and the table
  * name, what a replay needs to check the values, and the row. The file gets its final name when the
  * task commits. Not thread-safe.
+ *
+ * <p>Rows are counted from 1, and {@code batch} is -1 in a batch write. A replay checks values by
+ * the keys {@code types}, {@code rules}, {@code ntz_zone} and {@code session_zone}; without them it
+ * goes by the value and the table's column. With {@code json_column}, the key {@code json} holds
+ * that column's name, the session's zone, and each field's path, type and format. If a part of the
+ * message was stored, {@code count} there is the number of its rows, and {@code positions} lists
+ * the others.
  */
 public final class RowDeadLetters {
   /** An entry lasts while its task or one of its frames does. */

@@ -36,6 +36,11 @@ import org.questdbsf.spark.options.SfOptions;
  * {@code column_names=clean} and a nested {@code timestamp}. Plans, encoders and dead letters see
  * only these. The options that {@link #options} returns give the same columns again, which is how a
  * task finds them.
+ *
+ * <p>Cleaning changes only refused names. It replaces each run of refused characters and spaces
+ * with an underscore, removes them at either end, and shortens a name that is too long. If {@code
+ * timestamp} names a field, its struct is flattened unless {@code unsupported} is {@code skip} or
+ * {@code json}.
  */
 public final class FlatSchema {
   private static final String ALONE = "^(%s)$";

@@ -16,6 +16,9 @@ import org.questdbsf.read.StoredRows;
  * <p>There are no more groups than rows, nor than combinations of the keys' values. A table's
  * layout often proves that these are few. Otherwise the server measures the keys, with functions
  * that need a fixed amount of memory. It has no such function for the number of distinct texts.
+ *
+ * <p>If the server still refuses a grouping or breaks it off, for example at its limit of memory or
+ * time, the task warns and reads its rows instead.
  */
 record GroupMemory(Aggregates grouping, StoredRows stored, Select range) {
   static final long MAX_BYTES = 32 << 20;

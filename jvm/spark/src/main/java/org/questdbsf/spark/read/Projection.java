@@ -15,6 +15,9 @@ import org.questdbsf.read.Select;
 /**
  * The columns that a server is asked for, and those of them that Spark gets.
  *
+ * <p>The texts, binaries and arrays of a view or a query are fetched only if Spark uses them. All
+ * its other columns always are.
+ *
  * @param selectList the SQL expressions
  * @param types the types in which their values arrive
  * @param output the columns that Spark gets

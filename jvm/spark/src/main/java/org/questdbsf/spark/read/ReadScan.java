@@ -50,6 +50,10 @@ import org.questdbsf.staged.server.TimeRanges;
 /**
  * One read with all that was pushed into it. It is planned once, on one server. Its tasks use only
  * that server, because another may not have the rows that were waited for.
+ *
+ * <p>A join passes on up to 1,000 keys. Beyond that, the server gets the range of numbers or times
+ * that covers them, and no filter for texts. Spark 3.5 passes on no keys of rows that the driver
+ * holds, such as a VALUES list. Spark 4.3 also passes on the value of a subquery.
  */
 public final class ReadScan
     implements Batch, QuestDbRead.OfScan, SupportsReportStatistics, SupportsRuntimeV2Filtering {

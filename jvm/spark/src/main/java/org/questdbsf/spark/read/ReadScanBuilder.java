@@ -40,6 +40,9 @@ import org.questdbsf.spark.options.ReadOptions;
  * <p>Pushdown is verified only for known table features, so a table with an unknown feature gets
  * only the time range. A view or a query gets only a limit, because the server's optimizer may move
  * a filter or a projection into it and change its rows.
+ *
+ * <p>Spark always orders texts and UUIDs itself, and checks comparisons of floating-point numbers
+ * again. A live view counts as an unknown feature.
  */
 final class ReadScanBuilder
     implements SupportsPushDownRequiredColumns,

@@ -39,6 +39,12 @@ import org.slf4j.Logger;
 /**
  * Chooses the Spark type of each column. The first of these decides: the user's schema, {@code
  * column_types}, {@code nanos}, the type that is recorded in the database, and the default.
+ *
+ * <p>A read may share {@code column_types} with a write, to which DATE means QuestDB's type. So
+ * such an entry is ignored, with a warning, if a table's DATE column has a time of day in its first
+ * rows. Beside {@code timestamp}, {@code server_timestamp}, {@code create_table} or {@code
+ * symbols}, a query or a view is tested too, also for numbers that do not fit, such as a sum. Each
+ * test runs the query once more. The user's schema is always obeyed.
  */
 final class ReadSchema {
   private static final Logger LOG = EscapingLogger.of(ReadSchema.class);
