@@ -70,12 +70,12 @@ def test_every_block_is_run() -> None:
 
 
 def test_the_first_commands_of_the_readme_are_those_that_other_tests_run() -> None:
-    """test_installing.py and test_trial.py run the first three. `make demo` takes minutes."""
-    lines = (block(README, "pip install") + block(README, "make demo")).splitlines()
+    """test_installing.py and test_trial.py run the commands for users, and CI runs the last."""
+    lines = (block(README, "pip install") + block(README, "make test")).splitlines()
     assert [line.partition("#")[0].strip() for line in lines] == [
         "python3 -m venv env && . env/bin/activate",
         *('pip install ".[spark]"', "questdb-sf server", "questdb-sf demo"),
-        *("make demo", "make build", "make test"),
+        "make test",
     ]
 
 

@@ -35,9 +35,11 @@ def test_links_lead_to_files_and_headings_that_exist() -> None:
             assert not anchor or anchor in anchors(target), f"{page.name}: {link}#{anchor}"
 
 
-def test_the_readme_lists_every_page() -> None:
-    listed = set(re.findall(r"\]\((docs/[^)#]+)", README.read_text(encoding="utf-8")))
-    assert {str(page.relative_to(REPO)) for page in PAGES[1:]} <= listed
+def test_the_readme_lists_the_pages_for_users_and_contributing_the_others() -> None:
+    for page in PAGES[1:]:
+        internal = page.parent.name == "internals" and page.name != "rare-cases.md"
+        index = REPO / "CONTRIBUTING.md" if internal else README
+        assert f"]({page.relative_to(REPO)})" in index.read_text(encoding="utf-8"), page.name
 
 
 def test_pages_read_without_sphinx() -> None:
