@@ -70,6 +70,12 @@ def test_the_classes_that_the_architecture_names_exist() -> None:
     assert named - CLASSES - FOREIGN_CLASSES == set()
 
 
+def test_the_architecture_follows_a_row_through_at_most_ten_classes() -> None:
+    text = (REPO / "docs/internals/architecture.md").read_text(encoding="utf-8")
+    path = text.partition("## The path of a row")[2].partition("\n## ")[0]
+    assert 5 <= len(set(re.findall(r"`(\w+)`", path)) & CLASSES) <= 10
+
+
 @pytest.mark.parametrize("page", [README, *WITH_PROGRAMS], ids=lambda page: page.name)
 def test_code_is_narrow_enough_to_be_read_without_scrolling(page: Path) -> None:
     for _, text in ANY_BLOCK.findall(page.read_text()):
