@@ -44,7 +44,7 @@ class Server(Protocol):
         """Starts it, and waits until it is ready."""
 
     def pause(self) -> None:
-        """Keeps it from acknowledging rows until its next start."""
+        """Keeps it from acknowledging rows until its next start. It must still answer SQL, or no row is sent."""
 
     def kill(self) -> None:
         """Sends SIGKILL."""
@@ -252,10 +252,7 @@ class _Run:
     def _kill(self, server: Server, acknowledged: int, written: int) -> None:
         def sent(query: Any, table: str) -> bool:
             now = counters(query)
-            if (received := self._received(table)) is None:
-                # A frozen server answers no lookup, so its frames wait unsent.
-                return now.undelivered_rows > 0
-            return now.frames_sent > now.frames_acked and received == written
+            return now.frames_sent > now.frames_acked and self._received(table) in (None, written)
 
         self._await("unacknowledged rows", lambda: all(map(sent, self._queries, self._tables)))
         self._rows_at_kill = self._received(self._keyed) or acknowledged
