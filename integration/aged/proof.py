@@ -1,4 +1,26 @@
-"""Grows a database, plays a year of writes beside it, and measures what has grown with them."""
+"""Grows a database, plays a year of writes beside it, and measures what has grown with them.
+
+The parts measure these figures, for which ``BARS`` has the limits:
+
+- ``mappings``: Twelve new senders with different tokens write one row each to a server with eight network workers. The
+  figure is the peak of the server's memory mappings, less those before.
+- ``read``: Spark reads one row by its time and one by ``LIMIT``, from one partition in the empty database and from the
+  long history in the grown one. The worse ratio of the server's bytes counts.
+- ``year``: The live heap and the JVM's threads are measured after the first month and after the last day, each time
+  after a rest of 15 seconds. The worse of the ``Sender``'s JVM and Spark's counts. The threads of Spark's block manager
+  are left out.
+- ``flush``: Another ``Sender`` writes a table for each day, and none is dropped. The server's bytes for a flush of one
+  row after a pause are compared between the first day and 15 seconds into the last.
+- ``batches``: A stream with a trigger of one second writes to one table from four executors. The SQL of driver and
+  executors is counted over 20 micro-batches. This part always uses the test server with ``--like 10.2``.
+
+The year is played week by week: ``Sender`` flushes once for each day, and a micro-batch has the rows of a week. A table
+has no keys, and is compared and dropped after 30 days. The streams' tables have a recorded DATE column. The token file
+changes every week, when a batch write and a new ``Sender`` also run with a fresh literal token. SQL gets 429 for 35
+seconds, and 503, 401 and the 400 of a busy queue for 7 seconds each. A writer that fails, or delivers nothing for 90
+seconds, has ``halted`` and writes no more, and the rows that it has not delivered count as ``lost``. A dropped table
+that exists again counts as ``altered``.
+"""
 
 from __future__ import annotations
 

@@ -3,6 +3,33 @@
 A generated case is a question (:mod:`integration.reads.cases`) about a table, view or query
 (:mod:`integration.reads.sources`), in one zone and by one way to read (:mod:`integration.reads.trial`). Each other
 part has a module of its name. Each Spark runs in a process of its own, in New York and with its own server.
+
+Other projects' data and queries come from their packages at run time: those of ``tools/requirements-reads.txt``, and
+the ``tests`` jar of each Spark's ``spark-sql``. The parts are:
+
+- ``generated``: It draws at least 3,000 filters, projections, limits, groupings, joins and subqueries, by format and by
+  catalog and in three zones. They read 120 rows from views, queries, and tables with indexes, Parquet partitions and
+  changed columns.
+- ``tpch``: It runs TPC-H at scale 0.01.
+- ``tpcds``: It runs Spark's 103 texts of TPC-DS at scale 0.01, with and without pushdown. At that scale over a quarter
+  of the results have no rows, which ``tpcds_empty`` counts. A query that divides by zero on Parquet runs with ANSI off.
+- ``sql_tests``: It runs Spark's own tests of grouping, joins and subqueries on copies of their tables and views. The
+  seed chooses about 150 queries, and ``--all`` runs every one. It prints how many it left out, and why. A query that
+  fails only on QuestDB differs.
+- ``names``: Each function name and keyword of the server names a column, which is selected, filtered and grouped
+  through a table, a view and ``query``. The seed chooses 20 that also name a designated timestamp, and ``--all`` takes
+  every one.
+
+``worst_vs_no_pushdown`` is the highest ratio of a TPC-DS query's time, with its planning, to its time with
+``pushdown=off``. Each query first runs on Parquet, which warms the JVM up, and the two sides take turns to go first. If
+the ratio is over 1.5, each side runs three more times in alternation, and the medians of those runs count. Run it on
+idle cores.
+
+In the last three parts, a query that takes over 90 seconds counts as ``hung`` and ``differing``, and the run goes on in
+a new JVM. The JSON line adds up the cases, SQL tests and differences of both Sparks, and takes the worse of their other
+figures. ``by_spark`` has each Spark's own.
+
+A new kind of table goes into ``sources.py``, and a new kind of question into ``cases.py``.
 """
 
 from __future__ import annotations

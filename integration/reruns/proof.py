@@ -1,5 +1,15 @@
 """Applies generated statements to tables and to a model, through failed tasks and kills.
-It then replaces rows beside views, feeds and readers, and thaws frozen jobs after their retries.
+
+A relay stops one job of each sequence at a step of ``steps.py``. Several jobs wait for one SIGKILL, so ``kills`` counts
+the signals and ``interrupted`` the jobs. The driver and the server each die at every step. The rows must then be old,
+new or kept in a staging table, and the same job runs again. An atomic append that has dropped its claim is complete, so
+its rerun must append again. ``retried`` and ``speculated`` count the writes whose staging table had rows of a surplus
+attempt.
+
+The proof then replaces days of tables with views, TTLs, parallel jobs and feeds. A view must be right when the
+statement returns, unless it has history; then it must keep that and be named in a warning. For ``stalls``, a second
+driver is stopped with SIGSTOP at each step while its retry runs, and the statement that was on its way arrives
+afterwards. Last, a reader polls a day of ten million rows while each path replaces it.
 """
 
 from __future__ import annotations

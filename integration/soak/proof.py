@@ -3,6 +3,10 @@
 The workers and the server have hosts of their own (:mod:`integration.soak.network`). After each fault
 (:mod:`integration.soak.faults`), every stream must commit again and every slot must be sent. Heap and descriptors are
 measured after the first fifth of the faults, and after the last. The seed repeats the faults, but not their timing.
+
+The two ``_growth`` keys give what exceeds an allowance of 4 MiB and 8 descriptors, in the driver and in the executor
+that is never killed; ``heap_bytes`` and ``descriptors`` have the raw figures. The namespaces have no route out, and end
+with the run.
 """
 
 from __future__ import annotations

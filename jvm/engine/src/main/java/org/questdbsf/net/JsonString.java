@@ -1,6 +1,8 @@
 package org.questdbsf.net;
 
-/** Writes JSON string literals. */
+/**
+ * Writes JSON string literals. Jackson's encoder leaves lone surrogates, which UTF-8 would lose.
+ */
 public final class JsonString {
   private JsonString() {}
 
