@@ -240,7 +240,7 @@ FAULTS = (
     ),
     Fault(
         "no key check: rows may lack a DEDUP key",
-        f"{ENGINE}/table/SchemaMatch.java",
+        f"{ENGINE}/admission/SchemaMatch.java",
         "facts.dedupKeys().forEach(key -> keys.add(Names.fold(key)));",
         "",
         (VALUES_FITTED,),
