@@ -172,7 +172,7 @@ LICENCES = {
     [
         (BUNDLE, {"net.java.dev.jna", "org.hdrhistogram"}),
         (STANDALONE, set(LICENCES) - {"org.questdb"}),
-        (TESTSERVER, set(LICENCES) - {"com.fasterxml.jackson.core"}),
+        (TESTSERVER, set(LICENCES)),
     ],
     ids=["bundle", "standalone", "testserver"],
 )
