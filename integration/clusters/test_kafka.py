@@ -19,7 +19,8 @@ def test_the_manuals_job_survives_a_kill_of_its_driver(capsys):
     status = runner.main(["clusters", "--scenario", "kafka-driver"])
     result = json.loads(capsys.readouterr().out.splitlines()[-1])
     counts = {"lost": 0, "altered": 0, "letters_lost": 0, "letters_twice": 0}
-    assert result == result | {"scenarios": 1, **counts, "problems": []}
+    expected = {"scenarios": 1, **counts, "real_time_p50_millis": None, "problems": []}
+    assert {key: result[key] for key in expected} == expected
     assert status == 0
 
 

@@ -75,14 +75,16 @@ def test_one_row_lost(server: ServerProcess, lanes: list[Lane]) -> None:
 @pytest.mark.parametrize(
     "change",
     [
-        *("sym = 'other'", "name = 'other'", "sym = NULL", "value = value + 1", "value = NULL"),
+        *("sym = 'other'", "name = 'other'", "name = NULL", "value = value + 1", "value = NULL"),
         *("extra = 0", "extra = NULL", "added = 0", "added = NULL"),
     ],
 )
 def test_a_value_altered(server: ServerProcess, lanes: list[Lane], change: str) -> None:
     plan, writers = written(server, lanes, Event.ADD_COLUMN)
     server.await_applied(plan.table)
-    server.sql(f"UPDATE '{plan.table}' SET {change} WHERE id = {writers[1].written[-1]}")
+    # The lane's first row has a name, and its last one has ``added``.
+    number = writers[1].written[0 if change.startswith("name") else -1]
+    server.sql(f"UPDATE '{plan.table}' SET {change} WHERE id = {number}")
     assert compare(server, plan, writers)["altered"] == 1
 
 
