@@ -42,6 +42,7 @@ RESULTS = {
         "groups=[[v1,10], [v2,20]]",
     ],
     "796d7606": ["rows=3", "newest=[[0], [1], [2]]", "complete=3"],
+    "65f47a63": ["rows=4", "padded=[[AB ]]"],
 }
 
 

@@ -68,6 +68,12 @@ PYTHON_RESULTS = {
         "qualified": [3],
         "cached": True,
     },
+    "65f47a63": {
+        "refused": ["VALUE_INVALID", "VALUE_INVALID"],
+        "drained": True,
+        "corrected": [["AB ", 2]],
+        "nanoseconds": "VALUE_INVALID",
+    },
 }
 SHELL_RESULTS = {
     "82070a7": ['"clean"', "null", "20", "true", "0", "8"],
@@ -75,6 +81,7 @@ SHELL_RESULTS = {
     "3535b3ed": ['"clean"', "true", '"clean"', "true", "0", "13", "status 2"],
     "cfa512c2": ["true", "true", "0", "13", "status 1"],
     "796d7606": ["true", "0", "rows frame frame", "status 1"],
+    "65f47a63": ["0", "0", "[]", "status 2"],
 }
 
 

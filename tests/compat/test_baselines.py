@@ -82,7 +82,9 @@ def test_the_guard_judges_words_and_ranges(new, breaks):
     assert bool(offers.breakages(["sink n: INT off 1..9"], [new])) == breaks
 
 
-@pytest.mark.parametrize("release", ["82070a7", "fb678d5", "3535b3ed", "cfa512c2", "796d7606"])
+@pytest.mark.parametrize(
+    "release", ["82070a7", "fb678d5", "3535b3ed", "cfa512c2", "796d7606", "65f47a63"]
+)
 def test_a_record_exists_and_is_not_replaced(release):
     before = stub_of(release)
     assert record.main([release]) == 1

@@ -57,6 +57,7 @@ NIGHTLY = (
     "tests/spark/test_reruns.py::test_the_next_write_finishes_one_that_emptied_its_range",
     "tests/spark/test_reruns.py::test_an_unknown_outcome_is_said",
     "tests/spark/test_reruns.py::test_a_live_write_keeps_its_tables",
+    "tests/compat/test_later_forms.py::test_the_next_write_recovers_what_a_dead_one_left",
     # Each repeats at volume what smaller tests check.
     "integration/cluster/test_resources.py",
     "integration/sender/test_symbols.py",
