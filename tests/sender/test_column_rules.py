@@ -16,7 +16,7 @@ import pandas as pd
 import pyarrow as pa
 import pytest
 
-from questdb_sf import DataError, Micros, Nanos, Sender, TableError, dead_letters
+from questdb_sf import DataError, Micros, Nanos, Sender, TableError, dead_letters, slot_commands
 from tests.harness.ports import free_port
 from tests.harness.sending import DRAIN_SECONDS, START, column_type, open_sender, read
 from tests.harness.server import ServerProcess
@@ -262,6 +262,110 @@ def test_recorded_lengths_and_dates_hold_on_every_way(
     assert sum(one.sent for one in outcomes) == 1
     assert sum(len(one.left) for one in outcomes) == 3  # a row and two frames
     server.assert_rows(table, "c, v, d, t", [["a  ", "bc", DAY, DAY]] * 4)
+
+
+NOON = "2024-01-01T12:00:00.000000Z"
+UNRECORDED = {"c": "a", "v": "bcd", "d": datetime(2024, 1, 1, 12)}
+"""The record of :func:`create_recorded` would pad the first value, and refuse the others."""
+AS_GIVEN = ["a", "bcd", NOON]
+
+
+def create_recorded(server: ServerProcess, table: str) -> None:
+    create(server, table, "c SYMBOL, v VARCHAR, d TIMESTAMP, x BYTE")
+    record(table, server, c=("TEXT", "CHAR(3)"), v=("TEXT", "VARCHAR(2)"), d=("TIMESTAMP", "DATE"))
+
+
+def leave(store: Path, table: str, keys: str, *given: dict[str, Any]) -> None:
+    """Leaves rows in the slot ``default``."""
+    away = f"ws::addr=127.0.0.1:{free_port()};initial_connect_retry=async;close_flush_timeout_millis=0;"
+    with Sender(f"{away}sf_dir={store};target_id=one;{keys}") as sender:
+        for row in given:
+            sender.row(table, columns=row, at=Micros(START))
+
+
+def test_only_a_sender_that_applies_the_record_pads_and_it_warns_once(
+    server: ServerProcess, table: str, capfd: Any
+) -> None:
+    create_recorded(server, table)
+    with open_sender(server, record_types="off") as sender:
+        sender.row(table, columns=UNRECORDED, at=Micros(START))
+        sender.write(
+            pa.Table.from_pylist([UNRECORDED | {"ts": START}]), table=table, timestamp="ts"
+        )
+        assert sender.drain(DRAIN_SECONDS)
+    with open_sender(server) as sender:
+        for n, (text, warnings) in enumerate([("abc", 0), ("a", 1), ("b", 0)], 1):
+            sender.row(table, columns={"c": text}, at=Micros(START + n))
+            assert sender.drain(DRAIN_SECONDS)
+            assert capfd.readouterr().err.count(f"'c' of table '{table}' are padded") == warnings
+    padded = [[text, None, None] for text in ("abc", "a  ", "b  ")]
+    server.assert_rows(table, "c, v, d", [AS_GIVEN, AS_GIVEN, *padded])
+
+
+@pytest.mark.parametrize("off_at", ["writer", "sender"])
+@pytest.mark.parametrize("way", ["restart", "adoption", "drain"])
+def test_the_rows_of_a_slot_can_ignore_the_record(
+    server: ServerProcess, table: str, tmp_path: Path, way: str, off_at: str
+) -> None:
+    create_recorded(server, table)
+    off = {off_at: "record_types=off;"}
+    leave(tmp_path, table, off.get("writer", ""), UNRECORDED)
+    conf = f"ws::addr={server.addr};target_id=one;{off.get('sender', '')}"
+    if way == "drain":
+        assert slot_commands.drain(tmp_path / "default", conf) == 0
+    else:
+        own = "sender_id=other;drain_orphans=all;" if way == "adoption" else ""
+        with Sender(f"{conf}sf_dir={tmp_path};{own}"):
+            server.await_count(table, 1)
+    server.assert_rows(table, "c, v, d", [AS_GIVEN])
+
+
+def test_an_empty_slot_forgets_that_it_ignored_the_record(
+    server: ServerProcess, table: str, tmp_path: Path, capfd: Any
+) -> None:
+    create_recorded(server, table)
+    leave(tmp_path, table, "record_types=off;", {"c": "a"})
+    for n, text in enumerate("bc", 1):
+        with open_sender(server, tmp_path, target_id="one") as sender:
+            sender.row(table, columns={"c": text}, at=Micros(START + n))
+            assert sender.drain(DRAIN_SECONDS)
+    server.assert_rows(table, "c", [["a"], ["b"], ["c  "]])
+    assert capfd.readouterr().err.count("writes that table with record_types=off too") == 1
+
+
+def test_each_letter_is_replayed_as_its_write_or_the_operator_chose(
+    server: ServerProcess, table: str, tmp_path: Path, capfd: Any
+) -> None:
+    create_recorded(server, table)
+    # No x fits a BYTE, so each row becomes the letter of a frame.
+    for keys, given in (
+        ("record_types=off;", [UNRECORDED | {"x": 301}]),
+        ("", [{"c": "b", "x": 302}]),
+        ("", [UNRECORDED | {"x": 303}]),
+    ):
+        leave(tmp_path, table, keys, *given)
+        assert send(server, tmp_path, False, lambda sender: None) == 1
+    row = {"c": "a", "v": "bcd", "d": NOON, "timestamp": DAY}
+    head = {"table": table, "timestamp": "timestamp"}
+    lines = [
+        head | {"row_number": 1, "session_zone": None, "row": row | {"x": 304}},
+        head | {"row_number": 2, "row": row | {"x": 305}},
+    ]
+    (tmp_path / ".rejected/rows-1.jsonl").write_text("\n".join(map(json.dumps, lines)))
+    server.sql(f"ALTER TABLE {table} ALTER COLUMN x TYPE LONG")
+    server.await_applied(table)
+
+    def replay(keys: str) -> list[list[Any]]:
+        dead_letters.replay(tmp_path, f"ws::addr={server.addr};{keys}")
+        server.settle(table)
+        return server.sql(f"SELECT x, c, v, d FROM {table} ORDER BY x")
+
+    capfd.readouterr()
+    padded = [302, "b  ", None, None]
+    assert replay("") == [[301, *AS_GIVEN], padded, [304, *AS_GIVEN]]
+    assert capfd.readouterr().err.count("are padded") == 2  # a line's and a frame's
+    later = [[x, *AS_GIVEN] for x in (303, 304, 305)]
+    assert replay("record_types=off;") == [[301, *AS_GIVEN], padded, *later]
 
 
 @pytest.mark.parametrize("outage", [False, True])

@@ -9,6 +9,7 @@ import pytest
 from questdb_sf import dead_letters
 from tests.harness.relay import Relay
 from tests.harness.spark import end_writes, time_zone
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.spark
 
@@ -82,6 +83,25 @@ def test_lengths_hold_in_an_outage_and_in_a_replay(spark, sql, save, server, tab
     letter.write_text(letter.read_text().replace("bcde", "b"))
     dead_letters.replay(letters, f"ws::addr={server.addr};")
     server.assert_rows(table, "kind", [["a  "], ["b  "]])
+
+
+def test_the_letters_of_a_write_without_the_record_are_replayed_without_it(
+    spark, sql, save, server, table, tmp_path
+):
+    sql("CREATE TABLE @ (ts TIMESTAMP, kind CHAR(3), v INT) TBLPROPERTIES (column_types 'v BYTE')")
+    letters = tmp_path / "letters"
+    off = {"record_types": "off", "on_row_error": "dead_letter", "dead_letter_dir": str(letters)}
+    save(spark.sql("SELECT now() ts, 'a' kind, 300 v"), **off)
+    with Relay(server) as relay:  # without a server, the row gets into a frame
+        stored = {"commit_on": "store", "sf_dir": str(tmp_path / "sf"), "sender_id": "outage"}
+        save(spark.sql("SELECT now() ts, 'bcde' kind, 300 v"), addr=relay.addr, **stored, **off)
+        relay.open()
+        eventually("the frame's letter", lambda: list(letters.glob("[!.]*.qwp")))
+        end_writes(spark)
+    server.sql(f"ALTER TABLE {table} ALTER COLUMN v TYPE LONG")
+    server.await_applied(table)
+    assert [one.left for one in dead_letters.replay(letters, server.addr)] == [[], []]
+    server.assert_rows(table, "kind, v", [["a", 300], ["bcde", 300]])
 
 
 def test_a_collation_decides_what_is_equal(spark, sql, save, server, spark_log):

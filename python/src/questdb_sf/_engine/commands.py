@@ -13,7 +13,8 @@ import os
 import re
 import shutil
 import subprocess
-from collections.abc import Collection, Mapping, Sequence
+import sys
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -27,6 +28,8 @@ FROM_ENVIRONMENT = "-"
 # The engine prints a final report; its log would only repeat it.
 _QUIET = "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"
 _SILENT = "-Dorg.slf4j.simpleLogger.defaultLogLevel=off"
+# No report says that texts were padded.
+_PADDING = "-Dorg.slf4j.simpleLogger.log.org.questdbsf.admission.ColumnRules=warn"
 _FAST_START = "-XX:TieredStopAtLevel=1"
 _JNA_BYTES = 1 << 20
 _MAX_CONNECT_STRING = 1 << 16
@@ -106,12 +109,21 @@ def repair(slot: Path, plan: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def send_frames(
-    slot: Path, server: str, messages: Sequence[bytes], tables: Collection[str], unit: str | None
+    slot: Path, server: str, messages: Sequence[bytes], tables: Mapping[str, bool], unit: str | None
 ) -> dict[str, Any]:
-    """Sends frames from a new slot, in which their FSNs count from 0. Returns the report of :func:`drain`."""
+    """Sends frames from a new slot, in which their FSNs count from 0. Returns the report of :func:`drain`.
+
+    :param tables: for each table, whether its frames were written with ``record_types=off``
+    """
     command = [*_main_class("org.questdbsf.command.FramesCommand"), str(slot)]
-    lines = [json.dumps(sorted(tables)), *(base64.b64encode(m).decode() for m in messages)]
-    return _report(_run([*command, unit] if unit else command, server, lines=lines))
+    lines = [json.dumps(sorted(tables)), json.dumps([name for name in tables if tables[name]])]
+    lines += (base64.b64encode(message).decode() for message in messages)
+    result = _run([*command, unit] if unit else command, server, lines=lines)
+    # The engine's other lines are about the temporary slot.
+    for line in result.stderr.splitlines():
+        if "admission.ColumnRules" in line:
+            print(line, file=sys.stderr)
+    return _report(result)
 
 
 def check(server: str, *tables: str) -> dict[str, Any]:
@@ -153,7 +165,7 @@ class RowReplay:
     def __init__(self, server: str) -> None:
         program = ["-cp", str(jar.jar_path()), "org.questdbsf.command.ReplayCommand"]
         self._process = subprocess.Popen(
-            [str(java()), _SILENT, *program],
+            [str(java()), _SILENT, _PADDING, *program],
             env=_environment(server),
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
@@ -181,7 +193,7 @@ def _run(
     command: Sequence[str], server: str | None, silent: bool = True, lines: Sequence[str] = ()
 ) -> subprocess.CompletedProcess[str]:
     return subprocess.run(
-        [locales.encoded(word) for word in (str(java()), _QUIET, *command)],
+        [locales.encoded(word) for word in (str(java()), _QUIET, _PADDING, *command)],
         env=_environment(server),
         input="\n".join(lines) if lines else None,
         stdout=subprocess.PIPE,

@@ -43,6 +43,7 @@ _REASON = re.compile(
     re.DOTALL,
 )
 _REFUSED_AT = "\nRefused at "
+_WITHOUT_RECORD = re.compile(r", policy \w+: (\(record_types=off\) )?")
 _CATEGORIES = ("schema", "parse", "security", "write", "internal", "unknown")
 
 
@@ -226,7 +227,8 @@ def replay(
     way: up to 5,000 rows, or the frames.
 
     :param directory: as for :func:`find`, with the same errors
-    :param server: ``host:port``, a connect string, or ``-`` for the one in ``QDB_CLIENT_CONF``
+    :param server: ``host:port``, a connect string, or ``-`` for the one in ``QDB_CLIENT_CONF``. With
+        ``record_types=off`` in it, recorded lengths and dates apply to no letter
     :param table: the table of rows whose line names none
     :param timestamp: the write's option ``timestamp``, for lines that do not record it
     :param table_column: the write's option ``table_column``, likewise
@@ -283,7 +285,31 @@ def _replay(
             ready.append((letter, frame))
     check()
     unit = flags["timestamp_unit"]
-    return outcomes + (_replay_frames(ready, target, unit, sent) if ready else [])
+    for run, of_run in _runs(ready):
+        outcomes += _replay_frames(run, of_run, target, unit, sent)
+    return outcomes
+
+
+def _runs(
+    ready: list[tuple[DeadLetter, bytes]],
+) -> Iterator[tuple[list[tuple[DeadLetter, bytes]], dict[str, bool]]]:
+    """Splits the frames, in their order, wherever a table's ``record_types`` changes: a slot has one for each table.
+
+    Yields the frames of a slot, and for each of their tables whether it was off.
+    """
+    run: list[tuple[DeadLetter, bytes]] = []
+    tables: dict[str, bool] = {}
+    for letter, frame in ready:
+        found = _WITHOUT_RECORD.search(letter.reason)
+        off = bool(found and found[1])
+        own = {name.lower() for name in letter.tables}
+        if any(name.lower() in own and was_off != off for name, was_off in tables.items()):
+            yield run, tables
+            run, tables = [], {}
+        run.append((letter, frame))
+        tables |= dict.fromkeys(letter.tables, off)
+    if run:
+        yield run, tables
 
 
 def _replay_rows(
@@ -343,6 +369,7 @@ def _request(text: str, line: dict[str, Any], flags: dict[str, str | None]) -> s
 
 def _replay_frames(
     ready: list[tuple[DeadLetter, bytes]],
+    tables: dict[str, bool],
     target: str,
     timestamp_unit: str | None,
     sent: _sent.Sent | None,
@@ -353,7 +380,6 @@ def _replay_frames(
     beside = root if isinstance(root, Path) else None
     with tempfile.TemporaryDirectory(prefix=".replay-", dir=beside) as scratch:
         slot = Path(scratch, "replay")
-        tables = {name for letter, _ in ready for name in letter.tables}
         server = target.replace("::", f"::{drops}", 1)
         messages = [frame for _, frame in ready]
         report = commands.send_frames(slot, server, messages, tables, timestamp_unit)

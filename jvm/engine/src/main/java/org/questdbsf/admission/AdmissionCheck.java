@@ -48,6 +48,11 @@ public interface AdmissionCheck {
     return null;
   }
 
+  /** Whether the rows for a table were written with {@code record_types=off}. Any thread. */
+  default boolean ignoresRecord(String table) {
+    return false;
+  }
+
   /** The failure of a producer's lookup, and when it first failed. */
   record Wait(Instant since, String cause) {}
 }

@@ -45,10 +45,10 @@ public final class RecordedCast implements Serializable {
    * The length that a column's converter must enforce; null if it has no type, or one without a
    * length.
    */
-  public static TextLength lengthOf(RecordedType type) {
+  public static TextLength lengthOf(RecordedType type, Runnable onPadding) {
     return type == null || type.orThrow().length().isEmpty()
         ? null
-        : new TextLength(type.length().getAsLong(), type.isPadded());
+        : new TextLength(type.length().getAsLong(), type.isPadded(), onPadding);
   }
 
   /** Whether the column holds days or wall-clock times, and not instants. */

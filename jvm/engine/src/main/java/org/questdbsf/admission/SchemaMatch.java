@@ -105,7 +105,7 @@ public final class SchemaMatch {
         spec.leavesRecordToLoop()
             ? rules.hasLength() || rules.holdsDays()
             : rules.hasLength() && !spec.uncastZones().isEmpty();
-    return limits ? rules : ColumnRules.of(rules.name(), rules.type());
+    return limits ? rules.under(spec.rules()) : ColumnRules.of(rules.name(), rules.type());
   }
 
   private boolean isLimited(String column) {
@@ -452,10 +452,16 @@ public final class SchemaMatch {
     ColumnConverter converter =
         checked && cast == null && !rules.hasLength() && holds(name, source)
             ? null
-            : rules.converter(name, spec.rules());
+            : converter(rules, name);
     boolean timed = name.isEmpty() && cast != null || !isKept(column, rows, keptFrom);
     return new Step(
         converter, nullFault, origin == Origin.SPARSE, false, cast, timed ? timeCheck : dayCheck);
+  }
+
+  private ColumnConverter converter(ColumnRules rules, String column) {
+    return spec.leavesRecordToLoop()
+        ? rules.warningConverter(spec.table(), column, spec.rules())
+        : rules.converter(column, spec.rules());
   }
 
   /** Whether a cell is one that the column's own type cannot store. */

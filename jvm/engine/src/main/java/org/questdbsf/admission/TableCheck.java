@@ -225,6 +225,13 @@ public final class TableCheck implements AdmissionCheck {
     return known.inUse().stream().map(table -> table.spec).filter(Objects::nonNull).toList();
   }
 
+  @Override
+  public boolean ignoresRecord(String table) {
+    KnownTable found = known.find(table);
+    TableSpec spec = found == null ? null : found.spec;
+    return spec != null && spec.rules().ignoresRecord();
+  }
+
   /** The table's metadata; empty before its first check or if it cannot be checked. */
   public Optional<TableDescription> facts(String table) {
     return Optional.ofNullable(known.get(table)).map(TableState::table);

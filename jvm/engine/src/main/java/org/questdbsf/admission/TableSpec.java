@@ -152,6 +152,11 @@ public record TableSpec(
     return copy(columns, designatedType, other, uncastZones);
   }
 
+  /** Returns a copy that ignores recorded lengths and dates if asked to. Pending casts stay. */
+  public TableSpec ignoringRecord(boolean ignores) {
+    return ignores ? with(rules.ignoringRecord(true)) : this;
+  }
+
   /** Returns a copy for rows whose times the send loop must cast. */
   public TableSpec withUncast(Map<String, ZoneId> zones) {
     return copy(columns, designatedType, rules, zones);
@@ -197,7 +202,10 @@ public record TableSpec(
    * that has. Their times are instants, so none is cast.
    */
   boolean leavesRecordToLoop() {
-    return sparkTypes == null && uncastZones.isEmpty() && (isPlain() || isReplay());
+    return !rules.ignoresRecord()
+        && sparkTypes == null
+        && uncastZones.isEmpty()
+        && (isPlain() || isReplay());
   }
 
   /** Whether the check is mandatory because a requested guarantee depends on it. */

@@ -27,9 +27,9 @@ import org.questdbsf.target.SlotTarget;
 /**
  * Writes frames to a new slot and drains it, for {@code questdb-sf dlq replay}. The arguments are
  * the slot's path and, optionally, a timestamp unit. The first line of standard input is a JSON
- * array of the tables that the frames are checked against. Each other line is a frame in base64
- * that carries all its symbols. The server, the answer and the exit status are those of {@link
- * DrainCommand}.
+ * array of the tables that the frames are checked against, and the second one of those whose frames
+ * were written with {@code record_types=off}. Each other line is a frame in base64 that carries all
+ * its symbols. The server, the answer and the exit status are those of {@link DrainCommand}.
  */
 public final class FramesCommand {
   /** Format 1, because each frame has a dictionary of its own. */
@@ -45,7 +45,11 @@ public final class FramesCommand {
       throws IOException, MalformedJsonException {
     this.directory = directory;
     List<?> names = (List<?>) JsonReader.read(in.readLine());
-    this.tables = names.stream().map(name -> existing((String) name)).toList();
+    List<?> withoutRecord = (List<?>) JsonReader.read(in.readLine());
+    this.tables =
+        names.stream()
+            .map(name -> existing((String) name).ignoringRecord(withoutRecord.contains(name)))
+            .toList();
     this.frames = in.lines().map(Base64.getDecoder()::decode).toList();
   }
 

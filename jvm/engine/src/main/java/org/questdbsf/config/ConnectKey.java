@@ -88,6 +88,12 @@ public enum ConnectKey {
       is("/exec"),
       "Where the server takes SQL over HTTP, after any prefix in addr. off: run no SQL, and so"
           + " check no table."),
+  RECORD_TYPES(
+      bool(),
+      is("on"),
+      "Whether the CHAR(n), VARCHAR(n) and DATE that Spark has recorded for a table apply. off:"
+          + " pad no text, and take longer texts and times of day. slots drain and dlq replay take"
+          + " it too."),
 
   // Connection
   CONNECT_TIMEOUT(millis(1), is("5000"), "Timeout for opening a TCP connection."),

@@ -298,6 +298,11 @@ public class SenderConfig implements Serializable {
     return bool(ConnectKey.AUTO_FLUSH);
   }
 
+  /** Whether the lengths and dates that Spark has recorded for a table apply to the rows. */
+  public boolean recordTypes() {
+    return bool(ConnectKey.RECORD_TYPES);
+  }
+
   /** The row count that triggers a flush; 0 disables it. */
   public int autoFlushRows() {
     return (int) number(ConnectKey.AUTO_FLUSH_ROWS);

@@ -26,6 +26,7 @@ import org.questdbsf.qwp.QwpType;
  * @param givenAsNull folded names of the columns that a plain sender was told to leave null. A
  *     DEDUP key may be set to null but not omitted, and a frame encodes both alike
  * @param cutsTimes whether a time loses the digits that its column cannot hold
+ * @param ignoresRecord whether recorded lengths and dates do not apply: {@code record_types=off}
  */
 public record ConversionRules(
     String unit,
@@ -37,9 +38,13 @@ public record ConversionRules(
     boolean dropsRows,
     boolean namesOptions,
     Set<String> givenAsNull,
-    boolean cutsTimes) {
+    boolean cutsTimes,
+    boolean ignoresRecord) {
   /** A key of the stored form that is left out while it is false. */
   public static final String CUTS_TIMES = "cuts_times";
+
+  /** A key of the stored form that is left out while it is false. */
+  public static final String IGNORES_RECORD = "ignores_record";
 
   /** A key of the stored form that is left out while it is empty. */
   public static final String GIVEN_AS_NULL = "given_as_null";
@@ -86,6 +91,7 @@ public record ConversionRules(
         dropsRows,
         namesOptions,
         Set.of(),
+        false,
         false);
   }
 
@@ -106,7 +112,8 @@ public record ConversionRules(
         dropsRows,
         namesOptions,
         givenAsNull,
-        cutsTimes);
+        cutsTimes,
+        ignoresRecord);
   }
 
   /** Returns a copy with more columns, by folded name, that were given as null. */
@@ -121,7 +128,8 @@ public record ConversionRules(
         dropsRows,
         namesOptions,
         union(givenAsNull, columns),
-        cutsTimes);
+        cutsTimes,
+        ignoresRecord);
   }
 
   /** Returns a copy that cuts times if asked to. */
@@ -136,7 +144,24 @@ public record ConversionRules(
         dropsRows,
         namesOptions,
         givenAsNull,
-        cutsTimes || cuts);
+        cutsTimes || cuts,
+        ignoresRecord);
+  }
+
+  /** Returns a copy that ignores recorded lengths and dates if asked to. */
+  public ConversionRules ignoringRecord(boolean ignores) {
+    return new ConversionRules(
+        unit,
+        units,
+        sentinelsAreNull,
+        zeroForNull,
+        asDouble,
+        refusesNewColumns,
+        dropsRows,
+        namesOptions,
+        givenAsNull,
+        cutsTimes,
+        ignoresRecord || ignores);
   }
 
   /** Returns a copy for an interface that lacks the sink's options. */
@@ -151,10 +176,14 @@ public record ConversionRules(
         dropsRows,
         false,
         givenAsNull,
-        cutsTimes);
+        cutsTimes,
+        ignoresRecord);
   }
 
-  /** Adds what later rules allow, so that a corrected option also frees the stored rows. */
+  /**
+   * Adds what later rules allow, so that a corrected option also frees the stored rows. Whether the
+   * record applies is not amended, because that changes values, and the rows may be another's.
+   */
   public ConversionRules amendedBy(ConversionRules later) {
     Map<String, String> allUnits = new HashMap<>(units);
     allUnits.putAll(later.units);
@@ -168,7 +197,8 @@ public record ConversionRules(
         dropsRows || later.dropsRows,
         later.namesOptions,
         union(givenAsNull, later.givenAsNull),
-        cutsTimes || later.cutsTimes);
+        cutsTimes || later.cutsTimes,
+        ignoresRecord);
   }
 
   private static <T> Set<T> union(Set<T> some, Set<T> others) {
@@ -191,6 +221,9 @@ public record ConversionRules(
     }
     if (cutsTimes) {
       map.put(CUTS_TIMES, "true");
+    }
+    if (ignoresRecord) {
+      map.put(IGNORES_RECORD, "true");
     }
     return map;
   }
@@ -216,7 +249,8 @@ public record ConversionRules(
         Boolean.parseBoolean(map.get("drops_rows")),
         Boolean.parseBoolean(map.get("names_options")),
         Set.copyOf(entries(map, GIVEN_AS_NULL)),
-        Boolean.parseBoolean(map.get(CUTS_TIMES)));
+        Boolean.parseBoolean(map.get(CUTS_TIMES)),
+        Boolean.parseBoolean(map.get(IGNORES_RECORD)));
   }
 
   private static String known(String unit) {

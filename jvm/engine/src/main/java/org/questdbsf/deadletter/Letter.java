@@ -37,12 +37,13 @@ record Letter(
   /**
    * Reads a line of {@code ReplayCommand}'s input. A JSON message may have any number of rows.
    *
+   * @param ignoresRecord whether the replay has {@code record_types=off}
    * @throws org.questdbsf.error.SfException if the line is malformed, or names no table
    */
-  static List<Letter> parse(int index, String text) {
+  static List<Letter> parse(int index, String text, boolean ignoresRecord) {
     try {
       List<?> pair = (List<?>) JsonReader.readExactly(text);
-      return of(index, (Map<?, ?>) pair.get(0), (Map<?, ?>) pair.get(1));
+      return of(index, (Map<?, ?>) pair.get(0), (Map<?, ?>) pair.get(1), ignoresRecord);
     } catch (MalformedJsonException | IllegalArgumentException | DateTimeException e) {
       // Omit the parser's position: it includes the flags, so it is wrong for the user's file.
       String fault = e.getMessage().replaceFirst(" at character \\d+$", "");
@@ -50,14 +51,20 @@ record Letter(
     }
   }
 
-  private static List<Letter> of(int index, Map<?, ?> flags, Map<?, ?> line) {
+  private static List<Letter> of(
+      int index, Map<?, ?> flags, Map<?, ?> line, boolean ignoresRecord) {
     Map<String, Object> fields = new LinkedHashMap<>();
     ((Map<?, ?>) line.get("row")).forEach((name, value) -> fields.put((String) name, value));
     ConversionRules rules = ConversionRules.fromMap(texts(line.get("rules"))).withoutOptions();
     if (flags.get("timestamp_unit") instanceof String unit) {
       rules = rules.amendedBy(ConversionRules.fromMap(Map.of("unit", unit)));
     }
-    ConversionRules amended = rules.cuttingTimes("truncate".equals(flags.get("time_precision")));
+    // Up to 0.5.0, only this null shows record_types=off. The oldest lines lack the key.
+    boolean wasOff = line.containsKey("session_zone") && line.get("session_zone") == null;
+    ConversionRules amended =
+        rules
+            .cuttingTimes("truncate".equals(flags.get("time_precision")))
+            .ignoringRecord(ignoresRecord || wasOff);
     List<Map<String, Object>> rows =
         line.get("json") instanceof Map<?, ?> layout
             ? MessageFields.expand(layout, fields, amended)

@@ -27,7 +27,8 @@ final class LetterEncoder {
       ". If it is the designated timestamp or names the table,"
           + " say so with --timestamp COLUMN or --table-column COLUMN";
 
-  private record ConverterKey(String field, String column, ConversionRules rules) {}
+  private record ConverterKey(
+      String field, String column, ConversionRules rules, boolean expectsPadding) {}
 
   private final TableDescription facts;
   private final TableRules table;
@@ -111,7 +112,8 @@ final class LetterEncoder {
   private void put(Letter letter, String field, String column, TableBlock block) {
     ColumnConverter converter =
         converters.computeIfAbsent(
-            new ConverterKey(field, column, letter.rules()), this::converter);
+            new ConverterKey(field, column, letter.rules(), letter.session() != null),
+            this::converter);
     Object value = letter.fields().get(field);
     boolean isTime = column.equals(designated);
     if (value == null && !isTime) {
@@ -128,7 +130,7 @@ final class LetterEncoder {
     ColumnRules rules = table.column(column);
     RecordedCast cast = rules.cast(letter.session());
     new JsonValues(converter, out, letter.zone(), cast).put(value, letter.types().get(field));
-    if (rules.holdsDays() && out.hasValue()) {
+    if (rules.under(letter.rules()).holdsDays() && out.hasValue()) {
       rules.checkDay(out.microsAt(block.rows()));
     }
   }
@@ -145,6 +147,9 @@ final class LetterEncoder {
               .withUnit(rules.unitOf(key.field()))
               .cuttingTimes(rules.cutsTimes());
     }
-    return column.converter(key.field(), rules);
+    column = column.under(key.rules());
+    return key.expectsPadding()
+        ? column.converter(key.field(), rules)
+        : column.warningConverter(name(), key.field(), rules);
   }
 }

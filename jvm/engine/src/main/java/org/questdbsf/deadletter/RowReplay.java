@@ -68,7 +68,7 @@ public final class RowReplay implements AutoCloseable {
     Map<Group, List<Letter>> groups = new LinkedHashMap<>();
     for (int i = 0; i < lines.size(); i++) {
       try {
-        List<Letter> rows = Letter.parse(i, lines.get(i));
+        List<Letter> rows = Letter.parse(i, lines.get(i), !config.recordTypes());
         for (Letter letter : rows.size() > 1 && !allFit(rows) ? List.<Letter>of() : rows) {
           LetterEncoder table = table(letter.table());
           Group group = new Group(table.name(), table.hasTime(letter));
@@ -218,7 +218,8 @@ public final class RowReplay implements AutoCloseable {
   }
 
   private void publish(TableBlock block, List<Letter> letters) throws InterruptedException {
-    admission.require(TableSpec.builder(block.table()).build());
+    // The encoder has applied the record to each letter that asks for it.
+    admission.require(TableSpec.builder(block.table()).build().ignoringRecord(true));
     try {
       if (!sender.awaitAcked(sender.publish(block), TIMEOUT_MILLIS)) {
         outage = Escaping.message("no answer from the server: " + sender.state().cause());

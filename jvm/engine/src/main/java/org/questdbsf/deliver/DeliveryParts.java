@@ -191,6 +191,16 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
     }
   }
 
+  /** A frame cannot hold {@code record_types=off}, so its letter's reason tells the replay. */
+  private DeadLetterSink marking(DeadLetterSink sink, AdmissionCheck check) {
+    boolean all = !config.recordTypes();
+    return (slot, fsn, frame, error) -> {
+      boolean ignores = all || error.table() != null && check.ignoresRecord(error.table());
+      String mark = ignores ? DeadLetterSink.WITHOUT_RECORD : "";
+      return sink.store(slot, fsn, frame, error.withMessage(mark + error.message()));
+    };
+  }
+
   private Delivery assemble(Slot slot, SegmentRing ring, AdmissionCheck check)
       throws InterruptedException {
     String name = this.name != null ? this.name : defaultName(slot);
@@ -233,7 +243,7 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
             config,
             policyDefaults,
             check,
-            sink,
+            sink == null ? null : marking(sink, check),
             counters,
             progress,
             new PublishTimestamps(context.clock().nanoTime()),

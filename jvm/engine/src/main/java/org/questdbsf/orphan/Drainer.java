@@ -57,7 +57,10 @@ public record Drainer(Slot slot, Delivery delivery, TableCheck check) {
     TableCheck check = null;
     if (orphan.target().isPresent()) { // first, so that a refused target locks nothing
       check = new TableCheck(new SqlOverHttp(config.connectSettings(), context), setup.suspended());
-      orphan.target().get().tables().stream().map(setup.amendment()).forEach(check::require);
+      orphan.target().get().tables().stream()
+          .map(setup.amendment())
+          .map(spec -> spec.ignoringRecord(!config.recordTypes()))
+          .forEach(check::require);
       builder.target(orphan.target().get()).admission(check);
     }
     // An orphan's frames are already on disk, so it does not use the lanes' budget.

@@ -11,6 +11,9 @@ public interface DeadLetterSink {
   /** The placeholder FSN for a row that was never in a frame. */
   long NO_FRAME = -1;
 
+  /** Begins the error's message if the rows were written with that setting. A stored format. */
+  String WITHOUT_RECORD = "(record_types=off) ";
+
   /** The sink takes no more rows that do not fit their table, so their sender must halt. */
   final class Full extends IOException {
     private static final long serialVersionUID = 1L;

@@ -32,6 +32,7 @@ final class PlainTables {
   private final TableCheck check;
   private final RowValidator validator; // null if the user has asked for rows to be dropped instead
   private final SlotTargetFile targetFile; // null for an in-memory ring
+  private final boolean ignoresRecord;
   private final Map<String, Known> tables = new HashMap<>();
 
   /** The specs of idle tables that are to be created if they get rows again and are missing. */
@@ -50,6 +51,7 @@ final class PlainTables {
     TableSpec recorded; // from create(), or from an earlier process of the slot; or null
     boolean requested; // whether it is from create()
     boolean required; // whether the check has its spec
+    boolean ignoresRecord; // whether frames of an earlier process do
 
     /** Prefer nanoseconds: a column that accepts them also accepts microseconds. */
     void designated(QwpType type) {
@@ -74,14 +76,33 @@ final class PlainTables {
   /**
    * @param targetFile the slot's target file, or null; the tables that an earlier process recorded
    *     there are checked if they have frames
+   * @param ignoresRecord whether {@code record_types} is off
    */
-  PlainTables(TableCheck check, SlotTargetFile targetFile, RowValidator validator) {
+  PlainTables(
+      TableCheck check, SlotTargetFile targetFile, RowValidator validator, boolean ignoresRecord) {
+    this.ignoresRecord = ignoresRecord;
     this.validator = validator;
     this.check = check;
     this.targetFile = targetFile;
     if (targetFile != null) {
       targetFile.tables().forEach(this::resume);
+      targetFile.tables().forEach(this::warnIfRecordStaysIgnored);
     }
+  }
+
+  /** A table has one spec, so its new rows share the setting of those that wait in the slot. */
+  private void warnIfRecordStaysIgnored(TableSpec spec) {
+    if (spec.rules().ignoresRecord() && !ignoresRecord) {
+      LOG.warn(
+          "The slot has rows for table '{}' that were written with record_types=off, so this"
+              + " sender writes that table with record_types=off too. To end that, open it again"
+              + " when the slot is empty.",
+          spec.table());
+    }
+  }
+
+  private boolean ignoresRecord(Known known) {
+    return ignoresRecord || known.ignoresRecord;
   }
 
   /**
@@ -90,19 +111,20 @@ final class PlainTables {
    */
   void validate(RowValidator.Rows rows, long firstNumber) throws InterruptedException {
     TableBlock block = rows.block();
+    Known known = known(block.table());
     try {
       if (validator != null) {
-        validator.check(rows, firstNumber);
+        validator.check(rows, firstNumber, ignoresRecord(known));
       }
     } catch (SfException e) {
       // The validator assumes that the server creates a missing table. Ignore its refusal if the
       // send loop has yet to create the table as requested.
-      if (!known(block.table()).requested || check.facts(block.table()).isPresent()) {
+      if (!known.requested || check.facts(block.table()).isPresent()) {
         throw e;
       }
     }
     if (rows.origin() != TableSpec.Origin.SPARSE || !rows.nulls().isEmpty()) {
-      noteNulls(rows, known(block.table()));
+      noteNulls(rows, known);
     }
   }
 
@@ -151,7 +173,7 @@ final class PlainTables {
 
   /** See {@link Sender#createTable}. */
   boolean create(TableSpec spec, boolean connected) throws InterruptedException {
-    boolean exists = connected && check.checkNow(spec);
+    boolean exists = connected && check.checkNow(spec.ignoringRecord(ignoresRecord));
     Known known = known(spec.table());
     if (!exists && known.requested) {
       // The first request wins, because it would have created the table had a server been
@@ -184,7 +206,8 @@ final class PlainTables {
     if (spec.designatedType() != null) {
       known.designated(spec.designatedType());
     }
-    check.require(spec);
+    known.ignoresRecord = spec.rules().ignoresRecord();
+    check.require(spec.ignoringRecord(ignoresRecord));
     known.required = true;
   }
 
@@ -212,7 +235,7 @@ final class PlainTables {
       if (known != null
           && known.recorded != null
           && known.recorded.onMissing() == TableSpec.OnMissingTable.CREATE) {
-        declared.put(name, known.recorded);
+        declared.put(name, known.recorded.ignoringRecord(ignoresRecord));
       }
       unrecorded = targetFile != null;
     }
@@ -271,6 +294,7 @@ final class PlainTables {
             ? TableSpec.leftToServer(table, columns, known.designated)
             : known.recorded.with(columns, known.designated);
     spec = spec.with(spec.rules().withNullsIn(known.givenAsNull()));
+    spec = spec.ignoringRecord(ignoresRecord(known));
     if (atOnce) {
       check.request(spec);
     } else {

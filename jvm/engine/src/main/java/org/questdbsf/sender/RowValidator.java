@@ -59,16 +59,17 @@ final class RowValidator {
    * Throws if the table, as far as it is known, would reject one of these rows.
    *
    * @param firstNumber the number of the block's first row in error messages; negative for none
+   * @param ignoresRecord whether the table is written with {@code record_types=off}
    * @throws SfException VALUE_INVALID or TABLE_MISMATCH
    */
-  void check(Rows rows, long firstNumber) throws InterruptedException {
+  void check(Rows rows, long firstNumber, boolean ignoresRecord) throws InterruptedException {
     String table = rows.block.table();
     long oldest = rows.block.oldestMicros(rows.from, rows.to);
-    if (fault(rows, tables.seen(table, oldest), oldest) == null) {
+    if (fault(rows, tables.seen(table, oldest), oldest, ignoresRecord) == null) {
       return;
     }
     // The table may have been corrected since it was last seen.
-    ConvertedFrame.Fault fault = fault(rows, tables.recheck(table, oldest), oldest);
+    ConvertedFrame.Fault fault = fault(rows, tables.recheck(table, oldest), oldest, ignoresRecord);
     if (fault != null) {
       long number = firstNumber + rows.from + fault.row();
       String row = firstNumber < 0 ? ", " : ", row " + number + ", ";
@@ -89,11 +90,13 @@ final class RowValidator {
     return fault.error().code() == ErrorCode.VALUE_INVALID;
   }
 
-  private ConvertedFrame.Fault fault(Rows rows, TableState table, long oldest) {
+  private ConvertedFrame.Fault fault(
+      Rows rows, TableState table, long oldest, boolean ignoresRecord) {
     if (table == null) {
       return null;
     }
-    Verdict verdict = verdict(rows.block, rows.origin, nullKeys(rows.nulls, table), table);
+    Verdict verdict =
+        verdict(rows.block, rows.origin, nullKeys(rows.nulls, table), table, ignoresRecord);
     boolean fits = verdict.typesFit;
     for (int i = 0; fits && i < verdict.needValues.size(); i++) {
       fits = !verdict.needValues.get(i).hasNulls(rows.from, rows.to);
@@ -140,7 +143,12 @@ final class RowValidator {
   }
 
   @SuppressWarnings("ReferenceEquality") // asked for each row, so it must be cheap
-  private Verdict verdict(TableBlock block, Origin origin, Set<String> nullKeys, TableState table) {
+  private Verdict verdict(
+      TableBlock block,
+      Origin origin,
+      Set<String> nullKeys,
+      TableState table,
+      boolean ignoresRecord) {
     String name = nullKeys.isEmpty() ? block.table() : block.table() + "/" + nullKeys;
     Verdict verdict = verdicts.get(name);
     if (verdict == null
@@ -148,8 +156,9 @@ final class RowValidator {
         || verdict.table != table
         || verdict.columns != block.columnChanges()) {
       TableSpec spec = TableSpec.leftToServer(block.table(), List.of(), null);
-      SchemaMatch match =
-          new SchemaMatch(spec.with(ConversionRules.PLAIN.withNullsIn(nullKeys)), table);
+      ConversionRules rules =
+          ConversionRules.PLAIN.withNullsIn(nullKeys).ignoringRecord(ignoresRecord);
+      SchemaMatch match = new SchemaMatch(spec.with(rules), table);
       verdict =
           new Verdict(
               block,

@@ -59,7 +59,8 @@ public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
       PlainTables tables =
           check == null
               ? null
-              : new PlainTables(check, delivery.targetFile(), validator(check, delivery));
+              : new PlainTables(
+                  check, delivery.targetFile(), validator(check, delivery), !config.recordTypes());
       Sender sender = new Sender(config, context, delivery, tables);
       delivery.start();
       sender.adopt(adopter());

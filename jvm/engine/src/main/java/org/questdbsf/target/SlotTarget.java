@@ -292,6 +292,7 @@ public record SlotTarget(
         new HashMap<>((plain ? ConversionRules.PLAIN : ConversionRules.STRICT).toMap());
     rules.put(ConversionRules.GIVEN_AS_NULL, "");
     rules.put(ConversionRules.CUTS_TIMES, "false");
+    rules.put(ConversionRules.IGNORES_RECORD, "false");
     rules.replaceAll((key, value) -> map.getOrDefault(prefix + key, value));
     return ConversionRules.fromMap(rules);
   }

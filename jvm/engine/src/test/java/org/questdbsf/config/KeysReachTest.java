@@ -48,6 +48,7 @@ class KeysReachTest {
     other("sf_max_segment_bytes", "1m");
     other("sf_max_total_bytes", "12m");
     other("auto_flush", "off");
+    other("record_types", "off");
     other("request_durable_ack", "on");
     other("initial_connect_retry", "on");
     other("sf_dir", "/sf");

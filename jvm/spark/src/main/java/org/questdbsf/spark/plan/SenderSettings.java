@@ -179,7 +179,8 @@ public final class SenderSettings {
             options.is(SfOption.NEW_COLUMNS, "error"),
             options.is(SfOption.ON_ROW_ERROR, "dead_letter"),
             true)
-        .cuttingTimes(options.is(SfOption.TIME_PRECISION, "truncate"));
+        .cuttingTimes(options.is(SfOption.TIME_PRECISION, "truncate"))
+        .ignoringRecord(!options.on(SfOption.RECORD_TYPES));
   }
 
   static Map<String, String> units(SfOptions options) {
