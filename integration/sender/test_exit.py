@@ -104,6 +104,35 @@ def test_rows_arrive_and_the_program_ends(server: ServerProcess, table: str, nam
     server.assert_count(table, rows)
 
 
+OLDER_HOOK = """
+import atexit
+
+def hook():
+    global kept
+    try:
+        write().close()
+        write()
+        kept = write()
+    except UseError as error:
+        print(error.code.value)
+
+atexit.register(hook)
+"""
+"""It is registered before the import, as that of ``logging`` is, so it runs after the package's own."""
+
+
+def test_an_older_exit_hook_opens_the_first_senders(server: ServerProcess, table: str) -> None:
+    conf = f"ws::addr={server.addr};close_flush_timeout_millis=60000;"
+    assert ran(OLDER_HOOK + PRELUDE, conf, table).strip() == ""
+    server.assert_count(table, 3)
+
+
+@pytest.mark.parametrize("start", ["write()", "import jpype; jpype.startJVM()"])
+def test_an_older_exit_hook_is_refused_once_the_jvm_has_stopped(start: str) -> None:
+    conf = f"ws::addr=127.0.0.1:{free_port()};initial_connect_retry=async;close_flush_timeout_millis=0;"
+    assert ran(OLDER_HOOK + PRELUDE + start, conf, "never").strip() == "SENDER_CLOSED"
+
+
 def test_each_loss_at_exit_is_logged() -> None:
     out = ran(
         PRELUDE + "import logging; logging.basicConfig(stream=sys.stdout); kept = write(); write()",

@@ -29,7 +29,7 @@ from typing import TYPE_CHECKING, Any, Literal
 
 from questdb_sf.errors import ConfigError, DataError, ErrorCode, QuestDBSfError, UseError
 from questdb_sf.sender._handler import ErrorHandler, Handler
-from questdb_sf.sender._jvm import Jvm, check_not_exiting, jvm
+from questdb_sf.sender._jvm import Jvm, check_not_stopped, jvm
 from questdb_sf.sender._packer import RowPacker
 from questdb_sf.sender._rows import (
     SERVER_TIMESTAMP,
@@ -100,7 +100,7 @@ class Sender:
         self._slot = _slot_of(config)
         self._jvm.unclosed.make_room(self._slot)
         self._jvm.call(lambda: self._open(config))
-        check_not_exiting()
+        check_not_stopped()
 
     @classmethod
     def from_conf(cls, conf: str, *, on_error: ErrorHandler | None = None) -> Sender:

@@ -95,8 +95,9 @@ class Jvm:
                 f"the JVM cannot load the engine's classes from {jar_path()}: {error}",
             ) from error
         self._attachments = Attachments(self.thread)
-        self._worker = Worker(self.thread)
-        self.unclosed = Unclosed(jpype)
+        # Python 3.12 starts no thread at exit.
+        self._worker = None if _Holder.exiting else Worker(self.thread)
+        self.unclosed = Unclosed(jpype, in_background=not _Holder.exiting)
         if jpype.config.onexit:
             # The application started the JVM, and JPype's hook stops it. This hook is newer, so it runs first.
             atexit.register(self.close_senders)
@@ -142,7 +143,7 @@ class Jvm:
     def call(self, job: Callable[[], T]) -> T:
         """Runs a call that may wait. Ctrl-C ends it, and is raised here when it has ended."""
         self.enter()
-        if on_main_thread():
+        if self._worker is not None and on_main_thread():
             return self._worker.run(partial(self.translated, job))
         return self.translated(job)
 
@@ -185,6 +186,8 @@ def _start(jpype: Any) -> None:
         with locales.for_jvm():
             jpype.startJVM(*options, classpath=[str(jar)], convertStrings=False)
     except Exception as error:
+        if _Holder.exiting and "cannot be restarted" in str(error):
+            raise _stopped() from error  # the application's JVM, by JPype's hook
         raise SetupError(
             ErrorCode.JAVA_MISSING,
             f"cannot start the JVM ({error}); install Java {MIN_JAVA} or newer and set JAVA_HOME to it",
@@ -209,33 +212,59 @@ class _Holder:
     instance: Jvm | None = None
     stopped_by: int | None = None  # the pid that must shut the JVM down
     exiting = False
+    stopped = False  # from the moment at which its senders begin to close for good
 
 
 def jvm() -> Jvm:
     """Returns the JVM, starting it if needed. Raises :class:`~questdb_sf.errors.SetupError` if it cannot start."""
     with _Holder.lock:
-        check_not_exiting()
+        check_not_stopped()
         if _Holder.instance is None:
             _Holder.instance = Jvm()
         _Holder.instance.enter()
         return _Holder.instance
 
 
-def check_not_exiting() -> None:
-    """Refuses a sender that would open too late to be closed."""
-    if _Holder.exiting:
-        raise UseError(
-            ErrorCode.SENDER_CLOSED,
-            "the interpreter is exiting, and its senders are closed; write from a thread that is no daemon, or "
-            "register the exit hook after importing Sender",
-        )
+def check_not_stopped() -> None:
+    """Refuses a sender that has no JVM to run in, or that would open too late to be closed."""
+    running = _Holder.instance
+    if _Holder.stopped or (_Holder.exiting and running and not running.jpype.isJVMStarted()):
+        raise _stopped()
+
+
+def _stopped() -> UseError:
+    return UseError(
+        ErrorCode.SENDER_CLOSED,
+        "the interpreter is exiting, and its JVM is stopped; write from a thread that is no daemon, or "
+        "register the exit hook after importing Sender",
+    )
 
 
 @atexit.register
 def _exit() -> None:
-    """Closes the senders, then the JVM. It is registered on import, so the program's own hooks can still write."""
+    """Closes the senders, then the JVM. It is registered on import, so the program's own hooks can still write.
+
+    Older hooks, such as that of ``logging``, run later, and may open the program's first sender.
+    """
     _Holder.exiting = True
+    atexit.register(id, _AfterHooks())
+    _shut_down()
+
+
+class _AfterHooks:
+    """Ends what the older hooks have begun.
+
+    Python calls no hook that is registered during the exit, but it frees that hook's arguments after the last one.
+    """
+
+    def __del__(self) -> None:
+        _Holder.stopped = True
+        _shut_down()
+
+
+def _shut_down() -> None:
     stops = _Holder.stopped_by == os.getpid()
+    _Holder.stopped |= stops
     try:
         # A daemon thread may be starting the JVM.
         with _Holder.lock if stops else nullcontext():

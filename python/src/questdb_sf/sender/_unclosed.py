@@ -2,7 +2,8 @@
 
 A sender that the garbage collector finds stays alive here until its rows are acknowledged, however long that takes
 within its own limits. At exit all senders close at the same time, so each waits for its own timeout only.
-An ``atexit`` hook that was registered before ``Sender`` was imported runs after that.
+An ``atexit`` hook that was registered before ``Sender`` was imported runs after that. If it opens the program's first
+sender, that one is closed after the last hook.
 
 A dropped sender keeps its memory meanwhile. So if many were dropped just now and are still sending, a new sender
 waits briefly for the oldest of them.
@@ -54,15 +55,18 @@ class Unclosed:
 
     It has no lock, because the collector may call :meth:`dropped` in any thread at any time. Each access to its dicts
     is one atomic operation.
+
+    :param in_background: false to leave dropped senders to :meth:`close_all`, which needs no thread of Python
     """
 
-    def __init__(self, jpype: Any) -> None:
+    def __init__(self, jpype: Any, in_background: bool) -> None:
         self._jpype = jpype
         self._open: dict[int, tuple[weakref.ref[Closeable], list[Any]]] = {}
         self._dropped: dict[int, _Dropped] = {}
         self._collect_at = _MOST_DROPPED
         self._new: queue.SimpleQueue[_Dropped] = queue.SimpleQueue()
-        threading.Thread(target=self._dispatch, name="questdb-sf-dropped", daemon=True).start()
+        if in_background:
+            threading.Thread(target=self._dispatch, name="questdb-sf-dropped", daemon=True).start()
         forked = multiprocessing.get_start_method(allow_none=True) != "spawn"
         if forked and multiprocessing.parent_process() is not None:
             # Such a process ends without running the hooks of atexit.
