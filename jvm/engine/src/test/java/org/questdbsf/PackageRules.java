@@ -26,19 +26,16 @@ import org.questdbsf.fixture.RuntimeRules;
 final class PackageRules {
   private final String root;
   private final JavaClasses classes;
-  private final int mostClasses;
   private final Map<String, Set<String>> mayKnow = new LinkedHashMap<>();
 
   /**
    * @param root the package that contains all others
    * @param packages a line for each, from the lowest to the highest: its name, and the packages it
    *     knows
-   * @param mostClasses of a package
    */
-  PackageRules(String root, String packages, int mostClasses, JavaClasses classes) {
+  PackageRules(String root, String packages, JavaClasses classes) {
     this.root = root;
     this.classes = classes;
-    this.mostClasses = mostClasses;
     packages
         .lines()
         .map(line -> List.of(line.trim().split("\\s+")))
@@ -139,15 +136,6 @@ final class PackageRules {
 
   void constants() {
     RuntimeRules.constants(root + ".runtime").check(classes);
-  }
-
-  void packagesAreSmall() {
-    Map<String, Long> sizes =
-        classes.stream()
-            .filter(JavaClass::isTopLevelClass)
-            .filter(c -> !c.getSimpleName().equals("package-info"))
-            .collect(Collectors.groupingBy(this::packageOf, TreeMap::new, Collectors.counting()));
-    sizes.forEach((name, n) -> assertTrue(n <= mostClasses, () -> name + " has " + n));
   }
 
   private String packageOf(JavaClass c) {

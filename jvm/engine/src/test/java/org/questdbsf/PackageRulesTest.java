@@ -26,7 +26,7 @@ class PackageRulesTest {
       """;
 
   private static final PackageRules RULES =
-      new PackageRules(ROOT, PACKAGES, 1, new ClassFileImporter().importPackages(ROOT));
+      new PackageRules(ROOT, PACKAGES, new ClassFileImporter().importPackages(ROOT));
 
   /** What a rule names, by the rule. */
   private static final Map<String, List<String>> NAMED =
@@ -65,8 +65,7 @@ class PackageRulesTest {
                   "ChangesStatics.THREADS",
                   "ChangesStatics.OWN ",
                   "ChangesStatics.OWNS",
-                  "ChangesStatics$Constants.OF_INTERFACE")),
-          Map.entry("packagesAreSmall", List.of("error has 5")));
+                  "ChangesStatics$Constants.OF_INTERFACE")));
 
   @Test
   void eachRuleHasAPlantedViolation() {

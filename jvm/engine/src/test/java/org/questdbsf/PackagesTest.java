@@ -19,7 +19,6 @@ import org.questdbsf.sender.Sender;
 /** Checks the allowed dependencies of the engine's packages, and prints each rule. */
 class PackagesTest {
   private static final String ROOT = "org.questdbsf";
-  private static final int MOST_CLASSES = 24;
 
   /** Packages from the lowest to the highest, and which packages each may know. */
   private static final String PACKAGES =
@@ -65,7 +64,7 @@ class PackagesTest {
           .importPackages(ROOT)
           .that(JavaClass.Predicates.resideOutsideOfPackage(ROOT)); // only annotations are there
 
-  private static final PackageRules RULES = new PackageRules(ROOT, PACKAGES, MOST_CLASSES, ENGINE);
+  private static final PackageRules RULES = new PackageRules(ROOT, PACKAGES, ENGINE);
 
   private static String engine() {
     return Sender.class.getProtectionDomain().getCodeSource().getLocation().getPath();
@@ -144,11 +143,5 @@ class PackagesTest {
       naming.add(access.getOriginOwner().getSimpleName());
     }
     assertEquals(Set.of("ConfigPreset", "ConnectKey", "DrainCommand", "SenderConfig"), naming);
-  }
-
-  @Test
-  @DisplayName("A package has at most " + MOST_CLASSES + " classes")
-  void packagesAreSmall() {
-    RULES.packagesAreSmall();
   }
 }

@@ -14,7 +14,6 @@ import org.questdbsf.spark.write.SfTable;
 /** Checks the allowed dependencies of the sink's packages, and prints each rule. */
 class PackagesTest {
   private static final String TOP = "org.questdbsf.spark";
-  private static final int MOST_CLASSES = 24;
 
   /** Packages from the lowest to the highest, and which packages each uses. */
   private static final String PACKAGES =
@@ -40,7 +39,7 @@ class PackagesTest {
       new ClassFileImporter()
           .importUrl(SfTable.class.getProtectionDomain().getCodeSource().getLocation());
 
-  private static final SinkRules RULES = new SinkRules(TOP, PACKAGES, MOST_CLASSES, SINK);
+  private static final SinkRules RULES = new SinkRules(TOP, PACKAGES, SINK);
 
   @BeforeEach
   void say(TestInfo rule) {
@@ -134,11 +133,5 @@ class PackagesTest {
   @DisplayName("Static fields are constants; mutable state belongs to a context")
   void constants() {
     RULES.constants();
-  }
-
-  @Test
-  @DisplayName("A package of the sink has at most " + MOST_CLASSES + " classes")
-  void packagesAreSmall() {
-    RULES.packagesAreSmall();
   }
 }

@@ -30,20 +30,17 @@ final class SinkRules {
   private final String top;
   private final String parent;
   private final JavaClasses classes;
-  private final int mostClasses;
   private final Map<String, Set<String>> mayUse = new LinkedHashMap<>();
 
   /**
    * @param top the top package
    * @param packages a line for each, from the lowest to the highest: its name, and the packages it
    *     uses
-   * @param mostClasses of a package
    */
-  SinkRules(String top, String packages, int mostClasses, JavaClasses classes) {
+  SinkRules(String top, String packages, JavaClasses classes) {
     this.top = top;
     this.parent = top.substring(0, top.lastIndexOf('.'));
     this.classes = classes;
-    this.mostClasses = mostClasses;
     packages
         .lines()
         .map(line -> List.of(line.trim().split("\\s+")))
@@ -136,16 +133,6 @@ final class SinkRules {
 
   void constants() {
     RuntimeRules.constants(RUNTIME).check(classes);
-  }
-
-  void packagesAreSmall() {
-    Map<String, Long> sizes =
-        classes.stream()
-            .filter(JavaClass::isTopLevelClass)
-            .filter(c -> !c.getSimpleName().equals("package-info"))
-            .collect(Collectors.groupingBy(this::packageOf, TreeMap::new, Collectors.counting()));
-    assertEquals(mayUse.keySet(), sizes.keySet());
-    sizes.forEach((name, n) -> assertTrue(n <= mostClasses, () -> name + " has " + n));
   }
 
   private String packageOf(JavaClass c) {

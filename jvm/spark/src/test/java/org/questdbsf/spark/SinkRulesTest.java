@@ -26,7 +26,7 @@ class SinkRulesTest {
       """;
 
   private static final SinkRules RULES =
-      new SinkRules(TOP, PACKAGES, 1, new ClassFileImporter().importPackages(TOP));
+      new SinkRules(TOP, PACKAGES, new ClassFileImporter().importPackages(TOP));
 
   /** What a rule names, by the rule. */
   private static final Map<String, String> NAMED =
@@ -38,8 +38,7 @@ class SinkRulesTest {
           "optionsDoNotUseSpark", "options.UsesSpark.schema",
           "onlyLanesHoldSenders", "driver.HoldsSender.sender",
           "clock", "driver.AsksTheSystem.millis()",
-          "constants", "driver.HoldsSender.MAP",
-          "packagesAreSmall", "driver has 2");
+          "constants", "driver.HoldsSender.MAP");
 
   @Test
   void eachRuleHasAPlantedViolation() {
