@@ -60,6 +60,7 @@ class ErrorCode(str, Enum):
     SPARK_UNSUPPORTED = "SPARK_UNSUPPORTED"
     VERSION_MISMATCH = "VERSION_MISMATCH"
     OUTCOME_UNKNOWN = "OUTCOME_UNKNOWN"
+    ROWS_NOT_VISIBLE = "ROWS_NOT_VISIBLE"
 
     JAR_MISSING = "JAR_MISSING"
     JAVA_MISSING = "JAVA_MISSING"
@@ -153,6 +154,7 @@ class DeliveryError(QuestDBSfError):
             ErrorCode.PROTOCOL_VIOLATION,
             ErrorCode.ROWS_ABANDONED,
             ErrorCode.OUTCOME_UNKNOWN,
+            ErrorCode.ROWS_NOT_VISIBLE,
             ErrorCode.QUERY_FAILED,
             ErrorCode.READ_INTERRUPTED,
         }

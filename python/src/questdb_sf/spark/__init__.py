@@ -12,6 +12,7 @@ Imports the standard library only, pyspark where it is used, and starts no JVM. 
 """
 
 from questdb_sf.spark._counters import Counters, ExecutorCounters, counters, watch
+from questdb_sf.spark._delivery import await_visible
 from questdb_sf.spark._events import (
     Registration,
     SinkError,
@@ -39,6 +40,7 @@ __all__ = [
     "SinkOptions",
     "WritePlan",
     "WriteSummary",
+    "await_visible",
     "configure",
     "counters",
     "failure",

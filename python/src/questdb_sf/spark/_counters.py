@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import json
 import math
+import re
 import shutil
 import signal
 import sys
@@ -12,14 +13,17 @@ import threading
 import time
 from collections import deque
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field, fields
+from dataclasses import dataclass, field, fields, replace
 from datetime import datetime, timezone
 from typing import TYPE_CHECKING, Any, TextIO
 
+from questdb_sf._text import times
 from questdb_sf._text.output import coloured
 from questdb_sf.errors import ErrorCode, UseError
 from questdb_sf.spark._display import render, render_html
+from questdb_sf.spark._failures import failure
 from questdb_sf.spark._fields import MetricFields
+from questdb_sf.spark._options import tables
 from questdb_sf.spark._session import connector, is_connect
 
 if TYPE_CHECKING:
@@ -29,6 +33,8 @@ METRIC_NAMES = tuple(item.name for item in fields(MetricFields))
 _RATE_SECONDS = 10
 _STEP_SECONDS = 0.25
 _UNKNOWN = "unknown until the first rows: no server has been asked yet"
+_WAITING = re.compile(r"QuestDB: (?P<health>\w+ since (?P<since>\S+Z)[,:].*)", re.DOTALL)
+"""The status of a stream whose micro-batch is held up."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -54,8 +60,9 @@ class Counters(MetricFields):
     """
 
     health: str = "ok"
-    """``ok``, ``unknown`` until the first rows, the state of the least healthy executor or the waiting driver,
-    or ``orphaned`` while rows wait in the slots of a removed executor."""
+    """``ok``, ``unknown``, or what is wrong, since when and why. Troubleshooting lists its first words."""
+    advice: str | None = None
+    """What to do, if ``health`` needs attention."""
     commit_on: str | None = None
     executors: Mapping[str, ExecutorCounters] = field(default_factory=dict)
     """By Spark's id; of a query with ``foreachBatch``, as its last write saw them. Empty where only the query's
@@ -79,7 +86,7 @@ def counters(query: StreamingQuery) -> Counters:
     """Returns a query's counters, in total and by executor. With ``foreachBatch`` they cover all its sink writes.
 
     They are current in local mode, a few seconds old with the plugin, and otherwise as of the last finished tasks.
-    Spark Connect gives only the totals from the query's last progress.
+    Spark Connect gives only the totals from the query's last progress, and its current ``health``.
 
     :param query: the streaming query
     :raises ~questdb_sf.errors.UseError: if the session is stopped, or the query does not use the sink
@@ -110,6 +117,7 @@ def of_json(raw: dict[str, Any]) -> Counters:
     return Counters(
         **total,
         health=raw["health"],
+        advice=raw.get("advice"),
         commit_on=raw["commit_on"],
         executors=executors,
         undelivered_rows_by_slot=raw["undelivered_rows_by_slot"],
@@ -122,24 +130,47 @@ def progress_dict(progress: Any) -> dict[str, Any]:
 
 
 def _of_progress(query: StreamingQuery) -> Counters:
+    """A stream makes no progress while a micro-batch waits, or after it has failed. Its status and its error tell."""
+    waiting = _WAITING.fullmatch(query.status["message"])
+    error = query.exception()
     progress = query.lastProgress
-    if progress is None:
-        return Counters(health=_UNKNOWN)
-    sink = progress_dict(progress).get("sink") or {}
-    metrics = sink.get("metrics") or {}
-    if not metrics:
+    sink = {} if progress is None else progress_dict(progress).get("sink") or {}
+    if sink.get("metrics"):
+        last = of_metrics(sink["metrics"])
+    elif progress is None or waiting:
+        last = _with_health(Counters(), _UNKNOWN)
+    else:
         raise UseError(
             ErrorCode.SPARK_UNSUPPORTED,
             f"query {query.id} writes to {sink.get('description')} and has no known questdb-sf writes, so it has no "
             "counters",
         )
-    return of_metrics(metrics)
+    if error is not None and not last.health.startswith("failed"):
+        cause = failure(error) or str(error).partition("\n")[0]
+        return _with_health(last, f"failed since {last.at:%Y-%m-%dT%H:%M:%SZ}: {cause}")
+    if error is None and waiting:
+        waited = (last.at - times.moment(waiting["since"])).total_seconds()
+        held = waiting["health"].startswith(("reconnecting", "unanswered", "rejecting"))
+        oldest = max(last.oldest_unacked_millis, int(1000 * waited) if held else 0)
+        return replace(_with_health(last, waiting["health"]), oldest_unacked_millis=oldest)
+    return last
+
+
+def _with_health(last: Counters, health: str) -> Counters:
+    word = health.partition(" ")[0]
+    advice = last.advice if last.health.startswith(word) else None
+    return replace(last, health=health, health_code=tables()["health"][word], advice=advice)
 
 
 def of_metrics(metrics: Mapping[str, Any]) -> Counters:
     """Builds counters from the metrics of a progress report or batch write."""
     total: dict[str, Any] = {key: int(metrics.get(key, 0)) for key in METRIC_NAMES}
-    return Counters(**total, health=metrics.get("health", "ok"), commit_on=metrics.get("commit_on"))
+    return Counters(
+        **total,
+        health=metrics.get("health", "ok"),
+        advice=metrics.get("advice") or None,
+        commit_on=metrics.get("commit_on"),
+    )
 
 
 def watch(

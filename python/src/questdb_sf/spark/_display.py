@@ -19,6 +19,7 @@ _MAX_EXECUTORS = 8
 _INSTANT = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z")
 _WATCHED = ("undelivered_rows", "oldest_unacked_millis")
 _IN_SUMMARY = frozenset({"rows_written", *_WATCHED})
+_SAID_OTHERWISE = frozenset({"health_code"})
 _HTML_COLOURS = {"good": "green", "warning": "darkorange", "bad": "crimson"}
 
 
@@ -29,6 +30,7 @@ def render(
     state, kind, cause = _state(now)
     lines = [f"questdb-sf {now.at:%H:%M:%S} UTC  {paint(state, kind, colours)}{_commit(now)}"]
     lines += textwrap.wrap(cause, width, initial_indent="  ", subsequent_indent="  ")
+    lines += textwrap.wrap(now.advice or "", width, initial_indent="  ", subsequent_indent="  ")
     lines += [f"  {name:23}{value}" for name, value in _watched(now)]
     lines += [f"  {name:13}{value}" for name, value in _summary(now, before)]
     head, rows, zeros = _cells(now, before)
@@ -51,7 +53,8 @@ def render_html(now: Counters, before: Counters | None = None) -> str:
     )
     return (
         f'<div><p>questdb-sf {now.at:%H:%M:%S} UTC <b style="color:{_HTML_COLOURS[kind]}">{html.escape(state)}</b>'
-        f"{html.escape(_commit(now))}<br>{html.escape(cause)}</p>"
+        f"{html.escape(_commit(now))}<br>{html.escape(cause)}"
+        f"{'<br>' + html.escape(now.advice) if now.advice else ''}</p>"
         f"<table><tbody>{html_rows(_watched(now) + _summary(now, before))}</tbody></table>"
         f"<table><thead><tr>{top}</tr></thead><tbody>{html_rows(rows)}</tbody></table>{folded}</div>"
     )
@@ -64,9 +67,12 @@ def _commit(now: Counters) -> str:
 def _state(now: Counters) -> tuple[str, str, str]:
     """The state in a word or two, its colour, and since when and why."""
     state, _, cause = now.health.partition(" ")
-    if state in ("ok", "unknown"):
-        return ("ok", "good", "") if now.frames_sent else ("nothing sent yet", "warning", "")
-    return state, "bad" if state == "failed" else "warning", _readable(cause, now.at)
+    sent = now.frames_sent or now.drainers_succeeded
+    if state in ("ok", "unknown") and not sent:
+        return "nothing sent yet", "warning", ""
+    if state == "ok":
+        return "ok", "good", ""
+    return state, "bad" if state in ("failed", "lost") else "warning", _readable(cause, now.at)
 
 
 def _readable(text: str, now: datetime) -> str:
@@ -86,10 +92,11 @@ def _watched(now: Counters) -> list[tuple[str, str]]:
 
 def _summary(now: Counters, before: Counters | None) -> list[tuple[str, str]]:
     """Rows in and acknowledged, and the lag."""
-    acknowledged = now.rows_written - now.undelivered_rows
+    # Rows that an earlier run has left are undelivered, but were not written by this one.
+    acknowledged = max(0, now.rows_written - now.undelivered_rows)
     rate = rate_acked = ""
     if before and (seconds := (now.at - before.at).total_seconds()) > 0:
-        acked_before = before.rows_written - before.undelivered_rows
+        acked_before = max(0, before.rows_written - before.undelivered_rows)
         rate = f"   ({(now.rows_written - before.rows_written) / seconds:,.0f} per second)"
         rate_acked = f"   ({(acknowledged - acked_before) / seconds:,.0f} per second)"
     behind = "nothing pending"
@@ -120,7 +127,7 @@ def _cells(now: Counters, before: Counters | None) -> tuple[list[str], list[list
     for metric in tables()["metrics"]:
         name = metric["key"]
         value = getattr(now, name)
-        if name in _IN_SUMMARY and not shown:
+        if name in _SAID_OTHERWISE or (name in _IN_SUMMARY and not shown):
             continue
         if not value:
             zeros.append(name)

@@ -570,8 +570,18 @@ class MetricFields:
     rows_dropped: int = 0
     """Rows that went to dead_letter_dir, or that the TTL of their table discarded. (rows)"""
 
+    rows_offered: int = 0
+    """Rows that tasks got from Spark: those that they wrote, and those that they made dead
+    letters. (rows)
+    """
+
     tombstones_skipped: int = 0
     """Rows that were skipped because their message in json_column was null. (rows)"""
+
+    health_code: int = 0
+    """The first word of health as a number, which is higher for a worse state: 0 is ok, 1 is
+    unknown, and all above need attention. Troubleshooting lists them. (code)
+    """
 
     unacked_frames: int = 0
     """Frames that wait for acknowledgement. (frames)"""
@@ -585,15 +595,17 @@ class MetricFields:
     """
 
     undelivered_rows: int = 0
-    """Rows committed with commit_on=store and not yet acknowledged, as of the last report.
-    (rows)
+    """Rows committed with commit_on=store and not yet acknowledged, as of the last report. Those
+    that earlier runs have left on disk count too. (rows)
     """
 
     failed_slots: int = 0
     """Slots marked .failed, which need an operator. (slots)"""
 
     stranded_slots: int = 0
-    """Slots with rows for a different or unknown server. (slots)"""
+    """Slots in sf_dir whose rows nobody sends, because they are for another server or have
+    another sender_id, as after a new checkpoint. (slots)
+    """
 
     suspended_tables: int = 0
     """Suspended tables: they acknowledge rows but do not show them until ALTER TABLE ... RESUME

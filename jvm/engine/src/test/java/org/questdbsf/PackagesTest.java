@@ -50,7 +50,7 @@ class PackagesTest {
       replay         error qwp qwp.encode qwp.frame slot.log
       ack            metadata net.ws qwp qwp.frame
       deliver        ack admission config convert error metadata net net.sql net.ws qwp qwp.encode qwp.frame reject replay runtime slot.dir slot.log slot.recovery status target
-      orphan         admission config convert deliver error net net.sql reject runtime slot.dir slot.io slot.log slot.recovery status target
+      orphan         admission config convert deliver error net net.sql qwp.frame reject runtime slot.dir slot.files slot.io slot.log slot.recovery status target
       sender         admission config convert deliver error metadata net.sql orphan qwp qwp.encode qwp.frame reject replay runtime status target
       arrow          admission convert error qwp qwp.encode sender status
       deadletter     admission config convert deliver error message metadata net net.sql qwp qwp.encode reject runtime sender status

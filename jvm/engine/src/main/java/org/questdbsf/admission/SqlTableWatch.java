@@ -96,9 +96,11 @@ final class SqlTableWatch implements TableWatch {
     WatchedTable found = watched.get(table.name);
     if (found == null || found.table.evicted) {
       boolean written = found != null && found.written;
+      TableDescription first = found == null ? null : found.firstWritten;
       unchecked -= found != null && found.unchecked ? 1 : 0;
       found = new WatchedTable(table, clock.nanoTime());
       found.written = written;
+      found.firstWritten = first;
       watched.put(table.name, found);
     }
     return found;
@@ -167,6 +169,7 @@ final class SqlTableWatch implements TableWatch {
   public void sending(String table) {
     for (WatchedTable one : of(table)) {
       one.written = true;
+      one.firstWritten = one.firstWritten == null ? one.table.on(endpoint) : one.firstWritten;
       one.table.askedByTask = null;
     }
   }
@@ -182,6 +185,9 @@ final class SqlTableWatch implements TableWatch {
       one.knownAt = now;
     }
     visibility.acknowledged(one.table, transaction, rows, now);
+    if (check.receipts() != null && one.firstWritten != null) {
+      check.receipts().add(endpoint, one.firstWritten, transaction, now);
+    }
   }
 
   @Override

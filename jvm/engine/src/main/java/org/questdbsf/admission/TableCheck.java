@@ -69,6 +69,7 @@ public final class TableCheck implements AdmissionCheck {
   private volatile long run;
   private volatile Wait awaited;
   private volatile Told told;
+  private volatile Receipts receipts; // null if nobody wants them
 
   // Loop thread only.
   private final DedupKeyRepair repair;
@@ -185,6 +186,15 @@ public final class TableCheck implements AdmissionCheck {
 
   long run() {
     return run;
+  }
+
+  /** Records the acknowledged transactions there. Call it before the send loop starts. */
+  public void recordIn(Receipts shared) {
+    receipts = shared;
+  }
+
+  Receipts receipts() {
+    return receipts;
   }
 
   SuspendedTables suspended() {

@@ -1,6 +1,7 @@
 package org.questdbsf.admission;
 
 import org.questdbsf.admission.TableWatch.Obstacle;
+import org.questdbsf.metadata.TableDescription;
 
 /** What one connection has done with one table. Times are clock nanoseconds. Loop's thread only. */
 final class WatchedTable {
@@ -25,6 +26,13 @@ final class WatchedTable {
 
   /** The answer of another process that has shown it unchanged, or null. */
   TableCheck.Told vouchedBy;
+
+  /**
+   * The table to which this connection first wrote; null until one is known. If that table is
+   * replaced, QuestDB 10.2 goes on counting from its transactions, so the numbers in this
+   * connection's OKs say nothing of any other table.
+   */
+  TableDescription firstWritten;
 
   boolean outdated; // that answer shows it otherwise
   boolean written;

@@ -14,7 +14,8 @@
  * SqlTableWatch}, {@code WatchedTable}, {@code VisibilityWatch} and {@code DedupKeyRepair} for
  * tables that are dropped while rows are in flight, and {@link
  * org.questdbsf.admission.SuspendedTables}. {@link org.questdbsf.admission.TableDigests} pass a
- * lookup on to other processes.
+ * lookup on to other processes, and {@link org.questdbsf.admission.Receipts} keep the transactions
+ * that were acknowledged.
  *
  * <p>May depend on: {@code metadata}, {@code net}, {@code net.sql}, {@code qwp}, {@code
  * qwp.encode}, {@code qwp.frame}, {@code convert}, {@code error}, {@code runtime}. Must not depend

@@ -195,7 +195,7 @@ public final class DrainCommand {
     SegmentKeeper keeper = SegmentKeeper.of(context);
     var setup =
         new Drainer.Setup(
-            config, deadLetters, new SuspendedTables(), keeper, context, this::amend, null);
+            config, deadLetters, new SuspendedTables(), null, keeper, context, this::amend, null);
     Drainer drainer = Drainer.open(orphan, setup, null);
     try {
       ackedBefore = drainer.slot().report().ackedFsn();

@@ -30,6 +30,14 @@ public final class OutageClock {
     return running;
   }
 
+  /** Records that somebody else has just waited so long for a server, in vain. */
+  public synchronized void waitedInVain(long millis, Clock clock) {
+    lastTried = clock.nanoTime();
+    running =
+        new Start(
+            lastTried - TimeUnit.MILLISECONDS.toNanos(millis), clock.now().minusMillis(millis));
+  }
+
   /** Records a connection attempt. */
   synchronized void tried(long now) {
     lastTried = now;

@@ -152,7 +152,11 @@ public enum ErrorCode {
       "The answer to an atomic append was lost, so the table has all its rows or none. Nothing was"
           + " repeated.",
       "Compare the table with the staging table that the message names. Drop that one, and run the"
-          + " job again only if the rows are missing.");
+          + " job again only if the rows are missing."),
+  ROWS_NOT_VISIBLE(
+      "`await_visible` could not confirm that the rows of a write can be queried.",
+      "The message has the write's health and its cure. Rows that wait on disk are kept, and the"
+          + " next run sends them.");
 
   private final String meaning;
   private final String advice;

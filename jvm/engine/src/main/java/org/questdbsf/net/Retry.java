@@ -14,8 +14,10 @@ import org.slf4j.Logger;
  *
  * @param millis for how long; 0 for no limit
  * @param cancellation is run often during a pause, and ends it by throwing
+ * @param observer may be null
  */
-public record Retry(long millis, long firstPause, long longestPause, Runnable cancellation) {
+public record Retry(
+    long millis, long firstPause, long longestPause, Runnable cancellation, Observer observer) {
   /** Makes one round. */
   public static final Retry NEVER = within(-1);
 
@@ -28,6 +30,20 @@ public record Retry(long millis, long firstPause, long longestPause, Runnable ca
   public interface Round<T> {
     /** Returns the result, or nothing after at least one failure. */
     Optional<T> run(HostRound round) throws InterruptedException;
+  }
+
+  /** Learns of a wait for a server, on the thread that waits. */
+  public interface Observer {
+    /** A round has failed, and another will follow. */
+    void waits(HostRound round, long waitedMillis, long limitMillis);
+
+    /** The wait is over, whatever the outcome. */
+    void ended();
+  }
+
+  /** Without an observer. */
+  public Retry(long millis, long firstPause, long longestPause, Runnable cancellation) {
+    this(millis, firstPause, longestPause, cancellation, null);
   }
 
   /** With short pauses, which only an interrupt ends. */
@@ -46,23 +62,34 @@ public record Retry(long millis, long firstPause, long longestPause, Runnable ca
       throws ConnectFailure, InterruptedException {
     Backoff backoff = backoff();
     Wait wait = Wait.every(server.clock, 0).atMost(millis);
-    for (long nextLog = 0; ; ) {
-      cancellation.run();
-      HostRound round = new HostRound();
-      Optional<T> result = attempts.run(round);
-      if (result.isPresent()) {
-        return result.get();
+    boolean observed = false;
+    try {
+      for (long nextLog = 0; ; ) {
+        cancellation.run();
+        HostRound round = new HostRound();
+        Optional<T> result = attempts.run(round);
+        if (result.isPresent()) {
+          return result.get();
+        }
+        long waited = wait.millis();
+        long left = wait.millisLeft();
+        if (left <= 0 || !round.mayPass()) {
+          throw round.asOne();
+        }
+        if (waited >= nextLog) {
+          nextLog = waited + TimeUnit.MINUTES.toMillis(1);
+          LOG.warn("Waiting for QuestDB, {} s so far: {}", waited / 1000, round.describe());
+        }
+        if (observer != null) {
+          observed = true;
+          observer.waits(round, waited, millis);
+        }
+        pause(server.clock, Math.min(left, backoff.nextSleepMillis()));
       }
-      long waited = wait.millis();
-      long left = wait.millisLeft();
-      if (left <= 0 || !round.mayPass()) {
-        throw round.asOne();
+    } finally {
+      if (observed) {
+        observer.ended();
       }
-      if (waited >= nextLog) {
-        nextLog = waited + TimeUnit.MINUTES.toMillis(1);
-        LOG.warn("Waiting for QuestDB, {} s so far: {}", waited / 1000, round.describe());
-      }
-      pause(server.clock, Math.min(left, backoff.nextSleepMillis()));
     }
   }
 

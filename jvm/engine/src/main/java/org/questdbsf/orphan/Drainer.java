@@ -4,6 +4,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.questdbsf.admission.Receipts;
 import org.questdbsf.admission.SuspendedTables;
 import org.questdbsf.admission.TableCheck;
 import org.questdbsf.admission.TableSpec;
@@ -32,6 +33,7 @@ public record Drainer(Slot slot, Delivery delivery, TableCheck check) {
   /**
    * The settings and services that the drainers of a pool share.
    *
+   * @param receipts null if nobody wants them
    * @param amendment adds what the user has allowed since a slot was written
    * @param connections null for no limit
    */
@@ -39,6 +41,7 @@ public record Drainer(Slot slot, Delivery delivery, TableCheck check) {
       SenderConfig config,
       DeadLetterSink deadLetters,
       SuspendedTables suspended,
+      Receipts receipts,
       SegmentKeeper keeper,
       EngineContext context,
       UnaryOperator<TableSpec> amendment,
@@ -57,6 +60,7 @@ public record Drainer(Slot slot, Delivery delivery, TableCheck check) {
     TableCheck check = null;
     if (orphan.target().isPresent()) { // first, so that a refused target locks nothing
       check = new TableCheck(new SqlOverHttp(config.connectSettings(), context), setup.suspended());
+      check.recordIn(setup.receipts());
       orphan.target().get().tables().stream()
           .map(setup.amendment())
           .map(spec -> spec.ignoringRecord(!config.recordTypes()))

@@ -128,6 +128,7 @@ public final class DrainerPool implements AutoCloseable {
             config,
             builder.deadLetters,
             builder.suspended,
+            builder.receipts,
             builder.keeper,
             context,
             builder.amendment,
@@ -154,12 +155,25 @@ public final class DrainerPool implements AutoCloseable {
     return active.size();
   }
 
-  /** The states of the drainers that have no connection. */
-  public List<SenderState> disconnected() {
+  /** Whether the pool holds a slot, or is about to lock or release it. */
+  public synchronized boolean holds(String slot) {
+    return starting.contains(slot)
+        || ending.contains(slot)
+        || active.stream().anyMatch(drainer -> drainer.name().equals(slot));
+  }
+
+  /** The states of the drainers whose frames do not get through, and are still tried. */
+  public List<SenderState> hindered() {
     return active.stream()
         .map(drainer -> drainer.delivery().state())
-        .filter(state -> state.kind() == SenderState.Kind.RECONNECTING)
+        .filter(state -> state.kind() != SenderState.Kind.OK)
+        .filter(state -> state.kind() != SenderState.Kind.FAILED)
         .toList();
+  }
+
+  /** The age of the oldest unacknowledged frame, counted from the adoption of its slot. */
+  public long oldestUnackedMillis() {
+    return active.stream().mapToLong(one -> one.delivery().oldestUnackedMillis()).max().orElse(0);
   }
 
   /** The number of slots that this pool drained. */

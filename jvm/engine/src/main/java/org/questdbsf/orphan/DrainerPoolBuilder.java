@@ -4,6 +4,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.questdbsf.admission.Receipts;
 import org.questdbsf.admission.SuspendedTables;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.config.SenderConfig;
@@ -27,6 +28,7 @@ public final class DrainerPoolBuilder {
   EngineContext context = EngineContext.shared();
   UnaryOperator<TableSpec> amendment = UnaryOperator.identity();
   Supplier<ConnectionBudget> connections;
+  Receipts receipts;
   SegmentKeeper keeper;
   Executor workers;
   long scanMillis = 30_000;
@@ -68,6 +70,12 @@ public final class DrainerPoolBuilder {
   /** Sets a shared tracker of suspended tables. */
   public DrainerPoolBuilder suspended(SuspendedTables shared) {
     this.suspended = shared;
+    return this;
+  }
+
+  /** Sets where the acknowledged transactions are recorded; default: nowhere. */
+  public DrainerPoolBuilder receipts(Receipts shared) {
+    this.receipts = shared;
     return this;
   }
 

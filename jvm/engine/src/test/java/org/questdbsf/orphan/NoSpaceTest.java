@@ -144,7 +144,7 @@ class NoSpaceTest {
     var letters = new LocalDeadLetters(sfDir);
     var setup =
         new Drainer.Setup(
-            config, letters, new SuspendedTables(), fix.keeper, engine, spec -> spec, null);
+            config, letters, new SuspendedTables(), null, fix.keeper, engine, spec -> spec, null);
     return Drainer.open(new OrphanScanner.Orphan(slot, Optional.empty(), null), setup, null);
   }
 

@@ -3,6 +3,7 @@ package org.questdbsf.spark;
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.Gauge;
 import com.codahale.metrics.MetricRegistry;
+import java.io.IOException;
 import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
@@ -12,12 +13,14 @@ import org.apache.spark.api.plugin.ExecutorPlugin;
 import org.apache.spark.api.plugin.PluginContext;
 import org.apache.spark.api.plugin.SparkPlugin;
 import org.questdbsf.Stable;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.internals.Redaction;
 import org.questdbsf.spark.lane.AfterStop;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.lane.Reporter;
 import org.questdbsf.spark.options.JavaRelease;
+import org.questdbsf.spark.report.ReadWait;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 
@@ -71,6 +74,8 @@ public final class SfPlugin implements SparkPlugin {
     public Object receive(Object message) {
       if (message instanceof TaskReport) {
         QueryRegistry.shared().receive((TaskReport) message);
+      } else if (message instanceof ReadWait) {
+        QueryRegistry.shared().receive((ReadWait) message);
       }
       return null;
     }
@@ -87,7 +92,16 @@ public final class SfPlugin implements SparkPlugin {
       if (!local) {
         Reporter reporter = LanePools.shared().reporter();
         reporter.connect(plugin::send);
+        ReadWait.sendThrough(read -> send(plugin, read));
         register(plugin.metricRegistry(), reporter::value);
+      }
+    }
+
+    private static void send(PluginContext plugin, ReadWait read) {
+      try {
+        plugin.send(read);
+      } catch (IOException e) {
+        EscapingLogger.of(SfPlugin.class).debug("The read's next attempt tells the driver.", e);
       }
     }
 

@@ -21,14 +21,15 @@ class PackagesTest {
       options
       internals  options
       internals.ui internals
-      read       internals options
+      report
+      read       internals options report
       deadletter internals options
       plan       deadletter options
       encode     internals options plan
       json       encode options plan
-      report
+      ledger     deadletter report
       lane       deadletter encode json options plan report
-      driver     deadletter internals internals.ui options plan report
+      driver     deadletter internals internals.ui ledger options plan report
       ui         driver internals.ui report
       write      deadletter driver encode internals json lane options plan read report ui
       catalog    driver internals options plan read report write

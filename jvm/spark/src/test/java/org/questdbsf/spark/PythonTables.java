@@ -4,12 +4,14 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.questdbsf.config.ValueType;
 import org.questdbsf.spark.options.Combination;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.Json;
 import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.Verdict;
 
 /**
  * Generates the option and metric tables for Python: {@code _tables.json}, used for validation, and
@@ -70,6 +72,8 @@ final class PythonTables {
               .put("doc", metric.doc())
               .toString());
     }
+    ObjectNode health = Json.object();
+    Stream.of(Verdict.State.values()).forEach(state -> health.put(state.word(), state.code()));
     List<String> combinations = new ArrayList<>();
     for (Combination rule : Combination.all()) {
       combinations.add(
@@ -88,7 +92,9 @@ final class PythonTables {
         + String.join(",\n", readOptions)
         + "\n],\n\"metrics\": [\n"
         + String.join(",\n", metrics)
-        + "\n]}\n";
+        + "\n],\n\"health\": "
+        + health
+        + "}\n";
   }
 
   private static String fields() {

@@ -222,7 +222,7 @@ public final class ReferencePages {
         A counter grows for as long as a query runs, and a gauge shows the current value.
         [Monitoring](monitoring.md) says where to read them, and [Terms](delivery.md#terms) explains
         frame, lane and slot. Besides these numbers there is `health`, which is `ok` or names the
-        [worst problem](troubleshooting.md#rows-do-not-arrive) that an executor has.
+        [worst problem](troubleshooting.md#rows-do-not-arrive) of the write, and `advice`.
 
         | metric | unit | kind | in the SQL tab | what |
         |---|---|---|---|---|
@@ -239,15 +239,16 @@ public final class ReferencePages {
     page.append(
         """
 
-        Most values are added up over the executors. Gauges in milliseconds and `suspended_tables`
-        show the maximum instead, and `failed_slots` and `stranded_slots` count each host once.
+        Most values are added up over the executors. Gauges in milliseconds, `health_code` and
+        `suspended_tables` show the maximum instead, and `failed_slots` and `stranded_slots` count each host once.
 
         With `commit_on=store`, frames are acknowledged after their task has committed, so the SQL
         tab shows them with later tasks. Without the plugin, the counts of a speculative copy that
         Spark ignored are missing.
 
         `suspended_tables` and `invisible_rows` are checked only while a task's connection is open,
-        and the driver keeps their values for a minute. So 0 does not prove that all is visible.
+        and the driver keeps their values for a minute. So 0 does not prove that all is visible;
+        [`await_visible`](delivery.md#scheduled-jobs) does.
 
         While rows wait in slots, the progress also has `undelivered_rows_by_slot`. Spark's own
         `recordsWritten` and `bytesWritten` are filled too.

@@ -24,17 +24,19 @@ public record ReadServers(SenderConfig config, List<Endpoint> hosts, SqlOverHttp
   /**
    * All hosts of these settings.
    *
-   * @param inStream whether a failure would end a stream, which by default waits without a limit
+   * @param stream learns of the waits of a read in a stream; null for any other read. A failure
+   *     would end the stream, so by default such a read waits without a limit
    * @param cancellation is run often during a wait, and ends it by throwing
    */
   public static ReadServers of(
-      SenderConfig config, boolean inStream, Runnable cancellation, EngineContext context) {
-    long millis = inStream ? 0 : OUTAGE_MILLIS;
+      SenderConfig config, Retry.Observer stream, Runnable cancellation, EngineContext context) {
+    long millis = stream != null ? 0 : OUTAGE_MILLIS;
     if (config.isSet(ConnectKey.RECONNECT_MAX_DURATION_MILLIS)) {
       millis = config.reconnectMaxDurationMillis();
     }
     long first = config.reconnectInitialBackoffMillis();
-    Retry retry = new Retry(millis, first, config.reconnectMaxBackoffMillis(), cancellation);
+    Retry retry =
+        new Retry(millis, first, config.reconnectMaxBackoffMillis(), cancellation, stream);
     SqlOverHttp sql = new SqlOverHttp(config.connectSettings(), context);
     return new ReadServers(config, config.endpoints(), sql, retry);
   }

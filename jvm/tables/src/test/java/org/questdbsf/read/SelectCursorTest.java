@@ -69,7 +69,7 @@ class SelectCursorTest extends WithTestServer {
     SenderConfig config = SenderConfig.parse("ws::addr=" + addresses + ";" + options);
     List<ColumnType> planned = List.of(types).stream().map(ColumnType::of).toList();
     var settings = new CursorSettings(identity, null, false, rowBytes, 16_384, 0);
-    var servers = ReadServers.of(config, false, cancellation, EngineContext.shared());
+    var servers = ReadServers.of(config, null, cancellation, EngineContext.shared());
     cursors.add(new SelectCursor(settings, select, planned, null, servers));
     return cursors.get(cursors.size() - 1);
   }

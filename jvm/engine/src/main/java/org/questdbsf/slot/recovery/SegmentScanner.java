@@ -59,6 +59,14 @@ public final class SegmentScanner {
     }
   }
 
+  /** Sees each valid frame. */
+  @FunctionalInterface
+  public interface Frames {
+    /** Gets the frame's bytes, or the first 256 KiB of a longer one. They are not to be kept. */
+    void frame(long fsn, byte[] bytes, int offset, int length);
+  }
+
+  private final Frames visitor; // may be null
   private final DiskIo.Reader reader;
   private final long size;
   private final byte[] window = new byte[WINDOW_BYTES];
@@ -67,7 +75,8 @@ public final class SegmentScanner {
   private long windowStart;
   private int windowLength;
 
-  private SegmentScanner(DiskIo.Reader reader) throws IOException {
+  private SegmentScanner(DiskIo.Reader reader, Frames visitor) throws IOException {
+    this.visitor = visitor;
     this.reader = reader;
     this.size = reader.size();
   }
@@ -78,8 +87,13 @@ public final class SegmentScanner {
    * @throws IOException if the file cannot be read; this does not imply damage
    */
   public static Scan scan(Path file, DiskIo io) throws IOException {
+    return scan(file, io, null);
+  }
+
+  /** As {@link #scan(Path, DiskIo)}, and shows the frames to a visitor. */
+  public static Scan scan(Path file, DiskIo io, Frames visitor) throws IOException {
     try (DiskIo.Reader reader = io.open(file)) {
-      return new SegmentScanner(reader).scan();
+      return new SegmentScanner(reader, visitor).scan();
     }
   }
 
@@ -131,6 +145,11 @@ public final class SegmentScanner {
     long frames = 0;
     long length;
     while ((length = validFrame(at)) > 0) {
+      if (visitor != null) {
+        int shown = (int) Math.min(length, WINDOW_BYTES);
+        int begin = load(at + SegmentFormat.FRAME_HEADER_BYTES, shown);
+        visitor.frame(baseFsn + frames, window, begin, shown);
+      }
       at += SegmentFormat.FRAME_HEADER_BYTES + length;
       frames++;
     }

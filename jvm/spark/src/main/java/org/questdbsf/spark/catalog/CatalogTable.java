@@ -25,6 +25,7 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.internals.Answer;
 import org.questdbsf.spark.internals.NamespaceRules;
+import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.internals.WriteTarget;
 import org.questdbsf.spark.internals.WriteTarget.PlannedTable;
@@ -71,6 +72,8 @@ public final class CatalogTable
 
   private String streamId;
   private volatile SfTable stream; // the micro-batches find their run by it
+  private SfTable idle; // before the first micro-batch
+  private String idleId;
 
   public CatalogTable(
       SparkCache cached, Identifier spelling, CatalogOptions options, ReadTable read) {
@@ -270,7 +273,26 @@ public final class CatalogTable
 
   @Override
   public Map<String, String> metrics() {
-    return stream == null ? Map.of() : stream.metrics();
+    SfTable sink = stream != null ? stream : idleSink();
+    return sink == null ? Map.of() : sink.metrics();
+  }
+
+  /** The sink of a stream that has had no input, so that it sends the rows of its earlier runs. */
+  private synchronized SfTable idleSink() {
+    String id = Streams.current(session);
+    if (id != null && !id.equals(idleId)) {
+      idleId = id;
+      try {
+        idle =
+            Streams.find(session, id)
+                .flatMap(Streams::sink)
+                .map(its -> sink(insertion().byName(its.rows()), its.options(), true))
+                .orElse(null);
+      } catch (RuntimeException e) {
+        idle = null; // the first micro-batch reports it
+      }
+    }
+    return idle;
   }
 
   /** Spark finds a cached table by this. */

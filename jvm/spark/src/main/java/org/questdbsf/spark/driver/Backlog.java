@@ -3,6 +3,8 @@ package org.questdbsf.spark.driver;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -13,16 +15,21 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Queue;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.spark.ledger.SlotUse;
 import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.Json;
 import org.questdbsf.spark.report.MetricSum;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.SlotSurvey;
 import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.spark.report.Snapshot.LaneReport;
 import org.questdbsf.spark.report.TaskReport;
@@ -35,6 +42,8 @@ import org.questdbsf.spark.report.TaskReport;
  *
  * <p>A lane with such rows is orphaned when Spark removes its executor. Nobody reports on it then,
  * so the backlog ages its rows itself, until another executor reports that the slot is drained.
+ *
+ * <p>Rows that other processes have left are known from each executor's {@link SlotSurvey}.
  */
 final class Backlog {
   /** Identifies a lane: one use of a slot on a host. */
@@ -42,8 +51,17 @@ final class Backlog {
 
   private record SlotKey(String host, String slot) {}
 
-  /** Rows of one task, in frames up to this FSN, and when the driver learned of them. */
-  private record Committed(long fsn, long rows, long atNanos) {}
+  /**
+   * Rows of one task, in frames up to this FSN, and when the driver learned of them.
+   *
+   * @param batch their micro-batch; {@link #NO_BATCH} outside a stream
+   */
+  private record Committed(long fsn, long rows, long atNanos, long batch) {}
+
+  static final long NO_BATCH = Long.MAX_VALUE;
+
+  /** Stands for the unknown micro-batches of rows that were found on disk. */
+  private static final long EARLIER_BATCH = -1;
 
   /**
    * The rows in orphaned slots.
@@ -67,9 +85,9 @@ final class Backlog {
     final String disk;
     long rows;
 
-    Waiting(Snapshot writer) {
-      this.executor = writer.executor();
-      this.disk = writer.disk();
+    Waiting(ExecutorId executor, String disk) {
+      this.executor = executor;
+      this.disk = disk;
     }
 
     void add(Committed task) {
@@ -88,6 +106,9 @@ final class Backlog {
 
   /** An executor's gauges, the number of their snapshot, and when they arrived. */
   private record Gauges(MetricValues values, long number, long atNanos) {}
+
+  /** An executor's newest survey, with the number and the disk of its snapshot. */
+  private record Found(SlotSurvey survey, long number, String disk) {}
 
   /** How long a report of suspended tables stays valid. */
   private static final long SUSPENDED_TTL_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -109,6 +130,7 @@ final class Backlog {
   /** Each of these lanes is also in {@link #waiting}. */
   private final Map<LaneKey, Orphan> orphans = new HashMap<>();
 
+  private final Map<ExecutorId, Found> found = new HashMap<>();
   private boolean orphansChanged;
 
   Backlog(Clock clock) {
@@ -132,11 +154,20 @@ final class Backlog {
     if (last == null || snapshot.number() >= last.number()) {
       Gauges now = new Gauges(snapshot.metrics(), snapshot.number(), clock.nanoTime());
       gauges.put(snapshot.executor(), now);
+      if (snapshot.slots() != null) {
+        found.put(
+            snapshot.executor(), new Found(snapshot.slots(), snapshot.number(), snapshot.disk()));
+      }
     }
   }
 
   /** Orphans the executor's lanes and drops its gauges. Call it again after a late commit. */
   synchronized void executorRemoved(String executorId) {
+    for (ExecutorId executor : List.copyOf(found.keySet())) {
+      if (executor.id().equals(executorId)) {
+        keepFound(executor, found.remove(executor));
+      }
+    }
     waiting.forEach(
         (slot, lanes) ->
             lanes.forEach(
@@ -147,6 +178,22 @@ final class Backlog {
                   }
                 }));
     gauges.keySet().removeIf(executor -> executor.id().equals(executorId));
+  }
+
+  /** The slots that a removed executor was sending wait like its own lanes. */
+  private void keepFound(ExecutorId executor, Found last) {
+    last.survey()
+        .waiting()
+        .forEach(
+            (slot, rows) ->
+                waiting.computeIfAbsent(
+                    new SlotKey(executor.host(), slot),
+                    key -> {
+                      Waiting lane = new Waiting(executor, last.disk());
+                      lane.add(
+                          new Committed(Long.MAX_VALUE, rows, clock.nanoTime(), EARLIER_BATCH));
+                      return new TreeMap<>(Map.of(last.number(), lane));
+                    }));
   }
 
   /** A frame is older than its commit, so the executor's last report may know a greater age. */
@@ -207,10 +254,10 @@ final class Backlog {
   }
 
   /** Adds the rows that a report commits, and removes those that it shows as delivered. */
-  synchronized void trackRows(TaskReport report, boolean onDisk) {
+  synchronized void trackRows(TaskReport report, boolean onDisk, long batch) {
     String host = report.snapshot().executor().host();
     if (onDisk) {
-      report.output().parts().forEach(part -> addCommitted(report.snapshot(), part));
+      report.output().parts().forEach(part -> addCommitted(report.snapshot(), part, batch));
     }
     for (LaneReport lane : report.snapshot().lanes()) {
       LaneKey key = new LaneKey(host, lane.slot(), lane.incarnation());
@@ -252,15 +299,15 @@ final class Backlog {
     }
   }
 
-  private void addCommitted(Snapshot writer, TaskReport.Part part) {
+  private void addCommitted(Snapshot writer, TaskReport.Part part, long batch) {
     String host = writer.executor().host();
     SlotKey slot = new SlotKey(host, part.slot());
     if (part.lastFsn() > acked.getOrDefault(new LaneKey(host, part.slot(), part.incarnation()), -1L)
         && part.incarnation() >= adopted.getOrDefault(slot, Long.MIN_VALUE)) {
       waiting
           .computeIfAbsent(slot, key -> new TreeMap<>())
-          .computeIfAbsent(part.incarnation(), key -> new Waiting(writer))
-          .add(new Committed(part.lastFsn(), part.rows(), clock.nanoTime()));
+          .computeIfAbsent(part.incarnation(), key -> new Waiting(writer.executor(), writer.disk()))
+          .add(new Committed(part.lastFsn(), part.rows(), clock.nanoTime(), batch));
     }
   }
 
@@ -282,13 +329,114 @@ final class Backlog {
 
   /** Rows that are committed and not known to be acknowledged. */
   synchronized long undeliveredRows() {
+    return rowsOfTasks() + foundSlots().stream().mapToLong(SlotUse::rows).sum();
+  }
+
+  /** The undelivered rows whose commits the driver has seen. */
+  synchronized long rowsOfTasks() {
     return waiting.values().stream().mapToLong(Backlog::rows).sum();
+  }
+
+  /** The slots of the surveys, each once, without those whose rows the driver has counted. */
+  private Collection<SlotUse> foundSlots() {
+    Map<SlotKey, SlotUse> slots = new HashMap<>();
+    found.forEach(
+        (executor, last) ->
+            last.survey()
+                .waiting()
+                .forEach(
+                    (slot, rows) ->
+                        slots.merge(
+                            new SlotKey(executor.host(), slot),
+                            new SlotUse(executor.host(), last.disk(), slot, rows),
+                            BinaryOperator.minBy(Comparator.comparingLong(SlotUse::rows)))));
+    slots.keySet().removeIf(waiting::containsKey);
+    orphans.forEach(
+        (key, orphan) ->
+            slots
+                .values()
+                .removeIf(
+                    slot ->
+                        slot.slot().equals(key.slot())
+                            && slot.disk() != null
+                            && slot.disk().equals(orphan.lane().disk)));
+    return slots.values();
+  }
+
+  /** The slots that hold undelivered rows, the query's own stranded ones included. */
+  synchronized List<SlotUse> slots() {
+    List<SlotUse> slots = new ArrayList<>(foundSlots());
+    waiting.forEach(
+        (slot, lanes) ->
+            slots.add(
+                new SlotUse(
+                    slot.host(), lanes.lastEntry().getValue().disk, slot.slot(), rows(lanes))));
+    found.forEach(
+        (executor, last) ->
+            last.survey().stranded().stream()
+                .filter(SlotSurvey.Stranded::own)
+                .map(one -> new SlotUse(executor.host(), last.disk(), one.slot(), one.rows()))
+                .filter(one -> !slots.contains(one))
+                .forEach(slots::add));
+    return slots;
+  }
+
+  /** The first micro-batch that has undelivered rows; {@link #NO_BATCH} if none has. */
+  synchronized long firstUndeliveredBatch() {
+    return hasFoundRows()
+        ? EARLIER_BATCH
+        : oldestTasks().mapToLong(Committed::batch).min().orElse(NO_BATCH);
+  }
+
+  /** Whether rows are undelivered that were committed before this time of the clock. */
+  synchronized boolean hasRowsBefore(long nanos) {
+    return hasFoundRows()
+        || oldestTasks()
+            .anyMatch(task -> task.batch() == EARLIER_BATCH || task.atNanos() - nanos <= 0);
+  }
+
+  /** The rows of earlier runs that the executors have found, and are to send. */
+  synchronized long foundRows() {
+    return foundSlots().stream().mapToLong(SlotUse::rows).sum();
+  }
+
+  private boolean hasFoundRows() {
+    return !foundSlots().isEmpty()
+        || stranded().values().stream().anyMatch(SlotSurvey.Stranded::own);
+  }
+
+  private Stream<Committed> oldestTasks() {
+    return waiting.values().stream()
+        .flatMap(lanes -> lanes.values().stream())
+        .map(lane -> lane.tasks.element());
+  }
+
+  /** The stranded slots by {@code host:slot}. */
+  synchronized Map<String, SlotSurvey.Stranded> stranded() {
+    Map<String, SlotSurvey.Stranded> bySlot = new TreeMap<>();
+    found.forEach(
+        (executor, last) ->
+            last.survey()
+                .stranded()
+                .forEach(one -> bySlot.put(executor.host() + ":" + one.slot(), one)));
+    return bySlot;
+  }
+
+  /** The hosts on which a running executor has surveyed {@code sf_dir}. */
+  synchronized Set<String> surveyedHosts() {
+    return found.keySet().stream().map(ExecutorId::host).collect(Collectors.toSet());
+  }
+
+  /** Forgets the surveys, because a new run may send other slots, or look elsewhere. */
+  synchronized void forgetSurveys() {
+    found.clear();
   }
 
   /** The undelivered rows by {@code host:slot}. */
   synchronized Map<String, Long> undeliveredBySlot() {
     Map<String, Long> bySlot = new TreeMap<>();
     waiting.forEach((slot, lanes) -> bySlot.put(slot.host() + ":" + slot.slot(), rows(lanes)));
+    foundSlots().forEach(slot -> bySlot.put(slot.host() + ":" + slot.slot(), slot.rows()));
     return bySlot;
   }
 

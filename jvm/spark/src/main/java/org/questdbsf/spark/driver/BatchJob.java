@@ -72,18 +72,35 @@ public final class BatchJob {
 
   /** Begins tracking a write. Call it on the thread that will start the job. */
   public static BatchJob begin(
-      SparkContext context, QueryRegistry registry, WriteRun run, StagedWrite staged) {
+      SparkSession session, QueryRegistry registry, WriteRun run, StagedWrite staged) {
+    SparkContext context = session.sparkContext();
     BatchJob begun = new BatchJob(context, registry, run, staged);
     run.setEnclosingStream(begun.streamId);
+    try {
+      if (begun.streamId == null) {
+        registry.register(run);
+      } else {
+        registry.watch(session, run);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // Spark is stopping the stream, and the job will see that
+    }
+    run.batchBegins(context);
     context.setLocalProperty(WRITE_ID, run.queryId());
     context.addSparkListener(begun.listener);
     registry.begin(run);
     return begun;
   }
 
+  /** The micro-batch that this thread runs; {@link Backlog#NO_BATCH} outside one. */
+  static long microBatch(SparkContext context) {
+    String batch = context.getLocalProperty(MICRO_BATCH);
+    return batch == null ? Backlog.NO_BATCH : Long.parseLong(batch);
+  }
+
   /** Reports success, after all tasks have committed. */
   public void committed(List<TaskReport> reports) {
-    run.ledger().commit(reports);
+    run.commit(reports);
     registry.showInSqlTab(context, run);
     ended();
     context.removeSparkListener(listener);
@@ -95,7 +112,7 @@ public final class BatchJob {
 
   /** Reports the job's failure once Spark has given the reason. Never throws. */
   public void aborted(List<TaskReport> reports) {
-    run.ledger().commit(reports);
+    run.commit(reports);
     registry.showInSqlTab(context, run);
     ended();
     WriteSummary summary = summary();
@@ -118,14 +135,14 @@ public final class BatchJob {
         cause -> failed(commitFailure == null ? cause : commitFailure, summary));
   }
 
-  /** In {@code foreachBatch}, waits out an outage before the job takes any core. Blocking. */
+  /** Waits out an outage before the job takes any core. Blocking. */
   public void awaitServer(SparkSession session) {
-    if (streamId == null) {
-      return;
+    if (streamId == null && staged != null) {
+      return; // it has waited on the driver for its table, and will for its staging table
     }
     context.setLocalProperty(WRITE_ID, null); // the gate's jobs are not this write's
     try {
-      run.openGate(session, streamId, registry.clock()).enter();
+      run.openGate(session).enter();
     } catch (RuntimeException e) {
       throw failedBeforeJob(forSpark(e));
     }

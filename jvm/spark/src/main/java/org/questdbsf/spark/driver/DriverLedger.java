@@ -15,12 +15,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
-import org.questdbsf.error.Escaping;
+import java.util.function.Supplier;
+import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.LogContext;
-import org.questdbsf.spark.options.CommitOn;
-import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.Health;
@@ -33,12 +32,14 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.spark.report.Snapshot.LaneReport;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.status.SenderState;
 import org.slf4j.Logger;
 
 /**
  * The driver's view of one query run, from the newest snapshot of each executor and the output of
- * committed tasks: counters, health, and the {@link Backlog} of its lanes. Thread-safe.
+ * committed tasks: counters, the {@link Backlog} of its lanes, and the {@link Verdict}.
+ * Thread-safe.
  */
 public final class DriverLedger {
   private static final Logger LOG = EscapingLogger.of(DriverLedger.class);
@@ -49,6 +50,9 @@ public final class DriverLedger {
           SfMetric.FRAMES_ACKED,
           SfMetric.RECONNECTS_SUCCEEDED,
           SfMetric.DRAINERS_SUCCEEDED);
+
+  private static final List<SfMetric> DROP_COUNTERS =
+      List.of(SfMetric.ROWS_OFFERED, SfMetric.ROWS_WRITTEN, SfMetric.ROWS_DROPPED);
 
   /** An executor begins a series whenever it has forgotten a query. Only the latest still grow. */
   private static final int MOST_SERIES = 16;
@@ -85,8 +89,9 @@ public final class DriverLedger {
   }
 
   private final RunId run;
-  private final CommitOn commitOn;
-  private final boolean adopts;
+  private final SfOptions options;
+  private final String servers;
+  private final long patienceMillis;
   private final Clock clock;
   private final HandlerList handlers;
   private final Map<ExecutorId, ExecutorState> executors =
@@ -112,12 +117,21 @@ public final class DriverLedger {
   private long driverReconnects;
   private long driverWaitMillis;
   private final MetricValues shown = new MetricValues(); // in the SQL tab
-  private Consumer<String> healthListener = health -> {};
+  private final MetricValues judged = new MetricValues(); // given to the diagnosis
+  private Diagnosis diagnosis;
+  private long batch = Backlog.NO_BATCH;
+  private volatile boolean superseded;
+  private volatile Supplier<Verdict> ofRun = () -> Verdict.OK;
+  private volatile Consumer<Verdict> listener = verdict -> {};
 
-  DriverLedger(RunId run, SfOptions options, Clock clock, HandlerList handlers) {
+  /** Takes the engine's settings, or null for a write that has not got that far. */
+  DriverLedger(
+      RunId run, SfOptions options, SenderConfig config, Clock clock, HandlerList handlers) {
     this.run = run;
-    this.commitOn = options.commitOn();
-    this.adopts = !options.is(SfOption.DRAIN_ORPHANS, "off");
+    this.options = options;
+    this.servers = config == null ? "" : config.endpoints().get(0).toString();
+    this.patienceMillis = config == null ? 0 : config.reconnectMaxDurationMillis();
+    this.diagnosis = new Diagnosis(clock);
     this.clock = clock;
     this.handlers = handlers;
     this.backlog = new Backlog(clock);
@@ -127,11 +141,22 @@ public final class DriverLedger {
   public synchronized void unreachableAtStart(String cause) {
     healthAtStart = new Health(SenderState.Kind.RECONNECTING, clock.now(), cause, null, 0);
     emitHealth(null, null, healthAtStart);
+    showHealth();
   }
 
-  /** Sets who is told the health whenever it may have changed. It must not block. */
-  synchronized void onHealth(Consumer<String> listener) {
-    healthListener = listener;
+  /** Sets who is told the verdict whenever it may have changed. It must not block. */
+  void onVerdict(Consumer<Verdict> next) {
+    listener = next;
+  }
+
+  /** Adds what is known of the run beyond the reports. The supplier must take no lock. */
+  void alsoJudge(Supplier<Verdict> more) {
+    ofRun = more;
+  }
+
+  /** Records the micro-batch whose tasks commit next. */
+  synchronized void batchBegins(long number) {
+    batch = number;
   }
 
   /** Records a failed attempt of the driver, which holds a micro-batch back. */
@@ -174,7 +199,7 @@ public final class DriverLedger {
     onDriver = Health.OK;
     healthAtStart = Health.OK;
     if (changed) {
-      LOG.warn("Query {}: QuestDB answers; health is {}", run.queryId(), health());
+      LOG.warn("Query {}: QuestDB answers; health is {}", run.queryId(), verdict().health());
       emitHealth(null, null, Health.OK);
       showHealth();
     }
@@ -188,16 +213,65 @@ public final class DriverLedger {
             .anyMatch(state -> state.health.kind() == SenderState.Kind.RECONNECTING);
   }
 
-  private void showHealth() {
-    if (backlog.takeOrphansChanged()) {
-      announceOrphans();
-    }
-    healthListener.accept(health());
+  /** Whether a server has answered a lane of this run, or rows wait for one. */
+  synchronized boolean hasTriedServer() {
+    return undeliveredRows() > 0
+        || executors.values().stream().anyMatch(state -> state.answers() > 0);
   }
 
-  private void announceOrphans() {
+  /** Judges the write anew, and tells the listener and the handlers what has changed. */
+  synchronized void showHealth() {
+    countDrops();
+    Verdict ofLanes = ofLanes();
+    Verdict verdict = withRest(ofLanes);
+    if (backlog.takeOrphansChanged()) {
+      announceOrphans(verdict);
+    }
+    if (!superseded) {
+      diagnosis.warnings(backlog.stranded()).forEach(this::warn);
+      // A failure has its own event, which comes when the cause is known.
+      boolean failed = verdict.state() == Verdict.State.FAILED;
+      if (!failed && diagnosis.isNews(verdict, verdict.equals(ofLanes))) {
+        announce(verdict);
+      }
+    }
+    listener.accept(verdict);
+  }
+
+  private void countDrops() {
+    MetricValues now = new MetricValues();
+    DROP_COUNTERS.forEach(metric -> now.add(metric, value(metric)));
+    MetricValues gained = now.since(judged);
+    judged.add(gained);
+    diagnosis.count(
+        gained.get(SfMetric.ROWS_OFFERED),
+        gained.get(SfMetric.ROWS_WRITTEN),
+        gained.get(SfMetric.ROWS_DROPPED),
+        backlog.rowsOfTasks());
+  }
+
+  /** Tells the log and the handlers a verdict on the whole write. */
+  void announce(Verdict verdict) {
+    try (var scope = LogContext.ofQuery(run.queryId(), null).open()) {
+      String advice = verdict.advice() == null ? "" : " " + verdict.advice();
+      LOG.warn("Query {}: health is {}{}", run.queryId(), verdict.health(), advice);
+    }
+    fireHealth(null, null, verdict.health());
+  }
+
+  /** Warns of something in the run, in the log and as an event. */
+  void warn(String message) {
+    try (var scope = LogContext.ofQuery(run.queryId(), null).open()) {
+      LOG.warn("Query {}: {}", run.queryId(), message);
+    }
+    handlers.fire(
+        new SfEvent(
+            SfEvent.Kind.WARNING, clock.now(), run.queryId(), null, null, message, null, null));
+  }
+
+  private void announceOrphans(Verdict verdict) {
     Optional<Backlog.Orphans> orphans = backlog.orphans();
-    String text = orphans.map(this::describe).orElseGet(this::health);
+    String text = orphans.map(some -> Advice.orphaned(some, options)).orElse(verdict).health();
     try (var scope = LogContext.ofQuery(run.queryId(), null).open()) {
       if (orphans.isPresent()) {
         LOG.warn(
@@ -209,24 +283,8 @@ public final class DriverLedger {
     emitHealth(null, null, text);
   }
 
-  /** The health of orphaned slots: where their rows are, and what will send them. */
-  private String describe(Backlog.Orphans orphans) {
-    int others = orphans.bySlot().size() - 1;
-    return ("orphaned since %s: %s rows were unacknowledged when Spark removed their executor, in"
-            + " slot %s%s. %s run questdb-sf slots drain on that host")
-        .formatted(
-            orphans.since(),
-            orphans.rows(),
-            Escaping.message(orphans.bySlot().keySet().iterator().next()),
-            others == 0 ? "" : " and " + others + " more",
-            adopts
-                ? "An executor with the same disk sends them once it has had a task of this query;"
-                    + " without one,"
-                : "No executor sends them, because of drain_orphans=off;");
-  }
-
   /** Merges the task reports of one batch. */
-  public synchronized void commit(List<TaskReport> reports) {
+  synchronized void commit(List<TaskReport> reports) {
     reports.forEach(this::add);
     showHealth(); // once, because it looks at every executor
     if (!onDriver.isOk() && reports.stream().anyMatch(report -> report.output().rows() > 0)) {
@@ -258,7 +316,7 @@ public final class DriverLedger {
         changeHealth(executor, state, state.newestHealth);
       }
     }
-    backlog.trackRows(report, commitOn.onDisk());
+    backlog.trackRows(report, options.commitOn().onDisk(), batch);
     if (removedExecutors.contains(executor.id())) {
       backlog.executorRemoved(executor.id());
     }
@@ -342,12 +400,18 @@ public final class DriverLedger {
   }
 
   private void emitHealth(String executor, String host, String text) {
+    diagnosis.laneWasAnnounced();
+    fireHealth(executor, host, text);
+  }
+
+  private void fireHealth(String executor, String host, String text) {
     handlers.fire(
         new SfEvent(
             SfEvent.Kind.HEALTH, clock.now(), run.queryId(), executor, host, text, null, null));
   }
 
   private void emit(SfEvent event) {
+    diagnosis.hear(event);
     if (event.kind() == SfEvent.Kind.DEAD_LETTER) {
       try (var scope = LogContext.ofQuery(run.queryId(), null).open()) {
         LOG.warn("Query {} has dead letters: {}", run.queryId(), event.message());
@@ -381,9 +445,33 @@ public final class DriverLedger {
     return backlog;
   }
 
-  /** Uses the backlog of an earlier run on the same lanes. Call it before the first report. */
-  synchronized void share(Backlog earlier) {
-    backlog = earlier;
+  private synchronized Diagnosis diagnosis() {
+    return diagnosis;
+  }
+
+  /**
+   * Takes over the backlog of an earlier run on the same lanes. Call it before the first report.
+   *
+   * @param sameStream whether both are writes of one {@code foreachBatch}
+   */
+  void takeOver(DriverLedger earlier, boolean sameStream, boolean isStream) {
+    earlier.superseded = true;
+    Backlog shared = earlier.backlog();
+    Diagnosis known = earlier.diagnosis();
+    synchronized (this) {
+      backlog = shared;
+      diagnosis = sameStream ? known : diagnosis;
+      if (isStream) {
+        backlog.forgetSurveys();
+      } else if (!sameStream) {
+        diagnosis.follow(known);
+      }
+    }
+  }
+
+  /** Whether a later run has taken over the lanes, which report to that one now. */
+  boolean isSuperseded() {
+    return superseded;
   }
 
   /** Continues from the stream's previous run. Call it before the first report. */
@@ -426,6 +514,9 @@ public final class DriverLedger {
           };
       return own + executors.values().stream().mapToLong(state -> state.counter(metric)).sum();
     }
+    if (metric == SfMetric.HEALTH_CODE) {
+      return verdict().state().code();
+    }
     if (metric == SfMetric.OLDEST_UNACKED_MILLIS && waitingSince != null) {
       long waited = Duration.between(waitingSince, clock.now()).toMillis();
       return Math.max(waited, backlog.gauge(metric));
@@ -449,24 +540,50 @@ public final class DriverLedger {
     return gained;
   }
 
+  /** The worst of all that is known of the write. */
+  public synchronized Verdict verdict() {
+    return withRest(ofLanes());
+  }
+
+  /** The verdict on its lanes and slots alone. */
+  synchronized Verdict verdictOnLanes() {
+    return ofLanes();
+  }
+
+  private Verdict withRest(Verdict ofLanes) {
+    boolean suspended = backlog.gauge(SfMetric.SUSPENDED_TABLES) > 0;
+    return ofLanes.or(ofRun.get()).or(diagnosis.judge(options, suspended, backlog.stranded()));
+  }
+
   /**
-   * Returns {@code ok}, the worst executor state, or else the state of orphaned slots. Before the
-   * first report, and while a micro-batch is held back, reflects whether the driver reached a
-   * server.
+   * The worst executor's state, or else that of orphaned slots. Before the first report, and while
+   * a batch is held back, it reflects whether the driver has reached a server.
    */
-  public synchronized String health() {
+  private Verdict ofLanes() {
     if (!onDriver.isOk()) {
-      return onDriver.text() + " (driver)";
+      return judge(onDriver, " (driver)", waitingSince);
     }
     if (executors.isEmpty() && !healthAtStart.isOk()) {
-      return healthAtStart.text();
+      return judge(healthAtStart, "", null);
     }
     return executors.entrySet().stream()
         .filter(entry -> !entry.getValue().health.isOk())
         .max(Comparator.comparing(entry -> entry.getValue().health.kind()))
-        .map(entry -> entry.getValue().health.text() + " (executor " + entry.getKey().id() + ")")
-        .or(() -> backlog.orphans().map(this::describe))
-        .orElse(Health.OK.text());
+        .map(entry -> judge(entry.getKey(), entry.getValue()))
+        .or(() -> backlog.orphans().map(some -> Advice.orphaned(some, options)))
+        .orElse(Verdict.OK);
+  }
+
+  private Verdict judge(ExecutorId executor, ExecutorState state) {
+    Health health = state.health;
+    // Only a lane's own attempts count towards its limit. Adopted slots have none.
+    boolean counts = health.kind() == SenderState.Kind.RECONNECTING && !state.lanes.isEmpty();
+    return judge(health, " (executor " + executor.id() + ")", counts ? health.since() : null);
+  }
+
+  private Verdict judge(Health health, String where, Instant waitsSince) {
+    return Advice.of(
+        health, where, options, servers, new Advice.Patience(patienceMillis, waitsSince));
   }
 
   /**
@@ -492,8 +609,8 @@ public final class DriverLedger {
     if (!bySlot.isEmpty()) {
       LOG.warn(
           "Query {} ended with {} rows in slots, unacknowledged at the last report: {}. Running"
-              + " executors keep sending them. To send the rest, start a query with the same sf_dir"
-              + " and target, or run questdb-sf slots drain.",
+              + " executors keep sending them. To send the rest, run it again with the same sf_dir"
+              + " and checkpoint or sender_id, or run questdb-sf slots drain.",
           run.queryId(),
           undeliveredRows(),
           bySlot);
@@ -501,7 +618,7 @@ public final class DriverLedger {
   }
 
   /**
-   * Returns all metrics, in total and by executor.
+   * Returns all metrics, in total and by executor. {@link RunViews} adds the verdict.
    *
    * @param earlier counters to be added to the total
    */
@@ -526,9 +643,9 @@ public final class DriverLedger {
             }
           }
         });
-    ObjectNode bySlot = json.put("health", health()).putObject("undelivered_rows_by_slot");
+    ObjectNode bySlot = json.putObject("undelivered_rows_by_slot");
     undeliveredBySlot().forEach(bySlot::put);
-    return json.put("commit_on", commitOn.text());
+    return json.put("commit_on", options.commitOn().text());
   }
 
   /**
@@ -540,12 +657,12 @@ public final class DriverLedger {
     for (SfMetric metric : SfMetric.values()) {
       metrics.put(metric.key(), Long.toString(value(metric)));
     }
-    metrics.put("health", health());
+    metrics.putAll(verdict().asMetrics());
     Map<String, Long> bySlot = undeliveredBySlot();
     if (!bySlot.isEmpty()) {
       metrics.put("undelivered_rows_by_slot", bySlot.toString());
     }
-    metrics.put("commit_on", commitOn.text());
+    metrics.put("commit_on", options.commitOn().text());
     return metrics;
   }
 }

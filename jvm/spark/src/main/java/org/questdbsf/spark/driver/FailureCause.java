@@ -2,13 +2,17 @@ package org.questdbsf.spark.driver;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Escaping;
 
 /** Extracts the cause of a failure from a stack trace, as one line. */
-final class FailureCause {
+public final class FailureCause {
   /** Matches a sink error in a stack trace, even inside one of Spark's messages. */
   private static final Pattern OURS = Pattern.compile("\\borg\\.questdbsf\\.[\\w.]+: (.*)");
 
@@ -32,6 +36,13 @@ final class FailureCause {
             .map(line -> line.startsWith(CAUSED_BY) ? line.substring(CAUSED_BY.length()) : line)
             .toList();
     return causes.isEmpty() ? "" : Escaping.message(causes.get(causes.size() - 1));
+  }
+
+  /** The first error code that a text names. */
+  public static Optional<ErrorCode> codeIn(String text) {
+    return Stream.of(ErrorCode.values())
+        .filter(code -> text.contains(code + ": "))
+        .min(Comparator.comparingInt(code -> text.indexOf(code + ": ")));
   }
 
   /**

@@ -6,7 +6,10 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import java.io.UncheckedIOException;
 import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
+import java.util.concurrent.CancellationException;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.check.ServerProbe;
@@ -17,17 +20,20 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.Backoff;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.LogContext;
+import org.questdbsf.spark.internals.PlanLookup;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.ui.QueryStatus;
 import org.questdbsf.spark.report.Health;
+import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.status.OutageNote;
 import org.questdbsf.status.SenderState;
 import org.slf4j.Logger;
 
 /**
- * Keeps a micro-batch on the driver during an outage, because its tasks would hold their cores
- * while they wait. Also shows the outage in the query's status.
+ * Keeps a micro-batch or a batch write on the driver during an outage, because its tasks would hold
+ * their cores while they wait. Also shows the outage in the query's status.
  *
  * <p>A micro-batch passes at once unless the executors' reports or the {@link ServerWatch} suggest
  * an outage. Only then does the driver try to connect. On a cluster its failure proves nothing, as
@@ -46,6 +52,8 @@ public final class OutageGate implements AutoCloseable {
   private final SparkContext context;
   private final WriteRun run;
   private final String streamId;
+  private final String jobGroup;
+  private final String jobTags;
   private final Clock clock;
   private final SenderConfig config;
   private final ServerWatch serverWatch;
@@ -54,6 +62,8 @@ public final class OutageGate implements AutoCloseable {
   private boolean inBatch = true; // a run begins within one; guarded by this
   private boolean tasksRun; // guarded by this
   private long phaseBegan; // when tasks last started or ended; guarded by this
+  private volatile boolean cancelled;
+  private volatile long waitedInVain;
   private volatile boolean lost; // the watch has no connection, and no server has answered since
   private volatile boolean hasRoute; // so a failure of the driver means an outage
   private volatile boolean routeless; // only executors reach the server
@@ -61,26 +71,24 @@ public final class OutageGate implements AutoCloseable {
   /**
    * Creates the gate of a run.
    *
-   * @param streamId the stream itself, or the one whose {@code foreachBatch} makes this write
+   * @param streamId the stream itself, or the one whose {@code foreachBatch} makes this write; null
+   *     for any other batch write
    */
-  OutageGate(SparkSession session, WriteRun run, String streamId, Clock clock) {
+  OutageGate(SparkSession session, WriteRun run, String streamId) {
     this.context = session.sparkContext();
     this.run = run;
     this.streamId = streamId;
-    this.clock = clock;
+    this.clock = EngineContext.shared().clock();
+    this.jobGroup = context.getLocalProperty("spark.jobGroup.id");
+    this.jobTags = Objects.requireNonNullElse(context.getLocalProperty("spark.job.tags"), "");
     this.config = run.settings().config();
     this.serverWatch = ServerWatch.of(config.connectSettings());
     this.status = new QueryStatus(session, streamId);
     this.phaseBegan = clock.nanoTime();
-    run.ledger().onHealth(this::show);
-  }
-
-  QueryStatus status() {
-    return status;
   }
 
   /** Watches the server between micro-batches, until {@link #close}. */
-  void watch() {
+  public void watch() {
     if (!run.options().commitOn().onDisk()) {
       serverWatch.add(watched);
     }
@@ -139,10 +147,9 @@ public final class OutageGate implements AutoCloseable {
     return tasksRun && !context.isLocal();
   }
 
-  private synchronized void show(String health) {
-    status.showInLastProgress(health);
-    if (inBatch && !health.equals(Health.OK.text())) {
-      status.show("QuestDB: " + health);
+  synchronized void show(Verdict verdict) {
+    if (inBatch && verdict.needsAttention()) {
+      status.show("QuestDB: " + verdict.health());
     } else {
       status.restore();
     }
@@ -151,7 +158,7 @@ public final class OutageGate implements AutoCloseable {
   /**
    * Returns when the tasks of a micro-batch may start. Call it on the thread that starts them.
    *
-   * @throws SfException OUTAGE_BUDGET_EXHAUSTED
+   * @throws SfException OUTAGE_BUDGET_EXHAUSTED, only in a stream; see {@link #waitedInVainMillis}
    * @throws UncheckedIOException if the query is stopped
    */
   public void enter() {
@@ -160,13 +167,20 @@ public final class OutageGate implements AutoCloseable {
     }
     run.refresh();
     boolean suspect = (lost && !routeless) || run.ledger().isReconnecting();
-    if (suspect && !run.options().commitOn().onDisk()) {
+    if (suspect
+        && !run.options().commitOn().onDisk()
+        && (streamId != null || !PlanLookup.writesNothing())) {
       long began = clock.nanoTime();
-      try (var scope = LogContext.ofQuery(streamId, null).open();
+      try (var scope = LogContext.ofQuery(run.shownAs(), null).open();
           OutageNote note = new OutageNote()) {
         awaitServer(note);
         lost = false;
         run.ledger().serverAnswered();
+      } catch (SfException e) {
+        if (streamId != null) {
+          throw e;
+        }
+        waitedInVain = config.reconnectMaxDurationMillis();
       } catch (InterruptedException e) {
         throw new UncheckedIOException(
             SinkException.interrupted(e, "interrupted while waiting for QuestDB"));
@@ -178,7 +192,26 @@ public final class OutageGate implements AutoCloseable {
       tasksRun = true;
       phaseBegan = clock.nanoTime();
     }
-    show(run.ledger().health());
+    show(run.ledger().verdict());
+  }
+
+  /**
+   * How long a batch write has waited, if its limit has run out. Its tasks then start with no time
+   * left, so that it ends as it would have without the gate: with a task's error, or well if it has
+   * no rows.
+   */
+  public long waitedInVainMillis() {
+    return waitedInVain;
+  }
+
+  /**
+   * Ends the wait of a batch write whose job would have this group or tag; any if both are null.
+   */
+  void cancelIfOf(String group, String tag) {
+    cancelled |=
+        streamId == null
+            && (group == null || group.equals(jobGroup))
+            && (tag == null || List.of(jobTags.split(",", -1)).contains(tag));
   }
 
   /** Records that the tasks of the micro-batch have ended. */
@@ -226,13 +259,16 @@ public final class OutageGate implements AutoCloseable {
       if (now - nextNote >= 0) {
         nextNote = now + NOTE_NANOS;
         note.write(
-            "a micro-batch of query " + streamId, OutageNote.entries(state, since, clock.now()));
+            streamId == null
+                ? "a batch write to " + run.options().target()
+                : "a micro-batch of query " + streamId,
+            OutageNote.entries(state, since, clock.now()));
       }
       if (now - nextLog >= 0) {
         nextLog = now + LOG_NANOS;
         LOG.warn(
             "Query {} has waited {} s for QuestDB, on the driver: {}. Try: questdb-sf check {}",
-            streamId,
+            run.shownAs(),
             NANOSECONDS.toSeconds(now - began),
             unreachable.cause(),
             unreachable.host());
@@ -241,6 +277,9 @@ public final class OutageGate implements AutoCloseable {
       clock.sleep(Math.min(backoff.nextSleepMillis(), millisLeft(now - began, state)));
       if (status.stopped()) { // foreachBatch may write on a thread that stop() does not interrupt
         throw new InterruptedException();
+      }
+      if (cancelled || streamId == null && context.isStopped()) {
+        throw new CancellationException("the write was cancelled while it waited for QuestDB");
       }
     }
   }

@@ -1,13 +1,8 @@
 package org.questdbsf.spark.driver;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.Instant;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -20,13 +15,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.WeakHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.spark.SparkContext;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.scheduler.SparkListener;
+import org.apache.spark.scheduler.SparkListenerApplicationEnd;
+import org.apache.spark.scheduler.SparkListenerBlockManagerAdded;
 import org.apache.spark.scheduler.SparkListenerEvent;
 import org.apache.spark.scheduler.SparkListenerExecutorRemoved;
 import org.apache.spark.scheduler.SparkListenerTaskEnd;
@@ -40,19 +37,22 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.runtime.PerContext;
 import org.questdbsf.spark.internals.Accumulators;
+import org.questdbsf.spark.internals.ui.QueryStatus;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.spark.report.Health;
+import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.spark.report.Json;
 import org.questdbsf.spark.report.MetricSum;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.Parcel;
+import org.questdbsf.spark.report.ReadWait;
 import org.questdbsf.spark.report.RunId;
 import org.questdbsf.spark.report.SfCustomMetrics;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.spark.report.WriteSummary;
 import org.slf4j.Logger;
 
@@ -68,15 +68,13 @@ public final class QueryRegistry implements AutoCloseable {
   /** The number of ended runs whose metrics are kept, and of streams whose older writes count. */
   private static final int MAX_ENDED = 256;
 
-  /** The number of ended writes that the UI lists. */
-  private static final int MAX_ENDED_VIEWS = 20;
-
   private record Refused(String application, WriteView view) {}
 
   private final Clock clock;
   private final HandlerList handlers;
   private final AtomicLong runNumbers = new AtomicLong();
   private final ExecutorListener executorListener = new ExecutorListener();
+  private final List<StreamWatch> unended = new CopyOnWriteArrayList<>();
   private final Set<SparkContext> listening =
       Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
@@ -112,6 +110,17 @@ public final class QueryRegistry implements AutoCloseable {
     return shared().json(queryId);
   }
 
+  /**
+   * For Python: ends the waits of batch writes for a server, which have no job that Spark could
+   * cancel. Takes a job group or a tag, or neither for all.
+   */
+  public static void cancelWaits(String group, String tag) {
+    shared().running().stream()
+        .map(WriteRun::gate)
+        .filter(Objects::nonNull)
+        .forEach(gate -> gate.cancelIfOf(group, tag));
+  }
+
   Clock clock() {
     return clock;
   }
@@ -126,75 +135,126 @@ public final class QueryRegistry implements AutoCloseable {
   }
 
   /**
-   * Creates a run that has not begun.
+   * Creates a run that is not registered.
    *
    * @param stream null for a batch write
    */
-  public WriteRun newRun(LaneSettings settings, WriteRun.Stream stream, WriteRun.LocalLanes local) {
+  public WriteRun newRun(LaneSettings settings, WriteRun.Stream stream, WriteRun.Lanes lanes) {
     RunId id = new RunId(settings.queryId(), settings.run());
-    return new WriteRun(settings, stream, ledger(id, settings.options()), local);
+    var ledger = new DriverLedger(id, settings.options(), settings.config(), clock, handlers);
+    return new WriteRun(settings, stream, ledger, lanes);
   }
 
-  private DriverLedger ledger(RunId id, SfOptions options) {
-    return new DriverLedger(id, options, clock, handlers);
+  private DriverLedger emptyLedger(String queryId, SfOptions options) {
+    return new DriverLedger(new RunId(queryId, 0), options, null, clock, handlers);
   }
 
   /** Registers a run, replacing any earlier run with the same query id. */
-  public void begin(WriteRun run) {
-    run.began(handlers.application(), clock.now());
-    synchronized (this) {
-      Optional<WriteRun> previous = Optional.ofNullable(runs.get(run.queryId()));
-      previous.ifPresent(earlier -> run.ledger().follow(earlier.ledger()));
-      runs.values().stream()
-          .filter(run::sharesLanesWith)
-          .findAny()
-          .or(() -> previous) // restarted with other options
-          .ifPresent(earlier -> run.ledger().share(earlier.ledger().backlog()));
-      refused.removeIf(earlier -> earlier.view.id().equals(run.queryId()));
-      evict(run.queryId());
-      runs.put(run.queryId(), run);
+  synchronized void register(WriteRun run) {
+    run.registered(handlers.application(), clock.now());
+    Optional<WriteRun> previous = Optional.ofNullable(runs.get(run.queryId()));
+    previous.ifPresent(earlier -> run.ledger().follow(earlier.ledger()));
+    runs.values().stream()
+        .filter(run::sharesLanesWith)
+        .reduce((older, newer) -> newer)
+        .or(() -> previous) // restarted with other options
+        .ifPresent(
+            earlier ->
+                run.ledger()
+                    .takeOver(
+                        earlier.ledger(),
+                        run.enclosingStream() != null
+                            && run.enclosingStream().equals(earlier.enclosingStream()),
+                        run.stream() != null));
+    refused.removeIf(earlier -> earlier.view.id().equals(run.queryId()));
+    evict(run.queryId());
+    runs.put(run.queryId(), run);
+  }
+
+  /**
+   * Registers a stream, or a write of its {@code foreachBatch}, and follows the stream until its
+   * end. Call it on the stream's thread.
+   */
+  public void watch(SparkSession session, WriteRun run) throws InterruptedException {
+    UUID sparkRun =
+        run.stream() != null
+            ? run.stream().sparkRunId()
+            : new QueryStatus(session, run.shownAs()).runId();
+    StreamWatch watch = watchOf(run.shownAs(), sparkRun).orElse(null);
+    boolean isNew = watch == null;
+    watch = isNew ? new StreamWatch(session, run, clock, this::receive) : watch;
+    if (isNew) {
+      watch.open(watches());
+      unended.add(watch);
     }
+    run.watchedBy(watch);
+    register(run);
+    watch.add(run);
+  }
+
+  private Optional<StreamWatch> watchOf(String streamId, UUID sparkRun) {
+    return unended.stream()
+        .filter(watch -> watch.isOf(streamId, sparkRun))
+        .reduce((older, newer) -> newer);
+  }
+
+  /** Those of running streams, and of the ended runs that are kept. */
+  private List<StreamWatch> watches() {
+    return Stream.concat(unended.stream(), all().stream().map(WriteRun::watch))
+        .filter(Objects::nonNull)
+        .distinct()
+        .toList();
+  }
+
+  /** Announces a registered run that has passed its checks. */
+  public void begin(WriteRun run) {
+    run.begin();
     String message = run + ": " + run.options().commitOn().describe();
     fire(SfEvent.Kind.STARTED, run, message, null);
   }
 
   /** Warns of something in a run, in the log and as an event. */
   public void warn(WriteRun run, String message) {
-    LOG.warn("Query {}: {}", run.queryId(), message);
-    fire(SfEvent.Kind.WARNING, run, message, null);
+    run.ledger().warn(message);
   }
 
+  /** Handlers hear the end only of a write that has begun. */
   private void fire(SfEvent.Kind kind, WriteRun run, String message, WriteSummary write) {
     SfEvent event = new SfEvent(kind, clock.now(), run.queryId(), null, null, message, null, write);
     if (kind == SfEvent.Kind.ENDED || kind == SfEvent.Kind.FAILED) {
       run.ended(event);
     }
-    handlers.fire(event);
+    if (run.hasBegun()) {
+      handlers.fire(event);
+    } else {
+      handlers.keep(event);
+    }
   }
 
-  /** Returns the run that an earlier micro-batch of this stream began, if any. */
+  /** Returns the run that an earlier trigger of this stream has registered, if any. */
   public synchronized Optional<WriteRun> find(String queryId, WriteRun.Stream stream) {
     return Optional.ofNullable(runs.get(queryId)).filter(run -> stream.equals(run.stream()));
   }
 
-  /**
-   * Returns the metrics of the newest stream to this table; all 0 if none has begun.
-   *
-   * @param idle the health of the slots of a stream that has not begun
-   */
-  public Map<String, String> metrics(
-      ReportsSinkMetrics table, SfOptions options, Supplier<Health> idle) {
+  /** Returns the metrics of the newest stream to this table; all 0 if none is registered. */
+  public Map<String, String> metrics(ReportsSinkMetrics table, SfOptions options) {
     return all().stream()
         .filter(run -> run.stream() != null && run.stream().table() == table)
         .reduce((older, newer) -> newer)
         .map(WriteRun::metrics)
         .orElseGet(
             () -> {
-              Map<String, String> zero = ledger(new RunId("", 0), options).metrics();
-              Health slots = idle.get();
-              zero.put("health", slots.isOk() ? Health.UNKNOWN : slots.text());
+              Map<String, String> zero = emptyLedger("", options).metrics();
+              zero.putAll(Verdict.NO_ROWS_YET.asMetrics());
               return zero;
             });
+  }
+
+  /** The runs as they are now. */
+  synchronized RunViews snapshot() {
+    Map<String, MetricValues> counted = new HashMap<>();
+    evictedByStream.forEach((id, values) -> counted.put(id, values.copy()));
+    return new RunViews(all(), counted);
   }
 
   private synchronized List<WriteRun> all() {
@@ -236,7 +296,11 @@ public final class QueryRegistry implements AutoCloseable {
     synchronized (this) {
       // Spark announces the end later, when the stream may have restarted.
       if (runs.get(run.queryId()) == run && ended.add(run.queryId()) && ended.size() > MAX_ENDED) {
-        evict(ended.iterator().next());
+        evict(
+            ended.stream()
+                .filter(id -> !RunViews.hasWaitingRows(runs.get(id)))
+                .findFirst()
+                .orElse(ended.iterator().next()));
       }
     }
     long rows = ledger.undeliveredRows();
@@ -244,40 +308,14 @@ public final class QueryRegistry implements AutoCloseable {
     fire(kind, run, rows == 0 ? cause : cause + backlog, write);
   }
 
-  /** Follows a stream until its end, whose cause Spark does not pass to the sink. */
-  public void listenForEnd(SparkSession session, WriteRun run) {
-    UUID sparkRunId = run.stream().sparkRunId();
-    run.openGate(session, run.queryId(), clock).watch();
-    class QueryEndListener extends StreamingQueryListener {
-      @Override
-      public void onQueryStarted(QueryStartedEvent event) {}
-
-      @Override
-      public void onQueryProgress(QueryProgressEvent event) {}
-
-      @Override
-      public void onQueryTerminated(QueryTerminatedEvent event) {
-        boolean sameRun = sparkRunId == null || sparkRunId.equals(event.runId());
-        if (sameRun && event.id().toString().equals(run.queryId())) {
-          String trace = FailureCause.trace(event.json());
-          if (trace.isEmpty()) {
-            end(run, SfEvent.Kind.ENDED, "stopped", null);
-          } else {
-            end(run, SfEvent.Kind.FAILED, FailureCause.of(trace), null);
-          }
-          session.streams().removeListener(this);
-        }
-      }
-    }
-    session.streams().addListener(new QueryEndListener());
-  }
-
   /**
-   * Listens for removed executors, and for the last reports of failed tasks. Once per application.
+   * Listens for executors that come and go, the last reports of failed tasks, and the ends of
+   * streams, whose causes Spark does not pass to the sink. Once per application.
    */
   public void listenToExecutors(SparkContext context) {
     if (listening.add(context)) {
       context.addSparkListener(executorListener);
+      ReadWait.sendThrough(this::receive);
     }
   }
 
@@ -288,19 +326,45 @@ public final class QueryRegistry implements AutoCloseable {
           .forEach(QueryRegistry.this::receive);
     }
 
-    /** The writes of a {@code foreachBatch} do not tell how their stream has ended. */
     @Override
     public void onOtherEvent(SparkListenerEvent event) {
-      if (event instanceof StreamingQueryListener.QueryTerminatedEvent end) {
-        String id = end.id().toString();
-        String trace = FailureCause.trace(end.json());
-        SfEvent.Kind kind = trace.isEmpty() ? SfEvent.Kind.ENDED : SfEvent.Kind.FAILED;
-        var how =
-            new SfEvent(kind, clock.now(), id, null, null, FailureCause.of(trace), null, null);
-        all().stream()
-            .filter(run -> id.equals(run.enclosingStream()))
-            .forEach(run -> run.streamEnded(how));
+      if (event instanceof StreamingQueryListener.QueryProgressEvent made) {
+        watchOf(made.progress().id().toString(), made.progress().runId())
+            .ifPresent(watch -> watch.progress(made.progress()));
+      } else if (event instanceof StreamingQueryListener.QueryStartedEvent start) {
+        String id = start.id().toString();
+        watches().stream()
+            .filter(watch -> watch.id().equals(id) && watch.end() != null)
+            .filter(watch -> !watch.isOf(id, start.runId()))
+            .forEach(StreamWatch::restarted);
+      } else if (event instanceof StreamingQueryListener.QueryTerminatedEvent end) {
+        watchOf(end.id().toString(), end.runId())
+            .ifPresent(watch -> streamEnded(watch, FailureCause.trace(end.json())));
       }
+    }
+
+    private void streamEnded(StreamWatch watch, String trace) {
+      unended.remove(watch);
+      SfEvent how = watch.ended(trace);
+      if (watch.newest().stream() != null) {
+        end(watch.newest(), how.kind(), how.message(), null);
+      }
+    }
+
+    @Override
+    public void onBlockManagerAdded(SparkListenerBlockManagerAdded added) {
+      unended.forEach(StreamWatch::lookSoon);
+    }
+
+    /** Spark does not announce the end of the streams that still run. */
+    @Override
+    public void onApplicationEnd(SparkListenerApplicationEnd end) {
+      try {
+        LastRows.beforeStop(watches(), TaskSlots.isLocal(), clock);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+      unended.clear();
     }
 
     @Override
@@ -314,6 +378,11 @@ public final class QueryRegistry implements AutoCloseable {
     }
   }
 
+  /** Learns that a read of a stream waits, or has stopped waiting. */
+  public void receive(ReadWait read) {
+    watchOf(read.streamId(), null).ifPresent(watch -> watch.readWaits(read));
+  }
+
   /** Hands an executor's report to the ledger of its query. */
   public void receive(TaskReport report) {
     String queryId = report.snapshot().run().queryId();
@@ -322,7 +391,7 @@ public final class QueryRegistry implements AutoCloseable {
       run = runs.get(queryId);
     }
     if (run != null) {
-      run.ledger().merge(report);
+      run.merge(report);
       return;
     }
     LOG.debug("Received a report for unknown query {}.", queryId);
@@ -336,85 +405,13 @@ public final class QueryRegistry implements AutoCloseable {
 
   /**
    * Returns a query's current metrics as a JSON object with {@code total}, {@code executors} by id,
-   * {@code health}, {@code undelivered_rows_by_slot} and {@code commit_on}; null for an unknown
-   * query. For a query that writes in {@code foreachBatch}, the total counters cover all its
-   * writes. The rest comes from the last write, and from those whose rows still wait elsewhere.
+   * {@code health}, {@code advice}, {@code undelivered_rows_by_slot} and {@code commit_on}; null
+   * for an unknown query. See {@link RunViews#read}.
    */
   String json(String queryId) {
-    ObjectNode json = tree(queryId, true);
-    return json == null ? null : Json.text(json);
-  }
-
-  private ObjectNode tree(String queryId, boolean refresh) {
-    WriteRun run;
-    MetricValues earlier = new MetricValues();
-    synchronized (this) {
-      run = runs.containsKey(queryId) ? runs.get(queryId) : lastOf(queryId, earlier);
-    }
-    if (run == null) {
-      return null;
-    }
-    if (refresh) {
-      run.refresh();
-    }
-    ObjectNode json = run.ledger().json(earlier);
-    for (WriteRun other : pending(queryId, run)) {
-      if (refresh) {
-        other.refresh();
-      }
-      addBacklog(json, other.ledger().json(new MetricValues()));
-    }
-    return json;
-  }
-
-  /** The newest run on each set of lanes, to which they report. */
-  private List<WriteRun> laneOwners() {
-    Map<Backlog, WriteRun> owners = new LinkedHashMap<>();
-    all().forEach(run -> owners.put(run.ledger().backlog(), run));
-    return List.copyOf(owners.values());
-  }
-
-  /** A stream's writes to other tables than its last write's, as far as their rows wait. */
-  private List<WriteRun> pending(String streamId, WriteRun last) {
-    return laneOwners().stream()
-        .filter(run -> streamId.equals(run.enclosingStream()) && !run.equals(last))
-        .filter(
-            run ->
-                Stream.of(
-                        SfMetric.UNDELIVERED_ROWS,
-                        SfMetric.UNACKED_FRAMES,
-                        SfMetric.SUSPENDED_TABLES)
-                    .anyMatch(metric -> run.ledger().value(metric) > 0))
-        .toList();
-  }
-
-  private static void addBacklog(ObjectNode json, ObjectNode other) {
-    ObjectNode total = (ObjectNode) json.get("total");
-    for (SfMetric metric : SfMetric.values()) {
-      if (metric.kind() == SfMetric.Kind.GAUGE) {
-        MetricSum sum = new MetricSum(metric).add("", total.get(metric.key()).asLong());
-        total.put(metric.key(), sum.add("", other.get("total").get(metric.key()).asLong()).value());
-      }
-    }
-    ObjectNode slots = (ObjectNode) other.get("undelivered_rows_by_slot");
-    ((ObjectNode) json.get("undelivered_rows_by_slot")).setAll(slots);
-    if (json.get("health").asText().equals(Health.OK.text())) {
-      json.set("health", other.get("health"));
-    }
-    ObjectNode executors = (ObjectNode) json.get("executors");
-    other
-        .get("executors")
-        .fieldNames()
-        .forEachRemaining(
-            id -> {
-              JsonNode more = other.get("executors").get(id);
-              if (executors.putIfAbsent(id, more) instanceof ObjectNode own) {
-                ((ArrayNode) own.get("lanes")).addAll((ArrayNode) more.get("lanes"));
-                if (own.get("health").asText().equals(Health.OK.text())) {
-                  own.set("health", more.get("health"));
-                }
-              }
-            });
+    RunViews now = snapshot();
+    List<WriteRun> writes = now.of(queryId);
+    return writes.isEmpty() ? null : Json.text(now.read(writes, true).counters());
   }
 
   /**
@@ -424,43 +421,15 @@ public final class QueryRegistry implements AutoCloseable {
    */
   public List<WriteView> views(boolean refresh) {
     String application = handlers.application();
-    Map<String, List<WriteRun>> writes = new LinkedHashMap<>();
-    for (WriteRun run : all()) {
-      if (run.belongsTo(application)) {
-        List<WriteRun> ofStream =
-            Objects.requireNonNullElseGet(writes.remove(run.shownAs()), ArrayList::new);
-        ofStream.add(run);
-        writes.put(run.shownAs(), ofStream);
-      }
-    }
-    List<List<WriteRun>> newestFirst = new ArrayList<>(writes.values());
-    Collections.reverse(newestFirst);
-    Set<WriteRun> owners = Set.copyOf(laneOwners());
-    List<WriteView> views = new ArrayList<>();
+    List<WriteView> atStart;
     synchronized (this) {
-      refused.stream()
-          .filter(one -> Objects.equals(application, one.application))
-          .forEach(one -> views.add(one.view));
+      atStart =
+          refused.stream()
+              .filter(one -> Objects.equals(application, one.application))
+              .map(Refused::view)
+              .toList();
     }
-    Set<String> ids = views.stream().map(WriteView::id).collect(Collectors.toSet());
-    int room = MAX_ENDED_VIEWS;
-    for (List<WriteRun> ofStream : newestFirst) {
-      WriteRun last = ofStream.get(ofStream.size() - 1);
-      boolean active =
-          last.isRunning()
-              || ofStream.stream()
-                  .anyMatch(run -> owners.contains(run) && run.ledger().undeliveredRows() > 0);
-      if (active || !ids.contains(last.shownAs()) && (last.isFailedStream() || room-- > 0)) {
-        // An ended run would take the counts of the one that has its lanes now.
-        ObjectNode counters = tree(last.shownAs(), refresh && active && owners.contains(last));
-        if (counters != null) { // or it was just evicted
-          views.removeIf(view -> view.id().equals(last.shownAs()));
-          views.add(last.view(ofStream, counters, !active && !owners.contains(last)));
-        }
-      }
-    }
-    views.sort(Comparator.comparing(WriteView::began).reversed());
-    return views;
+    return snapshot().views(application, atStart, refresh);
   }
 
   /**
@@ -471,7 +440,10 @@ public final class QueryRegistry implements AutoCloseable {
     Instant now = clock.now();
     var end =
         new SfEvent(SfEvent.Kind.FAILED, now, queryId, null, null, error.getMessage(), null, null);
-    ObjectNode none = ledger(new RunId(queryId, 0), options).json(new MetricValues());
+    var none =
+        new RunViews.Reading(
+            emptyLedger(queryId, options).json(new MetricValues()),
+            Advice.failed(now, error.getMessage(), isStream));
     handlers.keep(end);
     synchronized (this) {
       refused.removeIf(earlier -> earlier.view.id().equals(queryId));
@@ -479,8 +451,18 @@ public final class QueryRegistry implements AutoCloseable {
           new Refused(
               handlers.application(),
               new WriteView(
-                  queryId, isStream, null, options.target(), null, now, false, end, false, none)));
-      if (refused.size() > MAX_ENDED_VIEWS) {
+                  queryId,
+                  isStream,
+                  null,
+                  options.target(),
+                  null,
+                  now,
+                  false,
+                  end,
+                  false,
+                  none.counters(),
+                  none.verdict())));
+      if (refused.size() > RunViews.MAX_ENDED) {
         refused.removeLast();
       }
     }
@@ -524,23 +506,16 @@ public final class QueryRegistry implements AutoCloseable {
     Accumulators.showOfDriver(context, SfCustomMetrics.byClass(values, false));
   }
 
-  /** Returns a stream's last write, or null. Adds the other writes' counters to {@code earlier}. */
-  private WriteRun lastOf(String streamId, MetricValues earlier) {
-    WriteRun last = null;
-    for (WriteRun run : runs.values()) {
-      if (streamId.equals(run.enclosingStream())) {
-        if (last != null) {
-          add(earlier, last);
-        }
-        last = run;
-      }
-    }
-    earlier.add(evictedByStream.getOrDefault(streamId, new MetricValues()));
-    return last;
-  }
-
   /** Returns a metric aggregated over all queries of this driver. */
   public long value(SfMetric metric) {
+    if (metric == SfMetric.HEALTH_CODE) {
+      List<WriteView> views = views(true);
+      return views.stream()
+          .filter(view -> view.isCurrent(views, clock.now()))
+          .mapToLong(view -> view.verdict().state().code())
+          .max()
+          .orElse(0);
+    }
     running().forEach(WriteRun::refresh);
     MetricSum sum = new MetricSum(metric);
     List<WriteRun> known;
@@ -553,6 +528,9 @@ public final class QueryRegistry implements AutoCloseable {
       if (metric.kind() == SfMetric.Kind.COUNTER || counted.add(run.ledger().backlog())) {
         sum.add(run.options().text(SfOption.SF_DIR).orElse(""), run.ledger().value(metric));
       }
+    }
+    if (metric == SfMetric.UNDELIVERED_ROWS) {
+      unended.forEach(watch -> sum.add("", watch.newest().unfoundRows()));
     }
     return sum.value();
   }

@@ -110,6 +110,22 @@ public final class StartCheck {
     this.number = number;
     check(streaming ? stream : SparkRules.impliedBy(options), Reach.CREATE);
     log();
+    return settings();
+  }
+
+  /**
+   * Plans a stream that has no input yet, far enough to send the rows of earlier runs. It asks no
+   * server, creates nothing and logs nothing.
+   *
+   * @throws SfException if a check fails
+   */
+  public LaneSettings withoutServer(long number) throws InterruptedException {
+    this.number = number;
+    check(SparkRules.impliedBy(options), Reach.NONE);
+    return settings();
+  }
+
+  private LaneSettings settings() {
     boolean mustStay =
         server != null && spec != null && options.is(SfOption.ON_MISSING_TABLE, "fail");
     return new LaneSettings(

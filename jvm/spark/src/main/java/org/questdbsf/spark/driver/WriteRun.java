@@ -2,11 +2,14 @@ package org.questdbsf.spark.driver;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import org.apache.spark.SparkContext;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.read.streaming.ReportsSinkMetrics;
 import org.questdbsf.admission.TableDigests;
@@ -16,13 +19,17 @@ import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.net.ConnectionLimit;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.spark.ledger.SlotUse;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.spark.report.SfEvent;
+import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.SlotLook;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.report.Verdict;
 import org.slf4j.Logger;
 
 /**
@@ -42,36 +49,53 @@ public final class WriteRun {
    */
   public record Stream(ReportsSinkMetrics table, UUID sparkRunId) {}
 
-  /** Reads the lanes of this JVM directly. Outside local mode there are none. */
+  /** The way to the run's lanes, which this package does not know. */
   @FunctionalInterface
-  public interface LocalLanes {
-    /** Returns the run's report, or empty if it has no lanes here. */
+  public interface Lanes {
+    /** Returns the report of this JVM's lanes, or empty if it has none, as outside local mode. */
     Optional<TaskReport> report(LaneSettings settings);
+
+    /** Has executors look at {@code sf_dir} and report; on a cluster, by a job. Blocking. */
+    default List<SlotLook> look(LaneSettings settings) throws InterruptedException {
+      return List.of();
+    }
   }
 
-  private final LaneSettings settings;
-  private final String lanes;
   private final Stream stream;
   private final DriverLedger ledger;
-  private final LocalLanes local;
+  private final Lanes lanes;
   private final BatchLookup lookup;
+  private final WrittenTables written = new WrittenTables();
+  private volatile LaneSettings settings;
+  private volatile String identity;
   private volatile int maxConnections; // 0 until it is known
   private volatile String enclosingStream;
-  private volatile OutageGate gate; // null outside a stream
-  private volatile String streamName;
+  private volatile long batch = Backlog.NO_BATCH;
+  private volatile OutageGate gate; // null until its first batch
+  private volatile StreamWatch watch; // null outside a stream
   private volatile String application;
   private volatile Instant began;
+  private volatile boolean begun;
   private volatile SfEvent end;
-  private volatile SfEvent streamEnd;
+  private volatile Verdict failure;
+  private volatile boolean visible;
 
-  WriteRun(LaneSettings settings, Stream stream, DriverLedger ledger, LocalLanes local) {
+  WriteRun(LaneSettings settings, Stream stream, DriverLedger ledger, Lanes lanes) {
     this.settings = settings;
-    this.lanes = settings.identity();
+    this.identity = settings.identity();
     this.stream = stream;
     this.ledger = ledger;
-    this.local = local;
+    this.lanes = lanes;
     this.lookup = new BatchLookup(settings.config().connectSettings());
     this.maxConnections = options().number(SfOption.MAX_CONNECTIONS).orElse(0L).intValue();
+    ledger.alsoJudge(this::ownVerdict);
+    ledger.onVerdict(this::show);
+  }
+
+  /** Replaces the settings that a stream had without a server, before its first micro-batch. */
+  public void complete(LaneSettings checked) {
+    settings = checked;
+    identity = checked.identity();
   }
 
   /** The sink's description in the query's progress. */
@@ -156,7 +180,7 @@ public final class WriteRun {
   }
 
   boolean sharesLanesWith(WriteRun other) {
-    return lanes.equals(other.lanes);
+    return identity.equals(other.identity);
   }
 
   /** Marks this run as a write in the given streaming query's {@code foreachBatch}. */
@@ -174,9 +198,18 @@ public final class WriteRun {
     return enclosingStream == null ? queryId() : enclosingStream;
   }
 
-  void began(String applicationId, Instant at) {
+  void registered(String applicationId, Instant at) {
     application = applicationId;
     began = at;
+  }
+
+  void begin() {
+    begun = true;
+  }
+
+  /** Whether it has passed its checks. A stream without input has not. */
+  public boolean hasBegun() {
+    return begun;
   }
 
   boolean belongsTo(String applicationId) {
@@ -184,35 +217,108 @@ public final class WriteRun {
   }
 
   void ended(SfEvent how) {
+    if (how.kind() == SfEvent.Kind.FAILED && stream == null) {
+      failure = Advice.failed(how.at(), how.message(), enclosingStream != null);
+    }
     end = how;
+  }
+
+  void watchedBy(StreamWatch ofStream) {
+    watch = ofStream;
+  }
+
+  /** Null outside a stream. */
+  StreamWatch watch() {
+    return watch;
   }
 
   /** Whether it runs, or else the stream whose {@code foreachBatch} has made it. */
   boolean isRunning() {
-    return end == null || enclosingStream != null && gate != null && gate.status().runs();
-  }
-
-  /**
-   * Records the end of the stream whose {@code foreachBatch} has made it, unless that runs anew.
-   */
-  void streamEnded(SfEvent how) {
-    if (streamEnd == null && (gate == null || !gate.status().runs())) {
-      streamEnd = how;
-    }
+    return watch == null ? end == null : watch.runs() || stream == null && end == null;
   }
 
   /** How it has ended for its user; null if it has not, or if that is not known yet. */
   private SfEvent outcome() {
-    return isRunning() ? null : enclosingStream == null ? end : streamEnd;
+    return isRunning() ? null : watch == null ? end : watch.end();
   }
 
-  private boolean isStream() {
+  boolean isStream() {
     return stream != null || enclosingStream != null;
   }
 
-  boolean isFailedStream() {
-    SfEvent outcome = outcome();
-    return isStream() && outcome != null && outcome.kind() == SfEvent.Kind.FAILED;
+  boolean hasFailed() {
+    return failure != null;
+  }
+
+  /** A write of {@code foreachBatch} whose error the user has caught counts until the next one. */
+  private Verdict ownVerdict() {
+    boolean counts = failure != null && (watch == null || watch.runs() && equals(watch.newest()));
+    return (watch == null ? Verdict.OK : watch.verdict(this)).or(counts ? failure : Verdict.OK);
+  }
+
+  private void show(Verdict verdict) {
+    if (gate != null) {
+      gate.show(verdict);
+    }
+    if (stream != null && watch != null) {
+      watch.show(verdict);
+    }
+  }
+
+  /** Call it on the thread that starts the tasks, before they start. */
+  public void batchBegins(SparkContext context) {
+    batch = BatchJob.microBatch(context);
+    ledger.batchBegins(batch);
+    if (watch != null) {
+      watch.batchBegins(this, batch);
+    }
+  }
+
+  /** Its last micro-batch; {@link Backlog#NO_BATCH} if it has had none. */
+  long batch() {
+    return batch;
+  }
+
+  /** Merges the reports of a batch's tasks. */
+  public void commit(List<TaskReport> reports) {
+    merge(reports, true, () -> ledger.commit(reports));
+  }
+
+  /** Merges a report that has come between two commits. */
+  void merge(TaskReport report) {
+    merge(List.of(report), false, () -> ledger.merge(report));
+  }
+
+  private void merge(List<TaskReport> reports, boolean ofTasks, Runnable merge) {
+    reports.forEach(report -> written.acknowledged(report.snapshot().receipts()));
+    if (watch == null) {
+      merge.run();
+    } else {
+      watch.merge(this, reports, ofTasks, merge);
+    }
+  }
+
+  /** Records the tables that its tasks have written to. */
+  public void wrote(Collection<String> tables) {
+    written.add(tables);
+  }
+
+  WrittenTables written() {
+    return written;
+  }
+
+  /** Records that its rows were seen, so that a later wait does not ask about them again. */
+  void sawVisible() {
+    visible = true;
+  }
+
+  boolean wasVisible() {
+    return visible;
+  }
+
+  /** Whether an executor has adopted a slot, and has not failed with it yet. */
+  boolean isSendingFoundRows() {
+    return ledger.value(SfMetric.DRAINERS_ACTIVE) > 0;
   }
 
   /**
@@ -220,11 +326,11 @@ public final class WriteRun {
    *
    * @param writes itself, after the earlier writes of its {@code foreachBatch}
    */
-  WriteView view(List<WriteRun> writes, ObjectNode counters, boolean superseded) {
+  WriteView view(List<WriteRun> writes, ObjectNode counters, Verdict verdict, boolean superseded) {
     return new WriteView(
         shownAs(),
         isStream(),
-        streamName,
+        watch == null ? null : watch.status().name(),
         some(writes.stream().map(run -> run.options().target()).distinct().toList(), ", "),
         some(
             writes.stream()
@@ -237,7 +343,8 @@ public final class WriteRun {
         isRunning(),
         outcome(),
         superseded,
-        counters);
+        counters,
+        verdict);
   }
 
   private static String some(List<String> names, String separator) {
@@ -248,16 +355,21 @@ public final class WriteRun {
 
   /** In local mode, reads the lanes' current state into the ledger. */
   void refresh() {
-    local.report(settings).ifPresent(ledger::merge);
+    lanes.report(settings).ifPresent(this::merge);
   }
 
-  OutageGate openGate(SparkSession session, String streamId, Clock clock) {
-    gate = new OutageGate(session, this, streamId, clock);
-    streamName = gate.status().name();
+  /** See {@link Lanes#look}. */
+  List<SlotLook> look() throws InterruptedException {
+    return lanes.look(settings);
+  }
+
+  /** Makes the gate before its first batch. */
+  public OutageGate openGate(SparkSession session) {
+    gate = new OutageGate(session, this, isStream() ? shownAs() : null);
     return gate;
   }
 
-  /** The gate of a stream's micro-batches. */
+  /** Null until its first batch. */
   public OutageGate gate() {
     return gate;
   }
@@ -271,7 +383,36 @@ public final class WriteRun {
   /** Returns the current metrics. */
   Map<String, String> metrics() {
     refresh();
-    return ledger.metrics();
+    Map<String, String> metrics = ledger.metrics();
+    metrics.computeIfPresent(
+        SfMetric.UNDELIVERED_ROWS.key(),
+        (key, rows) -> Long.toString(Long.parseLong(rows) + unfoundRows()));
+    return metrics;
+  }
+
+  /** The rows that the ledger expects in slots that no executor has looked at yet. */
+  long unfoundRows() {
+    if (watch == null) {
+      return 0;
+    }
+    List<SlotUse> unfound = watch.findings().unfound();
+    Set<String> counted = unfound.isEmpty() ? Set.of() : ledger.undeliveredBySlot().keySet();
+    return unfound.stream()
+        .filter(slot -> !counted.contains(slot.host() + ":" + slot.slot()))
+        .mapToLong(SlotUse::rows)
+        .sum();
+  }
+
+  /** Returns a stream's metrics at the end of a trigger. After the last one, it may wait first. */
+  public Map<String, String> metricsOfTrigger() {
+    try {
+      if (watch.triggerEnds()) {
+        LastRows.beforeEnd(watch, EngineContext.shared().clock());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // Spark is stopping the stream
+    }
+    return metrics();
   }
 
   @Override

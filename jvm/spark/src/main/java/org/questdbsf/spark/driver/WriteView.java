@@ -1,10 +1,14 @@
 package org.questdbsf.spark.driver;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
 import org.questdbsf.spark.options.CommitOn;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.Verdict;
 
 /**
  * A stream or a batch write at one moment, for display. A stream with {@code foreachBatch} is one
@@ -28,15 +32,14 @@ public record WriteView(
     boolean running,
     SfEvent end,
     boolean superseded,
-    ObjectNode counters) {
+    ObjectNode counters,
+    Verdict verdict) {
+  /** A batch write that has ended badly is news for so long. */
+  private static final Duration NEWS = Duration.ofHours(1);
 
   /** A metric's total. */
   public long get(SfMetric metric) {
     return counters.path("total").path(metric.key()).asLong();
-  }
-
-  public String health() {
-    return counters.path("health").asText();
   }
 
   /** Whether tasks commit before the server has their rows. */
@@ -48,5 +51,34 @@ public record WriteView(
   /** Whether rows may still move, as they do from disk after the write has ended. */
   public boolean isActive() {
     return running || !superseded && get(SfMetric.UNDELIVERED_ROWS) > 0;
+  }
+
+  /** Whether its verdict needs attention. A lost connection does not once no row waits for it. */
+  public boolean isIll() {
+    return verdict.needsAttention() && (isActive() || !verdict.state().isOfConnection());
+  }
+
+  /** When it ended; when its verdict began if Spark has not announced the end yet. */
+  public Instant endedAt() {
+    return end != null ? end.at() : verdict.since();
+  }
+
+  /**
+   * Whether it is active, or has ended ill and nothing has taken its place. A stream stays down
+   * until somebody restarts it, so its failure does not get old.
+   */
+  public boolean isCurrent(List<WriteView> all, Instant now) {
+    return isActive()
+        || isIll()
+            && (isStream || endedAt().plus(NEWS).isAfter(now))
+            && all.stream().noneMatch(this::isReplacedBy);
+  }
+
+  /** A stream with a new checkpoint has a new id, and so has each run of a batch write. */
+  private boolean isReplacedBy(WriteView other) {
+    return other.began.isAfter(endedAt())
+        && other.isStream == isStream
+        && other.target.equals(target)
+        && Objects.equals(other.name, name);
   }
 }

@@ -2,18 +2,28 @@ package org.questdbsf.spark.internals;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.catalyst.expressions.UserDefinedExpression;
 import org.apache.spark.sql.catalyst.plans.logical.CreateTableAsSelect;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.plans.logical.V2WriteCommand;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.execution.QueryExecution;
 import org.apache.spark.sql.execution.SQLExecution;
+import org.apache.spark.sql.execution.SparkPlan;
 import org.apache.spark.sql.streaming.OutputMode;
 import org.apache.spark.sql.streaming.StreamingQuery;
 
 /** Finds the plan of the write that this thread runs, in a session without the extension. */
 public final class PlanLookup {
+  /** Operators that run none of the user's code. */
+  private static final Pattern PLAIN =
+      Pattern.compile(
+          "AppendData|Project|Filter|Union|Join|Aggregate|Window|Generate|Expand|Sort"
+              + "|(Local|Global)Limit|Repartition(ByExpression)?|RebalancePartitions"
+              + "|Range|(Local|OneRow|Logical|DataSourceV2Scan)Relation");
+
   private PlanLookup() {}
 
   static WritePlan of(WriteTarget table, LogicalWriteInfo info) {
@@ -83,6 +93,41 @@ public final class PlanLookup {
         .attempt(() -> running(SparkSession.active()))
         .flatMap(
             running -> Hook.LINEAGE.attempt(() -> Lineage.ofOptimized(running.optimizedPlan())));
+  }
+
+  /**
+   * Whether this thread's write is known to have no rows. To find out, it computes the first row,
+   * so it asks only a plan that has none of the user's code, and gives the same rows each time.
+   */
+  public static boolean writesNothing() {
+    return Hook.STATEMENT
+        .attempt(
+            () -> {
+              QueryExecution running = running(SparkSession.active());
+              if (running == null
+                  || !Trees.nodes(running.optimizedPlan()).stream().allMatch(PlanLookup::isPlain)) {
+                return false;
+              }
+              SparkPlan rows = (SparkPlan) Scala.call(running.executedPlan(), "query");
+              try {
+                return rows.executeTake(1).length == 0;
+              } catch (Exception e) { // Scala throws checked exceptions without declaring them
+                if (e instanceof InterruptedException) {
+                  Thread.currentThread().interrupt();
+                }
+                return false; // the write's own job will meet the error
+              }
+            })
+        .orElse(false);
+  }
+
+  private static boolean isPlain(LogicalPlan node) {
+    return PLAIN.matcher(node.nodeName()).matches()
+        && Trees.expressions(node).stream()
+            .noneMatch(
+                whole ->
+                    !whole.deterministic()
+                        || Trees.exists(whole, part -> part instanceof UserDefinedExpression));
   }
 
   private static QueryExecution running(SparkSession session) {

@@ -1,9 +1,14 @@
 package org.questdbsf.spark.internals;
 
+import java.lang.reflect.InvocationTargetException;
 import java.time.ZoneId;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.spark.SparkContext;
+import org.apache.spark.SparkEnv;
 import org.apache.spark.api.java.function.Function;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.SparkSession;
@@ -11,6 +16,8 @@ import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.util.DateTimeUtils;
 import org.apache.spark.sql.execution.CacheManager;
 import org.apache.spark.sql.internal.SQLConf;
+import org.apache.spark.storage.BlockManagerId;
+import scala.Function0;
 
 /** The settings, the cache and the queries of a session. */
 public final class Sessions {
@@ -102,6 +109,41 @@ public final class Sessions {
    * know.
    */
   public static String askExecutor(SparkContext context, Function<Object, String> question) {
-    return context.range(0, 1, 1, 1).toJavaRDD().map(question).reduce(String::concat);
+    return askExecutors(context, 1, question);
+  }
+
+  /** Runs so many tasks, which Spark spreads over the executors that have a free core. */
+  public static String askExecutors(
+      SparkContext context, int tasks, Function<Object, String> question) {
+    return context.range(0, tasks, 1, tasks).toJavaRDD().map(question).reduce(String::concat);
+  }
+
+  /** Runs jobs with the jars of one session, which a thread of our own would otherwise lack. */
+  public static <T> T withArtifacts(SparkSession session, Supplier<T> jobs) {
+    Function0<T> call = jobs::get;
+    try {
+      @SuppressWarnings("unchecked")
+      T result = (T) Scala.call(Scala.call(session, "artifactManager"), "withResources", call);
+      return result;
+    } catch (InvocationTargetException e) {
+      throw new IllegalStateException(e.getCause());
+    } catch (ReflectiveOperationException e) {
+      return jobs.get(); // Spark 3.5
+    }
+  }
+
+  /** The hosts of the application's executors, by their ids; empty if Spark does not tell. */
+  public static Map<String, String> executors() {
+    return Hook.DISPLAY
+        .attempt(
+            () -> {
+              Object all = Scala.call(SparkEnv.get().blockManager().master(), "getMemoryStatus");
+              return Scala.list(Scala.call(all, "keys"), BlockManagerId.class).stream()
+                  .filter(one -> !one.isDriver() && one.port() > 0)
+                  .collect(
+                      Collectors.toMap(
+                          BlockManagerId::executorId, BlockManagerId::host, (one, same) -> one));
+            })
+        .orElse(Map.of());
   }
 }

@@ -1,10 +1,14 @@
 package org.questdbsf.spark.internals;
 
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.streaming.StreamingQuery;
+import org.apache.spark.sql.types.StructType;
 
 /** The running streams of all sessions. A stream's own thread has a copy of the user's session. */
 public final class Streams {
@@ -12,19 +16,82 @@ public final class Streams {
 
   /** The id of the stream that this thread of the driver runs, or null. */
   public static String current() {
-    return SparkSession.active().sparkContext().getLocalProperty("sql.streaming.queryId");
+    return current(SparkSession.active());
+  }
+
+  /** As {@link #current()}, on a thread that may have no active session. */
+  public static String current(SparkSession session) {
+    return session.sparkContext().getLocalProperty("sql.streaming.queryId");
+  }
+
+  /** The running streams by their ids, as they come and go; empty if Spark does not tell. */
+  public static Optional<Map<?, ?>> active(SparkSession session) {
+    return Hook.STREAM.attempt(() -> session.sharedState().activeStreamingQueries());
   }
 
   /** Returns empty if the stream has ended, or if Spark does not tell. */
   public static Optional<StreamingQuery> find(SparkSession session, String id) {
+    return active(session)
+        .flatMap(
+            active ->
+                Hook.STREAM.attempt(
+                    () ->
+                        active.values().stream()
+                            .map(StreamingQuery.class::cast)
+                            .filter(stream -> stream.id().toString().equals(id))
+                            .findAny()
+                            .orElse(null)));
+  }
+
+  /** The directory of a stream's checkpoint, also of a temporary one. */
+  public static Optional<String> checkpoint(StreamingQuery stream) {
+    return Hook.STREAM.attempt(
+        () -> (String) Scala.call(execution(stream), "resolvedCheckpointRoot"));
+  }
+
+  /** Whether a stream is known to end when it has processed its input. */
+  public static boolean endsByItself(StreamingQuery stream) {
+    return trigger(stream)
+        .filter(Set.of("AvailableNowTrigger$", "OneTimeTrigger$")::contains)
+        .isPresent();
+  }
+
+  /** Whether a stream is known to end after its first trigger, even if that has a batch. */
+  public static boolean runsOnce(StreamingQuery stream) {
+    return trigger(stream).filter("OneTimeTrigger$"::equals).isPresent();
+  }
+
+  private static Optional<String> trigger(StreamingQuery stream) {
+    return Hook.STREAM.attempt(
+        () -> Scala.call(execution(stream), "trigger").getClass().getSimpleName());
+  }
+
+  /** The query that {@code start()} returns only wraps the one that runs. */
+  private static Object execution(StreamingQuery stream) throws ReflectiveOperationException {
+    try {
+      return Scala.call(stream, "streamingQuery");
+    } catch (NoSuchMethodException e) {
+      return stream;
+    }
+  }
+
+  /** The rows and the options of a stream's write. */
+  public record Sink(StructType rows, Map<String, String> options) {}
+
+  /**
+   * What a stream writes. A table of the catalog otherwise learns that with the first micro-batch.
+   * Call it on the stream's thread.
+   */
+  public static Optional<Sink> sink(StreamingQuery stream) {
     return Hook.STREAM.attempt(
         () -> {
-          Map<?, ?> active = session.sharedState().activeStreamingQueries();
-          return active.values().stream()
-              .map(StreamingQuery.class::cast)
-              .filter(stream -> stream.id().toString().equals(id))
-              .findAny()
-              .orElse(null);
+          Object write = Scala.call(stream, "logicalPlan");
+          Map<String, String> options = new HashMap<>();
+          for (Object pair : Scala.list(Scala.call(write, "writeOptions"), Object.class)) {
+            List<Object> both = Scala.arguments(pair).toList();
+            options.put((String) both.get(0), (String) both.get(1));
+          }
+          return new Sink(plan(stream).schema(), options);
         });
   }
 
@@ -35,10 +102,10 @@ public final class Streams {
   /** No plan has the trigger, and Spark 3.5 lacks the class of this one. */
   static Answer isRealTime(SparkSession session, String id) {
     return find(session, id)
-        .flatMap(stream -> Hook.STREAM.attempt(() -> Scala.call(stream, "trigger")))
+        .flatMap(Streams::trigger)
         .map(
             trigger ->
-                switch (trigger.getClass().getSimpleName()) {
+                switch (trigger) {
                   case "RealTimeTrigger" -> Answer.YES;
                   case "ProcessingTimeTrigger", "AvailableNowTrigger$", "OneTimeTrigger$" ->
                       Answer.NO;

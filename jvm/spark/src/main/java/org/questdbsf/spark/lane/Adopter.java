@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.questdbsf.admission.Receipts;
 import org.questdbsf.admission.SuspendedTables;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.config.Policy;
@@ -19,11 +20,13 @@ import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.orphan.DrainerPool;
 import org.questdbsf.orphan.DrainerPool.DrainListener;
 import org.questdbsf.orphan.DrainerPoolBuilder;
+import org.questdbsf.orphan.OrphanScanner;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.LogContext;
+import org.questdbsf.slot.dir.SlotInfo;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.SenderSettings;
@@ -34,13 +37,14 @@ import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Snapshot.LaneReport;
 import org.questdbsf.status.SenderState;
+import org.questdbsf.target.SlotTarget;
 import org.slf4j.Logger;
 
 /**
  * Drains and tracks the slots that ended processes left in {@code sf_dir}. Keeps their errors until
  * a pool reports them to the driver. Thread-safe.
  *
- * <p>It looks for orphans when the executor writes its first row, and then every 30 seconds.
+ * <p>It looks for orphans when its query starts, and then every 30 seconds.
  */
 final class Adopter implements DrainListener, AutoCloseable {
   private static final Logger LOG = EscapingLogger.of(Adopter.class);
@@ -49,6 +53,8 @@ final class Adopter implements DrainListener, AutoCloseable {
   private final EngineContext engine;
   private final Runnable onEvent;
   private final Path sfDir;
+  private final SenderConfig config;
+  private final SlotTarget target;
   private final DrainerPool drainers;
   private final ArrayDeque<LaneReport> drained = new ArrayDeque<>();
   private final EventQueue<Function<String, SfEvent>> events = new EventQueue<>();
@@ -57,6 +63,7 @@ final class Adopter implements DrainListener, AutoCloseable {
   private final Set<String> ended = ConcurrentHashMap.newKeySet();
 
   private final SuspendedTables suspended = new SuspendedTables(this::suspended);
+  private final Receipts receipts = new Receipts();
   private MetricValues counts = new MetricValues(); // not yet taken by a pool
 
   private List<LaneReport> empty = List.of(); // as of the last scan
@@ -86,13 +93,16 @@ final class Adopter implements DrainListener, AutoCloseable {
     this.newest = first;
     this.onEvent = onEvent;
     this.sfDir = config.sfDir().orElseThrow().toAbsolutePath().normalize();
+    this.config = config;
+    this.target = LaneOpener.target(config, List.of());
     DrainerPoolBuilder builder =
-        DrainerPool.builder(config, LaneOpener.target(config, List.of()))
+        DrainerPool.builder(config, target)
             .context(engine)
             .connections(connections)
             .listener(this)
             .amendment(this::amend)
             .suspended(suspended)
+            .receipts(receipts)
             .errorHandlers(slot -> error -> refused(slot, error));
     if (deadLetters != null) {
       builder.deadLetters(deadLetters);
@@ -194,6 +204,22 @@ final class Adopter implements DrainListener, AutoCloseable {
     return drainers.active() > 0;
   }
 
+  /** Whether it is sending a slot, or will when the slot's turn has come. */
+  boolean sends(SlotInfo slot) {
+    if (slot.locked()) {
+      return drainers.holds(slot.name());
+    }
+    boolean all = config.drainOrphans() == SenderConfig.DrainOrphans.ALL;
+    return slot.directory().getParent().equals(sfDir)
+        && (all || slot.isOf(config.senderId()))
+        && OrphanScanner.Orphan.of(slot, target).mismatch() == null;
+  }
+
+  /** Looks for orphans at once. */
+  void scanNow() {
+    drainers.scanNow();
+  }
+
   /** See {@link DrainerPool#isAtRest}. */
   boolean isAtRest() {
     return drainers.isAtRest();
@@ -218,12 +244,11 @@ final class Adopter implements DrainListener, AutoCloseable {
   /** Lets a new run's options apply to the slots, and retries those that have halted. */
   void usedBy(LaneSettings run) {
     LaneSettings before = newest;
-    if (run.run() > before.run()) {
-      newest = run;
-      // foreachBatch makes a batch write of every micro-batch.
-      if (run.streaming() || !run.identity().equals(before.identity())) {
-        drainers.retryNow();
-      }
+    newest = run.run() >= before.run() ? run : before; // a stream's first batch completes its plan
+    // foreachBatch makes a batch write of every micro-batch.
+    if (run.run() > before.run()
+        && (run.streaming() || !run.identity().equals(before.identity()))) {
+      drainers.retryNow();
     }
   }
 
@@ -261,9 +286,14 @@ final class Adopter implements DrainListener, AutoCloseable {
     return suspended;
   }
 
-  /** The states of the adopted slots that wait for a server. */
-  List<SenderState> disconnected() {
-    return drainers.disconnected();
+  /** The receipts of adopted slots and lanes. */
+  Receipts receipts() {
+    return receipts;
+  }
+
+  /** The states of the adopted slots whose frames do not get through. */
+  List<SenderState> hindered() {
+    return drainers.hindered();
   }
 
   /** Adds to the gauges and to the set of suspended tables. */
@@ -271,6 +301,6 @@ final class Adopter implements DrainListener, AutoCloseable {
     suspendedTables.addAll(drainers.suspendedTables());
     gauges.add(SfMetric.DRAINERS_ACTIVE, pool.equals(owner) ? drainers.active() : 0);
     gauges.add(SfMetric.FAILED_SLOTS, drainers.failedSlots());
-    gauges.add(SfMetric.STRANDED_SLOTS, drainers.strandedSlots());
+    gauges.raise(SfMetric.OLDEST_UNACKED_MILLIS, drainers.oldestUnackedMillis());
   }
 }

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.slot.dir.SlotInfo;
 import org.questdbsf.spark.plan.LaneSettings;
 
 /**
@@ -73,6 +74,11 @@ final class Adopters {
       }
     }
     return unneeded;
+  }
+
+  /** Whether any of them sends a slot that nobody holds. */
+  synchronized boolean send(SlotInfo slot) {
+    return all.values().stream().anyMatch(entry -> entry.adopter.sends(slot));
   }
 
   synchronized List<LaneSettings> runs() {

@@ -2,6 +2,7 @@ package org.questdbsf.spark.lane;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -26,11 +27,22 @@ final class ConnectionBudgets {
     }
   }
 
+  /** Takes a budget for slots that are adopted before any task has come. */
+  void estimate(LaneSettings settings, ConnectionBudget budget) {
+    all.putIfAbsent(key(settings), new AtomicReference<>(budget));
+  }
+
   private AtomicReference<ConnectionBudget> current(LaneSettings settings) {
-    var given = settings.options().number(SfOption.MAX_CONNECTIONS).map(Long::intValue);
+    int most = given(settings).orElse(ConnectionBudget.DEFAULT);
     return all.computeIfAbsent(
-        List.of(settings.config().endpoints(), given),
-        key ->
-            new AtomicReference<>(new ConnectionBudget(given.orElse(ConnectionBudget.DEFAULT), 1)));
+        key(settings), key -> new AtomicReference<>(new ConnectionBudget(most, 1)));
+  }
+
+  private static Object key(LaneSettings settings) {
+    return List.of(settings.config().endpoints(), given(settings));
+  }
+
+  private static Optional<Integer> given(LaneSettings settings) {
+    return settings.options().number(SfOption.MAX_CONNECTIONS).map(Long::intValue);
   }
 }

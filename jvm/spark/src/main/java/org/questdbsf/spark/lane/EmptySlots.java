@@ -33,12 +33,16 @@ final class EmptySlots {
     }
   }
 
-  /** Removes the slots that earlier applications have left. */
-  static void removeStale(Path sfDir, EngineContext engine) {
+  /**
+   * Removes the slots that other queries have left. The query's own stay, because their absence
+   * would look as if {@code sf_dir} had been emptied.
+   */
+  static void removeStale(Path sfDir, String senderId, EngineContext engine) {
     Instant limit = engine.clock().now().minus(STALE);
     try {
       for (String name : SlotDirectory.names(sfDir, engine.disk())) {
-        if (OF_QUERY.matcher(name).matches() && changedBefore(sfDir.resolve(name), limit)) {
+        boolean others = OF_QUERY.matcher(name).matches() && !name.startsWith(senderId + "-");
+        if (others && changedBefore(sfDir.resolve(name), limit)) {
           remove(sfDir.resolve(name), engine);
         }
       }

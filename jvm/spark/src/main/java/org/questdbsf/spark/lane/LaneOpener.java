@@ -11,6 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import org.questdbsf.admission.Receipts;
 import org.questdbsf.admission.SuspendedTables;
 import org.questdbsf.admission.TableCheck;
 import org.questdbsf.admission.TableSpec;
@@ -29,6 +31,7 @@ import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
 import org.questdbsf.slot.dir.FreeSlot;
 import org.questdbsf.slot.dir.Slot;
+import org.questdbsf.slot.dir.SlotInfo;
 import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.RowRange;
@@ -78,7 +81,8 @@ final class LaneOpener {
       Housekeeper housekeeper,
       IdleLanes idleLanes,
       FrameDeadLetters deadLetters,
-      ConnectionBudgets connections) {}
+      ConnectionBudgets connections,
+      Predicate<SlotInfo> anyAdopterSends) {}
 
   private final Shared shared;
   private final LaneSettings settings;
@@ -86,9 +90,11 @@ final class LaneOpener {
   private final SegmentBudget budget;
   private final ErrorListener errors;
   private final SuspendedTables suspended;
+  private final Receipts receipts;
   private final FrameDeadLetters deadLetters;
   private final EngineContext engine;
   private final OutageClock outages = new OutageClock();
+  private long waitedRun;
   private volatile long newestRun;
   private volatile long runBegan;
   private volatile boolean secretsResolved;
@@ -101,7 +107,8 @@ final class LaneOpener {
       SenderConfig config,
       SegmentBudget budget,
       ErrorListener errors,
-      SuspendedTables suspended) {
+      SuspendedTables suspended,
+      Receipts receipts) {
     this.shared = shared;
     this.engine = shared.engine();
     this.settings = settings;
@@ -109,6 +116,7 @@ final class LaneOpener {
     this.budget = budget;
     this.errors = errors;
     this.suspended = suspended;
+    this.receipts = receipts;
     this.deadLetters = shared.deadLetters();
   }
 
@@ -117,6 +125,14 @@ final class LaneOpener {
     if (run > newestRun) {
       runBegan = engine.clock().nanoTime();
       newestRun = run;
+    }
+  }
+
+  /** Lets a run's lanes continue the outage that its driver has waited for. Once for each run. */
+  synchronized void driverWaited(long run, long millis) {
+    if (run > waitedRun) {
+      waitedRun = run;
+      outages.waitedInVain(millis, engine.clock());
     }
   }
 
@@ -221,6 +237,7 @@ final class LaneOpener {
   private Lane openLane() throws InterruptedException {
     SqlOverHttp sql = new SqlOverHttp(config.connectSettings(), engine);
     TableCheck check = new TableCheck(sql, suspended, () -> runBegan);
+    check.recordIn(receipts);
     check.begin(newestRun);
     check.known().ask(sql.server().byHealth(config.endpoints()).get(0));
     if (settings.plan().table() != null) {

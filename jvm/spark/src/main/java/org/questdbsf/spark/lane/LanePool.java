@@ -40,7 +40,7 @@ final class LanePool {
   private final boolean hasAdopter;
   private final LaneOpener opener;
   private final Listener listener;
-  private final HaltedSlots halted;
+  private final SlotWatch slots;
   private final Housekeeper housekeeper;
   private final Clock clock;
 
@@ -70,7 +70,7 @@ final class LanePool {
       LaneOpener.Shared shared,
       LaneOpener opener,
       Listener listener,
-      HaltedSlots halted,
+      SlotWatch slots,
       int maxLanes,
       boolean onDisk,
       boolean hasAdopter) {
@@ -78,7 +78,7 @@ final class LanePool {
     this.clock = shared.engine().clock();
     this.opener = opener;
     this.listener = listener;
-    this.halted = halted;
+    this.slots = slots;
     this.maxLanes = maxLanes;
     this.onDisk = onDisk;
     this.hasAdopter = hasAdopter;
@@ -236,15 +236,15 @@ final class LanePool {
     if (onDisk && error != null) {
       listener.failedOnDisk(lane);
       String message =
-          "rows of an earlier task stay in slot %s; inspect it with questdb-sf slots show. %s"
-              .formatted(lane.slot(), error.detail());
+          "%s The rows of an earlier task stay in slot %s; inspect it with questdb-sf slots show."
+              .formatted(error.detail().replaceFirst("[^.]$", "$0."), lane.slot());
       unreportedFailures.addLast(new SfException(error.code(), message, error));
     }
     closeAsync(
         lane,
         () -> {
           lane.closeFailed();
-          halted.scan(); // before the lane leaves, so that health is not ok in between
+          slots.scan(); // before the lane leaves, so that health is not ok in between
         });
   }
 

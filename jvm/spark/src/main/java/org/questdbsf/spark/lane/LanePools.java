@@ -10,7 +10,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.questdbsf.config.SenderConfig;
@@ -28,6 +30,8 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.TaskSlots;
+import org.questdbsf.spark.report.RunId;
+import org.questdbsf.spark.report.SlotLook;
 import org.questdbsf.spark.report.TaskReport;
 import org.slf4j.Logger;
 
@@ -45,6 +49,7 @@ public final class LanePools implements AutoCloseable {
   private static final long EVICT_MILLIS = 1000;
   private static final long PUBLISH_MILLIS = 3000;
   private static final long DRAIN_STEP_MILLIS = 20;
+  private static final long LOOK_MILLIS = 2000;
 
   /** So many pools without lanes wait for their next task. Older ones close if they are quiet. */
   static final int MOST_RESTING = 8;
@@ -123,9 +128,41 @@ public final class LanePools implements AutoCloseable {
     connections.update(settings, budget);
   }
 
-  /** Builds a run's report now; empty if no task with these settings has run here. */
+  /** As {@link #limitConnections}, with an estimate that must not replace a task's budget. */
+  public void limitConnectionsUnlessKnown(LaneSettings settings, ConnectionBudget budget) {
+    connections.estimate(settings, budget);
+  }
+
+  /** Lets a task's outage begin when the driver's wait for the server did. */
+  public void driverWaited(LaneSettings settings, long millis) {
+    of(settings).driverWaited(settings, millis);
+  }
+
+  /**
+   * Looks at a run's {@code sf_dir} without a task, and begins to send what the run may send. If
+   * the rows of large slots take long to count, the report has no survey yet.
+   */
+  public SlotLook look(LaneSettings settings) throws InterruptedException {
+    RunId run = MeteredPool.run(settings);
+    MeteredPool pool = reporter.poolOf(run).orElseGet(() -> of(settings));
+    pool.lookedAtBy(settings);
+    Map<String, Long> created = null;
+    try {
+      created =
+          housekeeper.call(pool.slots()::createdMillis).get(LOOK_MILLIS, TimeUnit.MILLISECONDS);
+      housekeeper
+          .call(Executors.callable(() -> pool.slots().scan()))
+          .get(LOOK_MILLIS, TimeUnit.MILLISECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      LOG.debug("The look at the slots of {} is not complete.", settings, e);
+    }
+    return new SlotLook(reporter.report(run, pool, TaskReport.Output.NONE), created);
+  }
+
+  /** Builds a run's report now; empty if the run has neither had a task here, nor looked. */
   public Optional<TaskReport> report(LaneSettings settings) {
     return Optional.ofNullable(pools.get(settings.identity()))
+        .or(() -> reporter.poolOf(MeteredPool.run(settings)))
         .map(pool -> reporter.report(MeteredPool.run(settings), pool, TaskReport.Output.NONE));
   }
 
@@ -161,11 +198,15 @@ public final class LanePools implements AutoCloseable {
     SegmentBudget budget = budget(config);
     config
         .sfDir()
-        .ifPresent(dir -> housekeeper.runAsync(() -> EmptySlots.removeStale(dir, engine)));
+        .ifPresent(
+            dir ->
+                housekeeper.runAsync(
+                    () -> EmptySlots.removeStale(dir, settings.senderId(), engine)));
     Adopter adopter = options.isSet(SfOption.SF_DIR) ? adopter(settings, lanes) : null;
     LOG.info("At most {} lanes to {}: {}", lanes, options.target(), config);
     var shared =
-        new LaneOpener.Shared(engine, housekeeper, this::closeIdleLane, deadLetters, connections);
+        new LaneOpener.Shared(
+            engine, housekeeper, this::closeIdleLane, deadLetters, connections, adopters::send);
     Consumer<MeteredPool> publish = pool -> reporter.publish(pool.user(), pool);
     var pool = new MeteredPool(shared, settings, config, budget, adopter, publish);
     reporter.add(pool);
@@ -224,7 +265,7 @@ public final class LanePools implements AutoCloseable {
           }
           resting.add(new Resting(key, pool, pool.lanes().unusedNanos()));
         });
-    HaltedSlots.scanSoon(resting.stream().map(one -> one.pool().halted()).toList(), housekeeper);
+    SlotWatch.scanSoon(resting.stream().map(one -> one.pool().slots()).toList(), housekeeper);
     resting.sort(Comparator.comparingLong(Resting::nanos));
     closeUnused(resting);
     List<Adopter> unneeded = adopters.takeUnneeded();
@@ -256,7 +297,9 @@ public final class LanePools implements AutoCloseable {
     }
   }
 
-  /** Waits for the lanes that are not lent. Unsent frames stay in their slots. */
+  /**
+   * Waits for adopted slots, and the lanes that are not lent. Unsent frames stay in their slots.
+   */
   void drainAtExit() {
     long stoppedAt = clock().nanoTime();
     try {
@@ -270,8 +313,7 @@ public final class LanePools implements AutoCloseable {
 
   /** The runs whose rows wait, if an adopter would find all of those; otherwise none. */
   List<LaneSettings> waitingInSlots() {
-    List<MeteredPool> waiting =
-        pools.values().stream().filter(pool -> !pool.lanes().drained()).toList();
+    List<MeteredPool> waiting = pools.values().stream().filter(MeteredPool::isSending).toList();
     return waiting.stream()
             .allMatch(pool -> pool.adopter() != null && pool.options().commitOn().onDisk())
         ? waiting.stream().map(pool -> pool.adopter().newest()).toList()
@@ -288,7 +330,7 @@ public final class LanePools implements AutoCloseable {
     long millis = TimeUnit.NANOSECONDS.toMillis(clock().nanoTime() - stoppedAtNanos);
     return pools.values().stream()
         .filter(pool -> millis < pool.options().number(SfOption.DRAIN_ON_STOP_MILLIS).orElseThrow())
-        .anyMatch(pool -> !pool.lanes().drained());
+        .anyMatch(MeteredPool::isSending);
   }
 
   /**

@@ -5,6 +5,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.questdbsf.admission.Receipts;
 import org.questdbsf.admission.SuspendedTables;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.runtime.Clock;
@@ -18,7 +19,9 @@ import org.questdbsf.spark.report.RunId;
 import org.questdbsf.spark.report.SfErrorEvent;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.SlotSurvey;
 import org.questdbsf.spark.report.Snapshot.LaneReport;
+import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.status.SenderState;
 import org.questdbsf.target.SlotTarget;
 
@@ -36,7 +39,8 @@ final class MeteredPool {
   private final LanePool lanes;
   private final UpdateModeGuard guard;
   private final PoolHistory history = new PoolHistory();
-  private final HaltedSlots halted;
+  private final SlotWatch slots;
+  private final Receipts receipts;
   private final EventQueue<SfEvent> events = new EventQueue<>();
   private final MetricValues assigned = new MetricValues(); // guarded by the reporter
   private volatile RunId user;
@@ -73,11 +77,12 @@ final class MeteredPool {
         };
     SuspendedTables suspended =
         adopter == null ? new SuspendedTables(notices) : adopter.suspended();
-    this.opener = new LaneOpener(shared, settings, config, budget, errors, suspended);
+    this.receipts = adopter == null ? new Receipts() : adopter.receipts();
+    this.opener = new LaneOpener(shared, settings, config, budget, errors, suspended, receipts);
     int maxLanes = TaskSlots.lanes(settings.options());
-    this.halted = new HaltedSlots(shared.engine(), settings.options(), settings.senderId());
-    HaltedSlots.scanSoon(List.of(halted), shared.housekeeper());
-    this.lanes = new LanePool(shared, opener, history, halted, maxLanes, onDisk(), adopter != null);
+    this.slots = new SlotWatch(shared.engine(), settings, adopter, shared.anyAdopterSends());
+    SlotWatch.scanSoon(List.of(slots), shared.housekeeper());
+    this.lanes = new LanePool(shared, opener, history, slots, maxLanes, onDisk(), adopter != null);
     SlotTarget target = LaneOpener.target(config, List.of());
     this.guard = new UpdateModeGuard(settings, target, shared.housekeeper(), shared.engine());
   }
@@ -100,6 +105,22 @@ final class MeteredPool {
     return lane;
   }
 
+  /** Gives the pool to a run that has no task yet, and has the adopter look for its slots. */
+  void lookedAtBy(LaneSettings run) {
+    if (run.run() >= user.number()) {
+      usedBy(run(run));
+    }
+    if (adopter != null) {
+      adopter.usedBy(run);
+      adopter.scanNow();
+    }
+  }
+
+  /** See {@link LaneOpener#driverWaited}. */
+  void driverWaited(LaneSettings run, long millis) {
+    opener.driverWaited(run.run(), millis);
+  }
+
   private void usedBy(RunId run) {
     user = run;
     if (adopter != null) {
@@ -120,8 +141,12 @@ final class MeteredPool {
     return lanes;
   }
 
-  HaltedSlots halted() {
-    return halted;
+  SlotWatch slots() {
+    return slots;
+  }
+
+  List<Receipts.Receipt> receipts() {
+    return receipts.latest();
   }
 
   PoolHistory history() {
@@ -169,6 +194,10 @@ final class MeteredPool {
       adopter.gauge(this, gauges, tables);
     }
     gauges.add(SfMetric.SUSPENDED_TABLES, tables.size());
+    SlotSurvey survey = slots.survey();
+    gauges.add(SfMetric.STRANDED_SLOTS, survey == null ? 0 : survey.stranded().size());
+    health()
+        .forEach(one -> gauges.raise(SfMetric.HEALTH_CODE, Verdict.State.of(one.kind()).code()));
     return gauges.raise(SfMetric.FAILED_SLOTS, history.failedSlots());
   }
 
@@ -186,18 +215,18 @@ final class MeteredPool {
               closing.stream().filter(Lane::failed).filter(lane -> onDisk()).forEach(open::add);
               return open;
             });
-    List<Health> states = new ArrayList<>(List.of(halted.health()));
+    List<Health> states = new ArrayList<>(List.of(slots.health()));
     opener.waitingForDisk().forEach(state -> states.add(Health.of(state, state.cause())));
     for (Lane lane : reporting) {
       SenderState state = lane.sender().state();
       if (!isJustOpened(state)) {
         String cause = settings.forUser(state.cause());
         boolean halts = state.kind() == SenderState.Kind.FAILED && onDisk();
-        states.add(Health.of(state, halts ? HaltedSlots.describe(lane.slot(), cause) : cause));
+        states.add(Health.of(state, halts ? SlotWatch.describe(lane.slot(), cause) : cause));
       }
     }
     if (adopter != null) {
-      adopter.disconnected().stream()
+      adopter.hindered().stream()
           .filter(state -> !isJustOpened(state))
           .forEach(state -> states.add(Health.of(state, state.cause())));
     }
@@ -248,13 +277,19 @@ final class MeteredPool {
    */
   boolean isQuiet(boolean canPublish) {
     return (canPublish || !onDisk() && adopter == null)
-        && halted.health().isOk()
+        && slots.health().isOk()
         && history.failedSlots() == 0
         && (adopter == null || !adopter.seesFrames());
   }
 
-  /** Closes an unused pool, unless its adopter is at work, which only a pool can report. */
+  /** Whether frames are unacknowledged in an adopted slot, or in a lane that is not lent. */
+  boolean isSending() {
+    return !lanes.drained() || adopter != null && !adopter.isAtRest();
+  }
+
+  /** Closes an unused pool, unless rows wait in its {@code sf_dir}: only a pool can report them. */
   boolean closeIfUnused(boolean early) {
-    return lanes.closeIfUnused(adopter != null && adopter.isDraining(), early);
+    boolean reports = adopter != null && adopter.isDraining() || slots.seesRows() && !early;
+    return lanes.closeIfUnused(reports, early);
   }
 }

@@ -7,10 +7,13 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.spark.SparkEnv;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.runtime.EngineContext;
@@ -21,6 +24,7 @@ import org.questdbsf.spark.report.MetricSum;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.RunId;
 import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.SlotSurvey;
 import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.spark.report.TaskReport;
 import org.slf4j.Logger;
@@ -139,8 +143,27 @@ public final class Reporter {
             worst(each(sources, MeteredPool::health)),
             each(sources, MeteredPool::progress),
             each(sources, MeteredPool::adopted).stream().distinct().toList(),
-            own.disk());
+            own.disk(),
+            surveyOf(own, sources),
+            each(sources, MeteredPool::receipts).stream().distinct().toList(), // after the progress
+            engine.clock().nanoTime());
     return new TaskReport(output, snapshot, each(sources, MeteredPool::takeEvents));
+  }
+
+  /** A stream's first micro-batch may open a second pool, whose own survey is yet to come. */
+  private static SlotSurvey surveyOf(MeteredPool own, Set<MeteredPool> all) {
+    Optional<String> sfDir = own.options().text(SfOption.SF_DIR);
+    return Stream.concat(Stream.of(own), all.stream())
+        .filter(pool -> pool.options().text(SfOption.SF_DIR).equals(sfDir))
+        .map(pool -> pool.slots().survey())
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElse(null);
+  }
+
+  /** The newest pool that a run has used, if any. */
+  synchronized Optional<MeteredPool> poolOf(RunId run) {
+    return pools.stream().filter(pool -> pool.user().equals(run)).reduce((older, newer) -> newer);
   }
 
   private synchronized Set<MeteredPool> poolsOf(RunId run) {

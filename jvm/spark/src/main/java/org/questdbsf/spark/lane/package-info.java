@@ -6,9 +6,10 @@
  * (which rows are in which frame); {@link org.questdbsf.spark.lane.LanePools} (all state of an
  * executor), {@code LanePool}, {@link org.questdbsf.spark.lane.Lane}; {@code LaneOpener} with
  * {@code ConnectionBudgets}; {@code UpdateModeGuard}; {@code Adopter} (orphaned slots), {@code
- * Adopters}, {@code EmptySlots} and {@code DiskId}. Reporting: {@code MeteredPool} with {@code
- * PoolHistory} and {@code EventQueue}; {@link org.questdbsf.spark.lane.Reporter} for the driver.
- * Dead letters: {@link org.questdbsf.spark.lane.RowDeadLetters} and {@code FrameDeadLetters}.
+ * Adopters}, {@code SlotWatch} (what else waits in {@code sf_dir}), {@code EmptySlots} and {@code
+ * DiskId}. Reporting: {@code MeteredPool} with {@code PoolHistory} and {@code EventQueue}; {@link
+ * org.questdbsf.spark.lane.Reporter} for the driver. Dead letters: {@link
+ * org.questdbsf.spark.lane.RowDeadLetters} and {@code FrameDeadLetters}.
  *
  * <p>The classes form no cycle: a lower one calls back through an interface of its own.
  *

@@ -27,6 +27,7 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.Retry;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
@@ -39,6 +40,7 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
+import org.questdbsf.spark.report.ReadWait;
 
 /** A table, a view or a query to read, with the columns that it had when it was loaded. */
 public final class ReadTable implements SupportsRead, OwnReads.Reader {
@@ -127,7 +129,8 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
   public static ReadServers serversOf(SenderConfig config) {
     TaskContext task = TaskContext.get();
     String stream = task == null ? driverProperty(STREAM_ID) : task.getLocalProperty(STREAM_ID);
-    return ReadServers.of(config, stream != null, () -> stopIfKilled(task), EngineContext.shared());
+    Retry.Observer waits = stream == null ? null : ReadWait.observer(stream);
+    return ReadServers.of(config, waits, () -> stopIfKilled(task), EngineContext.shared());
   }
 
   /** By default, cancelling a job does not interrupt its threads. */

@@ -13,9 +13,6 @@ public record Health(SenderState.Kind kind, Instant since, String cause, String 
     implements Serializable {
   public static final Health OK = new Health(SenderState.Kind.OK, null, null, null, 0);
 
-  /** What users see of a stream that has had no rows, and so has not tried to connect. */
-  public static final String UNKNOWN = "unknown until the first rows: no server has been asked yet";
-
   /**
    * Converts a lane's state, with its cause as users see it. All healthy states become {@link #OK}.
    */

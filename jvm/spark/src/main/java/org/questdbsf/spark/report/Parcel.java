@@ -8,6 +8,7 @@ import java.io.ObjectOutputStream;
 import java.io.UncheckedIOException;
 import java.util.AbstractMap;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 
@@ -27,6 +28,22 @@ public final class Parcel {
       throw new UncheckedIOException(e); // cannot happen in memory
     }
     return new AbstractMap.SimpleImmutableEntry<>(value.getClass().getName(), buffer.toByteArray());
+  }
+
+  /** Serializes a value as one line, which a task can return whatever Spark's serializer is. */
+  public static String line(Object value) {
+    byte[] bytes = (byte[]) ((Map.Entry<?, ?>) of(value)).getValue();
+    return Base64.getEncoder().encodeToString(bytes) + "\n";
+  }
+
+  /** The values of such lines. */
+  public static <T> List<T> openLines(String lines, Class<T> type) {
+    return open(
+        lines
+            .lines()
+            .map(one -> Map.entry(type.getName(), Base64.getDecoder().decode(one)))
+            .toList(),
+        type);
   }
 
   /** The values of those objects that are parcels of this class. */

@@ -38,7 +38,10 @@ public record SfEvent(
     STARTED,
     /** A server refusal, a failed lane, or a row that fails its task. */
     ERROR,
-    /** An executor's state changed. The message has the format of the {@code health} metric. */
+    /**
+     * The health of a write, or of one of its executors, changed. The message has the format of the
+     * {@code health} metric.
+     */
     HEALTH,
     /** A table was suspended or resumed, as an executor saw it; the message says which. */
     TABLE,
@@ -48,7 +51,7 @@ public record SfEvent(
     ENDED,
     /** A query or batch write failed. The message gives the cause and any undelivered rows. */
     FAILED,
-    /** A query goes on, but its options probably give wrong rows; the message says why. */
+    /** A query goes on, but rows are lost, stranded or probably wrong; the message says why. */
     WARNING
   }
 

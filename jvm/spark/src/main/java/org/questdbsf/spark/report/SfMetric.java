@@ -76,10 +76,20 @@ public enum SfMetric {
       Kind.COUNTER,
       "rows in dead letters",
       "Rows that went to dead_letter_dir, or that the TTL of their table discarded."),
+  ROWS_OFFERED(
+      "rows",
+      Kind.COUNTER,
+      "Rows that tasks got from Spark: those that they wrote, and those that they made dead"
+          + " letters."),
   TOMBSTONES_SKIPPED(
       "rows",
       Kind.COUNTER,
       "Rows that were skipped because their message in json_column was null."),
+  HEALTH_CODE(
+      "code",
+      Kind.GAUGE,
+      "The first word of health as a number, which is higher for a worse state: 0 is ok, 1 is"
+          + " unknown, and all above need attention. Troubleshooting lists them."),
   UNACKED_FRAMES("frames", Kind.GAUGE, "Frames that wait for acknowledgement."),
   UNACKED_BYTES("bytes", Kind.GAUGE, "Bytes of frames that wait for acknowledgement."),
   OLDEST_UNACKED_MILLIS(
@@ -90,9 +100,14 @@ public enum SfMetric {
       "rows",
       Kind.GAUGE,
       "rows waiting on disk at the end",
-      "Rows committed with commit_on=store and not yet acknowledged, as of the last report."),
+      "Rows committed with commit_on=store and not yet acknowledged, as of the last report. Those"
+          + " that earlier runs have left on disk count too."),
   FAILED_SLOTS("slots", Kind.GAUGE, "Slots marked .failed, which need an operator."),
-  STRANDED_SLOTS("slots", Kind.GAUGE, "Slots with rows for a different or unknown server."),
+  STRANDED_SLOTS(
+      "slots",
+      Kind.GAUGE,
+      "Slots in sf_dir whose rows nobody sends, because they are for another server or have another"
+          + " sender_id, as after a new checkpoint."),
   SUSPENDED_TABLES(
       "tables",
       Kind.GAUGE,
@@ -153,7 +168,9 @@ public enum SfMetric {
 
   /** Whether values aggregate by maximum rather than by sum. */
   boolean aggregatesByMax() {
-    return kind == Kind.GAUGE && unit.equals("milliseconds") || this == SUSPENDED_TABLES;
+    return kind == Kind.GAUGE && unit.equals("milliseconds")
+        || this == SUSPENDED_TABLES
+        || this == HEALTH_CODE;
   }
 
   /** Whether all executors of a host count the same slots in {@code sf_dir}. */

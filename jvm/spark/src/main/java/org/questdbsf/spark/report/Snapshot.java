@@ -2,6 +2,8 @@ package org.questdbsf.spark.report;
 
 import java.io.Serializable;
 import java.util.List;
+import java.util.Objects;
+import org.questdbsf.admission.Receipts;
 
 /**
  * What one executor knows of one run. A snapshot replaces all earlier ones, so it may be lost,
@@ -15,6 +17,9 @@ import java.util.List;
  * @param lanes the progress of each lane, recently closed ones included
  * @param adopted orphaned slots that the executor has fully drained, or has found empty
  * @param disk identifies the executor's {@code sf_dir} across hosts; null if it is not known
+ * @param slots what else waits in {@code sf_dir}; null until the executor has looked
+ * @param receipts cover all frames that {@code lanes} and {@code slots} show as acknowledged
+ * @param nanos when it was taken, by the clock of the receipts
  */
 public record Snapshot(
     ExecutorId executor,
@@ -25,7 +30,10 @@ public record Snapshot(
     Health health,
     List<LaneReport> lanes,
     List<LaneReport> adopted,
-    String disk)
+    String disk,
+    SlotSurvey slots,
+    List<Receipts.Receipt> receipts,
+    long nanos)
     implements Serializable {
 
   /** The state of a lane's WebSocket. An idle lane is without one by choice. */
@@ -71,6 +79,7 @@ public record Snapshot(
         && metrics.equals(earlier.metrics)
         && health.equals(earlier.health)
         && lanes.equals(earlier.lanes)
-        && adopted.equals(earlier.adopted);
+        && adopted.equals(earlier.adopted)
+        && Objects.equals(slots, earlier.slots);
   }
 }

@@ -42,6 +42,7 @@ public record TaskReport(Output output, Snapshot snapshot, List<SfEvent> events)
     /** Adds this output to the counters. */
     public void addTo(MetricValues counters) {
       counters.add(SfMetric.ROWS_WRITTEN, rows);
+      counters.add(SfMetric.ROWS_OFFERED, rows + rowsDropped);
       counters.add(SfMetric.BYTES_WRITTEN, bytes);
       counters.add(SfMetric.ROWS_DROPPED, rowsDropped);
       counters.add(SfMetric.TOMBSTONES_SKIPPED, tombstones);

@@ -112,12 +112,7 @@ public final class QuestDbTab {
 
   private List<Shown> shown() {
     return registry.views(true).stream()
-        .map(
-            write ->
-                new Shown(
-                    write,
-                    HealthSummary.of(write),
-                    timelines.getOrDefault(write.id(), new Timeline())))
+        .map(write -> new Shown(write, timelines.getOrDefault(write.id(), new Timeline())))
         .toList();
   }
 }

@@ -26,12 +26,11 @@ final class TabJson {
 
   private static void fill(ObjectNode json, Shown shown) {
     WriteView write = shown.write();
-    HealthSummary condition = shown.condition();
     json.put("id", write.id()).put("kind", write.isStream() ? "stream" : "batch");
     json.put("name", write.name()).put("target", write.target()).put("servers", write.servers());
     json.put("began", write.began().toString()).put("running", write.running());
-    json.put("state", condition.state()).put("since", Objects.toString(condition.since(), null));
-    json.put("cause", condition.cause()).put("advice", condition.advice());
+    json.put("state", shown.state()).put("since", Objects.toString(shown.since(), null));
+    json.put("cause", shown.cause()).put("advice", shown.advice());
     json.set("counters", write.counters());
     fill(json.putArray("history"), shown.timeline().recent());
     fill(json.putArray("history_of_day"), shown.timeline().day());

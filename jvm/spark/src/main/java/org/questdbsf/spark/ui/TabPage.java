@@ -4,20 +4,19 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
+import org.questdbsf.spark.driver.WriteView;
 import org.questdbsf.spark.report.SfEvent;
+import org.questdbsf.spark.report.Verdict;
 
 /** Draws the tab's page, with the worst news first. Its links are relative, for proxies. */
 record TabPage(List<Shown> writes, List<SfEvent> events, Times times) {
   static final String SCRIPT = resource("tab.js");
   private static final Html STYLE = new Html(resource("tab.css"));
 
-  /** A failed write has a card for so long, and then only a row in a table. */
-  private static final Duration FAILURE_SHOWN = Duration.ofHours(1);
-
+  /** The others have only a row in a table. */
   private static final int MOST_FAILURES = 3;
 
   private static String resource(String name) {
@@ -30,11 +29,17 @@ record TabPage(List<Shown> writes, List<SfEvent> events, Times times) {
 
   /** Takes the writes with the newest first. */
   String draw() {
+    List<WriteView> all = writes.stream().map(Shown::write).toList();
+    List<Shown> current =
+        writes.stream().filter(one -> one.write().isCurrent(all, times.now())).toList();
     Stream<Shown> failures =
-        writes.stream().filter(one -> !one.write().isActive() && isNews(one)).limit(MOST_FAILURES);
+        current.stream()
+            .filter(one -> !one.write().isActive())
+            .sorted(Comparator.comparing((Shown one) -> one.write().endedAt()).reversed())
+            .limit(MOST_FAILURES);
     List<Shown> cards =
-        Stream.concat(writes.stream().filter(one -> one.write().isActive()), failures)
-            .sorted(Comparator.comparing((Shown one) -> one.condition().level()).reversed())
+        Stream.concat(current.stream().filter(one -> one.write().isActive()), failures)
+            .sorted(Comparator.comparing((Shown one) -> one.write().verdict().state()).reversed())
             .toList();
     TabTables tables = new TabTables(writes, times);
     return Html.of(
@@ -46,28 +51,30 @@ record TabPage(List<Shown> writes, List<SfEvent> events, Times times) {
             %s%s%s%s</div><script src="script/"></script>
             """,
             STYLE,
-            summary(cards),
+            summary(current),
             times.clock(times.now()),
             times.zone().getId(),
-            Html.join(cards.stream().map(one -> new WriteCard(one, times).draw())),
+            Html.join(cards.stream().map(one -> card(one, cards))),
             tables.ended(writes.stream().filter(one -> !cards.contains(one)).toList()),
             tables.executors(),
             tables.events(events))
         .markup();
   }
 
-  /** A stream stays down until somebody restarts it, so its failure does not get old. */
-  private boolean isNews(Shown ended) {
-    return ended.condition().needsAttention()
-        && (ended.write().isStream()
-            || ended.condition().since().plus(FAILURE_SHOWN).isAfter(times.now()));
+  /** The first card of an outage has its cause, and the others point to that one. */
+  private Html card(Shown one, List<Shown> cards) {
+    Shown first = cards.stream().filter(one::sharesOutageWith).findFirst().orElse(one);
+    return new WriteCard(one, first.equals(one) ? null : first, times).draw();
   }
 
-  private static String summary(List<Shown> cards) {
-    long ill = cards.stream().filter(one -> one.condition().needsAttention()).count();
+  private static String summary(List<Shown> current) {
+    long ill = current.stream().filter(one -> one.write().isIll()).count();
     if (ill > 0) {
       return ill == 1 ? "1 write needs attention." : ill + " writes need attention.";
     }
-    return cards.isEmpty() ? "No write is running." : "All running writes are healthy.";
+    if (current.stream().anyMatch(one -> one.write().verdict().state() == Verdict.State.UNKNOWN)) {
+      return "No fault is known, but not all writes have been checked yet.";
+    }
+    return current.isEmpty() ? "No write is running." : "All running writes are healthy.";
   }
 }

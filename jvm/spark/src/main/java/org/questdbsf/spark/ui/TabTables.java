@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.spark.driver.FailureCause;
 import org.questdbsf.spark.report.Amounts;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
@@ -33,11 +34,9 @@ record TabTables(List<Shown> writes, Times times) {
     if (event.error() != null) {
       return event.error().category();
     }
-    return Stream.of(ErrorCode.values())
+    return FailureCause.codeIn(event.message())
+        .filter(code -> event.kind() != SfEvent.Kind.HEALTH)
         .map(ErrorCode::name)
-        .filter(
-            code -> event.kind() != SfEvent.Kind.HEALTH && event.message().contains(code + ": "))
-        .min(Comparator.comparingInt(event.message()::indexOf))
         .orElse(event.kind().name());
   }
 
@@ -49,18 +48,17 @@ record TabTables(List<Shown> writes, Times times) {
   }
 
   private Html ended(Shown one) {
-    HealthSummary outcome = one.condition();
     return Html.of(
         "<tr data-write=\"%s\"><td title=\"%1$s\">%s</td><td>%s</td><td class=\"%s\"><span"
             + " class=\"sf-badge\" data-state>%s</span> %s</td>%s</tr>",
         one.write().id(),
         one.title(),
         times.clock(one.write().began()),
-        outcome.level().css(),
-        outcome.state(),
-        outcome.cause() != null
-            ? outcome.cause()
-            : outcome.since() == null ? null : "at " + times.clock(outcome.since()),
+        one.css(),
+        one.state(),
+        one.cause() != null
+            ? one.cause()
+            : one.since() == null ? null : "at " + times.clock(one.since()),
         Html.join(
             Stream.of(
                     SfMetric.ROWS_WRITTEN,
@@ -113,10 +111,7 @@ record TabTables(List<Shown> writes, Times times) {
         part.id,
         executor.path("host").asText(),
         part.of.title(),
-        (idle
-                ? HealthSummary.Level.QUIET
-                : part.isOk() ? HealthSummary.Level.GOOD : HealthSummary.Level.BAD)
-            .css(),
+        idle ? "sf-quiet" : part.isOk() ? "sf-good" : "sf-bad",
         health,
         part.isOrphaned() ? "removed" : idle ? "idle" : health.split(" ", 2)[0],
         Amounts.count(executor.path(SfMetric.ROWS_WRITTEN.key()).asLong()),

@@ -27,7 +27,7 @@ final class Timeline {
           write.get(SfMetric.ROWS_WRITTEN),
           write.get(SfMetric.UNDELIVERED_ROWS),
           write.get(SfMetric.OLDEST_UNACKED_MILLIS),
-          !HealthSummary.of(write).needsAttention());
+          !write.isIll());
     }
 
     private Sample then(Sample next) {

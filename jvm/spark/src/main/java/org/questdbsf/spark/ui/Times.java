@@ -17,7 +17,8 @@ record Times(Instant now, ZoneId zone) {
   private static final DateTimeFormatter DATED =
       DateTimeFormatter.ofPattern("yyyy/MM/dd HH:mm:ss", Locale.ROOT);
 
-  private static final Pattern INSTANT = Pattern.compile("since (\\d{4}-[\\d-]{5}T[\\d:.]+Z)");
+  private static final Pattern INSTANT =
+      Pattern.compile("(since|up at|began at) (\\d{4}-[\\d-]{5}T[\\d:.]+Z)");
 
   /** Leaves out today's date. */
   String clock(Instant at) {
@@ -25,14 +26,14 @@ record Times(Instant now, ZoneId zone) {
     return (today ? CLOCK : DATED).format(at.atZone(zone));
   }
 
-  /** Rewrites the times at which a message says that something began. */
+  /** Rewrites the times at which a message says that something began, or will end. */
   String localized(String message) {
     return INSTANT.matcher(message).replaceAll(found -> localized(found));
   }
 
   private String localized(MatchResult found) {
     try {
-      return "since " + clock(Instant.parse(found.group(1)));
+      return found.group(1) + " " + clock(Instant.parse(found.group(2)));
     } catch (DateTimeParseException e) {
       return found.group(); // a server's text
     }

@@ -7,10 +7,13 @@ import org.questdbsf.spark.report.Amounts;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.ui.Timeline.Sample;
 
-/** Draws one write: what is wrong and what to do, its figures, and its charts. */
-record WriteCard(Shown shown, Times times) {
+/**
+ * Draws one write: what is wrong and what to do, its figures, and its charts.
+ *
+ * @param sameOutage the write whose card has the cause of this one's outage, or null
+ */
+record WriteCard(Shown shown, Shown sameOutage, Times times) {
   Html draw() {
-    HealthSummary condition = shown.condition();
     WriteView write = shown.write();
     return Html.of(
         """
@@ -20,32 +23,39 @@ record WriteCard(Shown shown, Times times) {
         <div class="sf-about">It writes to <b>%s</b>%s with commit_on=%s, and began at %s.</div>
         %s<div class="sf-tiles">%s</div>%s</section>
         """,
-        condition.level().css(),
+        shown.css(),
         write.id(),
-        condition.state(),
+        shown.state(),
         shown.title(),
-        condition.headline(),
-        condition.since() == null
+        shown.headline(),
+        shown.since() == null
             ? Html.NONE
             : Html.of(
                 "<span class=\"sf-since\">since %s (%s ago)</span>",
-                times.clock(condition.since()), times.since(condition.since())),
+                times.clock(shown.since()), times.since(shown.since())),
         write.target(),
         write.servers() == null ? Html.NONE : Html.of(" on <b>%s</b>", write.servers()),
         write.counters().path("commit_on").asText(),
         times.clock(write.began()),
-        condition.cause() == null
-            ? Html.NONE
-            : Html.of(
-                "<dl class=\"sf-why\"><dt>Cause</dt><dd data-cause>%s</dd><dt>What to"
-                    + " do</dt><dd>%s</dd></dl>",
-                times.localized(condition.cause()), condition.advice()),
+        why(),
         tiles(),
         charts());
   }
 
+  private Html why() {
+    if (shown.cause() == null) {
+      return Html.NONE;
+    }
+    return Html.of(
+        "<dl class=\"sf-why\"><dt>Cause</dt>%s<dt>What to do</dt><dd data-advice>%s</dd></dl>",
+        sameOutage == null
+            ? Html.of("<dd data-cause>%s</dd>", times.localized(shown.cause()))
+            : Html.of("<dd>It is the same outage as that of <b>%s</b>.</dd>", sameOutage.title()),
+        times.localized(shown.advice()));
+  }
+
   private Html tiles() {
-    boolean ill = shown.condition().needsAttention();
+    boolean ill = shown.write().isIll();
     long oldest = shown.get(SfMetric.OLDEST_UNACKED_MILLIS);
     String attempts = Amounts.count(shown.get(SfMetric.RECONNECT_ATTEMPTS));
     return Html.join(
@@ -70,7 +80,7 @@ record WriteCard(Shown shown, Times times) {
                 false),
             ifAny(SfMetric.INVISIBLE_ROWS, "rows acknowledged, not yet visible"),
             ifAny(SfMetric.FAILED_SLOTS, "failed slots"),
-            ifAny(SfMetric.STRANDED_SLOTS, "slots for another server"),
+            ifAny(SfMetric.STRANDED_SLOTS, "stranded slots"),
             ifAny(SfMetric.FRAMES_MISSING, "frames missing from slots")));
   }
 
@@ -78,7 +88,12 @@ record WriteCard(Shown shown, Times times) {
   private Html waiting(boolean ill) {
     WriteView write = shown.write();
     boolean hasRows = !write.isStream() || shown.get(SfMetric.OLDEST_UNACKED_MILLIS) > 0;
-    boolean held = ill && write.running() && !write.stores() && hasRows;
+    boolean held =
+        ill
+            && write.verdict().state().isOfConnection()
+            && write.running()
+            && !write.stores()
+            && hasRows;
     return held
         ? Html.of(
             "<div class=\"sf-tile sf-alarm\"><b>%s</b>waits uncommitted</div>",

@@ -46,14 +46,16 @@ final class SfBatchWrite implements BatchWrite {
   /** Called once, after the jobs that the rows depend on and before the first task. */
   @Override
   public DataWriterFactory createBatchWriterFactory(PhysicalWriteInfo info) {
-    job = BatchJob.begin(session.sparkContext(), registry, run, staged);
+    job = BatchJob.begin(session, registry, run, staged);
     QuestDbTab.show(session.sparkContext(), registry);
     job.awaitServer(session);
     if (staged != null) {
       job.stage();
     }
     ConnectionBudget budget = run.budget(info.numPartitions());
-    return new SfWriterFactory(run.settings(), schema, budget, results, run.digests(budget));
+    long waited = run.gate() == null ? 0 : run.gate().waitedInVainMillis();
+    return new SfWriterFactory(
+        run.settings(), schema, budget, results, run.digests(budget), waited);
   }
 
   /**
@@ -75,6 +77,7 @@ final class SfBatchWrite implements BatchWrite {
       if (staged != null) {
         job.commitStaged(SfCommitMessage.sent(run.settings(), messages));
       }
+      messages.forEach(message -> run.wrote(message.tables().keySet()));
       job.committed(reports);
     }
   }

@@ -27,7 +27,7 @@ import org.slf4j.Logger;
 /**
  * What a task that has committed tells the driver, through {@link TaskResults}.
  *
- * @param tables those that it has written to, for the lookup before the next micro-batch
+ * @param tables those that it has written to, and whether their rows were old
  * @param fields null without {@code json_column}
  */
 record SfCommitMessage(

@@ -379,7 +379,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     committed = true;
     updateSparkMetrics();
     TaskReport report = lanes.report(output());
-    Map<String, Boolean> tables = rows == null || !settings.streaming() ? Map.of() : rows.tables();
+    Map<String, Boolean> tables = rows == null || rowNumbers != null ? Map.of() : rows.tables();
     lanes.release(true);
     return SfCommitMessage.of(report, taskId, tables, messages == null ? null : messages.seen());
   }

@@ -24,9 +24,11 @@ record SfStreamingWrite(SparkContext context, WriteRun run, StructType schema, T
   public StreamingDataWriterFactory createStreamingWriterFactory(PhysicalWriteInfo info) {
     return SinkException.raisedInQuery(
         () -> {
+          run.batchBegins(context);
           run.gate().enter();
           ConnectionBudget budget = run.budget(info.numPartitions());
-          return new SfWriterFactory(run.settings(), schema, budget, results, run.digests(budget));
+          return new SfWriterFactory(
+              run.settings(), schema, budget, results, run.digests(budget), 0);
         });
   }
 
@@ -50,7 +52,8 @@ record SfStreamingWrite(SparkContext context, WriteRun run, StructType schema, T
     run.gate().leave();
     run.lookup().wrote(messages.stream().map(SfCommitMessage::tables).toList());
     List<TaskReport> reports = SfCommitMessage.reports(messages);
-    run.ledger().commit(reports);
+    messages.forEach(message -> run.wrote(message.tables().keySet()));
+    run.commit(reports);
     QueryRegistry.shared().showInSqlTab(context, run);
     return reports;
   }

@@ -2,43 +2,50 @@ package org.questdbsf.spark.write;
 
 import java.util.Map;
 import java.util.Optional;
-import org.apache.spark.SparkContext;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.read.streaming.ReportsSinkMetrics;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriteBuilder;
+import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.SparkRules;
+import org.questdbsf.spark.driver.StartCheck;
 import org.questdbsf.spark.driver.WriteRun;
+import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.WritePlan;
-import org.questdbsf.spark.lane.HaltedSlots;
+import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
+import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.read.OwnReads;
-import org.questdbsf.spark.report.Health;
+import org.questdbsf.spark.ui.QuestDbTab;
+import org.slf4j.Logger;
 
 /**
  * The target of writes: options and a schema. The constructor checks both, so {@code start()}
  * reports their errors. Checks that need a server or the output mode run when a {@link WriteRun}
- * begins. Immutable: Spark may use a table for several writes.
+ * begins. Spark may use a table for several writes.
  */
 public final class SfTable implements ReportsSinkMetrics {
+  private static final Logger LOG = EscapingLogger.of(SfTable.class);
+
   private final SfOptions options;
-  private HaltedSlots halted; // created on first use
+  private final StructType schema;
+  private volatile WriteRun.Stream unplanned; // one whose settings fail without a server
   private TableDescription seen; // null until it was found
   private final SparkSession session;
 
   public SfTable(SparkSession session, StructType schema, SfOptions options) {
-
     this.session = session;
+    this.schema = schema;
     SparkRules.checkJar(session);
     this.options = options;
     FlatSchema flat = new FlatSchema(options, schema);
@@ -84,24 +91,58 @@ public final class SfTable implements ReportsSinkMetrics {
 
   /**
    * The metrics of the newest stream to this table, in {@code StreamingQueryProgress.sink.metrics}.
-   * In local mode they are current; otherwise they come from the latest reports.
+   * In local mode they are current; otherwise they come from the latest reports. Spark asks for
+   * them after each trigger, so this is also where a stream without input gets its run.
    */
   @Override
   public Map<String, String> metrics() {
-    return QueryRegistry.shared().metrics(this, options, this::idleHealth);
+    String queryId = Streams.current(session);
+    return Optional.ofNullable(queryId)
+        .flatMap(this::runOf)
+        .map(WriteRun::metricsOfTrigger)
+        .orElseGet(() -> QueryRegistry.shared().metrics(this, options));
+  }
+
+  /** Identifies the current run of a stream to this table. */
+  WriteRun.Stream stream(String queryId) {
+    StreamingQuery query = session.streams().get(queryId);
+    return new WriteRun.Stream(this, query == null ? null : query.runId());
   }
 
   /**
-   * Spark starts no task for a restarted stream until it has new rows, so no executor reports. In
-   * local mode the driver can look at the slots itself.
+   * The run of the stream whose thread calls. The first call registers it, has it look at {@code
+   * sf_dir}, and opens its ledger. That fails no stream: if the options are wrong, there is no run,
+   * and the checks of the first micro-batch say why.
    */
-  private synchronized Health idleHealth() {
-    SparkContext context = session().sparkContext();
-    if (halted == null && context.isLocal()) {
-      String senderId = options.senderId(context.getLocalProperty("sql.streaming.queryId"));
-      halted = new HaltedSlots(EngineContext.shared(), options, senderId);
+  Optional<WriteRun> runOf(String queryId) {
+    QueryRegistry registry = QueryRegistry.shared();
+    WriteRun.Stream stream = stream(queryId);
+    Optional<WriteRun> known = registry.find(queryId, stream);
+    if (known.isPresent() || stream.equals(unplanned)) {
+      return known;
     }
-    return halted == null ? Health.OK : halted.scan();
+    try {
+      LaneSettings settings =
+          new StartCheck(options, schema, true, queryId).withoutServer(registry.nextRunNumber());
+      registry.watch(session, newRun(settings, stream));
+      QuestDbTab.show(session.sparkContext(), registry);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // Spark is stopping the stream
+    } catch (RuntimeException e) {
+      LOG.debug("Query {} has no run until its first micro-batch.", queryId, e);
+      unplanned = stream;
+    }
+    return registry.find(queryId, stream);
+  }
+
+  /** Creates a run, and the ways by which its reports reach it. */
+  WriteRun newRun(LaneSettings settings, WriteRun.Stream stream) {
+    QueryRegistry registry = QueryRegistry.shared();
+    if (session.sparkContext().isLocal()) {
+      LanePools.shared().reporter().connect(registry::receive);
+    }
+    registry.listenToExecutors(session.sparkContext());
+    return registry.newRun(settings, stream, new ExecutorLanes(session));
   }
 
   /** Shown as the sink's description in the query's progress. */

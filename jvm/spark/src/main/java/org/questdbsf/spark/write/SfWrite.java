@@ -6,7 +6,6 @@ import org.apache.spark.sql.connector.metric.CustomMetric;
 import org.apache.spark.sql.connector.write.BatchWrite;
 import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
-import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.SfException;
 import org.questdbsf.runtime.LogContext;
@@ -97,7 +96,7 @@ public final class SfWrite implements Write {
     } else if (loadedAt != null) {
       check.asOf(loadedAt);
     }
-    WriteRun run = start(check, null);
+    WriteRun run = table.newRun(checked(check, registry.nextRunNumber(), false, true), null);
     check.connectFailure().ifPresent(run.ledger()::unreachableAtStart);
     return run;
   }
@@ -107,46 +106,65 @@ public final class SfWrite implements Write {
     if (replaced != null) {
       throw SparkRules.complete(table.options());
     }
-    StreamingQuery query = table.session().streams().get(queryId);
-    var stream = new WriteRun.Stream(table, query == null ? null : query.runId());
-    return registry.find(queryId, stream).orElseGet(() -> startStream(stream));
+    WriteRun known = table.runOf(queryId).orElse(null);
+    return known != null && known.hasBegun() ? known : startStream(known);
   }
 
-  private WriteRun startStream(WriteRun.Stream stream) {
+  /** Takes the run that the stream has had without a server, or null. */
+  private WriteRun startStream(WriteRun known) {
     StartCheck check = new StartCheck(table.options(), schema, true, queryId);
-    WriteRun run = start(check, stream);
+    long number = known == null ? registry.nextRunNumber() : known.settings().run();
+    LaneSettings settings = checked(check, number, true, known == null);
+    WriteRun run = known == null ? table.newRun(settings, table.stream(queryId)) : known;
+    run.complete(settings);
+    try {
+      if (known == null) {
+        registry.watch(table.session(), run);
+      }
+    } catch (InterruptedException e) {
+      throw interrupted(e);
+    }
     registry.begin(run);
     check.keysWarning(plan.stream()).ifPresent(warning -> registry.warn(run, warning));
     check.connectFailure().ifPresent(run.ledger()::unreachableAtStart);
-    registry.listenForEnd(table.session(), run);
+    run.openGate(table.session()).watch();
     QuestDbTab.show(table.session().sparkContext(), registry);
     return run;
   }
 
-  private WriteRun start(StartCheck check, WriteRun.Stream stream) {
+  /**
+   * Runs the checks at the start.
+   *
+   * @param unregistered whether the UI has no run on which to show a refusal
+   */
+  private LaneSettings checked(
+      StartCheck check, long number, boolean isStream, boolean unregistered) {
     SparkContext context = table.session().sparkContext();
-    LanePools pools = LanePools.shared(); // they stay empty unless tasks run in this JVM
     String name = table.options().text(SfOption.TABLE).orElse(null);
     try (var scope = LogContext.ofQuery(queryId, name).open()) {
-      LaneSettings checked = check.run(registry.nextRunNumber(), plan.stream());
+      LaneSettings checked = check.run(number, plan.stream());
       if (context.isLocal()) {
-        pools.prepareDisk(table.options());
-        pools.reporter().connect(registry::receive);
+        LanePools.shared().prepareDisk(table.options());
       }
-      registry.listenToExecutors(context);
-      return registry.newRun(isStaged() ? stage(checked) : checked, stream, pools::report);
+      return isStaged() ? stage(checked) : checked;
     } catch (InterruptedException e) {
-      throw new UncheckedIOException(SinkException.interrupted(e, "interrupted during startup"));
+      throw interrupted(e);
     } catch (SfException refusal) {
       SfException e = staged == null ? refusal : staged.forUser(refusal);
-      registry.refused(
-          queryId,
-          stream != null,
-          staged == null ? table.options() : table.options().with(SfOption.TABLE, staged.table()),
-          e);
-      QuestDbTab.show(context, registry);
+      if (unregistered) {
+        registry.refused(
+            queryId,
+            isStream,
+            staged == null ? table.options() : table.options().with(SfOption.TABLE, staged.table()),
+            e);
+        QuestDbTab.show(context, registry);
+      }
       throw e;
     }
+  }
+
+  private static UncheckedIOException interrupted(InterruptedException e) {
+    return new UncheckedIOException(SinkException.interrupted(e, "interrupted during startup"));
   }
 
   private boolean isStaged() {

@@ -35,6 +35,7 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
   private final ConnectionBudget budget;
   private final TaskResults results;
   private final TableDigests digests; // null if the driver has not looked the tables up
+  private final long waitedMillis; // for a server, on the driver and in vain
   private final Map<Endpoint, Set<String>> worked;
 
   SfWriterFactory(
@@ -42,7 +43,9 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
       StructType schema,
       ConnectionBudget budget,
       TaskResults results,
-      TableDigests digests) {
+      TableDigests digests,
+      long waitedMillis) {
+    this.waitedMillis = waitedMillis;
     this.digests = digests;
     this.results = results;
     this.settings = settings;
@@ -65,6 +68,9 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
     server().learn(worked);
     LanePools pools = LanePools.shared();
     pools.limitConnections(settings, budget);
+    if (waitedMillis > 0) {
+      pools.driverWaited(settings, waitedMillis);
+    }
     SfDataWriter writer = new SfDataWriter(pools, settings, schema, partitionId, taskId, epochId);
     writer.relyOn(digests);
     Optional<Long> linger = settings.options().number(SfOption.LINGER_MILLIS);

@@ -6,7 +6,8 @@
  * and {@code SfWriteBuilder} builds an {@code SfWrite}, which becomes an {@code SfBatchWrite} or an
  * {@code SfStreamingWrite}. On an executor, {@code SfWriterFactory} gives each task an {@code
  * SfDataWriter}, inside a {@code LingeringWriter} if rows are published by age. {@code TaskResults}
- * takes each {@code SfCommitMessage} back to the driver. No {@code abort} throws.
+ * takes each {@code SfCommitMessage} back to the driver. {@code ExecutorLanes} lets the driver
+ * reach the lanes between batches. No {@code abort} throws.
  */
 @org.questdbsf.Internal
 package org.questdbsf.spark.write;

@@ -48,7 +48,7 @@ class DriverLedgerTest {
         .to(ledger);
     assertEquals(9, ledger.value(SENT));
     assertEquals(0, ledger.value(UNACKED));
-    assertEquals("ok", ledger.health());
+    assertEquals("ok", ledger.verdict().health());
     assertEquals(5, ledger.value(SfMetric.ROWS_WRITTEN), "a late task's output still counts");
   }
 
@@ -101,7 +101,7 @@ class DriverLedgerTest {
   @Test
   void aTaskCostsTheDriverTheSameAmongMoreExecutors() {
     AtomicInteger shown = new AtomicInteger();
-    ledger.onHealth(health -> shown.incrementAndGet());
+    ledger.onVerdict(verdict -> shown.incrementAndGet());
     long few = bytesForEachTask(100);
     long many = bytesForEachTask(2000);
     assertTrue(many < 3 * few, many + " bytes against " + few);
@@ -154,14 +154,14 @@ class DriverLedgerTest {
   /** Programs read this text. */
   @Test
   void healthIsThatOfTheWorstExecutor() {
-    assertEquals("ok", ledger.health());
+    assertEquals("ok", ledger.verdict().health());
     new Reports("1").health(Kind.UNANSWERED).to(ledger);
     new Reports("2").health(Kind.FAILED).to(ledger);
     new Reports("3").health(Kind.RECONNECTING).to(ledger);
     new Reports("4").to(ledger);
     assertEquals(
         "failed since 1970-01-01T00:00:00Z, host db:9000, 3 attempts: why (executor 2)",
-        ledger.health());
+        ledger.verdict().health());
   }
 
   @Test
@@ -169,9 +169,9 @@ class DriverLedgerTest {
     BlockingQueue<SfEvent> events = driver.events();
     ledger.unreachableAtStart("down");
     String atStart = "reconnecting since " + driver.clock.now() + ": down";
-    assertEquals(atStart, ledger.health());
+    assertEquals(atStart, ledger.verdict().health());
     new Reports("1").at(1, 1).to(ledger);
-    assertEquals(atStart + " (executor 1)", ledger.health());
+    assertEquals(atStart + " (executor 1)", ledger.verdict().health());
     new Reports("1").at(1, 2).health(Kind.RECONNECTING).to(ledger);
     new Reports("1").at(1, 3).with(SENT, 1).to(ledger);
     assertEquals(List.of(atStart, "ok"), List.of(events.take().message(), events.take().message()));
@@ -196,9 +196,9 @@ class DriverLedgerTest {
     new Reports("1").at(1, 1).with(SENT, 4).with(UNACKED, 1).health(Kind.RECONNECTING).to(ledger);
     new Reports("1").at(1, 2).with(SENT, 4).health(Kind.FAILED).to(ledger);
     new Reports("1").at(1, 3).with(SENT, 4).to(ledger);
-    assertEquals("failed", ledger.health().split(" ")[0]);
+    assertEquals("failed", ledger.verdict().health().split(" ")[0]);
     new Reports("1").at(1, 4).with(SENT, 5).to(ledger);
-    assertEquals("ok", ledger.health());
+    assertEquals("ok", ledger.verdict().health());
   }
 
   @Test
@@ -208,7 +208,7 @@ class DriverLedgerTest {
     assertEquals(7000, ledger.value(SfMetric.OLDEST_UNACKED_MILLIS));
     ledger.serverAnswered();
     assertEquals(0, ledger.value(SfMetric.OLDEST_UNACKED_MILLIS));
-    assertEquals("ok", ledger.health());
+    assertEquals("ok", ledger.verdict().health());
   }
 
   @Test
@@ -221,17 +221,18 @@ class DriverLedgerTest {
     driver.clock.pass(TimeUnit.SECONDS.toNanos(60));
     new Reports("elsewhere", "2").adopted(new LaneReport("/sf/a", 6, 9, 9)).to(ledger);
     assertEquals(65_000, driver.registry.value(oldest));
-    assertEquals(ledger.health(), events.take().message());
-    assertTrue(ledger.health().matches("orphaned since .* 7 rows .* h:/sf/a.*slots drain.*"));
+    assertEquals(ledger.verdict().health(), events.take().message());
+    assertTrue(
+        ledger.verdict().health().matches("orphaned since .* 7 rows .* h:/sf/a.*slots drain.*"));
 
     // A task that it finished may be committed later.
     new Reports("1").wrote(3, new TaskReport.Part("/sf/b", 5, 9, 3)).to(ledger);
     assertTrue(events.take().message().contains(" 10 rows "));
     new Reports("3").adopted(new LaneReport("/sf/a", 6, 9, 9)).to(ledger);
-    assertTrue(ledger.health().matches("orphaned since .* 3 rows .* h:/sf/b.*"));
+    assertTrue(ledger.verdict().health().matches("orphaned since .* 3 rows .* h:/sf/b.*"));
     assertEquals(0, ledger.value(oldest));
     new Reports("3").lane(new LaneReport("/sf/b", 6, -1, -1)).to(ledger);
-    assertEquals(List.of("ok", "ok"), List.of(ledger.health(), events.take().message()));
+    assertEquals(List.of("ok", "ok"), List.of(ledger.verdict().health(), events.take().message()));
     assertEquals(0, ledger.undeliveredRows());
   }
 
@@ -245,7 +246,7 @@ class DriverLedgerTest {
     assertEquals(7, ledger.undeliveredRows());
     new Reports("pod3", "3").disk("x").adopted(drained).to(ledger);
     assertEquals(0, ledger.undeliveredRows());
-    assertEquals("ok", ledger.health());
+    assertEquals("ok", ledger.verdict().health());
   }
 
   @Test
@@ -253,11 +254,11 @@ class DriverLedgerTest {
     new Reports("1").at(1, 1).with(SENT, 4).with(UNACKED, 5).health(Kind.UNANSWERED).to(ledger);
     new Reports("2").with(UNACKED, 1).to(ledger);
     ledger.executorRemoved("1");
-    assertEquals("ok", ledger.health());
+    assertEquals("ok", ledger.verdict().health());
     assertEquals(List.of(4L, 1L), List.of(ledger.value(SENT), ledger.value(UNACKED)));
     // A task that it finished may be committed later.
     new Reports("1").at(1, 2).with(SENT, 8).with(UNACKED, 5).health(Kind.UNANSWERED).to(ledger);
-    assertEquals("ok", ledger.health());
+    assertEquals("ok", ledger.verdict().health());
     assertEquals(List.of(8L, 1L), List.of(ledger.value(SENT), ledger.value(UNACKED)));
   }
 }

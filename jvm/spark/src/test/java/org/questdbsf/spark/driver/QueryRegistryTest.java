@@ -70,7 +70,7 @@ class QueryRegistryTest {
     ledger.driverWaits(
         new Health(SenderState.Kind.RECONNECTING, driver.clock.now(), "why", "db", 1));
     assertEquals(0, ledger.value(SfMetric.OLDEST_UNACKED_MILLIS));
-    assertEquals("reconnecting since " + lost, ledger.health().split(",")[0]);
+    assertEquals("reconnecting since " + lost, ledger.verdict().health().split(",")[0]);
   }
 
   @Test

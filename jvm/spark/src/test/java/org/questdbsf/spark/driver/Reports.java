@@ -8,6 +8,7 @@ import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.RunId;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.SlotSurvey;
 import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.spark.report.Snapshot.LaneReport;
 import org.questdbsf.spark.report.TaskReport;
@@ -25,6 +26,7 @@ final class Reports {
   private TaskReport.Output output = TaskReport.Output.NONE;
   private List<LaneReport> lanes = List.of();
   private List<LaneReport> adopted = List.of();
+  private SlotSurvey slots;
 
   Reports(String executor) {
     this("h", executor);
@@ -75,9 +77,21 @@ final class Reports {
     return this;
   }
 
+  Reports found(SlotSurvey survey) {
+    slots = survey;
+    return this;
+  }
+
+  Reports dropped(long written, long dropped) {
+    output = new TaskReport.Output(List.of(), written, 0, dropped);
+    return this;
+  }
+
   TaskReport build(SfEvent... events) {
     var snapshot =
-        new Snapshot(executor, run, series, number, metrics, health, lanes, adopted, disk);
+        new Snapshot(
+            executor, run, series, number, metrics, health, lanes, adopted, disk, slots, List.of(),
+            0);
     return new TaskReport(output, snapshot, List.of(events));
   }
 

@@ -19,6 +19,7 @@ public final class TestDriver implements AfterEachCallback {
   /** Begins a run that has no lanes in this JVM. */
   public WriteRun begin(LaneSettings settings) {
     WriteRun run = registry.newRun(settings, null, any -> Optional.empty());
+    registry.register(run);
     registry.begin(run);
     return run;
   }

@@ -7,51 +7,102 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.Instant;
 import java.time.ZoneId;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.questdbsf.spark.driver.WriteView;
-import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.Json;
+import org.questdbsf.spark.report.SfEvent;
+import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.spark.ui.Timeline.Sample;
-import org.questdbsf.status.SenderState;
 
-/** What the tab makes of each health, and of a long life. */
+/** What the tab makes of each verdict, and of a long life. */
 class TabPageTest {
   private static final Instant NOON = Instant.parse("2026-01-05T17:00:00.123Z");
   private static final Times TIMES =
       new Times(NOON.plusSeconds(125), ZoneId.of("America/New_York"));
 
-  private static WriteView write(String health) {
-    ObjectNode counters = Json.object().put("health", health).put("commit_on", "store");
+  private static WriteView write(String id, Verdict verdict, SfEvent end) {
+    ObjectNode counters = Json.object().put("commit_on", "store");
     return new WriteView(
-        "id", true, "%s<b>", "table 't'", "db:9000", NOON, true, null, false, counters);
+        id,
+        true,
+        "%s<b>" + id,
+        "table 't'",
+        "db:9000",
+        NOON,
+        end == null,
+        end,
+        false,
+        counters,
+        verdict);
   }
 
-  private static String page(WriteView write, Timeline timeline) {
-    return new TabPage(
-            List.of(new Shown(write, HealthSummary.of(write), timeline)), List.of(), TIMES)
-        .draw();
+  private static WriteView failed(String id, int seconds) {
+    Instant at = NOON.plusSeconds(seconds);
+    var end = new SfEvent(SfEvent.Kind.FAILED, at, id, null, null, "why", null, null);
+    return write(id, Verdict.of(Verdict.State.FAILED, at, "cause of " + id, "Mend it."), end);
+  }
+
+  private static String page(Timeline timeline, WriteView... writes) {
+    List<Shown> shown = Stream.of(writes).map(write -> new Shown(write, timeline)).toList();
+    return new TabPage(shown, List.of(), TIMES).draw();
   }
 
   @ParameterizedTest
-  @EnumSource(names = "OK", mode = EnumSource.Mode.EXCLUDE)
-  void eachHealthHasItsTimeCauseAndAdvice(SenderState.Kind kind) {
-    for (String host : Arrays.asList("[::1]:9000", "db:9000", null)) {
-      for (int attempts : List.of(0, 1, 7)) {
-        WriteView write = write(new Health(kind, NOON, "a: b, <c>", host, attempts).text());
-        HealthSummary condition = HealthSummary.of(write);
-        assertEquals(List.of(NOON, "a: b, <c>"), List.of(condition.since(), condition.cause()));
-        assertTrue(condition.needsAttention() && condition.advice().endsWith("."));
-        String page = page(write, new Timeline());
-        assertTrue(page.contains("since 12:00:00 (2 min 5 s ago)"), page);
-        assertTrue(page.contains("%s&lt;b&gt;"), page);
-        assertFalse(page.contains("<c>"), page);
-      }
+  @EnumSource(
+      names = {"OK", "UNKNOWN"},
+      mode = EnumSource.Mode.EXCLUDE)
+  void eachVerdictShowsItsTimeCauseAndAdvice(Verdict.State state) {
+    String advice = "It gives up at " + NOON.plusSeconds(300) + " (why).";
+    String page =
+        page(new Timeline(), write("id", Verdict.of(state, NOON, "a: b, <c>", advice), null));
+    for (String part :
+        List.of(
+            "1 write needs attention",
+            "data-state>" + state.word() + "<",
+            "since 12:00:00 (2 min 5 s ago)",
+            "a: b, &lt;c&gt;",
+            "It gives up at 12:05:00 (why).",
+            "%s&lt;b&gt;")) {
+      assertTrue(page.contains(part), part + " in " + page);
     }
+    assertFalse(page.contains("<c>") || page.contains("class=\"sf-card sf-good"), page);
+  }
+
+  @Test
+  void anOutageHasItsCauseOnce() {
+    Verdict down = Verdict.of(Verdict.State.RECONNECTING, NOON, "refused", "Start it.");
+    String page = page(new Timeline(), write("a", down, null), write("b", down, null));
+    assertEquals(List.of(1, 2), List.of(count(page, "refused"), count(page, "Start it.")));
+  }
+
+  @Test
+  void theNewestFailuresHaveCardsAndAllAreCounted() {
+    String page =
+        page(
+            new Timeline(),
+            failed("a", 1),
+            failed("b", 4),
+            failed("c", 2),
+            failed("d", 3),
+            failed("e", 5));
+    assertTrue(page.contains("5 writes need attention"), page);
+    assertEquals(
+        List.of("e", "b", "d"),
+        Pattern.compile("data-cause>cause of (\\w)")
+            .matcher(page)
+            .results()
+            .map(one -> one.group(1))
+            .toList());
+  }
+
+  private static int count(String page, String part) {
+    return page.split(Pattern.quote(part), -1).length - 1;
   }
 
   @Test
@@ -66,6 +117,6 @@ class TabPageTest {
     assertEquals(
         List.of(99L),
         timeline.day().stream().filter(one -> !one.healthy()).map(Sample::waiting).toList());
-    assertEquals(3, page(write("ok"), timeline).split("<rect", -1).length - 1, "in each chart");
+    assertEquals(3, count(page(timeline, write("id", Verdict.OK, null)), "<rect"), "in each chart");
   }
 }

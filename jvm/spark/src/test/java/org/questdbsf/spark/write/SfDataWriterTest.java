@@ -185,7 +185,10 @@ class SfDataWriterTest {
             old.health(),
             List.of(lane),
             List.of(),
-            old.disk());
+            old.disk(),
+            old.slots(),
+            List.of(),
+            0);
     return new TaskReport(TaskReport.Output.NONE, now, List.of());
   }
 

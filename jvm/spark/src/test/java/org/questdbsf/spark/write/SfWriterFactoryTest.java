@@ -38,7 +38,8 @@ class SfWriterFactoryTest {
   private static byte[] bytes() throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (ObjectOutputStream out = new ObjectOutputStream(bytes)) {
-      out.writeObject(new SfWriterFactory(Planned.stream("q"), new StructType(), null, null, null));
+      out.writeObject(
+          new SfWriterFactory(Planned.stream("q"), new StructType(), null, null, null, 0));
     }
     return bytes.toByteArray();
   }

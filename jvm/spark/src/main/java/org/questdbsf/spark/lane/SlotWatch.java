@@ -1,0 +1,267 @@
+package org.questdbsf.spark.lane;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.error.SfException;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.orphan.OrphanScanner.Orphan;
+import org.questdbsf.orphan.WaitingRows;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.slot.dir.SlotDirectory;
+import org.questdbsf.slot.dir.SlotInfo;
+import org.questdbsf.slot.dir.SlotLock;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.SenderSettings;
+import org.questdbsf.spark.report.Health;
+import org.questdbsf.spark.report.SlotSurvey;
+import org.questdbsf.status.SenderState;
+import org.questdbsf.target.SlotTarget;
+import org.slf4j.Logger;
+
+/**
+ * Accounts for the rows in a query's {@code sf_dir} that no lane holds. Each slot with such rows is
+ * being sent by the query's adopter or waits for it, has halted with an error, is another adopter's
+ * to send, or is stranded. It reads the disk, so it does not matter which process left a slot, nor
+ * which one drains it. Thread-safe.
+ */
+final class SlotWatch {
+  private static final Logger LOG = EscapingLogger.of(SlotWatch.class);
+  private static final String NO_CAUSE = "no reason is recorded, as on a full disk; see the log";
+
+  /** How often all slots are read while none has rows or an error. */
+  private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private final EngineContext engine;
+  private final Path sfDir; // null without slots
+  private final LaneSettings settings;
+  private final Adopter adopter; // may be null
+  private final Predicate<SlotInfo> anyAdopterSends;
+  private final ReentrantLock scanning = new ReentrantLock();
+  private volatile Health health = Health.OK;
+  private volatile SlotSurvey survey;
+
+  // Guarded by the lock.
+  private Map<String, WaitingRows> counters = Map.of();
+  private SlotTarget target; // made on first use, because it looks up this host's name
+  private long surveyedAt;
+
+  SlotWatch(
+      EngineContext engine,
+      LaneSettings settings,
+      Adopter adopter,
+      Predicate<SlotInfo> anyAdopterSends) {
+    this.engine = engine;
+    this.settings = settings;
+    this.adopter = adopter;
+    this.anyAdopterSends = anyAdopterSends;
+    this.sfDir =
+        settings
+            .options()
+            .text(SfOption.SF_DIR)
+            .map(dir -> Path.of(dir).toAbsolutePath().normalize())
+            .orElse(null);
+    this.survey = sfDir == null ? SlotSurvey.EMPTY : null;
+  }
+
+  /** As of the last scan: the first halted slot and its cause. Never waits. */
+  Health health() {
+    return health;
+  }
+
+  /** As of the last scan; null before the first. Never waits. */
+  SlotSurvey survey() {
+    return survey;
+  }
+
+  /** Whether the last scan has found rows. */
+  boolean seesRows() {
+    SlotSurvey last = survey;
+    return last != null && !last.isEmpty();
+  }
+
+  /** Scans on one worker thread. Skips those that are being scanned, whose disk may be stuck. */
+  static void scanSoon(List<SlotWatch> all, Housekeeper housekeeper) {
+    if (all.stream().anyMatch(SlotWatch::mayScan)) {
+      housekeeper.runAsync(
+          () -> all.stream().filter(SlotWatch::mayScan).forEach(one -> one.scan(false)));
+    }
+  }
+
+  private boolean mayScan() {
+    return sfDir != null && !scanning.isLocked();
+  }
+
+  /** Scans now. May block on the disk. */
+  void scan() {
+    scan(true);
+  }
+
+  private void scan(boolean always) {
+    scanning.lock();
+    try {
+      if (sfDir != null && (always || isDue())) {
+        surveyedAt = engine.clock().nanoTime();
+        survey(SlotDirectory.list(sfDir, engine.disk()));
+      }
+    } catch (IOException | SfException e) {
+      // A slot was emptied meanwhile, or lanes and adopter report the disk.
+      LOG.debug("The last survey of {} stays.", sfDir, e);
+    } finally {
+      scanning.unlock();
+    }
+  }
+
+  private boolean isDue() throws IOException {
+    return survey == null
+        || !survey.isEmpty()
+        || !health.isOk()
+        || (adopter != null && adopter.isDraining())
+        || engine.clock().nanoTime() - surveyedAt >= QUIET_NANOS
+        || SlotDirectory.names(sfDir, engine.disk()).stream()
+            .anyMatch(name -> SlotDirectory.hasError(sfDir.resolve(name), engine.disk()));
+  }
+
+  private void survey(List<SlotInfo> slots) throws IOException {
+    Map<String, WaitingRows> counted = new HashMap<>();
+    Map<String, Long> waiting = new TreeMap<>();
+    List<SlotSurvey.Stranded> stranded = new ArrayList<>();
+    List<String> halted = new ArrayList<>();
+    for (SlotInfo slot : slots) {
+      if (!slot.hasSegments() || slot.quarantined()) {
+        continue;
+      }
+      boolean halts = isInScope(slot) && SlotDirectory.hasError(slot.directory(), engine.disk());
+      if (halts) {
+        String text = SlotDirectory.error(slot.directory(), engine.disk());
+        halted.add(describe(slot.directory().toString(), text.isEmpty() ? NO_CAUSE : text));
+      }
+      boolean sends = adopter != null && adopter.sends(slot);
+      if (sends || !slot.locked() && (halts || !anyAdopterSends.test(slot))) {
+        long rows = count(slot, counted);
+        if (rows > 0 && (sends || halts && orphan(slot).mismatch() == null)) {
+          waiting.put(slot.directory().toString(), rows);
+        } else if (rows > 0) {
+          stranded.add(stranded(slot, rows));
+        }
+      }
+    }
+    counters = counted;
+    health = halted.isEmpty() ? Health.OK : halted(halted);
+    survey = new SlotSurvey(waiting, stranded);
+  }
+
+  private long count(SlotInfo slot, Map<String, WaitingRows> counted) {
+    WaitingRows counter =
+        counters.getOrDefault(slot.name(), new WaitingRows(slot.directory(), engine.disk()));
+    counted.put(slot.name(), counter);
+    try {
+      return counter.count();
+    } catch (IOException e) {
+      LOG.debug("Cannot count the rows of {}.", slot.directory(), e);
+      return e instanceof NoSuchFileException ? 0 : 1;
+    }
+  }
+
+  private Health halted(List<String> causes) {
+    Instant since = health.isOk() ? engine.clock().now() : health.since();
+    String more = causes.size() == 1 ? "" : " (" + causes.size() + " slots are halted)";
+    return new Health(SenderState.Kind.FAILED, since, causes.get(0) + more, null, 0);
+  }
+
+  static String describe(String slot, String cause) {
+    return "slot " + slot + " is halted: " + cause;
+  }
+
+  private boolean isInScope(SlotInfo slot) {
+    return settings.options().is(SfOption.DRAIN_ORPHANS, "all") || slot.isOf(settings.senderId());
+  }
+
+  private Orphan orphan(SlotInfo slot) {
+    if (target == null) {
+      target = LaneOpener.target(SenderSettings.ofAdopter(settings, 1), List.of());
+    }
+    return Orphan.of(slot, target);
+  }
+
+  private SlotSurvey.Stranded stranded(SlotInfo slot, long rows) {
+    Orphan orphan = orphan(slot);
+    String reason =
+        orphan.mismatch() != null
+            ? orphan.mismatch()
+            : isInScope(slot)
+                ? "drain_orphans is off"
+                : "it has another sender_id, as the slots of an earlier checkpoint do";
+    return new SlotSurvey.Stranded(
+        slot.directory().toString(),
+        rows,
+        slot.isOf(settings.senderId()),
+        reason,
+        command(slot, orphan));
+  }
+
+  /** The command sends a slot to the server that it was written for, which need not be ours. */
+  private String command(SlotInfo slot, Orphan orphan) {
+    SenderConfig own = settings.config();
+    boolean ours = orphan.mismatch() == null;
+    String addr =
+        orphan.target().map(its -> addr(ours ? own.endpoints() : its.hosts())).orElse("HOST:PORT");
+    String id =
+        orphan
+            .target()
+            .flatMap(SlotTarget::targetId)
+            .map(name -> "target_id=" + name + ";")
+            .orElse("");
+    String user = orphan.target().map(SlotTarget::user).orElse("");
+    String login =
+        user.startsWith("basic:")
+            ? "username="
+                + user.substring("basic:".length()).replace(";", ";;")
+                + ";password=PASSWORD;"
+            : user.equals("token") ? "token=TOKEN;" : "";
+    return "QDB_CLIENT_CONF=%s questdb-sf slots drain %s%s"
+        .formatted(
+            quoted("%s::addr=%s;%s%s".formatted(ours && own.tls() ? "wss" : "ws", addr, id, login)),
+            orphan.target().isPresent() ? "" : "--any-target ",
+            quoted(slot.directory().toString()));
+  }
+
+  private static String addr(List<Endpoint> hosts) {
+    return hosts.stream().map(Endpoint::toString).collect(Collectors.joining(","));
+  }
+
+  private static String quoted(String word) {
+    return word.matches("[\\w./-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+  }
+
+  /** See {@link org.questdbsf.spark.report.SlotLook}. May block on the disk. */
+  Map<String, Long> createdMillis() {
+    Map<String, Long> created = new TreeMap<>();
+    try {
+      for (SlotInfo slot :
+          sfDir == null ? List.<SlotInfo>of() : SlotDirectory.list(sfDir, engine.disk())) {
+        Path lock = slot.directory().resolve(SlotLock.FILE); // it is made once, and never written
+        long at = Files.exists(lock) ? Files.getLastModifiedTime(lock).toMillis() : 0;
+        created.put(slot.directory().toString(), at);
+      }
+      return created;
+    } catch (IOException | SfException e) {
+      LOG.debug("Cannot list the slots of {}.", sfDir, e);
+      return null;
+    }
+  }
+}

@@ -1,0 +1,71 @@
+package org.questdbsf.spark.ledger;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.util.RawValue;
+import java.time.Instant;
+import org.questdbsf.spark.report.Json;
+import org.questdbsf.spark.report.Verdict;
+
+/**
+ * Committed rows that the sink cannot deliver. The alarm has a file, which says where to read the
+ * source again. It lasts until somebody deletes that file, because the sink cannot see a repair.
+ *
+ * @param state LOST, or ORPHANED if the rows may still be on a disk that no executor has
+ * @param cause one sentence, without its period
+ */
+record Alarm(Verdict.State state, long sinceMillis, String cause, BatchStart from) {
+  String fileName() {
+    return "%s-%s.json".formatted(state.word(), from.batch());
+  }
+
+  boolean isAbout(UnfoundSlots slots) {
+    return state == Verdict.State.ORPHANED && from.batch() == slots.from().batch();
+  }
+
+  /** Takes the place of the file, as users see it. */
+  Verdict verdict(String file) {
+    return Verdict.of(
+        state, Instant.ofEpochMilli(sinceMillis), cause + ". " + firstBatch(), advice(file));
+  }
+
+  /** The offsets come last, since they may be so long that a log cuts them. */
+  String warning(String file) {
+    String offsets =
+        from.offsets().stream().allMatch("null"::equals)
+            ? "Read each source from where the stream began."
+            : "The offsets, one for each source, are " + from.offsets();
+    return "%s: %s. %s %s %s"
+        .formatted(
+            state == Verdict.State.LOST ? "Rows were lost" : "Rows may wait on another disk",
+            cause,
+            firstBatch(),
+            advice(file),
+            offsets);
+  }
+
+  private String firstBatch() {
+    return "The first affected micro-batch is %s%s."
+        .formatted(from.batch(), from.time() == null ? "" : ", which began at " + from.time());
+  }
+
+  private String advice(String file) {
+    String repair =
+        "the source again from the offsets in %s, as questdb-sf manual losses shows. Then delete that file."
+            .formatted(file);
+    return state == Verdict.State.LOST
+        ? "Read " + repair
+        : "Let an executor run with that disk, or run questdb-sf slots drain there. If the disk is"
+            + " gone, read "
+            + repair;
+  }
+
+  /** The content of the file. */
+  String json(String file) {
+    ObjectNode json = Json.object().put("message", warning(file));
+    ArrayNode offsets =
+        json.put("batch", from.batch()).put("time", from.time()).putArray("offsets");
+    from.offsets().forEach(offset -> offsets.addRawValue(new RawValue(offset)));
+    return Json.text(json) + "\n";
+  }
+}

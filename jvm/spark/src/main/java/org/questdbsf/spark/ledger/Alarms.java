@@ -1,0 +1,96 @@
+package org.questdbsf.spark.ledger;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.questdbsf.spark.report.Verdict;
+
+/** The alarms of a stream that stand, and their files. */
+final class Alarms {
+  private final LedgerFiles files;
+  private final Consumer<String> warnings;
+  private final List<Alarm> standing = new ArrayList<>();
+  private final Set<Alarm> unwritten = new HashSet<>();
+
+  Alarms(LedgerFiles files, Consumer<String> warnings) {
+    this.files = files;
+    this.warnings = warnings;
+  }
+
+  /** Takes an alarm of an earlier run, and warns of it again if its file is still there. */
+  boolean resume(Alarm alarm) throws IOException {
+    boolean stands = files.exists(alarm.fileName());
+    if (stands) {
+      standing.add(alarm);
+      warnings.accept(alarm.warning(files.shown(alarm.fileName())));
+    }
+    return stands;
+  }
+
+  /**
+   * Warns, unless the same alarm stands. If its file cannot be written now, that is tried again.
+   */
+  void raise(Alarm alarm) {
+    if (standing.stream().noneMatch(other -> other.fileName().equals(alarm.fileName()))) {
+      standing.add(alarm);
+      unwritten.add(alarm);
+      try {
+        writeFiles();
+      } catch (IOException e) {
+        unwritten.add(alarm); // the next look at the files reports it
+      }
+      warnings.accept(alarm.warning(files.shown(alarm.fileName())));
+    }
+  }
+
+  private void writeFiles() throws IOException {
+    for (Alarm alarm : List.copyOf(unwritten)) {
+      files.write(alarm.fileName(), alarm.json(files.shown(alarm.fileName())), true);
+      unwritten.remove(alarm);
+    }
+  }
+
+  /** Ends and returns the alarms whose files somebody has deleted. */
+  List<Alarm> takeDismissed() throws IOException {
+    writeFiles();
+    List<Alarm> dismissed = new ArrayList<>();
+    for (Alarm alarm : standing) {
+      if (!files.exists(alarm.fileName())) {
+        dismissed.add(alarm);
+      }
+    }
+    standing.removeAll(dismissed);
+    return dismissed;
+  }
+
+  /** Ends the alarm about slots that have turned up, if there is one. */
+  void withdraw(UnfoundSlots found) throws IOException {
+    for (Alarm alarm : List.copyOf(standing)) {
+      if (alarm.isAbout(found)) {
+        standing.remove(alarm);
+        unwritten.remove(alarm);
+        files.delete(alarm.fileName());
+      }
+    }
+  }
+
+  boolean standsFor(UnfoundSlots slots) {
+    return standing.stream().anyMatch(alarm -> alarm.isAbout(slots));
+  }
+
+  List<Alarm> standing() {
+    return List.copyOf(standing);
+  }
+
+  /** The worst alarm; of equal ones, that with the earliest batch. */
+  Verdict verdict() {
+    return standing.stream()
+        .sorted(Comparator.comparingLong(alarm -> alarm.from().batch()))
+        .map(alarm -> alarm.verdict(files.shown(alarm.fileName())))
+        .reduce(Verdict.OK, Verdict::or);
+  }
+}

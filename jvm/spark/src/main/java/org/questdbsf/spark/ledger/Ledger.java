@@ -1,0 +1,197 @@
+package org.questdbsf.spark.ledger;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Which transactions hold the rows of which micro-batches. It reads no clock, file or server.
+ *
+ * <p>With {@code commit_on=store}, one transaction may hold rows of any batch that is not fully
+ * delivered. So an entry names the first batch that was undelivered when its marks came. If the
+ * server has lost a mark, the rows are complete again once the source is read from that batch on.
+ *
+ * <p>The number of entries is fixed. Beyond it, two neighbours become one, with the batch of the
+ * earlier and the marks of the later. That can only make an alarm name an earlier batch. The pair
+ * that spans the least time for its age goes first, so the gaps grow with age and the ledger
+ * reaches back to the stream's beginning.
+ */
+final class Ledger {
+  static final int MOST_ENTRIES = 128;
+
+  /** A restore concerns all tables, so a few of them show it. */
+  static final int MOST_MARKS = 8;
+
+  /** After a longer pause the server may have been restored, so earlier marks are not replaced. */
+  private static final long PAUSE_MILLIS = 1000;
+
+  /**
+   * Marks that came while {@code from} was the first undelivered batch, the newest first. An entry
+   * without marks stands for rows that were lost, and counts as a part of the next.
+   *
+   * @param sampled whether the marks of further tables were left out
+   */
+  record Entry(long from, long atMillis, List<Mark> marks, boolean sampled) {
+    Entry with(Entry later) {
+      List<Mark> all = new ArrayList<>(marks);
+      for (Mark mark : later.marks) {
+        all.removeIf(old -> old.isOfSameTable(mark) && old.transaction() < mark.transaction());
+        if (all.stream().noneMatch(mark::isOfSameTable)) {
+          all.add(mark);
+        }
+      }
+      all.sort(Comparator.comparingLong(Mark::atMillis).reversed());
+      return new Entry(
+          Math.min(from, later.from),
+          Math.max(atMillis, later.atMillis),
+          List.copyOf(all.subList(0, Math.min(all.size(), MOST_MARKS))),
+          sampled || later.sampled || all.size() > MOST_MARKS);
+    }
+  }
+
+  private final List<Entry> entries = new ArrayList<>();
+  private final NavigableMap<Long, BatchStart> starts = new TreeMap<>();
+  private long undelivered;
+
+  /**
+   * Continues a stored ledger.
+   *
+   * @param firstBatch the first that this run executes. Spark writes it and all later ones again
+   */
+  Ledger(List<Entry> stored, List<BatchStart> known, long undelivered, long firstBatch) {
+    this.undelivered = Math.min(undelivered, firstBatch);
+    stored.stream().filter(entry -> entry.from < firstBatch).forEach(entries::add);
+    known.stream().filter(start -> start.batch() <= firstBatch).forEach(this::began);
+  }
+
+  /** The first batch whose rows are not known to be acknowledged. */
+  long undelivered() {
+    return undelivered;
+  }
+
+  /** Records that all earlier batches are acknowledged. Their marks must have been added. */
+  void deliveredBefore(long batch) {
+    undelivered = Math.max(undelivered, batch);
+  }
+
+  void add(Mark mark) {
+    Entry next = new Entry(undelivered, mark.atMillis(), List.of(mark), false);
+    Entry last = entries.isEmpty() ? null : entries.get(entries.size() - 1);
+    if (last != null
+        && last.from == undelivered
+        && Math.abs(next.atMillis - last.atMillis) < PAUSE_MILLIS) {
+      entries.set(entries.size() - 1, last.with(next));
+    } else {
+      entries.add(next);
+    }
+    if (entries.size() > MOST_ENTRIES) {
+      thin(next.atMillis);
+    }
+  }
+
+  /** Whether a mark has a lower number than an earlier one of its table, or another id. */
+  boolean isBehind(Mark next) {
+    return newestMarks().stream()
+        .filter(last -> last.table().equals(next.table()))
+        .filter(last -> next.atMillis() - last.atMillis() >= PAUSE_MILLIS)
+        .anyMatch(last -> !last.isOfSameTable(next) || next.transaction() < last.transaction());
+  }
+
+  private void thin(long now) {
+    int best = 1;
+    double least = Double.MAX_VALUE;
+    for (int i = 1; i + 2 < entries.size(); i++) {
+      long end = entries.get(i + 1).atMillis;
+      double share = (end - entries.get(i - 1).atMillis + 1.0) / (Math.abs(now - end) + 1);
+      if (share < least) {
+        least = share;
+        best = i;
+      }
+    }
+    entries.set(best, entries.get(best).with(entries.remove(best + 1)));
+  }
+
+  /** Records where a batch began. A start without a time does not replace one that has it. */
+  void began(BatchStart start) {
+    starts.merge(start.batch(), start, (old, now) -> now.time() == null ? old : now);
+    if (starts.size() > 3 * MOST_ENTRIES) {
+      forgetStarts();
+    }
+  }
+
+  /** Keeps the starts that an alarm could name. A long outage keeps every other one of its own. */
+  private void forgetStarts() {
+    Set<Long> named = new HashSet<>();
+    entries.forEach(entry -> named.add(starts.floorKey(entry.from)));
+    named.add(starts.floorKey(undelivered));
+    starts.headMap(undelivered).keySet().retainAll(named);
+    List<Long> ahead = List.copyOf(starts.tailMap(undelivered, false).keySet());
+    for (int i = 0; ahead.size() > MOST_ENTRIES && i < ahead.size() - 1; i += 2) {
+      starts.remove(ahead.get(i));
+    }
+  }
+
+  /** The latest known start that is not after this batch's. */
+  BatchStart startOf(long batch) {
+    Map.Entry<Long, BatchStart> known = starts.floorEntry(batch);
+    return known == null ? new BatchStart(0, null, List.of()) : known.getValue();
+  }
+
+  /** All marks, those of the oldest entry first. */
+  List<Mark> marks() {
+    return entries.stream().flatMap(entry -> entry.marks.stream()).toList();
+  }
+
+  /** The marks of the newest entry. */
+  List<Mark> newestMarks() {
+    return entries.isEmpty() ? List.of() : entries.get(entries.size() - 1).marks;
+  }
+
+  /** Takes the result of an audit. Returns the first batch of which rows are lost, if any. */
+  OptionalLong apply(LogAudit.Result audit) {
+    OptionalLong first = OptionalLong.empty();
+    List<Entry> kept = new ArrayList<>();
+    for (Entry entry : entries) {
+      List<Mark> marks =
+          entry.marks.stream()
+              .filter(mark -> !audit.lost().contains(mark) && !audit.obsolete().contains(mark))
+              .map(mark -> audit.confirmed().getOrDefault(mark, mark))
+              .toList();
+      boolean isFirst = first.isEmpty() && entry.marks.stream().anyMatch(audit.lost()::contains);
+      if (isFirst) {
+        first = OptionalLong.of(firstBatchOf(entry, kept));
+      }
+      if (isFirst || !marks.isEmpty() || entry.marks.isEmpty()) {
+        kept.add(new Entry(entry.from, entry.atMillis, marks, entry.sampled));
+      }
+    }
+    entries.clear();
+    entries.addAll(kept);
+    return first;
+  }
+
+  /** The backup may have been taken within the entry before, between two of its tables. */
+  private static long firstBatchOf(Entry lost, List<Entry> before) {
+    int at = before.size() - 1;
+    long from = lost.from;
+    for (; at >= 0 && before.get(at).marks.isEmpty(); at--) {
+      from = before.get(at).from;
+    }
+    return at >= 0 && before.get(at).sampled ? before.get(at).from : from;
+  }
+
+  List<Entry> entries() {
+    return List.copyOf(entries);
+  }
+
+  List<BatchStart> starts() {
+    forgetStarts();
+    return List.copyOf(starts.values());
+  }
+}

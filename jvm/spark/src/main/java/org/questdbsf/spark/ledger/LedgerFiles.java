@@ -1,0 +1,212 @@
+package org.questdbsf.spark.ledger;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.SeekableByteChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.fs.FileSystem;
+import org.apache.hadoop.fs.LocalFileSystem;
+import org.apache.hadoop.fs.Path;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.spark.deadletter.DeadLetterDir;
+import org.slf4j.Logger;
+
+/**
+ * The folder {@code questdb-sf} in a checkpoint's directory. Nothing else there is changed.
+ *
+ * <p>The ledger has two copies that are overwritten in turn, so a crash spoils one at most, and an
+ * object store needs no rename. Each copy has two lines of JSON: the format with a checksum, and
+ * the content. On a local disk a copy is overwritten in place. So a write that comes just after the
+ * stream's end creates no file, which would disturb a program that deletes the checkpoint.
+ */
+public final class LedgerFiles {
+  private static final Logger LOG = EscapingLogger.of(LedgerFiles.class);
+  private static final int FORMAT = 1;
+  private static final int MOST_BYTES = 256 << 20;
+
+  /** The content of a copy. The one with the higher {@code sequence} is the newer. */
+  record Stored(
+      String query,
+      long sequence,
+      long undelivered,
+      List<Ledger.Entry> entries,
+      List<BatchStart> starts,
+      List<SlotUse> slots,
+      List<UnfoundSlots> unfound,
+      List<Alarm> alarms) {}
+
+  /**
+   * What was read.
+   *
+   * @param newest null if no copy can be used
+   * @param damaged the names of the copies that are there and cannot be used
+   */
+  record Loaded(Stored newest, List<String> damaged) {}
+
+  private final ObjectMapper json =
+      new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+  private final FileSystem files;
+  private final Path checkpoint;
+  private final Path folder;
+
+  /** Touches no file. */
+  public LedgerFiles(String checkpoint, Configuration conf) throws IOException {
+    Path given = new Path(checkpoint);
+    FileSystem found = given.getFileSystem(conf);
+    this.files = found instanceof LocalFileSystem local ? local.getRawFileSystem() : found;
+    this.checkpoint = files.makeQualified(given);
+    this.folder = new Path(this.checkpoint, "questdb-sf");
+  }
+
+  /** Where a file is, for users. */
+  String shown(String name) {
+    return shown(new Path(folder, name));
+  }
+
+  private String shown(Path path) {
+    return isLocal() ? path.toUri().getPath() : DeadLetterDir.shown(path);
+  }
+
+  @Override
+  public String toString() {
+    return shown(folder);
+  }
+
+  private boolean isLocal() {
+    return "file".equals(folder.toUri().getScheme());
+  }
+
+  private static String copy(long sequence) {
+    return "ledger-" + sequence % 2 + ".json";
+  }
+
+  /** The batch after the last one that Spark has committed. */
+  long nextBatch() throws IOException {
+    try {
+      return Stream.of(files.listStatus(new Path(checkpoint, "commits")))
+          .map(file -> file.getPath().getName())
+          .filter(name -> name.matches("[0-9]{1,18}"))
+          .mapToLong(name -> Long.parseLong(name) + 1)
+          .max()
+          .orElse(0);
+    } catch (FileNotFoundException e) {
+      return 0;
+    }
+  }
+
+  /** Reads both copies. The ledger of another query, whose checkpoint is gone, does not count. */
+  Loaded load(String query) throws IOException {
+    Stored newest = null;
+    List<String> damaged = new ArrayList<>();
+    for (int i = 0; i < 2; i++) {
+      try (InputStream in = files.open(new Path(folder, copy(i)))) {
+        Stored one = parse(new String(in.readNBytes(MOST_BYTES), UTF_8));
+        if (one == null) {
+          damaged.add(copy(i));
+        } else if (one.query.equals(query) && (newest == null || one.sequence > newest.sequence)) {
+          newest = one;
+        }
+      } catch (FileNotFoundException e) {
+        LOG.debug("There is no {}; the caller knows whether there should be.", shown(copy(i)));
+      }
+    }
+    return new Loaded(newest, damaged);
+  }
+
+  /** The warning about a ledger that is missing or damaged. */
+  String describe(Loaded loaded, long firstBatch) {
+    if (loaded.newest() != null) {
+      return "The copy %s of the ledger in %s is damaged. The other copy is used, which may lack the last micro-batches."
+          .formatted(loaded.damaged().get(0), this);
+    }
+    return "The ledger in %s is %s, so the sink cannot tell whether QuestDB has the rows before micro-batch %s. A new ledger begins there.%s"
+        .formatted(
+            this,
+            loaded.damaged().isEmpty() ? "missing" : "damaged",
+            firstBatch,
+            loaded.damaged().isEmpty()
+                ? " This is expected once after an upgrade from 0.5.0 or earlier."
+                : "");
+  }
+
+  private Stored parse(String text) {
+    List<String> lines = text.lines().limit(2).toList();
+    try {
+      JsonNode head = json.readTree(lines.size() == 2 ? lines.get(0) : "{}");
+      boolean sound =
+          head.path("format").asInt() == FORMAT
+              && head.path("crc32c").asLong() == crc(lines.get(1));
+      return sound ? json.readValue(lines.get(1), Stored.class) : null;
+    } catch (JsonProcessingException e) {
+      return null;
+    }
+  }
+
+  private static long crc(String text) {
+    CRC32C crc = new CRC32C();
+    crc.update(text.getBytes(UTF_8));
+    return crc.getValue();
+  }
+
+  /**
+   * Overwrites the older copy.
+   *
+   * @param creates whether a local file may be created
+   */
+  void save(Stored ledger, boolean creates) throws IOException {
+    String content = new String(json.writeValueAsBytes(ledger), UTF_8);
+    String head = "{\"format\":%s,\"crc32c\":%s}".formatted(FORMAT, crc(content));
+    write(copy(ledger.sequence), head + "\n" + content + "\n", creates);
+  }
+
+  /** Writes a file, unless the checkpoint has been deleted. */
+  void write(String name, String text, boolean creates) throws IOException {
+    Path file = new Path(folder, name);
+    if (isLocal() && overwrite(java.nio.file.Path.of(file.toUri().getPath()), text)) {
+      return;
+    }
+    if ((creates || !isLocal()) && files.exists(new Path(checkpoint, "metadata"))) {
+      try (OutputStream out = files.create(file, true)) {
+        out.write(text.getBytes(UTF_8));
+      }
+    }
+  }
+
+  /** Returns false if there is no such file. It is never empty in between. */
+  private static boolean overwrite(java.nio.file.Path file, String text) throws IOException {
+    try (SeekableByteChannel out = Files.newByteChannel(file, StandardOpenOption.WRITE)) {
+      ByteBuffer bytes = ByteBuffer.wrap(text.getBytes(UTF_8));
+      while (bytes.hasRemaining()) {
+        out.write(bytes);
+      }
+      out.truncate(bytes.limit());
+      return true;
+    } catch (NoSuchFileException e) {
+      return false;
+    }
+  }
+
+  boolean exists(String name) throws IOException {
+    return files.exists(new Path(folder, name));
+  }
+
+  void delete(String name) throws IOException {
+    files.delete(new Path(folder, name), false);
+  }
+}

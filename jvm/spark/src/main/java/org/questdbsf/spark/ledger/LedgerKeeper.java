@@ -1,0 +1,442 @@
+package org.questdbsf.spark.ledger;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.questdbsf.admission.Receipts.Receipt;
+import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.runtime.Clock;
+import org.questdbsf.spark.deadletter.DeadLetterDir;
+import org.questdbsf.spark.ledger.KeeperThread.Chore;
+import org.questdbsf.spark.report.SlotLook;
+import org.questdbsf.spark.report.Verdict;
+
+/**
+ * Keeps the ledger of one run of a stream. Each method only queues its work, in the order of the
+ * calls, so no micro-batch waits for a file or a server, and no failure here ends a stream.
+ *
+ * <p>The servers are audited at the start, after each reconnect, when a table's numbers go back,
+ * and every few minutes while there are new marks. Thread-safe.
+ */
+public final class LedgerKeeper {
+  private static final long SAVE_MILLIS = 200;
+  private static final long AUDIT_MILLIS = 1000;
+  private static final long ROUTINE_AUDIT_MILLIS = 300_000;
+  private static final long MOST_RETRY_MILLIS = 60_000;
+  private static final long SOON_MILLIS = 10_000;
+  private static final long POLL_MILLIS = 2000;
+
+  /** A server that has just started may not list all its tables yet. */
+  private static final int AUDITS_OF_MISSING_TABLE = 4;
+
+  /** How long executors get to start on the hosts that have an earlier run's slots. */
+  private static final long EXECUTORS_MILLIS = 30_000;
+
+  /**
+   * What the keeper has found.
+   *
+   * @param alarm OK if none stands
+   * @param suspended the tables that the stream wrote to last, as far as they are suspended
+   * @param unfound the slots of earlier runs that no executor has looked at
+   * @param audited whether a server has answered an audit
+   */
+  public record Findings(
+      Verdict alarm,
+      Set<String> suspended,
+      Instant suspendedSince,
+      List<SlotUse> unfound,
+      boolean hasMarks,
+      boolean audited) {
+    public static final Findings NONE =
+        new Findings(Verdict.OK, Set.of(), null, List.of(), false, false);
+  }
+
+  private final String queryId;
+  private final LedgerFiles files;
+  private final Clock clock;
+  private final Consumer<String> warnings;
+  private final Runnable onChange;
+  private final long beganMillis;
+  private final KeeperThread thread;
+  private final Chore save;
+  private final Chore audit;
+  private final Chore poll;
+  private volatile Findings findings = Findings.NONE;
+  private volatile boolean ended;
+
+  // Keeper's thread only.
+  private final ServerAudits servers = new ServerAudits();
+  private final Alarms alarms;
+  private final List<UnfoundSlots> unfound = new ArrayList<>();
+  private Ledger ledger;
+  private List<SlotUse> slots = List.of();
+  private boolean loaded; // a ledger that could not be read is not overwritten
+  private long sequence;
+  private long deliveredBefore;
+  private Set<String> suspended = Set.of();
+  private Instant suspendedSince;
+  private boolean audited;
+  private int failedAudits;
+  private int auditsWithoutTable;
+  private String auditFailure;
+
+  /**
+   * Creates a keeper that does nothing until {@link #open}.
+   *
+   * @param warnings gets each alarm, and a ledger that is missing or damaged
+   * @param onChange is called when the {@link #findings} have changed
+   */
+  public LedgerKeeper(
+      String queryId,
+      LedgerFiles files,
+      Clock clock,
+      Consumer<String> warnings,
+      Runnable onChange) {
+    this.queryId = queryId;
+    this.files = files;
+    this.clock = clock;
+    this.warnings = warnings;
+    this.onChange = onChange;
+    this.beganMillis = clock.epochMillis();
+    this.alarms = new Alarms(files, warnings);
+    this.thread = new KeeperThread(clock, this::cannotKeep, this::publish);
+    this.save = thread.chore(() -> save(!ended));
+    this.audit = thread.chore(this::audit);
+    this.poll = thread.chore(this::poll);
+  }
+
+  public Findings findings() {
+    return findings;
+  }
+
+  /** Whether another keeper has the same folder. */
+  public boolean sharesFilesWith(LedgerKeeper other) {
+    return files.toString().equals(other.files.toString());
+  }
+
+  /**
+   * Reads the ledger. Call it first.
+   *
+   * @param earlier completes when no earlier keeper writes to these files any more
+   * @param batch the one that the run is executing, or the highest long if it has had none
+   * @param isNew whether the checkpoint is known to have begun in this run
+   */
+  public void open(CompletableFuture<?> earlier, long batch, boolean isNew) {
+    thread.run(
+        () -> {
+          earlier.join();
+          ledger = new Ledger(List.of(), List.of(), batch == Long.MAX_VALUE ? 0 : batch, batch);
+          load(Math.min(batch, files.nextBatch()), isNew);
+          loaded = true;
+          save(true);
+          save(true); // both copies exist from now on
+        });
+  }
+
+  private void load(long firstBatch, boolean isNew) throws IOException {
+    LedgerFiles.Loaded found = files.load(queryId);
+    LedgerFiles.Stored stored = found.newest();
+    if (!found.damaged().isEmpty() || stored == null && firstBatch > 0 && !isNew) {
+      warnings.accept(files.describe(found, firstBatch));
+    }
+    if (stored == null) {
+      ledger = new Ledger(List.of(), List.of(), firstBatch, firstBatch);
+      return;
+    }
+    sequence = stored.sequence();
+    ledger = new Ledger(stored.entries(), stored.starts(), stored.undelivered(), firstBatch);
+    unfound.addAll(stored.unfound());
+    for (Alarm alarm : stored.alarms()) {
+      if (!alarms.resume(alarm)) {
+        unfound.removeIf(alarm::isAbout);
+      }
+    }
+    if (stored.undelivered() < firstBatch && !stored.slots().isEmpty()) {
+      addUnfound(ledger.startOf(stored.undelivered()), stored.slots());
+    }
+    poll.within(POLL_MILLIS);
+    audit.within(0);
+  }
+
+  private void addUnfound(BatchStart from, List<SlotUse> more) {
+    List<SlotUse> all = new ArrayList<>(more);
+    for (UnfoundSlots same : List.copyOf(unfound)) {
+      if (same.from().batch() == from.batch()) {
+        unfound.remove(same);
+        same.slots().stream().filter(slot -> !more.contains(slot)).forEach(all::add);
+      }
+    }
+    unfound.add(new UnfoundSlots(from, all));
+  }
+
+  private void cannotKeep(Exception e) {
+    warnings.accept(
+        "The ledger in %s cannot be kept, so a loss of rows on the server may go unnoticed: %s. Let the driver read and write there."
+            .formatted(files, DeadLetterDir.shown(e)));
+  }
+
+  /** See {@link ServerAudits#use}. */
+  public void writesTo(ConnectSettings settings, boolean only) {
+    thread.run(
+        () -> {
+          servers.use(settings, only);
+          if (ledger.marks().stream().anyMatch(mark -> servers.isUnasked(mark.host()))) {
+            audit.within(0);
+          }
+        });
+  }
+
+  /** Records where a batch began. */
+  public void began(BatchStart start) {
+    thread.run(
+        () -> {
+          ledger.began(start);
+          save.soon(SAVE_MILLIS);
+        });
+  }
+
+  /** Records a transaction, which was acknowledged no later than this time of the driver. */
+  public void acknowledged(Receipt receipt, long atMillis) {
+    thread.run(
+        () -> {
+          String host = receipt.host().toString();
+          Mark mark =
+              new Mark(
+                  host,
+                  receipt.table(),
+                  receipt.tableId(),
+                  receipt.directory(),
+                  receipt.transaction(),
+                  atMillis,
+                  servers.identity(host),
+                  null);
+          if (servers.isUnasked(host) || ledger.isBehind(mark)) {
+            audit.soon(AUDIT_MILLIS);
+          }
+          ledger.add(mark);
+          audit.within(ROUTINE_AUDIT_MILLIS);
+          save.soon(SAVE_MILLIS);
+        });
+  }
+
+  /**
+   * Records that all batches before this one are acknowledged, and the slots in use. Their receipts
+   * must have been given to {@link #acknowledged}.
+   */
+  public void deliveredBefore(long batch, List<SlotUse> inUse) {
+    thread.run(
+        () -> {
+          deliveredBefore = batch;
+          advance();
+          // After a kill, only the slots that were saved can be missed.
+          boolean grew = inUse.stream().anyMatch(one -> slots.stream().noneMatch(one::isSame));
+          slots = inUse;
+          save.soon(grew ? 0 : SAVE_MILLIS);
+        });
+  }
+
+  /** Compares the slots of earlier runs with what an executor has found in {@code sfDir}. */
+  public void looked(String sfDir, SlotLook look) {
+    var seen = new UnfoundSlots.Seen(sfDir, look);
+    thread.run(
+        () -> {
+          for (UnfoundSlots before : List.copyOf(unfound)) {
+            List<SlotUse> gone = before.goneFrom(seen, beganMillis);
+            if (!gone.isEmpty()) {
+              String cause = "sf_dir was emptied, although " + UnfoundSlots.describe(gone);
+              alarms.raise(
+                  new Alarm(Verdict.State.LOST, clock.epochMillis(), cause, before.from()));
+            }
+            UnfoundSlots rest = before.after(seen);
+            unfound.remove(before);
+            if (rest.slots().isEmpty()) {
+              alarms.withdraw(before);
+            } else {
+              unfound.add(rest);
+            }
+            advance();
+            save.soon(0);
+          }
+        });
+  }
+
+  /** Audits the servers, because a connection to one of them was lost. */
+  public void reconnected() {
+    thread.run(
+        () -> {
+          failedAudits = 0;
+          auditsWithoutTable = 0;
+          audit.soon(AUDIT_MILLIS);
+        });
+  }
+
+  /** Follows a suspension that a lane has seen. The lane stops looking when it closes. */
+  public void sawSuspendedTable() {
+    thread.run(
+        () -> {
+          if (suspended.isEmpty()) {
+            suspendedSince = clock.now();
+            poll.within(POLL_MILLIS);
+          }
+        });
+  }
+
+  private void audit() throws InterruptedException {
+    List<Mark> marks = ledger.marks();
+    List<Mark> newest = ledger.newestMarks();
+    auditFailure = null;
+    if (marks.isEmpty()) {
+      return;
+    }
+    ServerAudits.Outcome outcome = servers.audit(marks, newest);
+    LogAudit.Result result = outcome.result();
+    ledger.apply(result).ifPresent(batch -> alarms.raise(loss(marks, result, batch)));
+    save.soon(0);
+    auditFailure = outcome.failure();
+    audited |= auditFailure == null;
+    if (auditFailure == null) {
+      failedAudits = 0;
+      setSuspended(outcome.suspended());
+    }
+    if (outcome.lasting()) {
+      thread.logOnce(
+          "The ledger cannot be checked without SQL, so a loss of rows on the server goes"
+              + " unnoticed: "
+              + auditFailure);
+    } else if (auditFailure != null) {
+      audit.within(Math.min(MOST_RETRY_MILLIS, AUDIT_MILLIS << Math.min(failedAudits++, 10)));
+    } else if (newest.stream().anyMatch(result::isUndecided)
+        && auditsWithoutTable < AUDITS_OF_MISSING_TABLE) {
+      audit.within(AUDIT_MILLIS << auditsWithoutTable++);
+    }
+    poll.within(POLL_MILLIS);
+  }
+
+  private Alarm loss(List<Mark> marks, LogAudit.Result result, long batch) {
+    Mark first = marks.stream().filter(result.lost()::contains).findFirst().orElseThrow();
+    String cause =
+        "QuestDB at %s no longer has transaction %s of table '%s', which it had acknowledged. It was restored, replaced, or lost its power"
+            .formatted(first.host(), first.transaction(), first.table());
+    return new Alarm(Verdict.State.LOST, clock.epochMillis(), cause, ledger.startOf(batch));
+  }
+
+  private void setSuspended(Set<String> tables) {
+    suspended = ended ? Set.of() : tables;
+    suspendedSince =
+        suspended.isEmpty() ? null : Objects.requireNonNullElseGet(suspendedSince, clock::now);
+  }
+
+  /** Looks at what sends no event: the alarms' files, a suspension, and the wait for executors. */
+  private void poll() throws IOException, InterruptedException {
+    if (!alarms.standing().isEmpty() || !unfound.isEmpty() || suspendedSince != null) {
+      poll.within(POLL_MILLIS);
+    }
+    for (Alarm dismissed : alarms.takeDismissed()) {
+      unfound.removeIf(dismissed::isAbout);
+      save.soon(0);
+    }
+    if (clock.epochMillis() - beganMillis >= EXECUTORS_MILLIS) {
+      giveUpOnUnfound();
+    }
+    if (suspendedSince != null) {
+      setSuspended(Objects.requireNonNullElse(servers.suspended(ledger.newestMarks()), suspended));
+    }
+  }
+
+  private void giveUpOnUnfound() {
+    for (UnfoundSlots some : unfound) {
+      if (!alarms.standsFor(some)) {
+        String cause =
+            UnfoundSlots.describe(some.slots()) + ", where no executor of this run has looked";
+        alarms.raise(new Alarm(Verdict.State.ORPHANED, clock.epochMillis(), cause, some.from()));
+        save.soon(0);
+      }
+    }
+  }
+
+  /** Slots that may yet turn up hold rows of earlier batches, so the ledger stays behind them. */
+  private void advance() {
+    if (unfound.stream().allMatch(alarms::standsFor)) {
+      ledger.deliveredBefore(deliveredBefore);
+    }
+  }
+
+  private void save(boolean creates) throws IOException {
+    if (!loaded) {
+      return;
+    }
+    files.save(
+        new LedgerFiles.Stored(
+            queryId,
+            sequence + 1,
+            ledger.undelivered(),
+            ledger.entries(),
+            ledger.starts(),
+            slots,
+            List.copyOf(unfound),
+            alarms.standing()),
+        creates);
+    sequence++; // after a failure, the next attempt spares the copy that is whole
+  }
+
+  private void publish() {
+    Findings now =
+        new Findings(
+            alarms.verdict(),
+            suspended,
+            suspended.isEmpty() ? null : suspendedSince,
+            unfound.stream().flatMap(some -> some.slots().stream()).toList(),
+            !ledger.newestMarks().isEmpty(),
+            audited);
+    if (!now.equals(findings)) {
+      findings = now;
+      onChange.run();
+    }
+  }
+
+  /**
+   * Does at once what is due soon.
+   *
+   * @param audits whether to audit the servers in any case
+   * @return why the last audit has failed, or null
+   */
+  public CompletableFuture<String> settle(boolean audits) {
+    return thread.call(
+        () -> {
+          if (audits || audit.isDueWithin(SOON_MILLIS)) {
+            audit.now();
+          }
+          poll.now();
+          save.nowIfDue();
+          return auditFailure;
+        });
+  }
+
+  /** Does the last audit of a stream that has ended. Later acknowledgements are still recorded. */
+  public CompletableFuture<?> end() {
+    ended = true;
+    return thread.call(
+        () -> {
+          save.nowIfDue();
+          if (audit.isDueWithin(SOON_MILLIS)) {
+            audit.now();
+          }
+          setSuspended(Set.of());
+          audit.retire();
+          poll.retire();
+          save.nowIfDue();
+          return null;
+        });
+  }
+
+  /** Saves the ledger, and leaves its files to another keeper. */
+  public CompletableFuture<?> close() {
+    ended = true;
+    return thread.stop(save::nowIfDue);
+  }
+}

@@ -1,0 +1,214 @@
+package org.questdbsf.spark.ledger;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.WalProgress;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
+
+/**
+ * Asks one server whether it still has the transactions of some marks. Each statement has a
+ * connection of its own, so that no lookup of a micro-batch waits behind it. Blocking.
+ *
+ * <p>If a mark's table is there, its log decides. The mark is lost if the log ends before it, or
+ * has another transaction under its number. A log that begins after it was purged.
+ *
+ * <p>If the table is not there, somebody has dropped or replaced it, which is no alarm, or the
+ * server has gone back to a time before the table. Three things show the latter: another data
+ * directory, the table's id on another table, or its name on a table with a lower id. A server only
+ * ever counts its ids up.
+ */
+final class LogAudit {
+  private static final int TABLES_AT_ONCE = 16;
+
+  /** For so long, a missing table may come back with an id that reveals a restore. */
+  private static final long MISSING_MILLIS = TimeUnit.DAYS.toMillis(7);
+
+  /**
+   * What has become of the marks. Those in no group are undecided.
+   *
+   * @param confirmed each with its time in the log
+   * @param obsolete of tables that were dropped, renamed or replaced on purpose
+   */
+  record Result(Map<Mark, Mark> confirmed, Set<Mark> lost, Set<Mark> obsolete) {
+    Result() {
+      this(new HashMap<>(), new HashSet<>(), new HashSet<>());
+    }
+
+    boolean isUndecided(Mark mark) {
+      return !confirmed.containsKey(mark) && !lost.contains(mark) && !obsolete.contains(mark);
+    }
+  }
+
+  private record Listed(
+      String name, long id, String directory, boolean hasLog, boolean suspended) {}
+
+  private final SqlOverHttp sql;
+  private final Endpoint host;
+
+  LogAudit(SqlOverHttp sql, Endpoint host) {
+    this.sql = sql;
+    this.host = host;
+  }
+
+  Mark.Identity identify() throws SqlFailure, InterruptedException {
+    long asked = sql.context().clock().epochMillis();
+    List<Object> row;
+    try {
+      row = ask("SELECT systimestamp()::long, current_data_id()").get(0);
+    } catch (SqlFailure e) {
+      if (!e.isStatementError() && !e.isDenied()) {
+        throw e;
+      }
+      row = ask("SELECT systimestamp()::long, null").get(0);
+    }
+    return new Mark.Identity((String) row.get(1), (Long) row.get(0) / 1000 - asked);
+  }
+
+  /** The names of the marks' tables that are suspended. It reads no log. */
+  Set<String> suspended(List<Mark> marks) throws SqlFailure, InterruptedException {
+    return suspended(marks, list(marks));
+  }
+
+  private static Set<String> suspended(List<Mark> marks, List<Listed> tables) {
+    return tables.stream()
+        .filter(table -> table.suspended && marks.stream().anyMatch(mark -> is(table, mark)))
+        .map(Listed::name)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /**
+   * Adds its findings to {@code result}. Returns those of the {@code newest} that are suspended.
+   */
+  Set<String> judge(List<Mark> marks, List<Mark> newest, Mark.Identity server, Result result)
+      throws SqlFailure, InterruptedException {
+    List<Listed> tables = list(marks);
+    Map<Listed, List<Mark>> byTable = new HashMap<>();
+    for (Mark mark : marks) {
+      Listed own = tables.stream().filter(table -> is(table, mark)).findAny().orElse(null);
+      if (own == null) {
+        judgeAbsent(mark, tables, server, result);
+      } else if (own.hasLog) {
+        byTable.computeIfAbsent(own, table -> new ArrayList<>()).add(mark);
+      } else {
+        result.obsolete.add(mark);
+      }
+    }
+    List<Listed> logs = List.copyOf(byTable.keySet());
+    for (int from = 0; from < logs.size(); from += TABLES_AT_ONCE) {
+      List<Listed> some = logs.subList(from, Math.min(logs.size(), from + TABLES_AT_ONCE));
+      Map<Long, SortedMap<Long, Long>> found = readLogs(some, byTable);
+      for (Listed table : some) {
+        judgeByLog(table, byTable.get(table), found.get(table.id), server, result);
+      }
+    }
+    return suspended(newest, tables);
+  }
+
+  private static boolean is(Listed table, Mark mark) {
+    return table.id == mark.tableId()
+        && table.directory.equals(mark.directory())
+        && Names.fold(table.name).equals(Names.fold(mark.table()));
+  }
+
+  private void judgeAbsent(Mark mark, List<Listed> tables, Mark.Identity server, Result result) {
+    Listed withId = tables.stream().filter(one -> one.id == mark.tableId()).findAny().orElse(null);
+    Listed withName =
+        tables.stream()
+            .filter(one -> Names.fold(one.name).equals(Names.fold(mark.table())))
+            .findAny()
+            .orElse(null);
+    boolean renamed = withId != null && withId.directory.equals(mark.directory());
+    boolean wentBack =
+        !renamed && (withId != null || withName != null && withName.id < mark.tableId());
+    if (wentBack || mark.isOfAnotherDatabase(server)) {
+      result.lost.add(mark);
+    } else if (renamed
+        || withName != null
+        || sql.context().clock().epochMillis() - mark.atMillis() > MISSING_MILLIS) {
+      result.obsolete.add(mark);
+    }
+  }
+
+  /** Takes the times of the log's first transaction and of the marks that it has. */
+  private void judgeByLog(
+      Listed table,
+      List<Mark> marks,
+      SortedMap<Long, Long> log,
+      Mark.Identity server,
+      Result result)
+      throws SqlFailure, InterruptedException {
+    long first = log.isEmpty() ? WalProgress.logged(sql, host, table.name) + 1 : log.firstKey();
+    for (Mark mark : marks) {
+      Long micros = log.get(mark.transaction());
+      if (micros != null && mark.matches(micros, server)) {
+        result.confirmed.put(mark, mark.confirmed(micros, server));
+      } else if (mark.transaction() >= first || mark.isOfAnotherDatabase(server)) {
+        result.lost.add(mark);
+      }
+    }
+  }
+
+  private List<Listed> list(List<Mark> marks) throws SqlFailure, InterruptedException {
+    String ids =
+        marks.stream().map(mark -> "" + mark.tableId()).distinct().collect(Collectors.joining(","));
+    String names =
+        marks.stream()
+            .map(mark -> Sql.literal(mark.table()))
+            .distinct()
+            .collect(Collectors.joining(","));
+    return ask(
+            "SELECT table_name, id, directoryName, walEnabled, table_suspended FROM tables()"
+                + " WHERE id IN (%s) OR table_name IN (%s)".formatted(ids, names))
+        .stream()
+        .map(
+            row ->
+                new Listed(
+                    (String) row.get(0),
+                    (Long) row.get(1),
+                    (String) row.get(2),
+                    Boolean.TRUE.equals(row.get(3)),
+                    Boolean.TRUE.equals(row.get(4))))
+        .toList();
+  }
+
+  /** Scans each log once. The id in the text keeps the server from reusing another table's plan. */
+  private Map<Long, SortedMap<Long, Long>> readLogs(
+      List<Listed> tables, Map<Listed, List<Mark>> marks) throws SqlFailure, InterruptedException {
+    Map<Long, SortedMap<Long, Long>> times = new HashMap<>();
+    StringJoiner union = new StringJoiner(" UNION ALL ");
+    for (Listed table : tables) {
+      times.put(table.id, new TreeMap<>());
+      String rows =
+          "SELECT %sL id, sequencerTxn, timestamp::long micros FROM wal_transactions(%s)"
+              .formatted(table.id, Sql.literal(table.name));
+      String numbers =
+          marks.get(table).stream()
+              .map(mark -> "" + mark.transaction())
+              .collect(Collectors.joining(","));
+      union.add("SELECT * FROM (%s LIMIT 1)".formatted(rows));
+      union.add("%s WHERE sequencerTxn IN (%s)".formatted(rows, numbers));
+    }
+    for (List<Object> row : ask(union.toString())) {
+      times.get((Long) row.get(0)).put((Long) row.get(1), (Long) row.get(2));
+    }
+    return times;
+  }
+
+  private List<List<Object>> ask(String statement) throws SqlFailure, InterruptedException {
+    return sql.lookUp(host, statement, true).rows();
+  }
+}

@@ -1,0 +1,133 @@
+package org.questdbsf.spark.ledger;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.error.SfException;
+import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.slf4j.Logger;
+
+/** Takes each mark of a ledger to the server that should have it. Blocking. */
+final class ServerAudits {
+  private static final Logger LOG = EscapingLogger.of(ServerAudits.class);
+
+  /**
+   * The outcome of an audit of all marks.
+   *
+   * @param failure why some server was not asked; null if all were
+   * @param lasting whether another attempt would fail too
+   */
+  record Outcome(LogAudit.Result result, Set<String> suspended, String failure, boolean lasting) {}
+
+  private final Map<String, LogAudit> byHost = new HashMap<>();
+  private final Map<String, Mark.Identity> identities = new HashMap<>();
+  private final Set<String> tried = new HashSet<>();
+  private String onlyServer; // null if the stream may write to several
+
+  /**
+   * Learns how to reach some hosts.
+   *
+   * @param all whether the stream has no other server, so that these hosts have taken the place of
+   *     any that an earlier run wrote to
+   */
+  void use(ConnectSettings settings, boolean all) {
+    SqlOverHttp sql = new SqlOverHttp(settings);
+    for (Endpoint host : settings.endpoints()) {
+      byHost.put(host.toString(), new LogAudit(sql, host));
+    }
+    onlyServer = all ? sql.server().byHealth(settings.endpoints()).get(0).toString() : null;
+  }
+
+  /** What the last audit has found of a host, or null. */
+  Mark.Identity identity(String host) {
+    return identities.get(host);
+  }
+
+  /** Whether the marks of a host can be audited, and no audit of them has been tried. */
+  boolean isUnasked(String host) {
+    String asked = byHost.containsKey(host) ? host : onlyServer;
+    return asked != null && !tried.contains(asked);
+  }
+
+  Outcome audit(List<Mark> marks, List<Mark> newest) throws InterruptedException {
+    LogAudit.Result result = new LogAudit.Result();
+    Set<String> suspended = new TreeSet<>();
+    String failure = null;
+    boolean lasting = true;
+    String writesTo = newest.isEmpty() ? null : hostOf(newest.get(0));
+    for (Map.Entry<String, List<Mark>> group : byHost(marks).entrySet()) {
+      tried.add(group.getKey());
+      try {
+        try {
+          suspended.addAll(judge(group.getKey(), group.getValue(), newest, false, result));
+        } catch (SqlFailure e) {
+          if (writesTo == null || writesTo.equals(group.getKey())) {
+            throw e;
+          }
+          judge(writesTo, group.getValue(), newest, true, result);
+        }
+      } catch (SqlFailure e) {
+        failure = group.getKey() + ": " + e.describe();
+        lasting &= e.isNoSql() && !e.isWithdrawn();
+      } catch (SfException e) {
+        failure = e.getMessage(); // as when only the executors have the secret
+        lasting = false;
+      }
+    }
+    return new Outcome(result, suspended, failure, failure != null && lasting);
+  }
+
+  /**
+   * Has a host judge some marks.
+   *
+   * @param afterFailover whether their own host is down. A replica has the same data directory and
+   *     must have its rows. Any other server never had them
+   */
+  private Set<String> judge(
+      String host,
+      List<Mark> marks,
+      List<Mark> newest,
+      boolean afterFailover,
+      LogAudit.Result result)
+      throws SqlFailure, InterruptedException {
+    Mark.Identity server = byHost.get(host).identify();
+    identities.put(host, server);
+    List<Mark> own =
+        marks.stream().filter(mark -> !afterFailover || mark.isOfSameDatabase(server)).toList();
+    return own.isEmpty() ? Set.of() : byHost.get(host).judge(own, newest, server, result);
+  }
+
+  /** Those tables of the marks that are suspended; null if a server does not tell. */
+  Set<String> suspended(List<Mark> marks) throws InterruptedException {
+    Set<String> suspended = new TreeSet<>();
+    try {
+      for (Map.Entry<String, List<Mark>> group : byHost(marks).entrySet()) {
+        suspended.addAll(byHost.get(group.getKey()).suspended(group.getValue()));
+      }
+      return suspended;
+    } catch (SqlFailure | SfException e) {
+      LOG.debug("Cannot ask whether tables are suspended.", e);
+      return null;
+    }
+  }
+
+  /** Leaves out the marks of a server that {@code foreachBatch} has not written to in this run. */
+  private Map<String, List<Mark>> byHost(List<Mark> marks) {
+    return marks.stream()
+        .filter(mark -> hostOf(mark) != null)
+        .collect(Collectors.groupingBy(this::hostOf, LinkedHashMap::new, Collectors.toList()));
+  }
+
+  private String hostOf(Mark mark) {
+    return byHost.containsKey(mark.host()) ? mark.host() : onlyServer;
+  }
+}

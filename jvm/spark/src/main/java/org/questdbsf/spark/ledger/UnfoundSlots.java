@@ -1,0 +1,58 @@
+package org.questdbsf.spark.ledger;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.questdbsf.spark.report.SlotLook;
+import org.questdbsf.spark.report.Snapshot;
+
+/**
+ * The slots in which an earlier run may have left rows, and that no executor has looked at yet.
+ *
+ * @param from the first batch that the run had not delivered
+ */
+record UnfoundSlots(BatchStart from, List<SlotUse> slots) {
+  /** An executor's look at a directory. */
+  record Seen(String sfDir, SlotLook look) {
+    boolean covers(SlotUse slot) {
+      Snapshot by = look.report().snapshot();
+      boolean sameDisk = slot.disk() != null && Objects.equals(slot.disk(), by.disk());
+      return slot.slot().startsWith(sfDir + "/")
+          && (sameDisk || slot.host().equals(by.executor().host()));
+    }
+  }
+
+  /** Those that this look does not account for. */
+  UnfoundSlots after(Seen seen) {
+    return new UnfoundSlots(from, slots.stream().filter(slot -> !seen.covers(slot)).toList());
+  }
+
+  /**
+   * Those that the executor should have found, and did not. A drained slot stays as an empty
+   * directory. One that is newer than this run was made by a lane of this run.
+   */
+  List<SlotUse> goneFrom(Seen seen, long runBeganMillis) {
+    return slots.stream()
+        .filter(seen::covers)
+        .filter(
+            slot ->
+                seen.look.createdMillis().getOrDefault(slot.slot(), Long.MAX_VALUE)
+                    >= runBeganMillis)
+        .toList();
+  }
+
+  /** Names some slots and their rows, for a message. */
+  static String describe(List<SlotUse> slots) {
+    long rows = slots.stream().mapToLong(SlotUse::rows).sum();
+    return "%s in slot %s%s"
+        .formatted(
+            rows == 0
+                ? "committed rows may have been unacknowledged"
+                : rows + " committed rows were unacknowledged, at the last report,",
+            slots.stream()
+                .limit(3)
+                .map(one -> one.host() + ":" + one.slot())
+                .collect(Collectors.joining(", ")),
+            slots.size() > 3 ? " and " + (slots.size() - 3) + " more" : "");
+  }
+}

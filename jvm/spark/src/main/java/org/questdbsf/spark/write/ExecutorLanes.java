@@ -1,0 +1,76 @@
+package org.questdbsf.spark.write;
+
+import java.lang.ref.WeakReference;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.apache.spark.SparkContext;
+import org.apache.spark.api.java.function.Function;
+import org.apache.spark.sql.SparkSession;
+import org.questdbsf.net.ConnectionBudget;
+import org.questdbsf.spark.driver.WriteRun;
+import org.questdbsf.spark.internals.Sessions;
+import org.questdbsf.spark.lane.LanePools;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.TaskSlots;
+import org.questdbsf.spark.report.Parcel;
+import org.questdbsf.spark.report.SlotLook;
+import org.questdbsf.spark.report.TaskReport;
+
+/** Reaches a run's lanes: by a call in local mode, and by a short job on a cluster. */
+final class ExecutorLanes implements WriteRun.Lanes {
+  private final SparkContext context;
+  private final WeakReference<SparkSession>
+      session; // the driver remembers runs long after their end
+
+  ExecutorLanes(SparkSession session) {
+    this.context = session.sparkContext();
+    this.session = new WeakReference<>(session);
+  }
+
+  /** The task of a look. An adopter needs the budget of connections before any task brings it. */
+  private record Look(LaneSettings settings, ConnectionBudget budget)
+      implements Function<Object, String> {
+    SlotLook here() throws InterruptedException {
+      LanePools.shared().limitConnectionsUnlessKnown(settings, budget);
+      return LanePools.shared().look(settings);
+    }
+
+    @Override
+    public String call(Object ignored) throws InterruptedException {
+      return Parcel.line(here());
+    }
+  }
+
+  @Override
+  public Optional<TaskReport> report(LaneSettings settings) {
+    return LanePools.shared().report(settings); // they stay empty unless tasks run in this JVM
+  }
+
+  @Override
+  public List<SlotLook> look(LaneSettings settings) throws InterruptedException {
+    int most =
+        settings
+            .options()
+            .number(SfOption.MAX_CONNECTIONS)
+            .orElse((long) ConnectionBudget.DEFAULT)
+            .intValue();
+    Look look = new Look(settings, new ConnectionBudget(most, TaskSlots.executors(1)));
+    if (context.isLocal()) {
+      return List.of(look.here());
+    }
+    context.setJobDescription("questdb-sf: looking at sf_dir for " + settings.options().target());
+    int tasks = Math.max(1, Sessions.executors().size());
+    Supplier<String> job = () -> Sessions.askExecutors(context, tasks, look);
+    try {
+      SparkSession own = session.get();
+      return Parcel.openLines(
+          own == null ? job.get() : Sessions.withArtifacts(own, job), SlotLook.class);
+    } catch (RuntimeException e) {
+      throw e;
+    } catch (Exception e) { // Scala throws checked exceptions without declaring them
+      throw new IllegalStateException(e);
+    }
+  }
+}

@@ -1,0 +1,91 @@
+"""Waits until written rows can be queried."""
+
+from __future__ import annotations
+
+import math
+from datetime import timedelta
+from typing import TYPE_CHECKING, Any
+
+from questdb_sf.errors import ConfigError, ErrorCode, UseError, error_of
+from questdb_sf.spark._session import connector, is_connect
+
+if TYPE_CHECKING:
+    from pyspark.sql import SparkSession
+    from pyspark.sql.streaming import StreamingQuery
+
+_WAIT = "org.questdbsf.spark.driver.VisibilityWait"
+_LONGEST_MILLIS = 2**53
+
+
+def await_visible(
+    written: StreamingQuery | SparkSession,
+    timeout: float | timedelta = 300,
+    *,
+    table: str | None = None,
+) -> None:
+    """Waits until written rows can be queried in QuestDB, and raises if they cannot.
+
+    A write may succeed while its rows wait on disk, or while QuestDB has suspended their table. A scheduled job calls
+    this last, and so fails exactly if its rows have not arrived.
+
+    :param written: a stream, for all rows that it has committed, including those that its earlier runs have left on
+        disk. If the stream ends by itself, as with ``availableNow``, this first waits for its end. Or a session, for
+        the rows of the application's batch writes.
+    :param timeout: the longest wait, in seconds
+    :param table: with a session, the one table whose writes count
+    :raises ~questdb_sf.errors.DeliveryError: ``ROWS_NOT_VISIBLE`` with the write's health and its cure: after the
+        timeout, or at once if waiting cannot help
+    """
+    seconds = timeout.total_seconds() if isinstance(timeout, timedelta) else timeout
+    if isinstance(seconds, bool) or not isinstance(seconds, int | float) or not seconds > 0:
+        raise ConfigError(
+            ErrorCode.CONFIG_INVALID_VALUE,
+            f"await_visible: timeout must be a number of seconds above 0, but is {timeout!r}",
+        )
+    given: Any = written
+    is_stream = hasattr(type(given), "awaitTermination")
+    if not (is_stream or hasattr(type(given), "readStream")):
+        raise ConfigError(
+            ErrorCode.CONFIG_INVALID_VALUE,
+            f"await_visible takes a streaming query, or the session for batch writes, but got {type(given).__name__}",
+        )
+    if is_stream and table is not None:
+        raise ConfigError(
+            ErrorCode.CONFIG_CONFLICT,
+            "await_visible: table selects among batch writes; leave it out for a stream",
+        )
+    millis = math.ceil(min(1000 * seconds, _LONGEST_MILLIS))
+    ask = _through_connect if is_connect(given) else _through_py4j
+    problem = ask(given, is_stream, table or "", millis)
+    if problem:
+        code, _, message = problem.partition(": ")
+        raise error_of(code, message)
+
+
+def _through_py4j(written: Any, is_stream: bool, table: str, millis: int) -> str:
+    from pyspark import SparkContext
+
+    context = SparkContext._active_spark_context
+    if context is None:
+        raise UseError(
+            ErrorCode.SPARK_UNSUPPORTED,
+            "await_visible: the Spark session is stopped; call it before spark.stop()",
+        )
+    wait = connector(context, "driver.VisibilityWait")
+    if is_stream:
+        return str(wait.problemOfStream(written._jsq, millis))
+    return str(wait.problem("", table, millis))
+
+
+def _through_connect(written: Any, is_stream: bool, table: str, millis: int) -> str:
+    """Spark computes a projection of a local row on the driver, while it optimizes the query."""
+    spark = written._session if is_stream else written
+    statement = (
+        f"SELECT reflect('{_WAIT}', 'problem', :stream, :name, bigint(:millis)) FROM VALUES (1)"
+    )
+    arguments = {"stream": str(written.id) if is_stream else "", "name": table, "millis": millis}
+    problem = str(spark.sql(statement, arguments).collect()[0][0])
+    if not problem and is_stream and (error := written.exception()) is not None:
+        cause = str(error).partition("\n")[0]  # it has failed before the sink knew of it
+        return f"{ErrorCode.ROWS_NOT_VISIBLE}: stream {written.id} has failed: {cause}"
+    return problem
