@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 import resource
+import shutil
 import signal
 import subprocess
 import time
@@ -159,6 +160,25 @@ class ServerProcess(QuestDb, ABC):
     def resume(self) -> None:
         """Sends SIGCONT."""
         self._running().send_signal(signal.SIGCONT)
+
+    def back_up(self, copy: Path) -> Path:
+        """Copies the root of the running server within a ``CHECKPOINT``, as QuestDB's manual says. Returns the copy."""
+        self.sql("CHECKPOINT CREATE")
+        try:
+            # Unlike shutil, cp keeps the preallocated files sparse.
+            subprocess.run(["cp", "-a", self.root, copy], check=True)
+        finally:
+            self.sql("CHECKPOINT RELEASE")
+        return copy
+
+    def restore(self, backup: Path | None) -> None:
+        """Kills the server, and starts it from a backup, which is used up. Without one, it comes back empty."""
+        self.kill()
+        shutil.rmtree(self.root)
+        if backup is not None:
+            backup.rename(self.root)
+            (self.root / "_restore").touch()
+        self.start()
 
     def fill_disk(self) -> None:
         """Simulates a full disk: file writes fail, but pages that are already mapped stay writable."""
