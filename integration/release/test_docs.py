@@ -53,6 +53,7 @@ def test_every_block_is_run() -> None:
         "docs/writing.md": 2,
         "docs/kafka.md": 4,  # `make clusters` runs the commands of these three pages.
         "docs/cloud.md": 3,
+        "docs/losses.md": 3,
         "docs/deployment.md": 5,
         "docs/internals/development.md": 1,
     }

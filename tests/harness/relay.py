@@ -43,6 +43,13 @@ class Relay:
         for one in self._sockets[1:]:
             hang_up(one)
 
+    def close(self) -> None:
+        """Begins an outage: ends the open connections, and refuses new ones."""
+        sockets, self._sockets = self._sockets, []
+        for one in sockets:
+            hang_up(one)
+            one.close()
+
     def _accept(self, listener: socket.socket) -> None:
         with contextlib.suppress(OSError):
             while True:
@@ -77,9 +84,7 @@ class Relay:
         return self
 
     def __exit__(self, *_: object) -> None:
-        for one in self._sockets:
-            hang_up(one)
-            one.close()
+        self.close()
 
 
 def in_background(function: Callable[..., None], *arguments: object) -> None:

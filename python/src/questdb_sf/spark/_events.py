@@ -109,11 +109,11 @@ class SinkEvent:
     """
 
     kind: EventKind
-    """``started`` (the message says what ``commit_on`` survives), ``error``, ``health`` (of an executor), ``table`` (an
-    executor saw that one is suspended, or is no longer), ``dead_letter`` (rows of a task went to ``dead_letter_dir``:
-    how many, to which file, and why the first did), ``ended`` (a query was stopped, a batch write committed),
-    ``failed`` (why). The last two say what is still to be delivered. A ``warning`` says that a query's options
-    probably give wrong rows.
+    """``started`` (the message says what ``commit_on`` survives), ``error``, ``health`` (of the write or an executor),
+    ``table`` (an executor saw that one is suspended, or is no longer), ``dead_letter`` (rows of a task went to
+    ``dead_letter_dir``: how many, to which file, and why the first did), ``ended`` (a query was stopped, a batch write
+    committed), ``failed`` (why). The last two say what is still to be delivered. A ``warning`` says that a query's
+    options probably give wrong rows, that rows were lost, or that a slot is stranded.
     """
     at: datetime
     query_id: str

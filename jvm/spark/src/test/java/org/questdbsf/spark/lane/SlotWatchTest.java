@@ -1,0 +1,86 @@
+package org.questdbsf.spark.lane;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.questdbsf.spark.Await;
+import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.Planned;
+import org.questdbsf.spark.report.RunId;
+import org.questdbsf.spark.report.SlotLook;
+import org.questdbsf.spark.report.SlotSurvey;
+
+/** What a query that has no task finds in its {@code sf_dir}. */
+@Timeout(Await.SECONDS)
+class SlotWatchTest {
+  @RegisterExtension final TestExecutor executor = new TestExecutor();
+  @RegisterExtension final TestExecutor earlier = new TestExecutor();
+  @TempDir Path root;
+  private Path dir;
+  private String slot;
+
+  @BeforeEach
+  void threeRowsAreLeft() throws Exception {
+    dir = root.resolve("it's here");
+    slot = dir.resolve("old-0").toString();
+    earlier.borrow(query("old", "off")).publishRow().publishRow().publishRow();
+  }
+
+  private LaneSettings query(String senderId, String drains, String... more) {
+    String[] options =
+        Planned.store(dir, "drain_orphans", drains, "username", "me", "password", "secret");
+    LaneSettings planned =
+        Planned.stream(
+            senderId, Stream.of(options, more).flatMap(Stream::of).toArray(String[]::new));
+    return Planned.settings(
+        planned.options(), planned.plan(), true, new RunId(senderId + drains, 1), senderId);
+  }
+
+  private SlotSurvey survey(LaneSettings query) throws Exception {
+    SlotLook look = executor.pools.look(query);
+    assertTrue(look.createdMillis().containsKey(slot));
+    Await.until("the survey", () -> executor.snapshot(query).slots() != null);
+    return executor.snapshot(query).slots();
+  }
+
+  @Test
+  void aSlotThatAnotherProcessHoldsIsItsOwnBusiness() throws Exception {
+    assertEquals(SlotSurvey.EMPTY, survey(query("new", "own")));
+  }
+
+  @Test
+  void itsOwnSlotWaitsAndIsNotStrandedForAnotherQuery() throws Exception {
+    earlier.pools.closeLanes();
+    assertEquals(new SlotSurvey(Map.of(slot, 3L), List.of()), survey(query("old", "own")));
+    assertEquals(SlotSurvey.EMPTY, survey(query("new", "own")));
+  }
+
+  @Test
+  void anyOtherIsStrandedWithACommandForItsOwnServer() throws Exception {
+    earlier.pools.closeLanes();
+    String command =
+        "QDB_CLIENT_CONF='ws::addr=127.0.0.1:1;username=me;password=PASSWORD;' questdb-sf slots drain '%s/it'\\''s here/old-0'"
+            .formatted(root);
+    Map<String, LaneSettings> byReason =
+        Map.of(
+            "another sender_id", query("new", "own"),
+            "drain_orphans is off", query("old", "off"),
+            "another target", query("old", "all", "addr", "127.0.0.1:2"));
+    for (var one : byReason.entrySet()) {
+      SlotSurvey.Stranded found = survey(one.getValue()).stranded().get(0);
+      assertEquals(
+          List.of(slot, 3L, command), List.of(found.slot(), found.rows(), found.command()));
+      assertEquals(one.getValue().senderId().equals("old"), found.own());
+      assertTrue(found.reason().contains(one.getKey()), found.reason());
+    }
+  }
+}

@@ -1,0 +1,90 @@
+"""``await_visible`` returns when rows can be queried, and otherwise raises with the verdict."""
+
+from __future__ import annotations
+
+from datetime import timedelta
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from questdb_sf.errors import ConfigError, DeliveryError, QuestDBSfError
+from questdb_sf.spark import await_visible
+from tests.harness.relay import Relay
+from tests.harness.server import ServerProcess
+from tests.harness.spark import feed, finish, keyed, write_stream
+
+pytestmark = pytest.mark.spark
+
+
+def write(spark: Any, first: int, options: dict[str, Any]) -> None:
+    frame = spark.range(first, first + 5, 1, 1).selectExpr("id", "timestamp_seconds(id) ts")
+    frame.write.format("questdb-sf").mode("append").save(**options)
+
+
+def test_a_batch_write_in_an_outage_and_to_a_suspended_table(
+    spark: Any, server: ServerProcess, tmp_path: Path, table: str
+) -> None:
+    with Relay(server) as relay:
+        relay.open()
+        options = keyed(relay.addr, tmp_path / "sf", "store", table=table, sender_id="job")
+        write(spark, 0, options)
+        await_visible(spark, table=table)
+        assert server.count(table) == 5
+
+        relay.close()
+        write(spark, 5, options)
+        with pytest.raises(DeliveryError, match="5 rows wait on disk") as raised:
+            await_visible(spark, timedelta(seconds=0.5), table=table)
+        assert raised.value.code == "ROWS_NOT_VISIBLE"
+
+        server.sql(f"ALTER TABLE {table} SUSPEND WAL")
+        relay.open()
+        with pytest.raises(DeliveryError, match=f"health is suspended .* {table}.* RESUME WAL"):
+            await_visible(spark, table=table)
+
+        server.sql(f"ALTER TABLE {table} RESUME WAL")
+        java = spark._jvm.org.questdbsf.spark.driver.SfDelivery
+        java.awaitVisible(spark._jsparkSession, table, spark._jvm.java.time.Duration.ofMinutes(1))
+        assert server.count(table) == 10
+
+
+@pytest.mark.parametrize("way", ["sink", "foreachBatch"])
+def test_it_waits_for_the_end_of_a_scheduled_stream(
+    spark: Any, server: ServerProcess, tmp_path: Path, way: str
+) -> None:
+    frame = feed(tmp_path / "in", 3).stream(spark)
+    options = keyed(server.addr, tmp_path / "sf", "store", sender_id="job")
+    if way == "sink":
+        query = write_stream(frame, tmp_path / "checkpoint", options, availableNow=True)
+    else:
+        query = (
+            frame.writeStream.trigger(availableNow=True)
+            .foreachBatch(lambda b, _: b.write.format("questdb-sf").mode("append").save(**options))
+            .start(checkpointLocation=str(tmp_path / "checkpoint"))
+        )
+    await_visible(query)
+    assert server.count("t") == 150
+
+
+def test_a_failed_stream_raises_with_its_cause(
+    spark: Any, server: ServerProcess, tmp_path: Path
+) -> None:
+    options = {"addr": server.addr, "table": "absent", "timestamp": "ts"}
+    query = write_stream(feed(tmp_path / "in", 1).stream(spark), tmp_path / "checkpoint", options)
+    with pytest.raises(DeliveryError, match=r"health is failed since .*TABLE_MISSING"):
+        await_visible(query)
+
+
+def test_it_vouches_for_nothing_that_it_has_not_seen(spark: Any, tmp_path: Path) -> None:
+    with pytest.raises(ConfigError, match="no recent batch write .* 'misspelled'"):
+        await_visible(spark, table="misspelled")
+    with pytest.raises(ConfigError, match="got DataFrame"):
+        await_visible(spark.range(1))
+    with pytest.raises(ConfigError, match="timeout"):
+        await_visible(spark, 0)
+    writer = feed(tmp_path / "in", 1).stream(spark).writeStream.trigger(availableNow=True)
+    other = writer.start(format="noop", checkpointLocation=str(tmp_path / "checkpoint"))
+    finish(other)
+    with pytest.raises(QuestDBSfError, match="not with questdb-sf"):
+        await_visible(other)
