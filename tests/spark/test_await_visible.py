@@ -40,7 +40,7 @@ def test_a_batch_write_in_an_outage_and_to_a_suspended_table(
 
         server.sql(f"ALTER TABLE {table} SUSPEND WAL")
         relay.open()
-        with pytest.raises(DeliveryError, match=f"health is suspended .* {table}.* RESUME WAL"):
+        with pytest.raises(DeliveryError, match=f"health is suspended .*{table}.* RESUME WAL"):
             await_visible(spark, table=table)
 
         server.sql(f"ALTER TABLE {table} RESUME WAL")

@@ -74,7 +74,7 @@ def test_what_users_do_on_purpose_raises_no_alarm(
     other = spark.sql(f"SELECT 0L id, 'a' name, 0D value, timestamp'{row(0)['ts']}' ts").write
     changes = [
         lambda: server.sql("TRUNCATE TABLE t"),
-        lambda: other.format("questdb-sf").mode("overwrite").save(**options),
+        lambda: other.format("questdb-sf").mode("overwrite").save(**options, allow_truncate="on"),
         lambda: server.sql("DROP TABLE t"),
         lambda: server.sql("RENAME TABLE t TO earlier"),
     ]

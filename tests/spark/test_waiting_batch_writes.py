@@ -56,7 +56,7 @@ def test_a_store_stream_goes_on_beside_it(
     options = keyed(outage.addr, tmp_path / "sf", "store")
     query = write_stream(feed(tmp_path / "in", 2).stream(spark), tmp_path / "checkpoint", options)
     query.processAllAvailable()
-    assert spark.sparkContext.statusTracker().getJobIdsForGroup("waiting") == []
+    assert not waiting.done()
     outage.open()
     waiting.result(PATIENCE_SECONDS)
     server.assert_count("batch", 10)

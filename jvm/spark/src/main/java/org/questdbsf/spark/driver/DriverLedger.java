@@ -261,12 +261,16 @@ public final class DriverLedger {
 
   /** Warns of something in the run, in the log and as an event. */
   void warn(String message) {
-    try (var scope = LogContext.ofQuery(run.queryId(), null).open()) {
-      LOG.warn("Query {}: {}", run.queryId(), message);
+    warn(run.queryId(), message);
+  }
+
+  /** Warns in the name of this write, or of the stream in whose {@code foreachBatch} it runs. */
+  void warn(String queryId, String message) {
+    try (var scope = LogContext.ofQuery(queryId, null).open()) {
+      LOG.warn("Query {}: {}", queryId, message);
     }
     handlers.fire(
-        new SfEvent(
-            SfEvent.Kind.WARNING, clock.now(), run.queryId(), null, null, message, null, null));
+        new SfEvent(SfEvent.Kind.WARNING, clock.now(), queryId, null, null, message, null, null));
   }
 
   private void announceOrphans(Verdict verdict) {

@@ -84,7 +84,7 @@ final class StreamWatch {
   private StreamLedger ledger(SparkSession session, String checkpoint) {
     try {
       LedgerFiles files = new LedgerFiles(checkpoint, Sessions.hadoop(session));
-      Consumer<String> warnings = text -> newest.ledger().warn(text);
+      Consumer<String> warnings = text -> newest.ledger().warn(id, text);
       return new StreamLedger(
           new LedgerKeeper(id, files, clock, warnings, () -> newest.ledger().showHealth()), clock);
     } catch (IOException | RuntimeException e) {

@@ -128,6 +128,9 @@ public final class VisibilityWait {
       return;
     }
     StreamWatch watch = runs.get(runs.size() - 1).watch();
+    if (watch.findings().alarm().needsAttention()) {
+      settle(watch, false); // its file may have been deleted just now
+    }
     awaitAcknowledged(runs, watch);
     awaitApplied(runs);
     if (watch.keeper().isPresent()) {
@@ -348,21 +351,21 @@ public final class VisibilityWait {
   }
 
   private void awaitAudit(StreamWatch watch) throws InterruptedException {
-    while (true) {
-      String failure;
-      try {
-        long millis = Math.max(LEAST_ANSWER_MILLIS, wait.millisLeft());
-        failure = watch.keeper().orElseThrow().settle(true).get(millis, TimeUnit.MILLISECONDS);
-      } catch (ExecutionException | TimeoutException e) {
-        failure = "no answer";
-      }
-      if (failure == null) {
-        break;
-      }
+    for (String failure = settle(watch, true); failure != null; failure = settle(watch, true)) {
       pause("the ledger cannot be checked: " + failure);
     }
     if (!watch.findings().unfound().isEmpty()) {
       awaitAcknowledged(List.of(watch.newest()), watch); // the ledger was still being read
+    }
+  }
+
+  /** See {@link org.questdbsf.spark.ledger.LedgerKeeper#settle}. */
+  private String settle(StreamWatch watch, boolean audits) throws InterruptedException {
+    try {
+      long millis = Math.max(LEAST_ANSWER_MILLIS, wait.millisLeft());
+      return watch.keeper().orElseThrow().settle(audits).get(millis, TimeUnit.MILLISECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      return "no answer";
     }
   }
 
