@@ -13,21 +13,17 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.runtime.Clock;
-import org.questdbsf.runtime.LogContext;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.Json;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.RunId;
-import org.questdbsf.spark.report.SfErrorEvent;
-import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.spark.report.Snapshot.LaneReport;
@@ -93,15 +89,12 @@ public final class DriverLedger {
   private final String servers;
   private final long patienceMillis;
   private final Clock clock;
-  private final HandlerList handlers;
+  private final Announcer announcer;
   private final Map<ExecutorId, ExecutorState> executors =
       new TreeMap<>(Comparator.comparing(ExecutorId::host).thenComparing(ExecutorId::id));
 
   /** Ids of removed executors. Spark never reuses an id. */
   private final Set<String> removedExecutors = new HashSet<>();
-
-  private final LongAdder notificationsDelivered = new LongAdder();
-  private final LongAdder notificationsDropped = new LongAdder();
 
   /** What the previous run of this stream had counted. */
   private final Map<SeriesKey, MetricValues> countedEarlier = new HashMap<>();
@@ -133,14 +126,14 @@ public final class DriverLedger {
     this.patienceMillis = config == null ? 0 : config.reconnectMaxDurationMillis();
     this.diagnosis = new Diagnosis(clock);
     this.clock = clock;
-    this.handlers = handlers;
+    this.announcer = new Announcer(run.queryId(), clock, handlers);
     this.backlog = new Backlog(clock);
   }
 
   /** Records that no server was reached at the start. Applies until executors report. */
   public synchronized void unreachableAtStart(String cause) {
     healthAtStart = new Health(SenderState.Kind.RECONNECTING, clock.now(), cause, null, 0);
-    emitHealth(null, null, healthAtStart);
+    emitHealth(null, healthAtStart.text());
     showHealth();
   }
 
@@ -162,7 +155,7 @@ public final class DriverLedger {
   /** Records a failed attempt of the driver, which holds a micro-batch back. */
   synchronized void driverWaits(Health health) {
     if (onDriver.isOk()) {
-      emitHealth(null, null, health);
+      emitHealth(null, health.text());
     }
     waitingSince = health.since();
     driverAttempts++;
@@ -175,8 +168,8 @@ public final class DriverLedger {
   /** Records a failed attempt of the driver while tasks run. */
   synchronized void driverFails(Health health) {
     if (onDriver.isOk()) {
-      LOG.warn("Query {}, driver: health is {}", run.queryId(), health.text());
-      emitHealth(null, null, health);
+      announcer.log(", driver: health is " + health.text());
+      emitHealth(null, health.text());
     }
     onDriver = health;
     showHealth();
@@ -199,8 +192,8 @@ public final class DriverLedger {
     onDriver = Health.OK;
     healthAtStart = Health.OK;
     if (changed) {
-      LOG.warn("Query {}: QuestDB answers; health is {}", run.queryId(), verdict().health());
-      emitHealth(null, null, Health.OK);
+      announcer.log(": QuestDB answers; health is " + verdict().health());
+      emitHealth(null, Health.OK.text());
       showHealth();
     }
   }
@@ -228,11 +221,11 @@ public final class DriverLedger {
       announceOrphans(verdict);
     }
     if (!superseded) {
-      diagnosis.warnings(backlog.stranded()).forEach(this::warn);
+      diagnosis.warnings(backlog.stranded()).forEach(announcer::warn);
       // A failure has its own event, which comes when the cause is known.
       boolean failed = verdict.state() == Verdict.State.FAILED;
       if (!failed && diagnosis.isNews(verdict, verdict.equals(ofLanes))) {
-        announce(verdict);
+        announcer.verdict(verdict);
       }
     }
     listener.accept(verdict);
@@ -250,41 +243,18 @@ public final class DriverLedger {
         backlog.rowsOfTasks());
   }
 
-  /** Tells the log and the handlers a verdict on the whole write. */
-  void announce(Verdict verdict) {
-    try (var scope = LogContext.ofQuery(run.queryId(), null).open()) {
-      String advice = verdict.advice() == null ? "" : " " + verdict.advice();
-      LOG.warn("Query {}: health is {}{}", run.queryId(), verdict.health(), advice);
-    }
-    fireHealth(null, null, verdict.health());
-  }
-
-  /** Warns of something in the run, in the log and as an event. */
-  void warn(String message) {
-    warn(run.queryId(), message);
-  }
-
-  /** Warns in the name of this write, or of the stream in whose {@code foreachBatch} it runs. */
-  void warn(String queryId, String message) {
-    try (var scope = LogContext.ofQuery(queryId, null).open()) {
-      LOG.warn("Query {}: {}", queryId, message);
-    }
-    handlers.fire(
-        new SfEvent(SfEvent.Kind.WARNING, clock.now(), queryId, null, null, message, null, null));
+  Announcer announcer() {
+    return announcer;
   }
 
   private void announceOrphans(Verdict verdict) {
     Optional<Backlog.Orphans> orphans = backlog.orphans();
     String text = orphans.map(some -> Advice.orphaned(some, options)).orElse(verdict).health();
-    try (var scope = LogContext.ofQuery(run.queryId(), null).open()) {
-      if (orphans.isPresent()) {
-        LOG.warn(
-            "Query {}: health is {}. All slots: {}", run.queryId(), text, orphans.get().bySlot());
-      } else {
-        LOG.warn("Query {}: the orphaned slots are drained; health is {}", run.queryId(), text);
-      }
-    }
-    emitHealth(null, null, text);
+    announcer.log(
+        orphans.isPresent()
+            ? ": health is " + text + ". All slots: " + orphans.get().bySlot()
+            : ": the orphaned slots are drained; health is " + text);
+    emitHealth(null, text);
   }
 
   /** Merges the task reports of one batch. */
@@ -324,7 +294,8 @@ public final class DriverLedger {
     if (removedExecutors.contains(executor.id())) {
       backlog.executorRemoved(executor.id());
     }
-    report.events().forEach(this::emit);
+    report.events().forEach(diagnosis::hear);
+    report.events().forEach(announcer::pass);
   }
 
   /**
@@ -382,67 +353,16 @@ public final class DriverLedger {
     state.health = health;
     // An executor whose idle lanes have closed says "ok", though the driver still finds no server.
     if (changed && (onDriver.isOk() || !health.isOk())) {
-      logHealth(executor, health.text());
-      emitHealth(executor.id(), executor.host(), health);
+      announcer.log(
+          ", executor %s on %s: health is %s"
+              .formatted(executor.id(), executor.host(), health.text()));
+      emitHealth(executor, health.text());
     }
   }
 
-  /** Logs recoveries at WARN too, because many logs drop lower levels. */
-  private void logHealth(ExecutorId executor, String health) {
-    try (var scope = LogContext.ofQuery(run.queryId(), null).open()) {
-      LOG.warn(
-          "Query {}, executor {} on {}: health is {}",
-          run.queryId(),
-          executor.id(),
-          executor.host(),
-          health);
-    }
-  }
-
-  private void emitHealth(String executor, String host, Health health) {
-    emitHealth(executor, host, health.text());
-  }
-
-  private void emitHealth(String executor, String host, String text) {
+  private void emitHealth(ExecutorId executor, String text) {
     diagnosis.laneWasAnnounced();
-    fireHealth(executor, host, text);
-  }
-
-  private void fireHealth(String executor, String host, String text) {
-    handlers.fire(
-        new SfEvent(
-            SfEvent.Kind.HEALTH, clock.now(), run.queryId(), executor, host, text, null, null));
-  }
-
-  private void emit(SfEvent event) {
-    diagnosis.hear(event);
-    if (event.kind() == SfEvent.Kind.DEAD_LETTER) {
-      try (var scope = LogContext.ofQuery(run.queryId(), null).open()) {
-        LOG.warn("Query {} has dead letters: {}", run.queryId(), event.message());
-      }
-    }
-    if (event.error() == null) {
-      handlers.fire(event);
-      return;
-    }
-    log(event.error());
-    if (handlers.fire(event, this::notified) == 0) {
-      notified(1, 0);
-    }
-  }
-
-  /** Writes an executor's error to the driver's log. */
-  static void log(SfErrorEvent error) {
-    try (var scope =
-        new LogContext(error.queryId(), error.table(), error.slot(), error.category()).open()) {
-      LOG.warn("Executor {} on {}: {}", error.executorId(), error.host(), error.describe());
-    }
-  }
-
-  /** Takes no lock, because the caller may hold the lock of any ledger. */
-  private void notified(int delivered, int dropped) {
-    notificationsDelivered.add(delivered);
-    notificationsDropped.add(dropped);
+    announcer.health(executor, text);
   }
 
   synchronized Backlog backlog() {
@@ -509,8 +429,8 @@ public final class DriverLedger {
     if (metric.kind() == SfMetric.Kind.COUNTER) {
       long own =
           switch (metric) {
-            case ERROR_NOTIFICATIONS_DELIVERED -> notificationsDelivered.sum();
-            case ERROR_NOTIFICATIONS_DROPPED -> notificationsDropped.sum();
+            case ERROR_NOTIFICATIONS_DELIVERED -> announcer.errorsDelivered();
+            case ERROR_NOTIFICATIONS_DROPPED -> announcer.errorsDropped();
             case RECONNECT_ATTEMPTS -> driverAttempts;
             case RECONNECTS_SUCCEEDED -> driverReconnects;
             case DRIVER_WAIT_MILLIS -> driverWaitMillis;

@@ -215,7 +215,7 @@ public final class QueryRegistry implements AutoCloseable {
 
   /** Warns of something in a run, in the log and as an event. */
   public void warn(WriteRun run, String message) {
-    run.ledger().warn(message);
+    run.ledger().announcer().warn(message);
   }
 
   /** Handlers hear the end only of a write that has begun. */
@@ -397,7 +397,7 @@ public final class QueryRegistry implements AutoCloseable {
     LOG.debug("Received a report for unknown query {}.", queryId);
     for (SfEvent event : report.events()) {
       if (event.error() != null) {
-        DriverLedger.log(event.error());
+        Announcer.log(event.error());
       }
       handlers.fire(event);
     }

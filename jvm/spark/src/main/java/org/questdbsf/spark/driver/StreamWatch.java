@@ -84,7 +84,7 @@ final class StreamWatch {
   private StreamLedger ledger(SparkSession session, String checkpoint) {
     try {
       LedgerFiles files = new LedgerFiles(checkpoint, Sessions.hadoop(session));
-      Consumer<String> warnings = text -> newest.ledger().warn(id, text);
+      Consumer<String> warnings = text -> newest.ledger().announcer().as(id).warn(text);
       return new StreamLedger(
           new LedgerKeeper(id, files, clock, warnings, () -> newest.ledger().showHealth()), clock);
     } catch (IOException | RuntimeException e) {
@@ -259,7 +259,7 @@ final class StreamWatch {
     close();
     keeper().ifPresent(LedgerKeeper::end);
     if (failure != null) {
-      newest.ledger().announce(failure);
+      newest.ledger().announcer().verdict(failure);
     }
     newest.ledger().showHealth();
     return end;

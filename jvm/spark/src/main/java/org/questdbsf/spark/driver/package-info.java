@@ -7,10 +7,11 @@
  * {@link org.questdbsf.spark.driver.QueryRegistry} (the queries of this driver), {@link
  * org.questdbsf.spark.driver.WriteRun} (one run: its settings and its ledger) and {@link
  * org.questdbsf.spark.driver.DriverLedger} (its counters and its verdict, with the {@code Backlog}
- * behind {@code undelivered_rows}, the {@code Diagnosis} and the words of {@code Advice}), which
- * {@code RunViews} turns into a {@link org.questdbsf.spark.driver.WriteView}; {@code StreamWatch}
- * (a stream's end, its reads, its {@code SlotLookout} and its {@code StreamLedger}) and {@code
- * LastRows}; {@link org.questdbsf.spark.driver.SfDelivery} with its {@code VisibilityWait}; {@link
+ * behind {@code undelivered_rows}, the {@code Diagnosis}, the words of {@code Advice} and the
+ * {@code Announcer}), which {@code RunViews} turns into a {@link
+ * org.questdbsf.spark.driver.WriteView}; {@code StreamWatch} (a stream's end, its reads, its {@code
+ * SlotLookout} and its {@code StreamLedger}) and {@code LastRows}; {@link
+ * org.questdbsf.spark.driver.SfDelivery} with its {@code VisibilityWait}; {@link
  * org.questdbsf.spark.driver.BatchJob} (the job of a batch write, with {@code FailureCause} for why
  * it failed); {@link org.questdbsf.spark.driver.SfHandlers}, {@code HandlerList} and {@link
  * org.questdbsf.spark.driver.SfRegistration}, which call users' handlers; {@link

@@ -94,6 +94,8 @@ class RestingPoolsTest {
     List<WeakReference<Adopter>> all = new ArrayList<>(List.of(waiting, oldest));
     IntStream.range(0, Adopters.MOST_KEPT).forEach(n -> all.add(open(adopting("q" + n, "t"))));
     executor.pass(HOURS);
+    // Each count of the living runs the collector, so the cheap sign comes first.
+    executor.awaitInTime("one has ended", () -> executor.pools.adopting().size() < all.size());
     awaitAlive(Adopters.MOST_KEPT + 1, all);
     assertTrue(oldest.refersTo(null));
   }
