@@ -140,20 +140,9 @@ class Driver:
         return (self.work / "driver.log").read_text(encoding="utf-8", errors="replace")[-4000:]
 
     def executors(self) -> list[int]:
-        """Returns the pids of the running executors, identified by process group and main class."""
+        """Returns the pids of the running executors."""
         assert self._group is not None
-        found = []
-        for entry in Path("/proc").iterdir():
-            if not entry.name.isdigit():
-                continue
-            try:
-                ours = os.getpgid(int(entry.name)) == self._group.leader.pid
-                arguments = (entry / "cmdline").read_bytes().split(b"\0") if ours else []
-            except OSError:
-                continue  # the process has exited
-            if any(a.endswith(b"CoarseGrainedExecutorBackend") for a in arguments):
-                found.append(int(entry.name))
-        return sorted(found)
+        return executors_of(self._group)
 
     def stop(self, seconds: float) -> None:
         """Stops the queries and waits for the application to exit. Raises :class:`TimeoutError` if it does not."""
@@ -189,6 +178,22 @@ class Driver:
         trace: TracebackType | None,
     ) -> None:
         self.kill()
+
+
+def executors_of(group: Group) -> list[int]:
+    """Returns the pids of an application's running executors, identified by process group and main class."""
+    found = []
+    for entry in Path("/proc").iterdir():
+        if not entry.name.isdigit():
+            continue
+        try:
+            ours = os.getpgid(int(entry.name)) == group.leader.pid
+            arguments = (entry / "cmdline").read_bytes().split(b"\0") if ours else []
+        except OSError:
+            continue  # the process has exited
+        if any(a.endswith(b"CoarseGrainedExecutorBackend") for a in arguments):
+            found.append(int(entry.name))
+    return sorted(found)
 
 
 def inherited_path() -> list[str]:

@@ -47,7 +47,11 @@ def fast_settings() -> dict[str, str]:
 
 
 def session(
-    name: str, work: Path, cores: int = 2, settings: Mapping[str, str] | None = None
+    name: str,
+    work: Path,
+    cores: int = 2,
+    settings: Mapping[str, str] | None = None,
+    plugin: bool = True,
 ) -> Any:
     """Starts a Spark session in a new JVM with the installed package's jar. It logs to ``work/spark.log``.
 
@@ -78,7 +82,7 @@ def session(
     )
     for key, value in (settings or {}).items():
         builder = builder.config(key, value)
-    return configure(builder).getOrCreate()
+    return configure(builder, plugin=plugin).getOrCreate()
 
 
 @contextmanager
