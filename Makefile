@@ -63,7 +63,7 @@ integration: build ## test the sink against QuestDB in a container; SERVER=real 
 	@tools/docker.sh ready
 	@$(PROVE)
 
-kills: build ## SIGKILL the driver, executors and server mid-stream; SERVER=real; ARGS="--scenario driver --runs 2"
+kills: build ## SIGKILL the driver, executors and server mid-stream, and restore backups; SERVER=real; ARGS="--scenario driver --runs 2", "--scenario losses --setup local"
 	@$(PROVE)
 
 soak: build ## stream on a cluster through packet loss, partitions and kills, as root; SERVER=real; ARGS="--minutes 30"

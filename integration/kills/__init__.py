@@ -1,1 +1,1 @@
-"""``make kills``: the driver, an executor or the server gets SIGKILL in mid-stream."""
+"""``make kills``: the driver, an executor or the server gets SIGKILL in mid-stream, or committed rows vanish."""

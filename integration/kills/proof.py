@@ -3,6 +3,12 @@
 Each run has a seed, uses ``commit_on=ack`` or ``store``, and repeatedly kills one kind of process: the ``driver``
 (``local[2]``), an ``executor`` (``local-cluster[2,1,1024]``) or the ``server``. See :mod:`integration.kills.scenario`.
 ``refit`` kills a drain that converts frames; see :mod:`integration.kills.refit`.
+
+``losses`` runs once, without a seed. It restores and empties the server, deletes ``sf_dir``, and restarts streams
+without input or with a new checkpoint. The figure ``losses`` counts each time that a stream really lost committed rows.
+Such a loss is among the ``silent_losses`` unless the warning, the health and the file all report it. The proof then
+follows the warning's advice, and rows that are still missing count as ``lost``. Any warning or report of a loss that
+nothing justifies counts among the ``false_alarms``, in all scenarios. See :mod:`integration.kills.losses`.
 """
 
 from __future__ import annotations
@@ -13,21 +19,35 @@ import shutil
 from dataclasses import asdict
 from pathlib import Path
 
-from integration.kills import refit, scenario
+from integration.kills import losses, refit, scenario
 from integration.kills.scenario import KILLS, MODES, SCENARIOS, Blow, Outcome, Plan
 from integration.proofs.runner import Run
 from tests.harness import class_archives
 from tests.harness.reports import say
 from tests.harness.server import ServerProcess
 
-COUNTS = ("rows", "lost", "altered", "unexpected_duplicates", "duplicates")
+COUNTS = ("rows", "lost", "altered", "unexpected_duplicates", "duplicates", "false_alarms")
+LOSSES = "losses"
+LEAST_LOSSES = 8
 
 
 def arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
-        "--scenario", action="append", choices=SCENARIOS, help="run only this scenario; repeatable"
+        "--scenario",
+        action="append",
+        choices=(*SCENARIOS, LOSSES),
+        help="run only this scenario; repeatable",
     )
     parser.add_argument("--mode", action="append", choices=MODES, help="run only this commit_on")
+    parser.add_argument(
+        "--setup", action="append", choices=losses.SETUPS, help="run losses only on this Spark"
+    )
+    parser.add_argument(
+        "--situation",
+        action="append",
+        choices=losses.SITUATIONS,
+        help="run this part of losses, in place of those that each setup has",
+    )
     parser.add_argument(
         "--runs", type=int, default=2, help=f"runs of {KILLS} kills per scenario and mode (2)"
     )
@@ -41,17 +61,35 @@ def arguments(parser: argparse.ArgumentParser) -> None:
 
 
 def prove(run: Run) -> None:
-    options, verdict = run.options, run.verdict
     class_archives.use_in_children()
+    run.verdict.none_of("lost", "altered", "unexpected_duplicates", "failed")
+    run.verdict.add({"losses": 0})
+    run.verdict.none_of("silent_losses", "false_alarms")
+    _kill(run)
+    if LOSSES in (run.options.scenario or [LOSSES]):
+        _lose(run)
+
+
+def _lose(run: Run) -> None:
+    options = run.options
+    if not (options.setup or options.situation or options.mode):
+        run.verdict.at_least({"losses": LEAST_LOSSES})
+    for name in options.setup or losses.SETUPS:
+        losses.run(run, name, options.situation, options.mode or MODES)
+
+
+def _kill(run: Run) -> None:
+    options, verdict = run.options, run.verdict
     plans = [
         Plan.of(victim, mode, options.seed + repeat)
         for repeat in range(options.runs)
         for victim in options.scenario or SCENARIOS
         for mode in options.mode or MODES
-        if (victim, mode) != ("refit", "ack")
+        if victim != LOSSES and (victim, mode) != ("refit", "ack")
     ]
     verdict.figures["scenarios"] = len({(plan.scenario, plan.mode) for plan in plans})
-    verdict.none_of("lost", "altered", "unexpected_duplicates", "failed")
+    if not plans:
+        return
     server = run.server()
     for done, plan in enumerate(plans, 1):
         outcome = one(plan, server, run.work, options.patience)
@@ -63,6 +101,7 @@ def prove(run: Run) -> None:
             verdict.add({"kills": 1, "kills_with_nothing_under_way": idle})
             if kill["frames"] is not None:
                 verdict.add({"unacked_frames_at_kills": kill["frames"]})
+    server.stop()
 
 
 def one(
@@ -91,7 +130,7 @@ def describe(plan: Plan, outcome: Outcome) -> str:
     text = (
         f"{plan.scenario} {plan.mode} seed {plan.seed}: {len(outcome.kills)} kills, lost {outcome.lost}, "
         f"altered {outcome.altered}, unexpected duplicates {outcome.unexpected_duplicates}, "
-        f"twice without keys {outcome.duplicates}; {outcome.seconds:.0f} s"
+        f"twice without keys {outcome.duplicates}, false alarms {outcome.false_alarms}; {outcome.seconds:.0f} s"
     )
     moments = [
         f"file {kill['committed']:>2}: {number(kill['frames']):>3} frames unacknowledged, "

@@ -12,7 +12,7 @@ Files are added before each kill, so the stream cannot finish early.
 ``docs/delivery.md`` defines which duplicates the table without keys may have. Before each kill, the run records the
 position of Spark's commit log, then the unacknowledged rows in the slots. After the kill and any network cut, it
 records the position of Spark's offset log. Those unacknowledged rows and the rows of uncommitted micro-batches may
-arrive twice. Any other duplicate is unexpected.
+arrive twice. Any other duplicate is unexpected. A kill loses no rows, so every warning is a false alarm.
 """
 
 from __future__ import annotations
@@ -28,6 +28,7 @@ from pathlib import Path
 from typing import Any
 
 from integration.kills.server import reach
+from integration.kills.stream import loss_files
 from integration.proofs.workload import Comparison, add_files, await_rows, make_feed, unacked_ids
 from tests.harness.driver import Driver, DriverEnded
 from tests.harness.gateway import Gateway
@@ -132,6 +133,7 @@ class Outcome:
     unexpected_duplicates: int = 0
     duplicates: int = 0
     """Permitted duplicates in the table without keys."""
+    false_alarms: int = 0
     seconds: float = 0
     problem: str | None = None
     examples: list[str] = field(default_factory=list)
@@ -139,7 +141,8 @@ class Outcome:
     @property
     def good(self) -> bool:
         """Whether all checks passed."""
-        return not (self.lost or self.altered or self.unexpected_duplicates or self.problem)
+        wrong = self.lost + self.altered + self.unexpected_duplicates + self.false_alarms
+        return not (wrong or self.problem)
 
 
 def run(
@@ -205,7 +208,7 @@ class _Run:
         return options
 
     def _start(self) -> None:
-        self.victim.start({kind: self._options(kind) for kind in (KEYED, PLAIN)})
+        self.victim.start({kind: self._options(kind) for kind in (KEYED, PLAIN)}, handlers=True)
 
     def run(self) -> Outcome:
         began = time.monotonic()
@@ -393,6 +396,11 @@ class _Run:
         self.outcome.altered = len(keyed.altered) + len(plain.altered)
         self.outcome.unexpected_duplicates = len(keyed.repeated) + len(strange)
         self.outcome.duplicates = len(plain.repeated) - len(strange)
+        if not self.outcome.lost:
+            # A kill may swallow the event of a loss, but not its file.
+            warnings = sum(event["kind"] == "warning" for event in self.victim.events("heard"))
+            files = sum(len(loss_files(self.victim.checkpoint(kind))) for kind in self.tables)
+            self.outcome.false_alarms = max(warnings, files)
         if not self.outcome.good:
             self.outcome.examples = keyed.examples() + plain.examples()
         if strange:

@@ -34,7 +34,10 @@ class Sample:
 SAMPLES = {
     "conformance": Sample("-n 1 -k test_protocol.py", "passed"),
     "integration": Sample("--short -k 'stop_and_start-ack or sigkill-store'", "runs"),
-    "kills": Sample("--scenario server --mode store --runs 1", "runs"),
+    "kills": Sample(
+        "--scenario server --mode store --runs 1 --scenario losses --setup local --situation restore-idle",
+        "runs",
+    ),
     # With this seed, the one fault is a kill of the server.
     "soak": Sample("--minutes 0.1 --faults 1 --trigger-seconds 1 --seed 19", "rows"),
     # A run fails unless the engine rejects an OK, which takes a few drops.
