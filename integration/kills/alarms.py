@@ -17,6 +17,12 @@ def is_loss(message: str) -> bool:
     return message.startswith("Rows were lost")
 
 
+def _concerns(warning: dict[str, str], stream: Stream) -> bool:
+    if stream.foreach:  # Its events have the id of a single write.
+        return f"{stream.checkpoint}/" in warning["message"]
+    return warning["query"] == stream.id
+
+
 class Alarms:
     """Every warning is a false alarm, unless a situation has called :meth:`justify` for it."""
 
@@ -31,7 +37,7 @@ class Alarms:
             position: warning["message"]
             for position, warning in enumerate(self._scene.application.warnings())
             if position not in self._judged
-            and warning["query"] == stream.id
+            and _concerns(warning, stream)
             and fits(warning["message"])
         }
 
@@ -79,7 +85,7 @@ class Alarms:
             for file in loss_files(stream.checkpoint):
                 file.unlink()
         for stream in streams:
-            scene.expect(stream, state="ok")
+            scene.expect(stream, *scene.calm_states(stream))
             self.justify(stream, is_loss)
 
     def _silent(self, stream: Stream) -> str:

@@ -45,6 +45,7 @@ class Application:
         self._calls = self._launches = self._read = 0
         self._answers: dict[int, dict[str, Any]] = {}
         self._warnings: list[dict[str, Any]] = []
+        self._files_at_start: dict[Stream, int] = {}
         self.running: list[Stream] = []
 
     def launch(self) -> None:
@@ -64,8 +65,13 @@ class Application:
 
     def start(self, *streams: Stream) -> None:
         for stream in streams:
+            self._files_at_start[stream] = stream.committed_files
             self._call("start", **_described(stream))
             self.running.append(stream)
+
+    def has_had_input(self, stream: Stream) -> bool:
+        """Whether a stream has committed a file since it was last started."""
+        return stream.committed_files > self._files_at_start[stream]
 
     def stop(self, *streams: Stream) -> None:
         for stream in streams:

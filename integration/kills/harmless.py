@@ -111,6 +111,6 @@ def go_on(scene: Scene, alarms: Alarms, streams: Sequence[Stream], after: str) -
     scene.deliver(streams, 0)
     alarms.expect_none(after)
     for stream in streams:
-        scene.expect(stream, state="ok")
+        scene.expect(stream, "ok")
         scene.expect_exact(stream, f"after {after}")
     scene.counts["harmless_events"] += len(streams)

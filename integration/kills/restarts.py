@@ -68,7 +68,7 @@ def restart(scene: Scene, alarms: Alarms) -> None:
 def _leave_rows(scene: Scene, alarms: Alarms, stored: list[Stream]) -> Path:
     """Ends the first application in an outage. Returns a backup that lacks rows of the scene's own streams."""
     scene.application.start(*stored)
-    scene.deliver(stored, 1)
+    scene.deliver([*stored, *scene.streams], 1)
     backup = scene.back_up()
     scene.deliver(scene.streams, 2)
     scene.server.kill()
@@ -110,7 +110,7 @@ def _await_sent(scene: Scene, stream: Stream) -> None:
         return not missing
 
     if scene.soon(arrived):
-        scene.expect(stream, state="ok", undelivered_rows=0)
+        scene.expect(stream, "ok", undelivered_rows=0)
     scene.check(not too_early, stream, f"all looked well while {too_early[:1]} rows waited")
     scene.expect_exact(stream, "after a restart without input")
     scene.counts["idle_restarts"] += 1
@@ -132,7 +132,7 @@ def _start_anew(scene: Scene, alarms: Alarms, old: Stream) -> None:
     stranded = sum(report.waiting > 0 for report in slots.list_slots(old.slots))
     new = scene.new_stream(f"{old.name}_anew", "store", after=old)
     scene.application.start(new)
-    scene.expect(new, state="stranded", stranded_slots=stranded)
+    scene.expect(new, "stranded", stranded_slots=stranded)
     scene.soon(lambda: len(commands()) >= stranded)
     scene.check(len(commands()) == stranded, new, f"{stranded} slots, but advice {commands()}")
     path = {"PATH": os.pathsep.join([str(Path(sys.executable).parent), os.environ["PATH"]])}
@@ -141,7 +141,7 @@ def _start_anew(scene: Scene, alarms: Alarms, old: Stream) -> None:
         status, _ = bounded(["sh", "-c", command], log, scene.patience, path, scene.work)
         scene.check(status == 0, new, f"{command} ended with {status}; see {log}")
     if scene.expect_exact(old, "after the advised commands"):
-        scene.expect(new, state="ok", stranded_slots=0)
+        scene.expect(new, *scene.calm_states(new), stranded_slots=0)
     scene.application.stop(new)
     alarms.justify(new, advises)
     scene.counts["new_checkpoints"] += 1

@@ -46,15 +46,21 @@ class Scene:
             return False
         return True
 
-    def expect(self, stream: Stream, **wanted: object) -> None:
-        """Checks that a stream's counters come to have these values."""
+    def calm_states(self, stream: Stream) -> tuple[str, ...]:
+        """Returns the states that a stream may have when nothing is wrong. It is ``unknown`` until its first rows."""
+        return ("ok",) if self.application.has_had_input(stream) else ("ok", "unknown")
+
+    def expect(self, stream: Stream, *states: str, **wanted: int) -> None:
+        """Checks that a stream comes to have one of these states, and these counts."""
         seen: dict[str, Any] = {}
 
         def reached() -> bool:
             seen.update(self.application.counters(stream))
-            return wanted.items() <= seen.items()
+            return seen["state"] in states and wanted.items() <= seen.items()
 
-        self.check(self.soon(reached), stream, f"the counters are {seen}, and not {wanted}")
+        self.check(
+            self.soon(reached), stream, f"the counters are {seen}, and not {states} {wanted}"
+        )
 
     def commit(self, streams: Sequence[Stream], files: int) -> None:
         """Adds files, and waits until Spark has committed all."""
