@@ -17,12 +17,6 @@ def is_loss(message: str) -> bool:
     return message.startswith("Rows were lost")
 
 
-def _concerns(warning: dict[str, str], stream: Stream) -> bool:
-    if stream.foreach:  # Its events have the id of a single write.
-        return f"{stream.checkpoint}/" in warning["message"]
-    return warning["query"] == stream.id
-
-
 class Alarms:
     """Every warning is a false alarm, unless a situation has called :meth:`justify` for it."""
 
@@ -37,7 +31,7 @@ class Alarms:
             position: warning["message"]
             for position, warning in enumerate(self._scene.application.warnings())
             if position not in self._judged
-            and _concerns(warning, stream)
+            and warning["query"] == stream.id
             and fits(warning["message"])
         }
 
