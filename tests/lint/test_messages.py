@@ -72,6 +72,7 @@ OTHERS = {
     *("last_refresh_start_timestamp", "period_length", "refresh_type"),
     *BARS,  # the figures of make bench
     "zero_for_null",  # an argument of Sender.write
+    *("await_visible", "alarm_file"),  # a function, and a variable of an example
     "row_hash",  # a key of a dead letter
     *("create_sink", "one_liners", "over_5_lines", "slowest_seconds"),
     *("posix_fallocate", "batch_cap", "written_on", "noted_at", "waiting_since", "row_number"),

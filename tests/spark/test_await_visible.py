@@ -77,7 +77,7 @@ def test_a_failed_stream_raises_with_its_cause(
 
 
 def test_it_vouches_for_nothing_that_it_has_not_seen(spark: Any, tmp_path: Path) -> None:
-    with pytest.raises(ConfigError, match="no recent batch write .* 'misspelled'"):
+    with pytest.raises(ConfigError, match=r"no recent batch write .* 'misspelled'"):
         await_visible(spark, table="misspelled")
     with pytest.raises(ConfigError, match="got DataFrame"):
         await_visible(spark.range(1))

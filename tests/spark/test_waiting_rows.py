@@ -97,3 +97,6 @@ def test_a_directory_that_vanished_with_them_raises_the_alarm(job: Job) -> None:
     finish(query)
     with pytest.raises(DeliveryError, match=r"health is lost since .* micro-batch is 1\b"):
         await_visible(query)
+    (job.work / "checkpoint/questdb-sf/lost-1.json").unlink()
+    await_visible(query)
+    assert counters(query).undelivered_rows == 0

@@ -448,7 +448,7 @@ def test_counters_are_a_table() -> None:
     assert all(value in text for value in ("commit_on=ack", "00:00:02 UTC", "<script>"))
     assert text.count("Connection refused") == 10, "not cut"
     assert "\x1b[33mreconnecting\x1b[0m" in render(now, colours=True)
-    assert f"{len(names) - 3} " in render(Counters()), "metrics that are 0 are only counted"
+    assert f"{len(names) - 4} " in render(Counters()), "metrics that are 0 are only counted"
     assert now.executors["2"].host == "b"
     assert "<script>" not in render_html(now)
     assert "&lt;script&gt;" in now._repr_html_()

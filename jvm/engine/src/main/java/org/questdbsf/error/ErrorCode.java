@@ -118,7 +118,7 @@ public enum ErrorCode {
   // Tables
   TABLE_MISSING(
       "The table does not exist and cannot be created.",
-      "Create it, set `create_table=on`, or correct `table`."),
+      "Create the table, set `create_table=on`, or correct the option `table`."),
   TABLE_MISMATCH(
       "The table is incompatible with the rows, or lacks the required keys or designated"
           + " timestamp.",

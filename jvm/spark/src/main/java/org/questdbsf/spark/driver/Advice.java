@@ -1,5 +1,6 @@
 package org.questdbsf.spark.driver;
 
+import org.questdbsf.spark.deadletter.DeadLetterDir;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Map;
@@ -62,7 +63,7 @@ final class Advice {
               cure(health.cause(), "Fix the cause.")
                   + options
                       .text(SfOption.SF_DIR)
-                      .map(dir -> " On the executor's host, run questdb-sf doctor " + dir + ".")
+                      .map(dir -> " Then restart the query, or follow questdb-sf doctor " + dir + " on the executor's host.")
                       .orElse("");
         };
     return Verdict.of(health, where, advice);
@@ -117,13 +118,14 @@ final class Advice {
             .formatted(tables.size() == 1 ? Sql.identifier(tables.iterator().next()) : "…"));
   }
 
-  static Verdict dropping(Instant since, long percent, String lastReason) {
+  static Verdict dropping(Instant since, long percent, String lastReason, SfOptions options) {
     return Verdict.of(
         State.DROPPING,
         since,
         "%s%% of the latest rows were dropped, and are not in the table.%s"
             .formatted(percent, lastReason == null ? "" : " The last report was: " + lastReason),
-        "Fix the source or the table. Then send the dead letters with questdb-sf dlq replay.");
+        "Fix the source or the table. Then send the dead letters with questdb-sf dlq replay %s."
+            .formatted(options.text(SfOption.DEAD_LETTER_DIR).map(DeadLetterDir::shown).orElse("DIR")));
   }
 
   /** Takes the slots by {@code host:slot}. */

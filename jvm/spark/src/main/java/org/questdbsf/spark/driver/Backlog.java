@@ -1,5 +1,6 @@
 package org.questdbsf.spark.driver;
 
+import java.util.function.Predicate;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.Instant;
@@ -430,6 +431,26 @@ final class Backlog {
   /** Forgets the surveys, because a new run may send other slots, or look elsewhere. */
   synchronized void forgetSurveys() {
     found.clear();
+  }
+
+  /** Forgets the rows, committed before this time of the clock, whose slot no longer exists. */
+  synchronized void forgetVanished(Predicate<SlotUse> isGone, long beforeNanos) {
+    for (SlotKey slot : List.copyOf(waiting.keySet())) {
+      Predicate<Waiting> vanished =
+          lane ->
+              lane.tasks.element().atNanos() - beforeNanos < 0
+                  && isGone.test(new SlotUse(slot.host(), lane.disk, slot.slot(), lane.rows));
+      change(slot, lanes -> lanes.values().removeIf(vanished));
+    }
+    boolean had = !orphans.isEmpty();
+    orphans
+        .keySet()
+        .removeIf(
+            key ->
+                !waiting
+                    .getOrDefault(new SlotKey(key.host(), key.slot()), new TreeMap<>())
+                    .containsKey(key.incarnation()));
+    orphansChanged |= had && orphans.isEmpty();
   }
 
   /** The undelivered rows by {@code host:slot}. */

@@ -56,7 +56,7 @@ final class Diagnosis {
     if (suspendedSince != null) {
       return Advice.suspended(suspendedSince, options.text(SfOption.TABLE).stream().toList());
     } else if (droppingSince != null) {
-      return Advice.dropping(droppingSince, drops.percent(), lastDrop);
+      return Advice.dropping(droppingSince, drops.percent(), lastDrop, options);
     }
     return strandedSince == null ? Verdict.OK : Advice.stranded(strandedSince, stranded);
   }

@@ -1,5 +1,6 @@
 package org.questdbsf.spark.driver;
 
+import org.questdbsf.spark.ledger.SeenSlots;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -51,6 +52,8 @@ final class StreamWatch {
   private final SparkContext context;
   private final QueryStatus status;
   private final Clock clock;
+  private final long beganMillis;
+  private final long beganNanos;
   private final Consumer<TaskReport> reports;
   private final StreamLedger ledger; // null if Spark does not tell where the checkpoint is
   private final Map<String, ReadWait> reads = new ConcurrentHashMap<>();
@@ -75,6 +78,8 @@ final class StreamWatch {
     this.status = new QueryStatus(session, id);
     this.runId = first.stream() == null ? status.runId() : first.stream().sparkRunId();
     this.clock = clock;
+    this.beganMillis = clock.epochMillis();
+    this.beganNanos = clock.nanoTime();
     this.reports = reports;
     this.newest = first;
     this.ledger =
@@ -170,8 +175,11 @@ final class StreamWatch {
 
   void looked(WriteRun run, SlotLook look) {
     reports.accept(look.report());
-    if (ledger != null && look.createdMillis() != null) {
-      ledger.keeper().looked(run.options().get(SfOption.SF_DIR), look);
+    if (look.createdMillis() != null) {
+      SeenSlots seen = new SeenSlots(run.options().get(SfOption.SF_DIR), look);
+      keeper().ifPresent(keeper -> keeper.looked(seen.sfDir(), look));
+      // An earlier run of this driver has handed its backlog on. The alarm stands for those rows.
+      run.ledger().backlog().forgetVanished(slot -> seen.misses(slot, beganMillis), beganNanos);
     }
   }
 

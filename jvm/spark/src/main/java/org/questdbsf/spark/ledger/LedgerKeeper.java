@@ -242,7 +242,7 @@ public final class LedgerKeeper {
 
   /** Compares the slots of earlier runs with what an executor has found in {@code sfDir}. */
   public void looked(String sfDir, SlotLook look) {
-    var seen = new UnfoundSlots.Seen(sfDir, look);
+    var seen = new SeenSlots(sfDir, look);
     thread.run(
         () -> {
           for (UnfoundSlots before : List.copyOf(unfound)) {

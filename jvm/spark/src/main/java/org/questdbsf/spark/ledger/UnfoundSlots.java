@@ -12,33 +12,14 @@ import org.questdbsf.spark.report.Snapshot;
  * @param from the first batch that the run had not delivered
  */
 record UnfoundSlots(BatchStart from, List<SlotUse> slots) {
-  /** An executor's look at a directory. */
-  record Seen(String sfDir, SlotLook look) {
-    boolean covers(SlotUse slot) {
-      Snapshot by = look.report().snapshot();
-      boolean sameDisk = slot.disk() != null && Objects.equals(slot.disk(), by.disk());
-      return slot.slot().startsWith(sfDir + "/")
-          && (sameDisk || slot.host().equals(by.executor().host()));
-    }
-  }
-
   /** Those that this look does not account for. */
-  UnfoundSlots after(Seen seen) {
+  UnfoundSlots after(SeenSlots seen) {
     return new UnfoundSlots(from, slots.stream().filter(slot -> !seen.covers(slot)).toList());
   }
 
-  /**
-   * Those that the executor should have found, and did not. A drained slot stays as an empty
-   * directory. One that is newer than this run was made by a lane of this run.
-   */
-  List<SlotUse> goneFrom(Seen seen, long runBeganMillis) {
-    return slots.stream()
-        .filter(seen::covers)
-        .filter(
-            slot ->
-                seen.look.createdMillis().getOrDefault(slot.slot(), Long.MAX_VALUE)
-                    >= runBeganMillis)
-        .toList();
+  /** Those that the executor should have found, and did not. */
+  List<SlotUse> goneFrom(SeenSlots seen, long runBeganMillis) {
+    return slots.stream().filter(slot -> seen.misses(slot, runBeganMillis)).toList();
   }
 
   /** Names some slots and their rows, for a message. */
