@@ -22,6 +22,8 @@ PUBLIC = ("tests/sender", "tests/spark", "integration/sender", "integration/sink
 LEFT_OUT = (
     # It compares the package's error codes with the release's Java source, so any new code fails it.
     "tests/sender/test_rows.py::test_codes_are_those_of_the_jvm",
+    # It waits until Spark's scheduler shows tasks that wait for the server. Such a write now waits on the driver.
+    "tests/spark/test_one_table.py::test_rows_that_spark_has_lost_are_not_read_again",
 )
 """Each entry needs a reason: the test looks at internals, or it expects a wrong result that has been corrected."""
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -127,25 +128,29 @@ def test_rows_that_spark_has_lost_are_not_read_again(spark, read, server, table,
         while not Path(release).exists():
             time.sleep(0.05)
 
+    def hold_frames(data):
+        if data[0] == 0x82 and len(data) > 1000:  # a binary WebSocket message with rows
+            waits.set()
+            goes_on.wait()
+        return data
+
+    waits, goes_on = threading.Event(), threading.Event()
     with Relay(server) as relay, ThreadPoolExecutor(2) as pool:
+        relay.before = hold_frames
+        relay.open()
         try:
             pool.submit(spark.sparkContext.parallelize([0], 1).foreach, occupy_a_core)
             eventually("one core is left", jobs.getActiveJobsIds)
             shuffle = spark.sparkContext._jsc.sc().newShuffleId() + 1
             writer = read().write.format("questdb-sf").mode("append").option("timestamp", "ts")
-            job = pool.submit(
-                writer.options(addr=relay.addr, table=table, initial_connect="wait").save
-            )
+            job = pool.submit(writer.options(addr=relay.addr, table=table).save)
             eventually("all is read", lambda: tracker.getNumAvailableOutputs(shuffle) == 6, 30)
-            eventually(
-                "the first of two tasks waits for the server",
-                lambda: any(jobs.getStageInfo(id).numTasks == 2 for id in jobs.getActiveStageIds()),
-                30,
-            )
+            eventually("the first of two tasks waits for the server", waits.is_set, 30)
             tracker.unregisterAllMapAndMergeOutput(shuffle)
-            relay.open()
+            goes_on.set()
             assert "READ_INTERRUPTED" in str(job.exception())
         finally:
+            goes_on.set()
             Path(release).touch()
             spark.sparkContext.cancelAllJobs()
     assert server.settled_count(table) < 1200

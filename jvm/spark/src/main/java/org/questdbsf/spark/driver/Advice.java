@@ -1,6 +1,5 @@
 package org.questdbsf.spark.driver;
 
-import org.questdbsf.spark.deadletter.DeadLetterDir;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Map;
@@ -8,6 +7,7 @@ import java.util.stream.Collectors;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.metadata.Sql;
+import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.report.Amounts;
@@ -63,7 +63,11 @@ final class Advice {
               cure(health.cause(), "Fix the cause.")
                   + options
                       .text(SfOption.SF_DIR)
-                      .map(dir -> " Then restart the query, or follow questdb-sf doctor " + dir + " on the executor's host.")
+                      .map(
+                          dir ->
+                              " Then restart the query, or follow questdb-sf doctor "
+                                  + dir
+                                  + " on the executor's host.")
                       .orElse("");
         };
     return Verdict.of(health, where, advice);
@@ -123,9 +127,10 @@ final class Advice {
         State.DROPPING,
         since,
         "%s%% of the latest rows were dropped, and are not in the table.%s"
-            .formatted(percent, lastReason == null ? "" : " The last report was: " + lastReason),
+            .formatted(percent, lastReason == null ? "" : " The last reason was: " + lastReason),
         "Fix the source or the table. Then send the dead letters with questdb-sf dlq replay %s."
-            .formatted(options.text(SfOption.DEAD_LETTER_DIR).map(DeadLetterDir::shown).orElse("DIR")));
+            .formatted(
+                options.text(SfOption.DEAD_LETTER_DIR).map(DeadLetterDir::shown).orElse("DIR")));
   }
 
   /** Takes the slots by {@code host:slot}. */

@@ -1,6 +1,5 @@
 package org.questdbsf.spark.driver;
 
-import java.util.function.Predicate;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.Instant;
@@ -21,6 +20,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.questdbsf.runtime.Clock;
@@ -394,11 +394,6 @@ final class Backlog {
     return hasFoundRows()
         || oldestTasks()
             .anyMatch(task -> task.batch() == EARLIER_BATCH || task.atNanos() - nanos <= 0);
-  }
-
-  /** The rows of earlier runs that the executors have found, and are to send. */
-  synchronized long foundRows() {
-    return foundSlots().stream().mapToLong(SlotUse::rows).sum();
   }
 
   private boolean hasFoundRows() {

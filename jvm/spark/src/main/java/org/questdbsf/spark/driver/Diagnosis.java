@@ -44,7 +44,11 @@ final class Diagnosis {
   synchronized void hear(SfEvent event) {
     if (event.kind() == SfEvent.Kind.DEAD_LETTER
         || event.error() != null && event.error().policy().equals("DROP")) {
-      lastDrop = event.message();
+      String message = event.message(); // its file is named in a log line of its own
+      lastDrop =
+          FailureCause.codeIn(message)
+              .map(code -> message.substring(message.indexOf(code + ": ")))
+              .orElse(message);
     }
   }
 

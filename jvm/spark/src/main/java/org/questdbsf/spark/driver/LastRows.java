@@ -46,9 +46,10 @@ final class LastRows {
     Backlog backlog = run.ledger().backlog();
     Wait stall = Wait.every(clock, STEP_MILLIS).atMost(STALL_MILLIS);
     Wait ask = Wait.every(clock, 0).atMost(ASK_MILLIS);
-    for (long left = backlog.foundRows(); left > 0 && flows(run) && !stall.isOver(); ) {
+    long left = backlog.undeliveredRows();
+    while (left > 0 && backlog.hasRowsBefore(watch.beganNanos()) && flows(run) && !stall.isOver()) {
       pause(watch, stall, ask);
-      long now = backlog.foundRows();
+      long now = backlog.undeliveredRows();
       if (now < left) {
         stall.extend();
       }

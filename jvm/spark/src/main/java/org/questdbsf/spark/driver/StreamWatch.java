@@ -1,6 +1,5 @@
 package org.questdbsf.spark.driver;
 
-import org.questdbsf.spark.ledger.SeenSlots;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,6 +25,7 @@ import org.questdbsf.spark.internals.ui.QueryStatus;
 import org.questdbsf.spark.ledger.LedgerFiles;
 import org.questdbsf.spark.ledger.LedgerKeeper;
 import org.questdbsf.spark.ledger.LedgerKeeper.Findings;
+import org.questdbsf.spark.ledger.SeenSlots;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.ReadWait;
 import org.questdbsf.spark.report.SfEvent;
@@ -122,6 +122,11 @@ final class StreamWatch {
   /** Whether this is that run of the stream, as far as both are known. */
   boolean isOf(String streamId, UUID run) {
     return id.equals(streamId) && (runId == null || run == null || runId.equals(run));
+  }
+
+  /** Rows that were committed before this time of the clock are those of earlier runs. */
+  long beganNanos() {
+    return beganNanos;
   }
 
   QueryStatus status() {

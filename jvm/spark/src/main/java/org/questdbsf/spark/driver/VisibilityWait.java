@@ -46,6 +46,10 @@ public final class VisibilityWait {
   private static final long ASK_MILLIS = 1000;
   private static final long LEAST_ANSWER_MILLIS = 2000;
 
+  /** Spark's messages for a stream between two triggers. */
+  private static final Set<String> IDLE =
+      Set.of("Waiting for data to arrive", "Waiting for next trigger");
+
   private final QueryRegistry registry;
   private final Clock clock;
   private final long timeoutMillis;
@@ -108,13 +112,12 @@ public final class VisibilityWait {
   /** Takes the query if there is a handle of it. */
   void forStream(String id, Optional<StreamingQuery> query) throws InterruptedException {
     subject = "stream " + id;
-    Supplier<List<WriteRun>> writes = () -> registry.snapshot().of(id);
     verdict =
         () -> {
           RunViews now = registry.snapshot();
           return now.of(id).isEmpty() ? Verdict.NO_ROWS_YET : now.read(now.of(id), true).verdict();
         };
-    while (query.filter(stream -> isBusy(stream, writes.get())).isPresent()) {
+    while (query.filter(VisibilityWait::isBusy).isPresent()) {
       pause("the stream has not finished");
     }
     Optional<QueryStatus.Death> death = query.flatMap(QueryStatus::deathOf);
@@ -122,7 +125,7 @@ public final class VisibilityWait {
       throw error(
           Advice.failed(death.get().at(), FailureCause.of(death.get().trace()), true), null);
     }
-    List<WriteRun> runs = writes.get();
+    List<WriteRun> runs = registry.snapshot().of(id);
     if (runs.isEmpty()) {
       query.map(StreamingQuery::lastProgress).ifPresent(VisibilityWait::requireSink);
       return;
@@ -140,11 +143,10 @@ public final class VisibilityWait {
   }
 
   /** Whether it will end by itself, or has not finished its first trigger. */
-  private static boolean isBusy(StreamingQuery query, List<WriteRun> writes) {
-    boolean known = !writes.isEmpty() && writes.get(writes.size() - 1).isRunning();
+  private static boolean isBusy(StreamingQuery query) {
     return query.isActive()
         && (Streams.endsByItself(query)
-            || !known && !query.status().message().startsWith("Waiting for"));
+            || query.lastProgress() == null && !IDLE.contains(query.status().message()));
   }
 
   private static void requireSink(StreamingQueryProgress progress) {

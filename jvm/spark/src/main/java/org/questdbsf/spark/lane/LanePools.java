@@ -265,9 +265,9 @@ public final class LanePools implements AutoCloseable {
           }
           resting.add(new Resting(key, pool, pool.lanes().unusedNanos()));
         });
-    SlotWatch.scanSoon(resting.stream().map(one -> one.pool().slots()).toList(), housekeeper);
     resting.sort(Comparator.comparingLong(Resting::nanos));
     closeUnused(resting);
+    SlotWatch.scanSoon(pools.values().stream().map(MeteredPool::slots).toList(), housekeeper);
     List<Adopter> unneeded = adopters.takeUnneeded();
     if (!unneeded.isEmpty()) {
       housekeeper.runAsync(() -> unneeded.forEach(Adopter::close));

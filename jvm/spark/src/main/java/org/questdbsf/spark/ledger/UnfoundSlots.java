@@ -1,10 +1,7 @@
 package org.questdbsf.spark.ledger;
 
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Collectors;
-import org.questdbsf.spark.report.SlotLook;
-import org.questdbsf.spark.report.Snapshot;
 
 /**
  * The slots in which an earlier run may have left rows, and that no executor has looked at yet.
