@@ -18,6 +18,29 @@ groups:
             limit to the delay that your data tolerates.
           runbook: docs/monitoring.md#alerts
 
+      - alert: QuestdbSfWriteFailed
+        expr: metrics_spark_driver_plugin_org_questdbsf_spark_SfPlugin_health_code_Value >= 10
+        labels:
+          severity: page
+        annotations:
+          summary: A write of {{ $labels.instance }} has {{ if eq $value 10.0 }}lost committed rows{{ else }}failed{{ end }}.
+          description: >-
+            Its health is lost or failed, and waiting does not help. The tab QuestDB in Spark's UI has the cause and
+            what to do, and so has the driver's log.
+          runbook: docs/monitoring.md#alerts
+
+      - alert: QuestdbSfWriteUnhealthy
+        expr: metrics_spark_driver_plugin_org_questdbsf_spark_SfPlugin_health_code_Value > 1
+        for: 5m
+        labels:
+          severity: page
+        annotations:
+          summary: Writes of {{ $labels.instance }} have needed attention for 5 minutes.
+          description: >-
+            Some rows do not arrive, and the worst write has health_code {{ $value }}. The tab QuestDB in Spark's UI has
+            the cause and what to do, and so has the driver's log.
+          runbook: docs/monitoring.md#alerts
+
       - alert: QuestdbSfServerErrors
         expr: increase(metrics_spark_driver_plugin_org_questdbsf_spark_SfPlugin_server_errors_Count[5m]) > 0
         labels:
