@@ -11,6 +11,7 @@ import requests
 
 MARKUP = "<img src=x onerror=alert(1)>&\"'"
 """Would become an element if the page did not escape it."""
+TEXTS = ("state", "name", "cause", "same-outage", "advice")
 
 
 @dataclass
@@ -18,18 +19,20 @@ class Write:
     """What the page shows of one write."""
 
     texts: dict[str, str] = field(default_factory=dict)
-    """``state``, ``name`` and ``cause``, and each figure by the name of its metric."""
+    """Those of :data:`TEXTS`, and each figure by the name of its metric."""
     values: dict[str, int] = field(default_factory=dict)
 
 
 class Page(HTMLParser):
-    """The writes by their ids, the ids of the executors, and the tags and links of the tab's own part."""
+    """The tab's own part: its summary, writes by their ids, ids of executors, tags, classes and links."""
 
     def __init__(self, html: str) -> None:
         super().__init__()
+        self.summary = ""
         self.writes: dict[str, Write] = {}
         self.executors: list[str] = []
         self.tags: set[str] = set()
+        self.classes: set[str] = set()
         self.links: list[str] = []
         self._write, self._key = Write(), ""
         self.html = html[html.index('<div id="questdb-sf">') : html.index('src="script/">') + 14]
@@ -38,19 +41,27 @@ class Page(HTMLParser):
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
         given = {name: value or "" for name, value in attrs}
         self.tags.add(tag)
+        self.classes.update(given.get("class", "").split())
+        if tag == "code":  # part of a text
+            return
         self.links += [given[name] for name in ("href", "src") if name in given]
         if "data-write" in given:
             self._write = self.writes[given["data-write"]] = Write()
         if "data-executor" in given:
             self.executors.append(given["data-executor"])
-        named = [key for key in ("state", "name", "cause") if f"data-{key}" in given]
+        named = [key for key in (*TEXTS, "summary") if f"data-{key}" in given]
         self._key = given.get("data-metric") or "".join(named)
         if "data-value" in given:
             self._write.values[self._key] = int(given["data-value"])
 
+    def handle_endtag(self, tag: str) -> None:
+        self._key = self._key if tag == "code" else ""
+
     def handle_data(self, data: str) -> None:
-        if self._key:
-            self._write.texts[self._key], self._key = data, ""
+        if self._key == "summary":
+            self.summary = data
+        elif self._key:
+            self._write.texts[self._key] = self._write.texts.get(self._key, "") + data
 
 
 def address(spark: Any) -> str:

@@ -61,6 +61,11 @@ record Shown(WriteView write, Timeline timeline) {
     return !isOver() ? verdict().since() : write.end() == null ? null : write.end().at();
   }
 
+  /** What a write of unknown health waits for; null for any other. */
+  String until() {
+    return verdict().state() == Verdict.State.UNKNOWN ? verdict().health().split(" ", 2)[1] : null;
+  }
+
   /** Null if nothing is wrong, as is the advice. */
   String cause() {
     return isOver() ? null : verdict().cause();

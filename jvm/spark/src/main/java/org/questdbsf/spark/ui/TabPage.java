@@ -46,7 +46,7 @@ record TabPage(List<Shown> writes, List<SfEvent> events, Times times) {
             """
             <style>%s</style>
             <div id="sf-stale" class="alert alert-warning" hidden>The driver does not answer, so this page is out of date.</div>
-            <div id="questdb-sf"><p class="sf-summary"><b>%s</b> As of %s (%s). Red bands in the charts are outages.
+            <div id="questdb-sf"><p class="sf-summary"><b data-summary>%s</b> As of %s (%s). Red bands in the charts mark trouble.
             The same figures are there as <a href="json/">JSON</a>.</p>
             %s%s%s%s</div><script src="script/"></script>
             """,
@@ -55,8 +55,8 @@ record TabPage(List<Shown> writes, List<SfEvent> events, Times times) {
             times.clock(times.now()),
             times.zone().getId(),
             Html.join(cards.stream().map(one -> card(one, cards))),
-            tables.ended(writes.stream().filter(one -> !cards.contains(one)).toList()),
             tables.executors(),
+            tables.ended(writes.stream().filter(one -> !cards.contains(one)).toList()),
             tables.events(events))
         .markup();
   }

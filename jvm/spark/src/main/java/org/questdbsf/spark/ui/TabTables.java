@@ -57,7 +57,7 @@ record TabTables(List<Shown> writes, Times times) {
         one.css(),
         one.state(),
         one.cause() != null
-            ? one.cause()
+            ? times.localized(one.cause())
             : one.since() == null ? null : "at " + times.clock(one.since()),
         Html.join(
             Stream.of(
@@ -104,6 +104,7 @@ record TabTables(List<Shown> writes, Times times) {
     executor.path("lanes").forEach(lane -> lanes.add(lane(lane, part.of.write().stores())));
     String health = executor.path("health").asText();
     boolean idle = part.isOk() && lanes.isEmpty(); // which says nothing about the server
+    boolean elsewhere = part.isOk() && part.of.write().isIll(); // green would mislead
     return Html.of(
         "<tr data-executor=\"%s\"><td>%1$s</td><td>%s</td><td>%s</td><td class=\"%s\""
             + " title=\"%s\"><span"
@@ -111,9 +112,11 @@ record TabTables(List<Shown> writes, Times times) {
         part.id,
         executor.path("host").asText(),
         part.of.title(),
-        idle ? "sf-quiet" : part.isOk() ? "sf-good" : "sf-bad",
+        idle || elsewhere ? "sf-quiet" : part.isOk() ? "sf-good" : "sf-bad",
         health,
-        part.isOrphaned() ? "removed" : idle ? "idle" : health.split(" ", 2)[0],
+        part.isOrphaned()
+            ? "removed"
+            : idle ? "idle" : elsewhere ? "not the cause" : health.split(" ", 2)[0],
         Amounts.count(executor.path(SfMetric.ROWS_WRITTEN.key()).asLong()),
         Amounts.count(executor.path(SfMetric.RECONNECTS_SUCCEEDED.key()).asLong()),
         lanes.isEmpty() ? Html.of("none open") : Html.join(lanes.stream()));

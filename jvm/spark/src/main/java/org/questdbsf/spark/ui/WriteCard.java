@@ -20,7 +20,7 @@ record WriteCard(Shown shown, Shown sameOutage, Times times) {
         <section class="sf-card %s" data-write="%s">
         <div class="sf-head"><span class="sf-badge" data-state>%s</span>
         <b class="sf-headline"><span data-name title="%2$s">%s</span>: %s</b>%s</div>
-        <div class="sf-about">It writes to <b>%s</b>%s with commit_on=%s, and began at %s.</div>
+        <div class="sf-about">It %s to <b>%s</b>%s with commit_on=%s, and began at %s.</div>
         %s<div class="sf-tiles">%s</div>%s</section>
         """,
         shown.css(),
@@ -28,11 +28,8 @@ record WriteCard(Shown shown, Shown sameOutage, Times times) {
         shown.state(),
         shown.title(),
         shown.headline(),
-        shown.since() == null
-            ? Html.NONE
-            : Html.of(
-                "<span class=\"sf-since\">since %s (%s ago)</span>",
-                times.clock(shown.since()), times.since(shown.since())),
+        when(),
+        write.isActive() ? "writes" : "wrote",
         write.target(),
         write.servers() == null ? Html.NONE : Html.of(" on <b>%s</b>", write.servers()),
         write.counters().path("commit_on").asText(),
@@ -40,6 +37,15 @@ record WriteCard(Shown shown, Shown sameOutage, Times times) {
         why(),
         tiles(),
         charts());
+  }
+
+  /** Since when something is wrong, or until when nothing is known. */
+  private Html when() {
+    String text =
+        shown.since() == null
+            ? shown.until()
+            : "since %s (%s ago)".formatted(times.clock(shown.since()), times.since(shown.since()));
+    return text == null ? Html.NONE : Html.of("<span class=\"sf-since\">%s</span>", text);
   }
 
   private Html why() {
@@ -50,13 +56,16 @@ record WriteCard(Shown shown, Shown sameOutage, Times times) {
         "<dl class=\"sf-why\"><dt>Cause</dt>%s<dt>What to do</dt><dd data-advice>%s</dd></dl>",
         sameOutage == null
             ? Html.of("<dd data-cause>%s</dd>", times.localized(shown.cause()))
-            : Html.of("<dd>It is the same outage as that of <b>%s</b>.</dd>", sameOutage.title()),
-        times.localized(shown.advice()));
+            : Html.of(
+                "<dd>It is the same outage as that of <b data-same-outage>%s</b>.</dd>",
+                sameOutage.title()),
+        Commands.marked(times.localized(shown.advice())));
   }
 
   private Html tiles() {
     boolean ill = shown.write().isIll();
     long oldest = shown.get(SfMetric.OLDEST_UNACKED_MILLIS);
+    String noAge = shown.get(SfMetric.UNDELIVERED_ROWS) > 0 ? "unknown" : "none";
     String attempts = Amounts.count(shown.get(SfMetric.RECONNECT_ATTEMPTS));
     return Html.join(
         Stream.of(
@@ -64,7 +73,7 @@ record WriteCard(Shown shown, Shown sameOutage, Times times) {
             waiting(ill),
             tile(
                 SfMetric.OLDEST_UNACKED_MILLIS,
-                oldest == 0 ? "none" : Times.duration(oldest),
+                oldest > 0 ? Times.duration(oldest) : noAge,
                 Html.of("oldest waiting row"),
                 ill),
             tile(SfMetric.ROWS_REPLAYED, "rows sent again", false),
@@ -73,10 +82,11 @@ record WriteCard(Shown shown, Shown sameOutage, Times times) {
                 SfMetric.RECONNECTS_SUCCEEDED,
                 Amounts.count(shown.get(SfMetric.RECONNECTS_SUCCEEDED)),
                 Html.of(
-                    "reconnects (<span data-metric=\"%s\" data-value=\"%s\">%s</span> tries)",
+                    "reconnects (<span data-metric=\"%s\" data-value=\"%s\">%s</span> %s)",
                     SfMetric.RECONNECT_ATTEMPTS.key(),
                     shown.get(SfMetric.RECONNECT_ATTEMPTS),
-                    attempts),
+                    attempts,
+                    attempts.equals("1") ? "try" : "tries"),
                 false),
             ifAny(SfMetric.INVISIBLE_ROWS, "rows acknowledged, not yet visible"),
             ifAny(SfMetric.FAILED_SLOTS, "failed slots"),

@@ -4,8 +4,9 @@
  *
  * <p>Reading order: {@link org.questdbsf.spark.ui.QuestDbTab} attaches the tab and samples each
  * write's {@code Timeline}; {@code Shown} gives a write's verdict its colour; {@code TabPage} draws
- * the page from {@code WriteCard}, {@code Chart} and {@code TabTables}, and {@code TabJson} gives
- * the same figures. All markup is made through {@code Html}, which escapes every text.
+ * the page from {@code WriteCard}, {@code Commands}, {@code Chart} and {@code TabTables}, and
+ * {@code TabJson} gives the same figures. All markup is made through {@code Html}, which escapes
+ * every text.
  *
  * <p>Threads: one samples while a write is active. Spark's own serve the pages.
  *

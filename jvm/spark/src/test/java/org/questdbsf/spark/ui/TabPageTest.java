@@ -14,9 +14,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.spark.driver.WriteView;
 import org.questdbsf.spark.report.Json;
 import org.questdbsf.spark.report.SfEvent;
+import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.spark.ui.Timeline.Sample;
 
@@ -72,6 +74,39 @@ class TabPageTest {
       assertTrue(page.contains(part), part + " in " + page);
     }
     assertFalse(page.contains("<c>") || page.contains("class=\"sf-card sf-good"), page);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "Test it with `questdb-sf check db.example:9000`. Rows are kept.",
+        "Read <it> as `questdb-sf manual losses` shows, or run `questdb-sf slots drain` there.",
+        "On the executor's host, run `questdb-sf doctor /my slots/v1.2`.",
+        "Run `ALTER TABLE \"<t>\" RESUME WAL`. No row is lost.",
+        "Send them with: `QDB_CLIENT_CONF='ws::addr=db:9000;' questdb-sf slots drain /sf/a-0`"
+      })
+  void commandsStandOutOfTheAdvice(String advice) {
+    Verdict ill = Verdict.of(Verdict.State.STRANDED, NOON, "why", advice.replace("`", ""));
+    String marked = Html.of("%s", advice).markup().replaceAll("`(.*?)`", "<code>$1</code>");
+    String page = page(new Timeline(), write("id", ill, null));
+    assertTrue(page.contains("<dd data-advice>" + marked + "</dd>"), page);
+  }
+
+  @Test
+  void anIllWriteHasNoGreenExecutorAndDoesNotSayThatNoRowWaits() {
+    WriteView write = write("id", Verdict.of(Verdict.State.LOST, NOON, "why", "Mend it."), null);
+    write.counters().putObject("total").put(SfMetric.UNDELIVERED_ROWS.key(), 5);
+    ObjectNode executor = write.counters().putObject("executors").putObject("1");
+    executor.put("health", "ok").putArray("lanes").addObject();
+    String page = page(new Timeline(), write);
+    assertTrue(page.contains(">not the cause<") && page.contains(">unknown</b>oldest"), page);
+    assertFalse(page.contains("\"sf-good\""), page);
+  }
+
+  @Test
+  void anUnknownWriteSaysWhatItWaitsFor() {
+    String page = page(new Timeline(), write("id", Verdict.unknown("until noon"), null));
+    assertTrue(page.contains(">until noon<"), page);
   }
 
   @Test
