@@ -28,6 +28,7 @@ NIGHTLY = (
     # Each starts Spark in one more way, or with one more setting.
     "integration/cluster/test_late_jar.py",
     "integration/cluster/test_session.py",
+    "integration/ui/test_connect.py",
     "integration/release/test_examples.py::test_update_mode",
     "integration/release/test_examples.py::test_parquet_files",
     "integration/cluster/test_monitoring.py",

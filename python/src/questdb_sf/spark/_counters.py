@@ -30,6 +30,7 @@ if TYPE_CHECKING:
     from pyspark.sql.streaming import StreamingQuery
 
 METRIC_NAMES = tuple(item.name for item in fields(MetricFields))
+_REGISTRY = "org.questdbsf.spark.driver.QueryRegistry"
 _RATE_SECONDS = 10
 _STEP_SECONDS = 0.25
 _UNKNOWN = "unknown until the first rows: no server has been asked yet"
@@ -65,8 +66,8 @@ class Counters(MetricFields):
     """What to do, if ``health`` needs attention."""
     commit_on: str | None = None
     executors: Mapping[str, ExecutorCounters] = field(default_factory=dict)
-    """By Spark's id; of a query with ``foreachBatch``, as its last write saw them. Empty where only the query's
-    progress is available (Spark Connect).
+    """By Spark's id; of a query with ``foreachBatch``, as its last write saw them. Through Spark Connect it may be
+    empty while ``health`` is ``ok``.
     """
     undelivered_rows_by_slot: Mapping[str, int] = field(default_factory=dict)
     """Committed rows that are not known to be acknowledged, by host and slot."""
@@ -86,13 +87,13 @@ def counters(query: StreamingQuery) -> Counters:
     """Returns a query's counters, in total and by executor. With ``foreachBatch`` they cover all its sink writes.
 
     They are current in local mode, a few seconds old with the plugin, and otherwise as of the last finished tasks.
-    Spark Connect gives only the totals from the query's last progress, and its current ``health``.
+    Through Spark Connect, a healthy stream gives only the totals from its last progress.
 
     :param query: the streaming query
     :raises ~questdb_sf.errors.UseError: if the session is stopped, or the query does not use the sink
     """
     if is_connect(query):
-        return _of_progress(query)
+        return _through_connect(query)
     from pyspark import SparkContext
 
     context = SparkContext._active_spark_context
@@ -127,6 +128,23 @@ def of_json(raw: dict[str, Any]) -> Counters:
 def progress_dict(progress: Any) -> dict[str, Any]:
     """Returns a query's progress as a dict; its type depends on the pyspark version."""
     return progress if isinstance(progress, dict) else dict(json.loads(progress.json))
+
+
+def _through_connect(query: Any) -> Counters:
+    """Asks the driver, unless the last progress says that all is well: each question is listed in Spark's SQL tab."""
+    from pyspark.errors import PySparkException
+
+    failed = query.exception() is not None
+    progress = query.lastProgress
+    metrics = {} if progress is None else progress_dict(progress)["sink"].get("metrics") or {}
+    if failed or metrics.get("health") != "ok":
+        statement = f"SELECT reflect('{_REGISTRY}', 'counters', :id) FROM VALUES (1)"
+        with contextlib.suppress(PySparkException):  # A platform may forbid reflect.
+            text = query._session.sql(statement, {"id": str(query.id)}).collect()[0][0]
+            raw = json.loads(text or "null")
+            if raw is not None and (not failed or raw["health"].startswith("failed")):
+                return of_json(raw)
+    return _of_progress(query)
 
 
 def _of_progress(query: StreamingQuery) -> Counters:
