@@ -111,7 +111,7 @@ hostile: setup ## test against a misbehaving server; ARGS="floods" selects modes
 mistakes: build ## make 55 user mistakes on Spark and count the lines of each error
 	@$(PROVE)
 
-ui: build ## watch the tab in Spark's UI through an outage, in Chromium; SERVER=real; ARGS="--spark 4.3 --plain"
+ui: build ## watch the tab in Spark's UI in Chromium, through outages and failures; SERVER=real; ARGS="--only outage"
 	@tools/setup.sh browser spark 3.5 wheel 3.5
 	@$(PROVE)
 

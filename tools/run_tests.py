@@ -38,6 +38,7 @@ WITH_SPARK = (
     "integration/release",
     "integration/reruns",
     "integration/sink",
+    "integration/ui",
     "integration/mistakes",
 )
 """The slow folders that use Spark. They take longest, so they start first and the workers finish together."""

@@ -63,7 +63,7 @@ SAMPLES = {
     ),
     "demo": Sample("", "rows_in_questdb"),
     "crowd": Sample("lanes --batches 2", "peak_connections"),
-    "ui": Sample("--spark 4.3", "sparks"),
+    "ui": Sample("--spark 4.3 --only outage own-error", "sparks"),
     "far": Sample("--tables 30 --rounds 3 --frames 200", "rows"),
     "aged": Sample(
         "--only mappings read year --days 10 --tables 100 --hours 500 --refusal 2",

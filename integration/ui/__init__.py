@@ -1,1 +1,1 @@
-"""``make ui``: a browser watches the tab "QuestDB" through an outage."""
+"""``make ui`` and its tests: all places that show a write's health, through outages and other situations."""

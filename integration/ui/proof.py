@@ -1,28 +1,36 @@
-"""Chromium watches the tab "QuestDB" through an outage, with ``ack`` and ``store`` on two executors.
+"""Chromium watches the tab "QuestDB" through an outage, and through each situation of tests/harness/situations.py.
 
-The page is loaded once, and must follow by itself. Its figures are compared with ``counters`` during and after the
-outage. Screenshots go to ``build/ui``.
+The outage has ``ack`` and ``store`` on two executors. The page is loaded once, and must follow by itself. Its figures
+are compared with ``counters`` during and after the outage.
+
+The situations run in local mode. In each, the counters, the tab, its JSON, the progress, the events, the gauge and the
+browser must give the same verdict. ``green_while_stuck`` counts those that say ok, healthy or are green while rows do
+not arrive. ``situations`` counts those that were played on every Spark. Screenshots go to ``build/ui``.
 """
 
 from __future__ import annotations
 
 import argparse
 import json
+import re
 import shutil
 import subprocess
 import sys
 import time
 from collections.abc import Callable, Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, closing
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 from playwright.sync_api import sync_playwright
 
 from integration.proofs.runner import Run, in_new_york
-from tests.harness import tab
+from integration.ui.stage import Showing, Stage
+from tests.harness import surfaces, tab
 from tests.harness.gateway import Gateway
 from tests.harness.reports import REPOSITORY, say
+from tests.harness.situations import SITUATIONS
 from tests.harness.spark import ROW, Feed, rows
 from tests.harness.waiting import eventually
 
@@ -30,8 +38,27 @@ PYTHONS = {"3.5": REPOSITORY / "build/venvs/3.5/bin/python", "4.3": Path(sys.exe
 PICTURES = REPOSITORY / "build/ui"
 MODES = ("ack", "store")
 MOST_SECONDS = 10
+LEAST_SITUATIONS = 10
+PARTS = ("outage", *SITUATIONS)
 BATCH_ROWS = 2000
 QUIET = ("--disable-background-networking", "--disable-component-update", "--disable-sync")
+VIEWPORT = {"width": 1280, "height": 800}
+CARD_COLOUR = (
+    'id => getComputedStyle(document.querySelector(`[data-write="${id}"]`)).borderLeftColor'
+)
+
+
+def note_errors(page: Any, address: str, errors: list[str]) -> None:
+    """Notes the page's errors, and its requests to anything but Spark's UI."""
+    page.on("console", lambda said: said.type == "error" and errors.append(said.text))
+    page.on("pageerror", lambda error: errors.append(str(error)))
+    origin = address.removesuffix("questdb/")
+    page.on("request", lambda one: one.url.startswith((origin, "data:")) or errors.append(one.url))
+
+
+def await_new_content(page: Any) -> None:
+    page.evaluate("document.getElementById('questdb-sf').dataset.old = 'yes'")
+    page.locator("#questdb-sf:not([data-old])").wait_for()
 
 
 class Watch:
@@ -92,13 +119,7 @@ class Watch:
     def _open(self, page: Any) -> None:
         address = self._counters()["address"]
         page.goto(address.replace("/questdb/", "/jobs/"))
-        errors = self.console_errors
-        page.on("console", lambda said: said.type == "error" and errors.append(said.text))
-        page.on("pageerror", lambda error: errors.append(str(error)))
-        origin = address.removesuffix("questdb/")
-        page.on(
-            "request", lambda one: one.url.startswith((origin, "data:")) or errors.append(one.url)
-        )
+        note_errors(page, address, self.console_errors)
         page.get_by_role("link", name="QuestDB", exact=True).click()
 
     def _chart(self, page: Any) -> str:
@@ -135,8 +156,7 @@ class Watch:
     def _compare(self, page: Any, when: str) -> None:
         before = self._counters()
         for _ in range(2):  # The first new content may have been drawn earlier.
-            page.evaluate("document.getElementById('questdb-sf').dataset.old = 'yes'")
-            page.locator("#questdb-sf:not([data-old])").wait_for()
+            await_new_content(page)
         shown, after = tab.Page(page.content()), self._counters()
         page.screenshot(path=PICTURES / f"{self._spark}-{when}.png", full_page=True)
         wrong = ["markup has become an element"] if "img" in shown.tags else []
@@ -147,40 +167,108 @@ class Watch:
             found = tab.mismatches(write, before[mode], after[mode])
             if write.texts["name"] != self._names[mode]:
                 found.append(f"the name is {write.texts['name']}")
-            if when == "during" and self._markup[:20] not in write.texts.get("cause", ""):
-                found.append(f"the cause is {write.texts.get('cause')}")
             if when == "after" and not write.values["reconnects_succeeded"]:
                 found.append("no reconnect is shown")
             wrong += [f"{mode}: {one}" for one in found]
+        if when == "during":
+            wrong += self._cause_once(*shown.writes.values())
         self.mismatches += [f"{when} the outage, {one}" for one in wrong]
+
+    def _cause_once(self, first: tab.Write, second: tab.Write) -> list[str]:
+        """The first card has the cause, and the second names the first. Each has its own advice."""
+        wrong = []
+        cause = first.texts.get("cause", "")
+        if "503" not in cause or self._markup[:20] not in cause or "same-outage" in first.texts:
+            wrong.append(f"the first card says {first.texts}")
+        if "cause" in second.texts or second.texts.get("same-outage") != first.texts["name"]:
+            wrong.append(f"the second card says {second.texts}")
+        if len({first.texts.get("advice"), second.texts.get("advice"), None}) < 3:
+            wrong.append("ack and store do not each have their advice")
+        return wrong
+
+
+class Tour:
+    """The situations on one Spark, each also in the browser."""
+
+    def __init__(self, stage: Stage, browser: Any, spark: str) -> None:
+        self._stage, self._browser, self._spark = stage, browser, spark
+        self.played: set[str] = set()
+        self.mismatches: list[str] = []
+        self.green: list[str] = []
+        self.console_errors: list[str] = []
+
+    def play(self, name: str) -> None:
+        seen: list[surfaces.Findings] = []
+        seen.append(self._stage.play(name, True, lambda now: seen.append(self._look(name, now))))
+        self.mismatches += [f"{name}, {one}" for found in seen for one in found.problems]
+        self.green += [f"{name}, {one}" for found in seen for one in found.green]
+        self.played.add(name)
+
+    def _look(self, name: str, now: Showing) -> surfaces.Findings:
+        with closing(self._browser.new_page(viewport=VIEWPORT)) as page:
+            note_errors(page, now.address, self.console_errors)
+            page.goto(now.address)
+            await_new_content(page)
+            page.screenshot(path=PICTURES / f"{self._spark}-{name}.png")
+            said = surfaces.of_page(tab.Page(page.content()), now.write_id)
+            colour = page.evaluate(CARD_COLOUR, now.write_id)
+        red, green, blue = map(int, re.findall(r"\d+", colour)[:3])
+        is_green = green > max(red, blue)
+        said.looks_well |= is_green
+        found = surfaces.Findings().add(now.expected, {"browser": said})
+        if is_green != (now.expected.word == "ok"):
+            found.problems.append(f"browser: the card's colour is {colour}")
+        return found
 
 
 def arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--spark", nargs="+", choices=PYTHONS, default=list(PYTHONS))
     parser.add_argument("--plain", action="store_true", help="no markup, for the README's picture")
+    parser.add_argument(
+        "--only", nargs="+", choices=PARTS, default=PARTS, help="the outage, or single situations"
+    )
 
 
 def prove(run: Run) -> None:
     in_new_york()
     PICTURES.mkdir(parents=True, exist_ok=True)
-    run.verdict.none_of("mismatches", "console_errors")
+    run.verdict.none_of("mismatches", "console_errors", "green_while_stuck")
     run.verdict.at_most({"seconds_to_show_outage": MOST_SECONDS})
-    server, seconds = run.server(), 0.0
+    names = [name for name in SITUATIONS if name in run.options.only]
+    if run.options.only is PARTS:
+        run.verdict.at_least({"situations": LEAST_SITUATIONS})
+    server, played = run.server(), set(names)
     chromium = run.enter_context(sync_playwright()).chromium
     browser = chromium.launch(executable_path=shutil.which("chromium"), args=QUIET)
     for spark in run.options.spark:
-        with ExitStack() as own:
-            watch = Watch(own, spark, server, run.work / spark.replace(".", ""), run.options.plain)
-            page = browser.new_page(viewport={"width": 1280, "height": 800})
-            own.callback(page.close)  # before Spark ends, or its next request would fail
-            seconds = max(seconds, watch.run(page))
-        for problem in watch.mismatches + watch.console_errors:
-            say(f"Spark {spark}: {problem}")
-        run.verdict.add(
-            {
-                "sparks": 1,
-                "mismatches": len(watch.mismatches),
-                "console_errors": len(watch.console_errors),
-            }
-        )
-    run.verdict.figures["seconds_to_show_outage"] = round(seconds, 1)
+        work = run.work / spark.replace(".", "")
+        if "outage" in run.options.only:
+            _watch(run, spark, server, work, browser)
+        with closing(Stage(server, work / "stage", PYTHONS[spark])) as stage:
+            tour = Tour(stage, browser, spark)
+            for name in names:
+                run.verdict.attempt(f"Spark {spark}, {name}", partial(tour.play, name))
+        server.sql("DROP ALL")
+        _count(run, spark, tour)
+        run.verdict.add({"sparks": 1, "green_while_stuck": len(tour.green)})
+        played &= tour.played
+    run.verdict.figures["situations"] = len(played)
+
+
+def _watch(run: Run, spark: str, server: Any, work: Path, browser: Any) -> None:
+    with ExitStack() as own:
+        watch = Watch(own, spark, server, work, run.options.plain)
+        page = browser.new_page(viewport=VIEWPORT)
+        own.callback(page.close)  # before Spark ends, or its next request would fail
+        seconds = round(watch.run(page), 1)
+    _count(run, spark, watch)
+    figures = run.verdict.figures
+    figures["seconds_to_show_outage"] = max(seconds, figures["seconds_to_show_outage"] or 0)
+
+
+def _count(run: Run, spark: str, part: Watch | Tour) -> None:
+    for problem in part.mismatches + part.console_errors:
+        say(f"Spark {spark}: {problem}")
+    run.verdict.add(
+        {"mismatches": len(part.mismatches), "console_errors": len(part.console_errors)}
+    )
