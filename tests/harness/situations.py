@@ -296,7 +296,7 @@ SITUATIONS = {
             _dropping,
             _mend_the_feed,
             cause=("100%", "1,5"),
-            advice=("questdb-sf dlq replay",),
+            advice=("questdb-sf dlq replay {work}/letters",),
         ),
         Situation(
             "new-checkpoint",
@@ -312,7 +312,7 @@ SITUATIONS = {
             _halted,
             _create_table_and_restart,
             cause=("{work}/slots", "TABLE_MISSING"),
-            advice=("set create_table=on", "questdb-sf doctor {work}/slots"),
+            advice=("set create_table=on", "restart the query", "questdb-sf doctor {work}/slots"),
         ),
         Situation(
             "lost-directory",

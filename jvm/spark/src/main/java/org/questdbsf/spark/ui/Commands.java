@@ -13,8 +13,8 @@ final class Commands {
               "|",
               "QDB_CLIENT_CONF=.*",
               "ALTER TABLE .*? RESUME WAL",
-              "questdb-sf doctor .*(?=\\.$)",
-              "questdb-sf (?:check|manual|dlq|slots) \\S*\\w"));
+              "questdb-sf (?:doctor|dlq replay) .*?(?= on the executor|\\.$)",
+              "questdb-sf (?:check|manual|slots) \\S*\\w"));
 
   private Commands() {}
 

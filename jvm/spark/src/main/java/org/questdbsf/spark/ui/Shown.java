@@ -63,7 +63,7 @@ record Shown(WriteView write, Timeline timeline) {
 
   /** What a write of unknown health waits for; null for any other. */
   String until() {
-    return verdict().state() == Verdict.State.UNKNOWN ? verdict().health().split(" ", 2)[1] : null;
+    return verdict().state() == Verdict.State.UNKNOWN ? "It stays " + verdict().health() : null;
   }
 
   /** Null if nothing is wrong, as is the advice. */

@@ -116,7 +116,7 @@ record TabTables(List<Shown> writes, Times times) {
         health,
         part.isOrphaned()
             ? "removed"
-            : idle ? "idle" : elsewhere ? "not the cause" : health.split(" ", 2)[0],
+            : idle ? "idle" : elsewhere ? "sees no fault" : health.split(" ", 2)[0],
         Amounts.count(executor.path(SfMetric.ROWS_WRITTEN.key()).asLong()),
         Amounts.count(executor.path(SfMetric.RECONNECTS_SUCCEEDED.key()).asLong()),
         lanes.isEmpty() ? Html.of("none open") : Html.join(lanes.stream()));

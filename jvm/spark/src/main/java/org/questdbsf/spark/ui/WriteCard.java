@@ -104,13 +104,14 @@ record WriteCard(Shown shown, Shown sameOutage, Times times) {
             && write.running()
             && !write.stores()
             && hasRows;
+    String whose = shown.get(SfMetric.STRANDED_SLOTS) > 0 ? "own " : "";
     return held
         ? Html.of(
             "<div class=\"sf-tile sf-alarm\"><b>%s</b>waits uncommitted</div>",
             shown.write().isStream() ? "a micro-batch" : "the batch")
         : tile(
             SfMetric.UNDELIVERED_ROWS,
-            shown.write().stores() ? "rows waiting on disk" : "rows waiting",
+            whose + (write.stores() ? "rows waiting on disk" : "rows waiting"),
             ill);
   }
 

@@ -81,7 +81,8 @@ class TabPageTest {
       strings = {
         "Test it with `questdb-sf check db.example:9000`. Rows are kept.",
         "Read <it> as `questdb-sf manual losses` shows, or run `questdb-sf slots drain` there.",
-        "On the executor's host, run `questdb-sf doctor /my slots/v1.2`.",
+        "Follow `questdb-sf doctor /my slots/v1.2` on the executor's host.",
+        "Send them with `questdb-sf dlq replay s3a://a.b/my letters`.",
         "Run `ALTER TABLE \"<t>\" RESUME WAL`. No row is lost.",
         "Send them with: `QDB_CLIENT_CONF='ws::addr=db:9000;' questdb-sf slots drain /sf/a-0`"
       })
@@ -99,14 +100,14 @@ class TabPageTest {
     ObjectNode executor = write.counters().putObject("executors").putObject("1");
     executor.put("health", "ok").putArray("lanes").addObject();
     String page = page(new Timeline(), write);
-    assertTrue(page.contains(">not the cause<") && page.contains(">unknown</b>oldest"), page);
+    assertTrue(page.contains(">sees no fault<") && page.contains(">unknown</b>oldest"), page);
     assertFalse(page.contains("\"sf-good\""), page);
   }
 
   @Test
   void anUnknownWriteSaysWhatItWaitsFor() {
     String page = page(new Timeline(), write("id", Verdict.unknown("until noon"), null));
-    assertTrue(page.contains(">until noon<"), page);
+    assertTrue(page.contains(">It stays unknown until noon<"), page);
   }
 
   @Test
