@@ -42,7 +42,7 @@ LEAST_SITUATIONS = 10
 PARTS = ("outage", *SITUATIONS)
 BATCH_ROWS = 2000
 QUIET = ("--disable-background-networking", "--disable-component-update", "--disable-sync")
-VIEWPORT = {"width": 1280, "height": 800}
+VIEWPORT = {"width": 1280, "height": 1000}
 CARD_COLOUR = (
     'id => getComputedStyle(document.querySelector(`[data-write="${id}"]`)).borderLeftColor'
 )
