@@ -57,6 +57,7 @@ OTHERS = {
     ),  # of make aged
     *("small_read_bytes_grown_vs_empty", "heap_end_vs_warm", "threads_end_vs_warm"),
     *("console_errors", "seconds_to_show_outage", "history_of_day"),  # of make ui and the tab
+    "green_while_stuck",
     *("touched_outside", "tables_left", "view_rows_lost", "gaps_with_keys"),  # of make reruns
     *("views_wrong_unwarned", "refused_without_conflict", "insert_overwrite"),
     *("tpch_loaded", "tpch_equal"),  # of make reads
