@@ -132,6 +132,9 @@ OLDEST_SPARK_SAMPLE = (
     # A stream with its listener, and errors on their way to Python.
     "tests/spark/test_handlers.py::test_handlers_hear_of_starts_ends_and_row_errors",
     "tests/spark/test_exceptions.py",
+    # A stream's first trigger, its end and its checkpoint.
+    "tests/spark/test_waiting_rows.py::test_a_directory_that_vanished_with_them_raises_the_alarm",
+    "tests/spark/test_waiting_rows.py::test_a_scheduled_run_sends_them_before_it_ends",
 )
 """What the slow tier repeats on Spark 3.5. The nightly tier repeats all other tests that are marked ``spark``."""
 
