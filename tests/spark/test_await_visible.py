@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from questdb_sf.errors import ConfigError, DeliveryError, QuestDBSfError
-from questdb_sf.spark import await_visible
+from questdb_sf.spark import await_visible, counters
 from tests.harness.relay import Relay
 from tests.harness.server import ServerProcess
 from tests.harness.spark import feed, finish, keyed, write_stream
@@ -65,6 +65,25 @@ def test_it_waits_for_the_end_of_a_scheduled_stream(
         )
     await_visible(query)
     assert server.count("t") == 150
+
+
+@pytest.mark.parametrize("target", [{"table": "t"}, {"table_column": "name"}])
+def test_a_retry_without_input_still_answers_for_a_suspended_table(
+    spark: Any, server: ServerProcess, tmp_path: Path, target: dict[str, str]
+) -> None:
+    server.sql("CREATE TABLE t (id LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL")
+    server.sql("ALTER TABLE t SUSPEND WAL")
+    columns = ["id", "ts", "'t' AS name"] if "table_column" in target else ["id", "ts"]
+    frame = feed(tmp_path / "in", 1).stream(spark).selectExpr(*columns)
+    options = {"addr": server.addr, "timestamp": "ts", **target}
+    for _ in ("with input", "without"):
+        query = write_stream(frame, tmp_path / "checkpoint", options, availableNow=True)
+        with pytest.raises(DeliveryError, match="health is suspended"):
+            await_visible(query)
+    assert counters(query).health.startswith("suspended")
+    server.sql("ALTER TABLE t RESUME WAL")
+    await_visible(query)
+    assert (server.count("t"), counters(query).health) == (50, "ok")
 
 
 def test_a_failed_stream_raises_with_its_cause(

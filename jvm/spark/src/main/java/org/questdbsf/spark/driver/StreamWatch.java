@@ -356,7 +356,7 @@ final class StreamWatch {
 
     @Override
     public boolean needsWatch() {
-      return findings().hasMarks();
+      return !findings().tables().isEmpty();
     }
 
     @Override

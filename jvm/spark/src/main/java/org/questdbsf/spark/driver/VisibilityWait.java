@@ -1,5 +1,6 @@
 package org.questdbsf.spark.driver;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -14,6 +15,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import org.apache.hadoop.conf.Configuration;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.streaming.StreamingQuery;
@@ -27,8 +29,11 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.Wait;
+import org.questdbsf.spark.deadletter.DeadLetterDir;
+import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.ui.QueryStatus;
+import org.questdbsf.spark.ledger.LedgerFiles;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.Amounts;
 import org.questdbsf.spark.report.SfMetric;
@@ -128,11 +133,12 @@ public final class VisibilityWait {
     List<WriteRun> runs = registry.snapshot().of(id);
     if (runs.isEmpty()) {
       query.map(StreamingQuery::lastProgress).ifPresent(VisibilityWait::requireSink);
+      query.ifPresent(this::refuseIfInDoubt);
       return;
     }
     StreamWatch watch = runs.get(runs.size() - 1).watch();
-    if (watch.findings().alarm().needsAttention()) {
-      settle(watch, false); // its file may have been deleted just now
+    if (watch.keeper().isPresent()) {
+      settle(watch, false); // it may not be read yet, or an alarm's file was deleted just now
     }
     awaitAcknowledged(runs, watch);
     awaitApplied(runs);
@@ -156,6 +162,25 @@ public final class VisibilityWait {
           ErrorCode.SPARK_UNSUPPORTED,
           "await_visible: query %s writes to %s, and not with questdb-sf."
               .formatted(progress.id(), sink));
+    }
+  }
+
+  /** A {@code foreachBatch} that has not written in this run has told the sink no server. */
+  private void refuseIfInDoubt(StreamingQuery query) {
+    Optional<String> checkpoint = Streams.checkpoint(query);
+    Optional<String> doubt = Optional.empty();
+    try {
+      if (checkpoint.isPresent()) {
+        Configuration hadoop = Sessions.hadoop(query.sparkSession());
+        doubt = new LedgerFiles(checkpoint.get(), hadoop).doubt(query.id().toString());
+      }
+    } catch (IOException e) {
+      doubt = Optional.of("its ledger cannot be read: " + DeadLetterDir.shown(e));
+    }
+    if (doubt.isPresent()) {
+      throw new SfException(
+          ErrorCode.ROWS_NOT_VISIBLE,
+          "the rows of %s are not known to be visible: %s".formatted(subject, doubt.get()));
     }
   }
 
@@ -200,6 +225,9 @@ public final class VisibilityWait {
   private static Set<String> tablesOf(WriteRun run) {
     Set<String> tables = new HashSet<>(run.written().tables());
     run.options().text(SfOption.TABLE).map(Names::fold).ifPresent(tables::add);
+    if (run.watch() != null) {
+      run.watch().findings().tables().forEach(table -> tables.add(Names.fold(table)));
+    }
     return tables;
   }
 
@@ -223,7 +251,10 @@ public final class VisibilityWait {
           owners.stream()
               .mapToLong(run -> run.ledger().undeliveredRows() + run.unfoundRows())
               .sum();
-      pause(rows > 0 ? rows + " rows wait on disk" : "the executors have not looked at sf_dir");
+      pause(
+          rows > 0
+              ? rows + " rows wait on disk, for this process or the job's next run"
+              : "the executors have not looked at sf_dir");
     }
   }
 
@@ -300,7 +331,8 @@ public final class VisibilityWait {
       List<Endpoint> all = run.settings().config().endpoints();
       List<Endpoint> hosts = new ArrayList<>(run.written().hosts());
       hosts.retainAll(all);
-      if (hosts.isEmpty() && run.ledger().value(SfMetric.ROWS_WRITTEN) > 0) {
+      // A stream without input still answers for the rows of its earlier runs.
+      if (hosts.isEmpty() && (run.isStream() || run.ledger().value(SfMetric.ROWS_WRITTEN) > 0)) {
         hosts.add(sql(run).server().byHealth(all).get(0));
       }
       for (Endpoint host : hosts) {

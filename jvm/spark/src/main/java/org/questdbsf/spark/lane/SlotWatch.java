@@ -205,7 +205,8 @@ final class SlotWatch {
             ? orphan.mismatch()
             : isInScope(slot)
                 ? "drain_orphans is off"
-                : "it has another sender_id, as the slots of an earlier checkpoint do";
+                : "it has another sender_id, as the slots of an earlier checkpoint or another job"
+                      + " do";
     return new SlotSurvey.Stranded(
         slot.directory().toString(),
         rows,

@@ -17,6 +17,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.apache.hadoop.conf.Configuration;
@@ -127,6 +128,23 @@ public final class LedgerFiles {
       }
     }
     return new Loaded(newest, damaged);
+  }
+
+  /** What the ledger alone says against the arrival of a query's rows, without any server. */
+  public Optional<String> doubt(String query) throws IOException {
+    Stored stored = load(query).newest();
+    if (stored == null) {
+      return Optional.empty();
+    }
+    for (Alarm alarm : stored.alarms()) {
+      if (exists(alarm.fileName())) {
+        return Optional.of(alarm.warning(shown(alarm.fileName())));
+      }
+    }
+    boolean waits = stored.undelivered() < nextBatch() && !stored.slots().isEmpty();
+    return Optional.of(UnfoundSlots.describe(stored.slots()))
+        .filter(slots -> waits)
+        .map(slots -> slots + ". The next write of its foreachBatch sends them.");
   }
 
   /** The warning about a ledger that is missing or damaged. */

@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.questdbsf.admission.Receipts.Receipt;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.runtime.Clock;
@@ -43,6 +44,7 @@ public final class LedgerKeeper {
    * @param alarm OK if none stands
    * @param suspended the tables that the stream wrote to last, as far as they are suspended
    * @param unfound the slots of earlier runs that no executor has looked at
+   * @param tables some of those that the stream wrote to last, in this run or before
    * @param audited whether a server has answered an audit
    */
   public record Findings(
@@ -50,10 +52,10 @@ public final class LedgerKeeper {
       Set<String> suspended,
       Instant suspendedSince,
       List<SlotUse> unfound,
-      boolean hasMarks,
+      Set<String> tables,
       boolean audited) {
     public static final Findings NONE =
-        new Findings(Verdict.OK, Set.of(), null, List.of(), false, false);
+        new Findings(Verdict.OK, Set.of(), null, List.of(), Set.of(), false);
   }
 
   private final String queryId;
@@ -66,6 +68,7 @@ public final class LedgerKeeper {
   private final Chore save;
   private final Chore audit;
   private final Chore poll;
+  private final Chore resumption;
   private volatile Findings findings = Findings.NONE;
   private volatile boolean ended;
 
@@ -108,6 +111,7 @@ public final class LedgerKeeper {
     this.save = thread.chore(() -> save(!ended));
     this.audit = thread.chore(this::audit);
     this.poll = thread.chore(this::poll);
+    this.resumption = thread.chore(this::askWhetherResumed);
   }
 
   public Findings findings() {
@@ -281,7 +285,7 @@ public final class LedgerKeeper {
         () -> {
           if (suspended.isEmpty()) {
             suspendedSince = clock.now();
-            poll.within(POLL_MILLIS);
+            resumption.within(POLL_MILLIS);
           }
         });
   }
@@ -326,14 +330,23 @@ public final class LedgerKeeper {
   }
 
   private void setSuspended(Set<String> tables) {
-    suspended = ended ? Set.of() : tables;
+    suspended = tables;
     suspendedSince =
         suspended.isEmpty() ? null : Objects.requireNonNullElseGet(suspendedSince, clock::now);
+    if (!suspended.isEmpty()) {
+      resumption.within(POLL_MILLIS);
+    }
   }
 
-  /** Looks at what sends no event: the alarms' files, a suspension, and the wait for executors. */
+  /** It goes on after the stream's end, but then only while the server answers. */
+  private void askWhetherResumed() throws InterruptedException {
+    Set<String> answer = servers.suspended(ledger.newestMarks());
+    setSuspended(answer != null ? answer : ended ? Set.of() : suspended);
+  }
+
+  /** Looks at what sends no event: the alarms' files, and the wait for executors. */
   private void poll() throws IOException, InterruptedException {
-    if (!alarms.standing().isEmpty() || !unfound.isEmpty() || suspendedSince != null) {
+    if (!alarms.standing().isEmpty() || !unfound.isEmpty()) {
       poll.within(POLL_MILLIS);
     }
     for (Alarm dismissed : alarms.takeDismissed()) {
@@ -342,9 +355,6 @@ public final class LedgerKeeper {
     }
     if (clock.epochMillis() - beganMillis >= EXECUTORS_MILLIS) {
       giveUpOnUnfound();
-    }
-    if (suspendedSince != null) {
-      setSuspended(Objects.requireNonNullElse(servers.suspended(ledger.newestMarks()), suspended));
     }
   }
 
@@ -391,7 +401,7 @@ public final class LedgerKeeper {
             suspended,
             suspended.isEmpty() ? null : suspendedSince,
             unfound.stream().flatMap(some -> some.slots().stream()).toList(),
-            !ledger.newestMarks().isEmpty(),
+            ledger.newestMarks().stream().map(Mark::table).collect(Collectors.toSet()),
             audited);
     if (!now.equals(findings)) {
       findings = now;
@@ -426,7 +436,6 @@ public final class LedgerKeeper {
           if (audit.isDueWithin(SOON_MILLIS)) {
             audit.now();
           }
-          setSuspended(Set.of());
           audit.retire();
           poll.retire();
           save.nowIfDue();
