@@ -56,7 +56,7 @@ def test_a_restore_or_an_empty_server_is_noticed_and_repaired(
     alarm = Path(re.search(r"offsets in (\S+\.json)", warning)[1])
     names = {"spark": spark, "alarm_file": str(alarm), "checkpoint": checkpoint, "schema": ROW}
     names["options"] = keyed(server.addr, tmp_path, "ack")
-    exec(block(PAGE, "alarm_file") + block(PAGE, "sources/0"), names)
+    exec(block(PAGE, "alarm_file") + block(PAGE, "logOffset"), names)
     assert len(names["files"]) == 5 - first_lost
     alarm.unlink()
     await_visible(spark, table="t")

@@ -117,6 +117,19 @@ class LedgerKeeperTest {
   }
 
   @Test
+  void withoutAServerTheFilesTellOfWaitingRowsAndAlarms() throws Exception {
+    LedgerFiles files = new LedgerFiles(checkpoint.toString(), new Configuration());
+    assertTrue(files.doubt("q").orElseThrow().startsWith("300 committed rows"));
+    start();
+    look("host", null, Map.of());
+    keeper.deliveredBefore(4, List.of());
+    assertEquals(Verdict.State.LOST, state());
+    assertTrue(files.doubt("q").orElseThrow().startsWith("Rows were lost"));
+    Files.delete(file("lost-2.json"));
+    assertTrue(files.doubt("q").isEmpty());
+  }
+
+  @Test
   void aSlotOnAHostWithoutExecutorIsOrphanedUntilOneComes() throws Exception {
     start();
     look("elsewhere", "other", Map.of());
