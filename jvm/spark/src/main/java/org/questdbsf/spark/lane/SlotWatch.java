@@ -205,8 +205,7 @@ final class SlotWatch {
             ? orphan.mismatch()
             : isInScope(slot)
                 ? "drain_orphans is off"
-                : "it has another sender_id, as the slots of an earlier checkpoint or another job"
-                      + " do";
+                : "it has another sender_id, as after a new checkpoint or from another job";
     return new SlotSurvey.Stranded(
         slot.directory().toString(),
         rows,
