@@ -49,7 +49,8 @@ class PackagesTest {
       status         config error reject runtime
       replay         error qwp qwp.encode qwp.frame slot.log
       ack            metadata net.ws qwp qwp.frame
-      deliver        ack admission config convert error metadata net net.sql net.ws qwp qwp.encode qwp.frame reject replay runtime slot.dir slot.log slot.recovery status target
+      deliver.core   ack admission config convert error metadata net net.ws qwp qwp.encode qwp.frame reject replay runtime slot.log status
+      deliver        admission config deliver.core error net net.sql net.ws qwp.encode qwp.frame reject replay runtime slot.dir slot.log slot.recovery status target
       orphan         admission config convert deliver error net net.sql qwp.frame reject runtime slot.dir slot.files slot.io slot.log slot.recovery status target
       sender         admission config convert deliver error metadata net.sql orphan qwp qwp.encode qwp.frame reject replay runtime status target
       arrow          admission convert error qwp qwp.encode sender status

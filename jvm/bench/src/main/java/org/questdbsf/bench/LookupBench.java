@@ -140,7 +140,8 @@ public final class LookupBench {
     OptionalLong since =
         load == Load.OPEN ? OptionalLong.of(now) : watch.dueSince(null, quiet, now);
     if (since.isPresent()) {
-      watch.lookUp(new TableWatch.Query(since.getAsLong(), true, Set.of()));
+      var query = new TableWatch.Query(since.getAsLong(), true, Set.of());
+      watch.request(query, now).perform().apply(System.nanoTime());
     }
   }
 

@@ -191,6 +191,11 @@ public final class OkAudit {
     return audited >= sequence;
   }
 
+  /** The last message that an OK has covered, or -1. */
+  public long answered() {
+    return audited;
+  }
+
   /** Records that the frame passed to {@link #next} was sent. */
   public void sent(long now) {
     inFlight.sent((int) millis(now));

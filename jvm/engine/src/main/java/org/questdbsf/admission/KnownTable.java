@@ -1,9 +1,9 @@
 package org.questdbsf.admission;
 
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.Endpoint;
@@ -17,7 +17,19 @@ final class KnownTable {
    * @param state the same, with what the check has created or added
    * @param run that of the check
    */
-  record Checked(TableState seen, TableState state, long run) {}
+  record Checked(TableState seen, TableState state, long run) {
+    /** The description in a result that may be null; null if there is none. */
+    static TableDescription tableOf(Checked checked) {
+      return checked == null ? null : checked.state.table();
+    }
+
+    /** Whether a lookup shows that the table of this check is gone. */
+    boolean isReplacedBy(TableState now) {
+      return state.table() != null
+          && now.failure() == null
+          && (now.table() == null || !state.table().identity().equals(now.table().identity()));
+    }
+  }
 
   final String name; // in lower case
   final InvisibleRows invisible;
@@ -36,11 +48,15 @@ final class KnownTable {
   /** When a task's lookup began on which its first frame may rely; null after that frame. */
   volatile Long askedByTask;
 
-  // Loop's thread only.
-  final Map<Endpoint, Checked> checked = new HashMap<>(2);
-  final Set<Endpoint> unprovenOn = new HashSet<>(2);
+  /** The hosts on which an OK has not accounted for its rows since its last check. */
+  final Set<Endpoint> unprovenOn = ConcurrentHashMap.newKeySet();
+
+  // Only for the lookup that is under way.
   boolean unrecorded; // this sender has created it, and its types are not recorded yet
   int failedRecordings;
+
+  // Loop's thread only.
+  final Map<Endpoint, Checked> checked = new HashMap<>(2);
   private SchemaMatch match;
 
   KnownTable(String name, long now) {
@@ -51,16 +67,13 @@ final class KnownTable {
 
   /** Its description on a server as of the last check, or null. */
   TableDescription on(Endpoint endpoint) {
-    Checked last = checked.get(endpoint);
-    return last == null ? null : last.state.table();
+    return Checked.tableOf(checked.get(endpoint));
   }
 
   /** Whether a lookup shows that the table of the last check is gone. */
   boolean isReplacedBy(Endpoint endpoint, TableState seen) {
-    TableDescription before = on(endpoint);
-    return before != null
-        && seen.failure() == null
-        && (seen.table() == null || !before.identity().equals(seen.table().identity()));
+    Checked last = checked.get(endpoint);
+    return last != null && last.isReplacedBy(seen);
   }
 
   /** Compares its rows with the table on a server; null if it has no requirements. */

@@ -284,8 +284,7 @@ public final class KnownTables {
     KnownTable table = use(name);
     long since = clock.nanoTime() - (purpose == Purpose.FIRST_ROW ? RECENT_NANOS : 0);
     Set<String> own = Set.of(table.name);
-    var need =
-        new TableCache.Need(purpose, since, validFrom, Set.of(), old ? own : Set.of(), true, false);
+    var need = new TableCache.Need(purpose, since, validFrom, Set.of(), old ? own : Set.of(), true);
     TableState state = table.state;
     try {
       state = TableCache.of(within, server).lookUp(own, need).tables().get(table.name).orThrow();

@@ -11,9 +11,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
+import org.questdbsf.admission.ConnectionTables.Schedule;
 import org.questdbsf.admission.KnownTable.Checked;
-import org.questdbsf.admission.SqlTableWatch.Schedule;
+import org.questdbsf.admission.TableInspection.Subject;
+import org.questdbsf.admission.TableInspection.Verdict;
 import org.questdbsf.admission.TableSpec.OnMissingTable;
+import org.questdbsf.admission.WatchedTable.Basis;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
@@ -27,14 +30,15 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.Wait;
 import org.slf4j.Logger;
 
 /**
  * Holds back a table's frames until the table is known, or has been created as requested, on the
  * connected server. Otherwise the server would create it without keys. Each send loop has its own
  * check, whose public methods any thread may call. Its tables are the {@link KnownTables}. Results
- * stay valid until the connection or the table changes. {@link SqlTableWatch} notices such changes,
- * and {@link DedupKeyRepair} repairs a table that the server has recreated.
+ * stay valid until the connection or the table changes. {@link ConnectionTables} notices such
+ * changes, and {@link DedupKeyRepair} repairs a table that the server has recreated.
  *
  * <p>Columns that the rows carry and the table lacks are legal: the server adds them. If there is
  * {@linkplain SqlFailure#isNoSql no SQL}, one warning is logged and rows are sent unchecked, unless
@@ -71,9 +75,8 @@ public final class TableCheck implements AdmissionCheck {
   private volatile Told told;
   private volatile Receipts receipts; // null if nobody wants them
 
-  // Loop thread only.
   private final DedupKeyRepair repair;
-  private Consumer<String> noticeListener = text -> {};
+  private volatile Consumer<String> noticeListener = text -> {};
 
   /** Checks through SQL on the host and port of the connection. */
   public TableCheck(SqlOverHttp sql) {
@@ -293,8 +296,8 @@ public final class TableCheck implements AdmissionCheck {
     TableCache.of(sql, endpoint).reconnectIfDialedBy(lostAt);
     known.distrustBefore(lostAt);
     sql.disconnectIfDialedBy(endpoint, clock.nanoTime() - SQL_AGE_NANOS);
-    SqlTableWatch watch = new SqlTableWatch(this, sql, endpoint, schedule);
-    List<AdmissionDenied> denials = watch.admit(Purpose.CONNECTION, false);
+    ConnectionTables watch = watch(endpoint);
+    List<AdmissionDenied> denials = admit(watch, Purpose.CONNECTION, false);
     if (!denials.isEmpty() && denials.stream().allMatch(TableCheck::endsConnection)) {
       throw denials.get(0);
     }
@@ -314,13 +317,26 @@ public final class TableCheck implements AdmissionCheck {
    */
   public TableWatch admitAsOfRun(Endpoint endpoint, boolean backfilled)
       throws AdmissionDenied, InterruptedException {
-    SqlTableWatch watch = new SqlTableWatch(this, sql, endpoint, schedule);
-    for (AdmissionDenied denied : watch.admit(Purpose.WRITE, backfilled)) {
+    ConnectionTables watch = watch(endpoint);
+    for (AdmissionDenied denied : admit(watch, Purpose.WRITE, backfilled)) {
       if (denied != null) {
         throw denied;
       }
     }
     return admitted(endpoint, watch);
+  }
+
+  private ConnectionTables watch(Endpoint endpoint) {
+    var inspection = new TableInspection(this, sql, endpoint);
+    return new ConnectionTables(
+        this, inspection, AddedColumns.of(sql, endpoint), endpoint, schedule, clock.nanoTime());
+  }
+
+  /** Returns the denial of each table, in which null stands for one that has passed. */
+  private List<AdmissionDenied> admit(ConnectionTables watch, Purpose purpose, boolean backfilled)
+      throws InterruptedException {
+    watch.requestAdmission(purpose, backfilled, clock.nanoTime()).perform().apply(clock.nanoTime());
+    return watch.denials();
   }
 
   private TableWatch admitted(Endpoint endpoint, TableWatch watch) {
@@ -330,19 +346,20 @@ public final class TableCheck implements AdmissionCheck {
   }
 
   /**
-   * Takes a table's new state. Checks it if it has new requirements or was replaced.
+   * Validates a table against its requirements, unless both are as they were when it last passed.
    *
-   * @param asked it counts as missing only if it was at this time
-   * @return whether its keys were repaired
+   * <p>A table that is new, replaced or defined otherwise gets the same check as on a new
+   * connection. So a sender notices changed keys at its next lookup, and the verdict does not
+   * depend on when its connection happens to end.
+   *
+   * @param asked the table counts as missing only if it was at this time
    */
-  boolean follow(
-      Endpoint endpoint,
-      KnownTable table,
-      TableSpec spec,
-      TableState found,
-      boolean isNew,
-      long asked)
+  Verdict validate(Endpoint endpoint, Subject subject, TableState found, long asked, long inRun)
       throws SqlFailure, AdmissionDenied, InterruptedException {
+    KnownTable table = subject.table();
+    TableSpec spec = subject.spec();
+    Checked last = subject.last();
+    boolean isNew = subject.isNew();
     boolean byServer = spec.onMissing() == OnMissingTable.BY_SERVER;
     TableState seen =
         found.table() != null || byServer
@@ -350,21 +367,21 @@ public final class TableCheck implements AdmissionCheck {
             : TableCache.of(sql, endpoint)
                 .state(spec.table(), Purpose.WRITE, asked, known.validFrom())
                 .orThrow();
-    Checked last = table.checked.get(endpoint);
     if (!isNew && last != null && seen.equals(last.seen()) && (byServer || seen.table() != null)) {
       known.put(endpoint, spec, last.state());
-      return false;
+      return new Verdict(last, Basis.DESCRIPTION, true, false, null);
     }
-    TableDescription before = table.on(endpoint);
-    boolean same = before != null && !table.isReplacedBy(endpoint, seen);
-    long thisRun = isNew || !same ? run : last.run();
+    TableDescription before = Checked.tableOf(last);
+    boolean same = before != null && !last.isReplacedBy(seen);
+    long thisRun = isNew || !same ? inRun : last.run();
     if (before != null && !same) {
       table.floor.forget();
       repair.recall(endpoint, spec, before, last.run());
     }
     boolean repaired = seen.table() != null && repair.isDue(endpoint, spec, seen.table(), thisRun);
     TableState state = seen;
-    if ((isNew || !same) && (seen.table() != null || !byServer)) {
+    boolean unchanged = same && seen.table().isDefinedAs(before);
+    if ((isNew || !unchanged) && (seen.table() != null || !byServer)) {
       TableDescription replaced = same || before == null || last.run() != thisRun ? null : before;
       state = check(endpoint, table, spec, seen, replaced, repaired);
       repair.remember(endpoint, spec, state.table(), thisRun);
@@ -372,8 +389,8 @@ public final class TableCheck implements AdmissionCheck {
     if (!spec.uncastZones().isEmpty() || spec.leavesRecordToLoop() && state.lacksRecord()) {
       state = state.with(RecordedTypes.forWrite(sql, endpoint, state));
     }
-    table.checked.put(endpoint, new Checked(seen, known.put(endpoint, spec, state), thisRun));
-    return repaired;
+    Checked checked = new Checked(seen, known.put(endpoint, spec, state), thisRun);
+    return new Verdict(checked, Basis.DESCRIPTION, true, repaired, null);
   }
 
   /**

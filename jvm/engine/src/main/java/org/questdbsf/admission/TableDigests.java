@@ -43,8 +43,7 @@ public record TableDigests(Endpoint host, long epochMillis, Map<String, Digest> 
     Set<String> backfilled =
         tables.keySet().stream().filter(tables::get).collect(Collectors.toSet());
     var need =
-        new TableCache.Need(
-            TableCache.Purpose.FRAME, since, runBegan, Set.of(), backfilled, true, false);
+        new TableCache.Need(TableCache.Purpose.FRAME, since, runBegan, Set.of(), backfilled, true);
     TableCache.Lookup found = TableCache.of(sql, host).lookUp(tables.keySet(), need);
     Map<String, Digest> digests = new HashMap<>();
     found

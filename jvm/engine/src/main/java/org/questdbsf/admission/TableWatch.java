@@ -1,13 +1,16 @@
 package org.questdbsf.admission;
 
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import org.questdbsf.convert.ColumnType;
 import org.questdbsf.metadata.ServerRelease;
 
 /**
- * Tells a send loop whether the tables of one connection are still the same. Loop's thread only.
- * Times are clock nanoseconds.
+ * Tells a send loop whether the tables of one connection are still the same. No method waits: a
+ * lookup is a {@link Request} that another thread performs. Loop's thread only. Times are clock
+ * nanoseconds.
  */
 public interface TableWatch {
   /** Knows no table. */
@@ -58,6 +61,20 @@ public interface TableWatch {
     }
   }
 
+  /** A lookup that has yet to be made. It holds all that it needs of the watch. */
+  @FunctionalInterface
+  interface Request {
+    /** Runs the SQL. Any thread, but only one request of a sender at a time. */
+    Answer perform() throws InterruptedException;
+  }
+
+  /** What a {@link Request} has brought back. */
+  @FunctionalInterface
+  interface Answer {
+    /** Updates the watch with it, and returns what it means for the connection. */
+    Lookup apply(long now);
+  }
+
   /** Why frames or OKs wait. */
   record Obstacle(Kind kind, String cause) {
     static Obstacle of(Kind kind, AdmissionDenied denied) {
@@ -96,9 +113,12 @@ public interface TableWatch {
     return OptionalLong.empty();
   }
 
-  /** Verifies that the waiting tables are unchanged, and checks those that are new or replaced. */
-  default Lookup lookUp(Query query) throws InterruptedException {
-    return new Lookup(LookupResult.SAME, query.since, null);
+  /**
+   * Prepares a lookup that verifies that the waiting tables are unchanged, and checks those that
+   * are new, changed or replaced. Apply its answer before the next request.
+   */
+  default Request request(Query query, long now) {
+    return () -> answeredAt -> new Lookup(LookupResult.SAME, query.since, null);
   }
 
   /**
@@ -124,25 +144,39 @@ public interface TableWatch {
     return null;
   }
 
-  /** Makes a table's next frame wait for a new lookup. */
-  default void outdate(String table) {}
+  /**
+   * Whether a frame gives the columns that its table lacks the types that earlier frames have given
+   * them. If not, the server would force its values into those types, so the frame must wait until
+   * a lookup shows the columns.
+   *
+   * @param columns by folded name
+   * @param isHead whether the earlier frames are acknowledged, so that this lookup is now due
+   */
+  default boolean mayAdd(String table, Map<String, ColumnType> columns, boolean isHead) {
+    return true;
+  }
+
+  /** Records that the server will have these new columns once it has acknowledged a frame. */
+  default void adds(String table, Map<String, ColumnType> columns, long fsn) {}
 
   /** Whether other tables than these have frames that wait. Names are in lower case. */
   default boolean hasOthersThan(Set<String> tables) {
     return false;
   }
 
-  /** Records that an OK has named this transaction for so many rows of a table. */
-  default void committed(String table, long transaction, long rows, long now) {}
+  /** Records that the OK through a frame has named this transaction for so many rows of a table. */
+  default void committed(String table, long transaction, long rows, long fsn, long now) {}
 
   /** Called when an acknowledgement does not account for a table's rows. */
   default void unproven(String table) {}
 
-  /** Nanoseconds until {@link #lookForVisibleRows} has something to do. */
+  /** Nanoseconds until {@link #requestVisibleRows} has something to do. */
   default long untilVisibleRows(long now) {
     return Long.MAX_VALUE;
   }
 
-  /** Asks whether the server has applied the rows of idle tables. It checks and changes nothing. */
-  default void lookForVisibleRows() throws InterruptedException {}
+  /** Prepares a lookup of whether the rows of idle tables are applied. It decides nothing. */
+  default Request requestVisibleRows(long now) {
+    return () -> answeredAt -> new Lookup(LookupResult.SAME, now, null);
+  }
 }

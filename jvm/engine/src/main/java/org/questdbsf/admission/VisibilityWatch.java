@@ -4,15 +4,10 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.Endpoint;
-import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.runtime.Clock;
-import org.slf4j.Logger;
 
 /**
  * Follows the rows that one connection's server has acknowledged until they are visible. Lookups
@@ -20,24 +15,21 @@ import org.slf4j.Logger;
  * stops when nothing is left. It checks and changes nothing. Loop's thread only.
  */
 final class VisibilityWatch {
-  private static final Logger LOG = EscapingLogger.of(TableCheck.class);
   private static final long ANSWER_MILLIS = 2000;
 
   private final KnownTables known;
   private final SuspendedTables suspended;
-  private final SqlOverHttp sql;
+  private final TableInspection inspection;
   private final Endpoint endpoint;
-  private final Clock clock;
   private boolean hasRows = true; // at first, those of an earlier connection
   private long dueAt;
 
-  VisibilityWatch(TableCheck check, SqlOverHttp sql, Endpoint endpoint) {
+  VisibilityWatch(TableCheck check, TableInspection inspection, Endpoint endpoint, long now) {
     this.known = check.known();
     this.suspended = check.suspended();
-    this.sql = sql.within(ANSWER_MILLIS);
+    this.inspection = inspection;
     this.endpoint = endpoint;
-    this.clock = sql.context().clock();
-    this.dueAt = clock.nanoTime();
+    this.dueAt = now;
   }
 
   void acknowledged(KnownTable table, long transaction, long rows, long now) {
@@ -48,7 +40,7 @@ final class VisibilityWatch {
   }
 
   /** Takes what a lookup has found of a table. */
-  void observe(KnownTable table, TableCache.Lookup found) {
+  void observe(KnownTable table, TableCache.Lookup found, long now) {
     TableState seen = found.tables().get(table.name);
     if (table.isReplacedBy(endpoint, seen) || seen.equals(TableState.MISSING)) {
       table.invisible.clear();
@@ -59,36 +51,39 @@ final class VisibilityWatch {
       table.invisible.seen(log.applied(), log.logged(), found.began());
     }
     if (seen.table() != null) {
-      TableDescription now = seen.table();
-      suspended.observe(endpoint, now.name(), now.suspended(), found.began(), clock.nanoTime());
+      TableDescription facts = seen.table();
+      suspended.observe(endpoint, facts.name(), facts.suspended(), found.began(), now);
     }
   }
 
   long untilDue(long now) {
+    if (hasRows && dueAt - now <= 0) { // lookups for frames may have put it off
+      OptionalLong next = pending(now).mapToLong(table -> table.invisible.dueAt() - now).min();
+      hasRows = next.isPresent();
+      dueAt = now + next.orElse(0);
+    }
     return hasRows ? dueAt - now : Long.MAX_VALUE;
   }
 
-  /** Asks about all tables with such rows, if one of them is due. */
-  void look() throws InterruptedException {
-    long now = clock.nanoTime();
-    List<KnownTable> pending = pending(now).toList();
-    if (pending.stream().anyMatch(table -> table.invisible.dueAt() - now <= 0)) {
-      long since = now - KnownTables.RECENT_NANOS; // lanes that ended a batch together share it
-      var need =
-          new TableCache.Need(TableCache.Purpose.IDENTITY, since, known.validFrom(), Set.of());
-      try {
-        TableCache.Lookup found =
-            TableCache.of(sql, endpoint)
-                .lookUp(pending.stream().map(one -> one.name).toList(), need);
-        pending.forEach(table -> observe(table, found));
-      } catch (SqlFailure e) {
-        LOG.debug("Cannot tell whether rows are visible on {}: {}", endpoint, e.describe());
-        pending.forEach(table -> table.invisible.looked(clock.nanoTime()));
-      }
-    }
-    OptionalLong next = pending(now).mapToLong(table -> table.invisible.dueAt() - now).min();
-    hasRows = next.isPresent();
-    dueAt = now + next.orElse(0);
+  /** Prepares a question about all tables with such rows. */
+  TableWatch.Request request(long now) {
+    List<KnownTable> tables = pending(now).toList();
+    List<String> names = tables.stream().map(one -> one.name).toList();
+    long since = now - KnownTables.RECENT_NANOS; // lanes that ended a batch together share it
+    var need = new TableCache.Need(TableCache.Purpose.IDENTITY, since, known.validFrom(), Set.of());
+    return () -> {
+      TableCache.Lookup found = inspection.positions(names, need, ANSWER_MILLIS);
+      return answeredAt -> {
+        for (KnownTable table : tables) {
+          if (found == null) {
+            table.invisible.looked(answeredAt);
+          } else {
+            observe(table, found, answeredAt);
+          }
+        }
+        return new TableWatch.Lookup(TableWatch.LookupResult.SAME, since, null);
+      };
+    };
   }
 
   private Stream<KnownTable> pending(long now) {

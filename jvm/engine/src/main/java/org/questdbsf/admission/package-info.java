@@ -11,7 +11,7 @@
  * KnownTable} with its {@link org.questdbsf.admission.RetentionFloor} and {@code InvisibleRows};
  * {@code TableDdl}; {@code TypeRecorder} and {@link org.questdbsf.admission.RecordedCast} for
  * columns with a recorded Spark type; then {@link org.questdbsf.admission.TableWatch} with {@code
- * SqlTableWatch}, {@code WatchedTable}, {@code VisibilityWatch} and {@code DedupKeyRepair} for
+ * ConnectionTables}, {@code WatchedTable}, {@code VisibilityWatch} and {@code DedupKeyRepair} for
  * tables that are dropped while rows are in flight, and {@link
  * org.questdbsf.admission.SuspendedTables}. {@link org.questdbsf.admission.TableDigests} pass a
  * lookup on to other processes, and {@link org.questdbsf.admission.Receipts} keep the transactions

@@ -12,7 +12,6 @@ import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SafeMaximum;
 import org.questdbsf.config.SenderConfig;
-import org.questdbsf.deliver.SendLoopContext.Frames;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectionBudget;
@@ -147,7 +146,9 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
     return self();
   }
 
-  /** Sets the budget within which this sender takes turns with others; null for none. */
+  /**
+   * Sets the budget within which this sender shares connection permits with others; null for none.
+   */
   public B connections(Supplier<ConnectionBudget> connections) {
     this.connections = connections;
     return self();
@@ -260,10 +261,12 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
   private static void reportMissing(Slot slot, SendLoopContext loop) {
     for (RecoveryReport.Missing gap : slot.report().missing()) {
       loop.counters().framesMissing.add(gap.toFsn() - gap.fromFsn() + 1);
-      Frames frames = new Frames(gap.fromFsn(), gap.toFsn(), null, 0);
       String text =
           "slot " + slot.directory() + " was opened without these frames: they " + gap.why();
-      loop.inbox().offer(loop.error(Category.LOCAL_FAILURE, Policy.DROP, frames, text, null));
+      loop.inbox()
+          .offer(
+              loop.error(
+                  Category.LOCAL_FAILURE, Policy.DROP, gap.fromFsn(), gap.toFsn(), null, 0, text));
     }
   }
 

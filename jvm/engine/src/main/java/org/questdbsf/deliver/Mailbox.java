@@ -4,40 +4,42 @@ import java.lang.invoke.VarHandle;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import org.questdbsf.deliver.core.Event;
 import org.questdbsf.net.ws.CloseInfo;
 import org.questdbsf.net.ws.ConnectionEvents;
 import org.questdbsf.net.ws.ServerReply;
 
 /**
- * The send loop's event queue. Holds replies and disconnects in arrival order, and carries wake-ups
- * (frame published, socket writable, stop). Any thread may put and wake; only the loop's thread
- * polls and waits.
+ * The send loop's queue. It holds replies, disconnects and the answers of lookups in the order of
+ * their arrival, and carries wake-ups: a frame is published, the socket is writable, the loop is to
+ * stop. Any thread may post and wake; only the loop's thread polls and waits.
  */
 final class Mailbox {
-  /** An event on a connection. */
-  sealed interface Event {
-    /** The connection number, used to recognise events from an abandoned connection. */
-    int connection();
-  }
+  /** The connection number of an event that belongs to no connection. */
+  static final int NO_CONNECTION = -1;
 
-  record Reply(int connection, ServerReply reply, int bytes) implements Event {}
+  /**
+   * An event, and the number of its connection, by which those of an abandoned one are recognised.
+   *
+   * @param bytes the size of a reply, and otherwise 0
+   */
+  record Mail(Event event, int connection, int bytes) {}
 
-  record Closed(int connection, CloseInfo info) implements Event {}
-
-  private final ConcurrentLinkedQueue<Event> events = new ConcurrentLinkedQueue<>();
+  private final ConcurrentLinkedQueue<Mail> queue = new ConcurrentLinkedQueue<>();
   private volatile Thread waiter;
+  private volatile boolean woken;
 
   /** Returns a listener that queues a connection's events in this mailbox. */
   ConnectionEvents eventsOf(int connection) {
     return new ConnectionEvents() {
       @Override
       public void onReply(ServerReply reply, int bytes) {
-        put(new Reply(connection, reply, bytes));
+        put(new Mail(new Event.Replied(reply), connection, bytes));
       }
 
       @Override
       public void onClosed(CloseInfo info) {
-        put(new Closed(connection, info));
+        put(new Mail(new Event.Closed(info), connection, 0));
       }
 
       @Override
@@ -47,37 +49,50 @@ final class Mailbox {
     };
   }
 
-  private void put(Event event) {
-    events.add(event);
+  void post(Event event) {
+    put(new Mail(event, NO_CONNECTION, 0));
+  }
+
+  private void put(Mail mail) {
+    queue.add(mail);
     wake();
   }
 
   /** Wakes the loop if it waits. No lock, no allocation; a system call only when it waits. */
   void wake() {
-    // Orders the caller's writes before the read of the waiter; pairs with await.
+    // Orders the caller's writes before the reads below; pairs with forgetWakeUps and await.
     VarHandle.fullFence();
+    if (!woken) {
+      woken = true;
+    }
     Thread thread = waiter;
     if (thread != null) {
       LockSupport.unpark(thread);
     }
   }
 
-  /** Removes and returns the oldest event, or null if there is none. */
-  Event poll() {
-    return events.poll();
+  /** Removes and returns the oldest mail, or null if there is none. */
+  Mail poll() {
+    return queue.poll();
+  }
+
+  /** Call this before looking for work, so that only later wake-ups end the next {@link #sleep}. */
+  void forgetWakeUps() {
+    woken = false;
+    VarHandle.fullFence();
+  }
+
+  /** Waits for mail or a wake-up, at most {@code nanos}. May return early. */
+  void sleep(long nanos) {
+    await(nanos, () -> woken || !queue.isEmpty());
   }
 
   /**
-   * Waits until there is an event or something to do, at most {@code nanos}. May return early.
+   * Waits for a condition, at most {@code nanos}. May return early.
    *
-   * @param somethingToDo checked after this thread registers as the waiter, so no wake-up is lost
+   * @param done checked after this thread registers as the waiter, so no wake-up is lost
    */
-  void await(long nanos, BooleanSupplier somethingToDo) {
-    awaitWake(nanos, () -> !events.isEmpty() || somethingToDo.getAsBoolean());
-  }
-
-  /** As {@link #await}, but queued events do not end the wait. */
-  void awaitWake(long nanos, BooleanSupplier done) {
+  void await(long nanos, BooleanSupplier done) {
     waiter = Thread.currentThread();
     VarHandle.fullFence();
     if (!done.getAsBoolean()) {

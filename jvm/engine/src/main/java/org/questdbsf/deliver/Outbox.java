@@ -7,7 +7,6 @@ import java.util.function.Supplier;
 import org.questdbsf.config.Behavior;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
-import org.questdbsf.deliver.SendLoopContext.Frames;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.reject.Category;
@@ -194,9 +193,15 @@ public final class Outbox {
     if (policy != Policy.DROP || !sizeLimit.fitsNoHost(bytes)) {
       throw tooLarge;
     }
-    Frames none = new Frames(nextFsn(), nextFsn() - 1, table, 1);
     SenderError error =
-        context.error(Category.LOCAL_FAILURE, Policy.DROP, none, tooLarge.getMessage(), null);
+        context.error(
+            Category.LOCAL_FAILURE,
+            Policy.DROP,
+            nextFsn(),
+            nextFsn() - 1,
+            table,
+            1,
+            tooLarge.getMessage());
     String keptIn = context.deadLetters() == null ? null : storeDeadLetter(message, error);
     context.counters().rowsDropped.increment();
     context.inbox().offer(error.withDeadLetter(keptIn));

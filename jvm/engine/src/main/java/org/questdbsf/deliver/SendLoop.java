@@ -1,58 +1,77 @@
 package org.questdbsf.deliver;
 
+import io.netty.buffer.ByteBuf;
+import java.io.IOException;
+import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.questdbsf.error.ErrorCode;
+import org.questdbsf.admission.AdmissionDenied;
+import org.questdbsf.admission.TableWatch;
+import org.questdbsf.deliver.core.Action;
+import org.questdbsf.deliver.core.DeliveryMachine;
+import org.questdbsf.deliver.core.Event;
+import org.questdbsf.deliver.core.Link;
 import org.questdbsf.error.EscapingLogger;
-import org.questdbsf.error.SfException;
+import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectionBudget;
-import org.questdbsf.reject.Category;
+import org.questdbsf.net.ws.CloseInfo;
+import org.questdbsf.net.ws.QwpConnection;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.status.TerminalFailure;
 import org.slf4j.Logger;
 
 /**
- * Drains a ring to QuestDB; one daemon thread per running sender or drainer.
+ * The thread of one sender or drainer. It feeds events to a {@link DeliveryMachine} and performs
+ * the machine's actions, and decides nothing about frames itself.
  *
- * <pre>
- *   connecting ──connected, admitted──▶ catching up ──▶ sending ──stop──▶ draining ──▶ ended
- *       ▲                                   │              │
- *       └───────── lost, NACK, silence ─────┴──────────────┤
- *                                                          └──terminal──▶ failed
- * </pre>
- *
- * <ol>
- *   <li><b>connecting</b> ({@link Connector}): the {@link ConnectionTurn}, hosts, back-off, pacing,
- *       admission check, head frame.
- *   <li><b>catching up</b> ({@link FrameTransmitter}): sends earlier symbols before the first frame
- *       of a connection.
- *   <li><b>sending</b> ({@link FrameTransmitter}): sends the ring's frames, starting at {@code
- *       ackedFsn + 1}.
- *   <li><b>draining</b>: sends only a close frame and processes the remaining acknowledgements.
- *   <li><b>failed</b>: a {@link TerminalFailure} is latched; frames stay in the ring.
- *   <li>Mailbox: <i>reply</i> (OK, durable ack: {@link AckTracker}; NACK: {@link RefusalHandler}),
- *       <i>closed</i> ({@link RefusalHandler}), and wake-ups: published, writable, stop.
- *   <li>Events from an abandoned connection are recognised by its number and ignored.
- *   <li>The watermark moves only by acknowledgements, by a drop, and past an aborted transaction.
- *   <li>Time: {@link KeepaliveMonitor} bounds each wait; every other wait has an event that ends
- *       it.
- *   <li>Stop interrupts the thread only while it connects or runs the admission check, never during
- *       file I/O.
- * </ol>
+ * <p>A stop interrupts the thread only while it connects or runs the admission check, never during
+ * file I/O.
  */
 final class SendLoop {
   private static final Logger LOG = EscapingLogger.of(SendLoop.class);
   private static final long JOIN_MILLIS = 30_000;
 
+  /** Replies may arrive faster than they are read, so the machine is polled after this many. */
+  private static final int MAILS_PER_POLL = 256;
+
+  /** Between connections the loop wakes this often, to keep the note for the doctor current. */
+  private static final long OUTAGE_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  private record NettyBuffer(ByteBuf bytes) implements Link.Buffer {
+    @Override
+    public byte[] array() {
+      return bytes.array();
+    }
+
+    @Override
+    public int offset() {
+      return bytes.arrayOffset() + bytes.writerIndex();
+    }
+
+    @Override
+    public void release() {
+      bytes.release();
+    }
+  }
+
   private final SendLoopContext context;
+  private final Clock clock;
+  private final DeliveryMachine machine;
   private final Mailbox mailbox = new Mailbox();
   private final StopSignal stopSignal;
   private final NoProgressLog noProgress;
-  private final ConnectionTurn turn;
+  private final PermitHolder permit;
+  private final ReconnectPacer pacer;
+  private final OutageClock outages;
   private final Connector connector;
-  private final FrameTransmitter transmitter;
+  private final LookupRunner lookups;
   private final Thread thread;
+
+  private QwpConnection connection; // null between connections
+  private int dials; // the number of the last one is that of its connection
+  private int mails; // since the last poll
+  private StopSignal.Stop stopSeen; // what the machine was last told
 
   SendLoop(
       SendLoopContext context,
@@ -60,13 +79,18 @@ final class SendLoop {
       OutageClock outages,
       Supplier<ConnectionBudget> budget) {
     this.context = context;
-    this.stopSignal = new StopSignal(mailbox, context.clock());
+    this.clock = context.clock();
+    this.pacer = pacer;
+    this.outages = outages;
+    this.machine =
+        new DeliveryMachine(
+            context.machineParts(budget != null, new SplittableRandom()), clock.nanoTime());
+    this.stopSignal = new StopSignal(mailbox, clock);
     this.noProgress = new NoProgressLog(context);
-    this.turn = new ConnectionTurn(context, budget, mailbox, stopSignal, noProgress);
-    this.connector = new Connector(context, mailbox, stopSignal, pacer, outages, turn, noProgress);
-    this.transmitter =
-        new FrameTransmitter(context, mailbox, stopSignal, connector, turn, noProgress);
+    this.permit = new PermitHolder(context, budget, mailbox, stopSignal, noProgress);
+    this.connector = new Connector(context, stopSignal, pacer, permit);
     LogContext log = LogContext.current().withSlot(context.name());
+    this.lookups = new LookupRunner(context.engine(), mailbox, log);
     this.thread = new Thread(() -> run(log), "questdb-sf-send-" + context.name());
     this.thread.setDaemon(true);
     context.ring().onPublished(mailbox::wake);
@@ -78,55 +102,186 @@ final class SendLoop {
 
   private void run(LogContext log) {
     try (var scope = log.open()) {
-      while (!stopSignal.stopping()) {
-        runConnection();
+      Event result = null;
+      while (!machine.state().isFinal()) {
+        result = step(result);
       }
-    } catch (TerminalFailure failure) {
-      fail(failure);
-    } catch (SfException e) {
-      fail(context.failure(e.code(), Category.LOCAL_FAILURE, e.getMessage(), null, e));
-    } catch (RuntimeException | Error e) {
-      String text = "unexpected: " + e;
-      fail(context.failure(ErrorCode.INTERNAL_FAULT, Category.LOCAL_FAILURE, text, null, e));
     } finally {
+      lookups.cancel();
+      abort();
+      permit.release();
       noProgress.close();
       context.progress().ended();
     }
   }
 
-  private void runConnection() throws TerminalFailure {
+  /**
+   * Takes the result of the last awaited action, or else the next event, and returns the new one.
+   */
+  private Event step(Event lastResult) {
+    Event result = null;
     try {
-      try {
-        takeTurn();
-      } catch (Disconnect disconnect) {
-        connector.lost(disconnect);
+      Event event = lastResult != null ? lastResult : nextEvent();
+      for (Action action : machine.step(event, clock.nanoTime(), clock.now())) {
+        if (action instanceof Action.Awaited awaited) {
+          result = await(awaited);
+        } else {
+          perform(action);
+        }
       }
-    } catch (InterruptedException e) {
-      LOG.debug(
-          "sender '{}': interrupted{}", context.name(), stopSignal.stopping() ? " to stop" : "");
+    } catch (RuntimeException | Error e) {
+      return new Event.Crashed(e);
+    }
+    return result;
+  }
+
+  private Event nextEvent() {
+    mailbox.forgetWakeUps();
+    if (stopSignal.how() != stopSeen) {
+      return stopEvent();
+    }
+    for (Mailbox.Mail mail; mails++ < MAILS_PER_POLL && (mail = mailbox.poll()) != null; ) {
+      if (mail.connection() == Mailbox.NO_CONNECTION) {
+        return mail.event();
+      } else if (connection != null && mail.connection() == dials) {
+        connection.replyProcessed(mail.bytes());
+        return mail.event();
+      }
+    }
+    mails = 0;
+    long now = clock.nanoTime();
+    noProgress.check(now);
+    if (machine.canLeave() && permit.isRecalled(machine.isStalled(now) || !context.hasRows())) {
+      return new Event.PermitRecalled();
+    }
+    return connection == null
+        ? new Event.Poll(false, 0)
+        : new Event.Poll(connection.isWritable(), connection.pongs());
+  }
+
+  private Event stopEvent() {
+    stopSeen = stopSignal.how();
+    return new Event.Stop(stopSeen == StopSignal.Stop.CLOSE);
+  }
+
+  private void perform(Action action) {
+    if (action instanceof Action.Send send) {
+      ByteBuf bytes = ((NettyBuffer) send.buffer()).bytes;
+      connection.send(bytes.writerIndex(bytes.writerIndex() + send.length()));
+    } else if (action instanceof Action.Sleep sleep) {
+      mailbox.sleep(
+          connection == null ? Math.min(sleep.nanos(), OUTAGE_STEP_NANOS) : sleep.nanos());
+    } else if (action instanceof Action.Progressed progressed) {
+      permit.progressed();
+      if (progressed.released()) {
+        pacer.progressed();
+      }
+    } else if (action instanceof Action.LookUp lookUp) {
+      lookups.begin(lookUp.request());
+    } else if (action instanceof Action.Ping) {
+      connection.ping();
+    } else if (action instanceof Action.Close close) {
+      connection.close(close.waitMillis());
+      // The connection reports its end too, unless its event loop is stuck.
+      mailbox.eventsOf(dials).onClosed(new CloseInfo(CloseInfo.NONE, "closed", null, false));
+    } else if (action instanceof Action.Abort) {
+      abort();
+    } else if (action instanceof Action.ReleasePermit) {
+      permit.release();
+    } else {
+      fail(((Action.Fail) action).failure());
     }
   }
 
-  private void takeTurn() throws Disconnect, TerminalFailure, InterruptedException {
-    try {
-      serve(connector.connect());
-    } finally {
-      turn.release();
+  /** An interrupt that is no stop only makes the action begin again. */
+  private Event await(Action.Awaited action) {
+    while (true) {
+      try {
+        return attempt(action);
+      } catch (InterruptedException e) {
+        if (stopSignal.stopping()) {
+          return stopEvent();
+        }
+      }
     }
   }
 
-  private void serve(AdmittedConnection admitted)
-      throws Disconnect, TerminalFailure, InterruptedException {
+  private Event attempt(Action.Awaited action) throws InterruptedException {
+    if (action instanceof Action.AwaitPermit wanted) {
+      return awaitPermit(wanted.failing());
+    } else if (action instanceof Action.Dial dial) {
+      return dial(dial);
+    } else if (action instanceof Action.Admit admit) {
+      return admit(admit);
+    }
+    return save((Action.SaveLetters) action);
+  }
+
+  private Event awaitPermit(boolean failing) throws InterruptedException {
+    if (permit.take(failing)) {
+      return new Event.PermitGranted(null);
+    }
+    OutageClock.Start start =
+        dials == 0 ? outages.begin(clock) : new OutageClock.Start(clock.nanoTime(), clock.now());
+    return new Event.PermitGranted(new Event.OutageStart(start.nanos(), start.at()));
+  }
+
+  private Event dial(Action.Dial dial) throws InterruptedException {
+    noProgress.check(clock.nanoTime());
+    outages.tried(clock.nanoTime());
     try {
-      transmitter.serve(admitted);
-    } finally {
-      // Stop reading from the connection. It is already closed if the loop is stopping.
-      admitted.connection().abort();
+      connection = connector.dial(dial, mailbox.eventsOf(++dials));
+    } catch (ConnectFailure failure) {
+      return new Event.ConnectFailed(failure);
+    }
+    QwpConnection opened = connection;
+    context.sizeLimit().seen(dial.host(), opened.maxBatchBytes());
+    return new Event.Connected(
+        new Link(
+            dial.host(),
+            opened.maxBatchBytes(),
+            opened.durableAck(),
+            bytes -> new NettyBuffer(opened.allocate(bytes))));
+  }
+
+  private Event admit(Action.Admit admit) throws InterruptedException {
+    try {
+      TableWatch tables =
+          stopSignal.interruptibly(
+              () -> context.admission().admit(admit.host(), admit.lostAt(), context::notice));
+      outages.over();
+      permit.connected();
+      context.server().host(admit.host()).answered();
+      return new Event.Admitted(tables);
+    } catch (AdmissionDenied denied) {
+      return new Event.Denied(denied);
+    }
+  }
+
+  private Event save(Action.SaveLetters letters) {
+    String keptIn = null;
+    try {
+      for (long fsn = letters.firstFsn(); fsn <= letters.lastFsn(); fsn++) {
+        byte[] bytes = letters.letter().apply(fsn);
+        keptIn = context.deadLetters().store(context.name(), fsn, bytes, letters.error());
+      }
+    } catch (IOException | RuntimeException e) { // third-party file systems throw both
+      return new Event.LettersFailed(e);
+    }
+    return new Event.LettersSaved(keptIn);
+  }
+
+  private void abort() {
+    if (connection != null) {
+      connection.abort();
+      connection = null;
     }
   }
 
   private void fail(TerminalFailure failure) {
     LOG.debug("sender '{}' stops", context.name(), failure);
+    abort();
+    permit.release();
     // Latch first, so that a handler that queries the sender sees the error.
     context.progress().failed(failure);
     context.ring().endAppending(failure.toException(context.name()));
@@ -146,7 +301,6 @@ final class SendLoop {
    */
   boolean join() {
     boolean interrupted = false;
-    Clock clock = context.clock();
     long end = clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(JOIN_MILLIS);
     while (thread.isAlive() && thread != Thread.currentThread()) {
       long left = TimeUnit.NANOSECONDS.toMillis(end - clock.nanoTime());

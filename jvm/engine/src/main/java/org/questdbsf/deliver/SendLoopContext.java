@@ -1,13 +1,13 @@
 package org.questdbsf.deliver;
 
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.questdbsf.admission.AdmissionCheck;
-import org.questdbsf.admission.AdmissionDenied;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
-import org.questdbsf.error.ErrorCode;
+import org.questdbsf.deliver.core.MachineParts;
 import org.questdbsf.net.Server;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.frame.FramePeek;
@@ -24,7 +24,6 @@ import org.questdbsf.status.DeliveryProgress;
 import org.questdbsf.status.ErrorInbox;
 import org.questdbsf.status.PublishTimestamps;
 import org.questdbsf.status.SenderCounters;
-import org.questdbsf.status.TerminalFailure;
 
 /**
  * The dependencies and shared state of a send loop.
@@ -58,9 +57,6 @@ record SendLoopContext(
     ErrorInbox inbox,
     Consumer<Map<String, String>> outageNote) {
 
-  /** The frames that an error is about; see {@link SenderError}. */
-  record Frames(long from, long to, String table, int rows) {}
-
   /** The engine's clock. */
   Clock clock() {
     return engine.clock();
@@ -83,60 +79,43 @@ record SendLoopContext(
     return new ErrorPolicy(config, defaults, deadLetters != null);
   }
 
-  /** Creates an error about a server's reply. */
+  /**
+   * Creates a client-side error.
+   *
+   * @param to the last frame that it is about; {@code from - 1} if it is about none
+   */
   SenderError error(
-      Category category,
-      Policy policy,
-      int status,
-      long sequence,
-      Frames frames,
-      String message,
-      String host) {
+      Category category, Policy policy, long from, long to, String table, int rows, String text) {
     return new SenderError(
-        category,
-        policy,
-        status,
-        sequence,
-        frames.from(),
-        frames.to(),
-        frames.table(),
-        frames.rows(),
-        message,
-        host,
-        clock().now(),
-        null);
+        category, policy, -1, -1, from, to, table, rows, text, null, clock().now(), null);
   }
 
-  /** Creates a client-side error. */
-  SenderError error(Category category, Policy policy, Frames frames, String message, String host) {
-    return error(category, policy, -1, -1, frames, message, host);
-  }
-
-  /** Creates a client-side terminal failure that covers all unacknowledged frames. */
-  TerminalFailure failure(
-      ErrorCode code, Category category, String message, String host, Throwable cause) {
-    Frames frames = new Frames(head(), ring.publishedFsn(), null, 0);
-    return new TerminalFailure(code, error(category, Policy.HALT, frames, message, host), cause);
-  }
-
-  /** Reports a non-fatal notice. */
+  /** Reports a non-fatal notice. Any thread. */
   void notice(String message) {
-    Frames none = new Frames(head(), ring.ackedFsn(), null, 0);
-    inbox.offer(error(Category.SCHEMA_MISMATCH, Policy.RETRY, none, message, null));
+    long head = head();
+    inbox.offer(error(Category.SCHEMA_MISMATCH, Policy.RETRY, head, head - 1, null, 0, message));
   }
 
-  /** Creates the terminal failure for a permanent denial of admission. */
-  TerminalFailure admissionDenied(AdmissionDenied denied, String host) {
-    ErrorCode code = denied.error().code();
-    Category category =
-        switch (code) {
-          case TABLE_MISSING -> Category.TABLE_MISSING;
-          case TABLE_MISMATCH -> Category.SCHEMA_MISMATCH;
-          default -> Category.PROTOCOL_VIOLATION;
-        };
-    Frames frames = new Frames(head(), ring.publishedFsn(), denied.table(), 0);
-    SenderError error = error(category, Policy.HALT, frames, denied.error().getMessage(), host);
-    return new TerminalFailure(code, error, denied.error());
+  /** What the loop's machine works with. */
+  MachineParts machineParts(boolean sharesPermits, SplittableRandom random) {
+    return new MachineParts(
+        name,
+        ring,
+        symbols,
+        plan,
+        config,
+        defaults,
+        deadLetters != null,
+        counters,
+        progress,
+        times,
+        sizeLimit::limit,
+        inbox::offer,
+        inbox.logs(),
+        engine.warnOnce(),
+        server(),
+        sharesPermits,
+        random);
   }
 
   /** What the process knows of the loop's server. */

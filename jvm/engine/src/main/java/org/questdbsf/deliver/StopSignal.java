@@ -85,7 +85,7 @@ final class StopSignal {
   void pause(long nanos) throws InterruptedException {
     long end = clock.nanoTime() + nanos;
     for (long left = nanos; left > 0 && !stopping(); left = end - clock.nanoTime()) {
-      mailbox.awaitWake(left, this::stopping);
+      mailbox.await(left, this::stopping);
     }
     if (stopping()) {
       throw new InterruptedException("stopping");

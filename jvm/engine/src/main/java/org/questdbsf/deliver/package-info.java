@@ -4,13 +4,9 @@
  * sees the delivery and its {@link org.questdbsf.deliver.Outbox}; the loop and its state are
  * package-private.
  *
- * <p>Then read in this order: {@code SendLoop} (states and events, with {@code SendLoopContext} and
- * {@code StopSignal}), {@code Connector} (gets the next connection, an {@code AdmittedConnection}:
- * {@code ConnectionTurn}, {@code ReconnectPacer}, {@link org.questdbsf.deliver.OutageClock}, {@code
- * BatchLimitTracker}, {@code NoProgressLog}), {@code FrameTransmitter} (sends on it until there is
- * a {@code Disconnect}; reads the {@code Mailbox}; {@code FrameConverter}, {@code FrameSizeLimit},
- * {@code KeepaliveMonitor}), {@code AckTracker} with {@code UndecidedOks}. When frames are refused:
- * {@code RefusalHandler}, {@code StopAndWait}.
+ * <p>{@code SendLoop} is the thread. It performs the actions of the state machine in {@code
+ * deliver.core}, with the help of {@code Mailbox}, {@code StopSignal}, {@code PermitHolder}, {@code
+ * Connector} with its {@code ReconnectPacer}, and {@code LookupRunner}.
  *
  * <p>May depend on: the packages below it ({@code PackagesTest} has the list). Must not depend on:
  * rows, {@code Sender}, an adopter of orphans.

@@ -136,7 +136,7 @@ final class CacheEntry {
       case NEWEST_TIME ->
           "max(%s)::long::string,null,false FROM %s"
               .formatted(identifier(listed.designated().orElseThrow()), identifier(entry.name()));
-      case CHANGE -> TableLog.lastChange(listed);
+      case CHANGE -> log.changes(listed);
       case RECORD -> entry == null ? RecordedEntries.question(name) : null;
       case SEEDS -> RecordedRebase.seeds(listed);
       case NAMESAKE ->
@@ -157,8 +157,12 @@ final class CacheEntry {
       }
     }
     if (detail == Detail.CHANGE && answer != null && !stopsWrites(detail, answer.failure)) {
-      String change = answer.rows.isEmpty() ? null : answer.rows.get(0).name();
-      log.scanned(change == null ? 0 : Long.parseLong(change), answer.at);
+      Row found = answer.rows.isEmpty() ? null : answer.rows.get(0);
+      if (found == null || found.name() == null) {
+        log.scanned(0, 0, answer.at);
+      } else {
+        log.scanned(Long.parseLong(found.name()), Long.parseLong(found.value()), answer.at);
+      }
     }
     answers.compute(detail, (key, old) -> answer);
     changed = true;

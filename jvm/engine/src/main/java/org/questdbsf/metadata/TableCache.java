@@ -53,6 +53,8 @@ public final class TableCache {
    * @param backfilled tables for which there are rows before the {@link ReadOnlyPartitions#horizon}
    * @param types whether the recorded types are needed
    * @param busy whether frames are in flight, for which a long log may be settled less recently
+   * @param extended tables whose pending changes must be counted, since they may be the caller's
+   *     own
    */
   public record Need(
       Purpose purpose,
@@ -61,10 +63,22 @@ public final class TableCache {
       Set<String> suspects,
       Set<String> backfilled,
       boolean types,
-      boolean busy) {
+      boolean busy,
+      Set<String> extended) {
+    /** The need of a caller that has no frames in flight. */
+    public Need(
+        Purpose purpose,
+        long since,
+        long runBegan,
+        Set<String> suspects,
+        Set<String> backfilled,
+        boolean types) {
+      this(purpose, since, runBegan, suspects, backfilled, types, false, Set.of());
+    }
+
     /** The need of a caller that has no old rows, and sends no frames yet. */
     public Need(Purpose purpose, long since, long runBegan, Set<String> suspects) {
-      this(purpose, since, runBegan, suspects, Set.of(), true, false);
+      this(purpose, since, runBegan, suspects, Set.of(), true);
     }
   }
 
@@ -73,8 +87,13 @@ public final class TableCache {
    *
    * @param settled whether the columns include all changes that were logged when the lookup was due
    * @param changing whether the log is known to hold a change of columns that is not applied
+   * @param changes what a scan since the lookup was due has counted, or null
    */
-  public record Log(long applied, long logged, boolean settled, boolean changing) {}
+  public record Log(
+      long applied, long logged, boolean settled, boolean changing, Changes changes) {}
+
+  /** How many changes of columns a scan of the log has found beyond the columns, and when. */
+  public record Changes(long count, long at) {}
 
   /**
    * The state of several tables, by lower-case name.

@@ -2,6 +2,7 @@ package org.questdbsf.metadata;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -76,6 +77,16 @@ public record TableDescription(
   /** Whether the server keeps all rows in partitions, unlike those of a view or a live view. */
   public boolean isOnDisk() {
     return kind() == Kind.TABLE || kind() == Kind.MATERIALIZED_VIEW;
+  }
+
+  /** Whether its columns, keys and storage are those of another state of the same table. */
+  public boolean isDefinedAs(TableDescription other) {
+    return columns.equals(other.columns)
+        && designated.equals(other.designated)
+        && dedupKeys.equals(other.dedupKeys)
+        && partitionBy.equals(other.partitionBy)
+        && Objects.equals(retention, other.retention)
+        && walEnabled == other.walEnabled;
   }
 
   /** Whether no column of an earlier state was removed or has another type. */

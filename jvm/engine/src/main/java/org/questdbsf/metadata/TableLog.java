@@ -42,6 +42,7 @@ final class TableLog {
   private long target = -1; // negative if there is none
   private long targetAt;
   private long change; // the last one that a scan has found
+  private TableCache.Changes counted; // by that scan; null before the first
   private long settledAt;
   private boolean suspended;
   private boolean endUnknown;
@@ -58,8 +59,10 @@ final class TableLog {
     return "wal_transactions(%s) t%s".formatted(Sql.literal(table.name()), table.id());
   }
 
-  static String lastChange(TableDescription table) {
-    return "max(sequencerTxn)::string,null,false FROM " + function(table) + " WHERE walId<0";
+  /** Asks for the last change of columns, and for how many the cached columns may lack. */
+  String changes(TableDescription table) {
+    return "max(sequencerTxn)::string,sum((sequencerTxn>%s)::int)::string,false FROM %s WHERE walId<0"
+        .formatted(columnsThrough, function(table));
   }
 
   /** Takes a row of {@link #POSITIONS}, or null for a table without a log. */
@@ -94,8 +97,9 @@ final class TableLog {
     }
   }
 
-  /** Takes the last change that a scan has found; 0 for none. */
-  void scanned(long lastChange, long at) {
+  /** Takes the answer to {@link #changes}; the last change is 0 if there is none. */
+  void scanned(long lastChange, long count, long at) {
+    counted = new TableCache.Changes(count, at);
     change = lastChange;
     logged = Math.max(logged, change);
     endUnknown = suspended;
@@ -130,9 +134,14 @@ final class TableLog {
     return target >= 0 && applied >= target;
   }
 
-  boolean isWorthScanning(long now) {
+  /**
+   * Whether a scan may end a wait.
+   *
+   * @param counts whether the number of changes matters, and not only whether there is one
+   */
+  boolean isWorthScanning(long now, boolean counts) {
     return applied < end()
-        && change <= applied
+        && (counts || change <= applied)
         && (isShort() || target >= 0 && now - targetAt >= PATIENCE * scanNanos());
   }
 
@@ -154,6 +163,7 @@ final class TableLog {
   }
 
   TableCache.Log position(long since) {
-    return new TableCache.Log(applied, logged, isSettledSince(since), change > applied);
+    TableCache.Changes recent = counted != null && counted.at() - since >= 0 ? counted : null;
+    return new TableCache.Log(applied, logged, isSettledSince(since), change > applied, recent);
   }
 }

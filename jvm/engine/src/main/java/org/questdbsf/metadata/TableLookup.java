@@ -274,7 +274,8 @@ final class TableLookup {
           case CHANGE ->
               isUnsettled(table)
                   && table.columnsAt - since >= 0
-                  && table.log.isWorthScanning(clock.nanoTime());
+                  && table.log.isWorthScanning(
+                      clock.nanoTime(), need.extended().contains(table.name));
           case RECORD -> typed && (listed == null || listed.kind() == TableDescription.Kind.TABLE);
           case SEEDS -> typed && table.needsSeeds();
           case NAMESAKE ->
@@ -500,7 +501,9 @@ final class TableLookup {
     if (risk != null
         && failure.isPermanent()
         && names.contains(table.name)
-        && sql.context().warnOnce().isFirst(TableLookup.class, host + question.text)) {
+        && sql.context()
+            .warnOnce()
+            .isFirst(TableLookup.class, List.of(host, table.name, question.detail))) {
       LOG.warn(
           "Table '{}' on {} does not show {}: {}. Grant SELECT on the table.",
           question.of.name(),

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.questdbsf.admission.SqlTableWatch.Schedule;
+import org.questdbsf.admission.ConnectionTables.Schedule;
 import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;

@@ -58,7 +58,8 @@ class TableCheckTest extends WithTestServer {
   }
 
   private static TableWatch.Lookup lookUp(TableWatch watch, long since) throws Exception {
-    return watch.lookUp(new TableWatch.Query(since, true, Set.of()));
+    var query = new TableWatch.Query(since, true, Set.of());
+    return watch.request(query, System.nanoTime()).perform().apply(System.nanoTime());
   }
 
   /** The checks at the start of a write. */
@@ -308,7 +309,7 @@ class TableCheckTest extends WithTestServer {
         new TableCheck(
             sql,
             new SuspendedTables(),
-            new SqlTableWatch.Schedule(Long.MAX_VALUE, Long.MAX_VALUE, 0));
+            new ConnectionTables.Schedule(Long.MAX_VALUE, Long.MAX_VALUE, 0));
     check.require(first);
     final TableWatch watch = check.admit(endpoint);
     check.require(first);

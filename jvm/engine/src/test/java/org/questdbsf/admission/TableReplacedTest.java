@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.questdbsf.admission.SqlTableWatch.Schedule;
+import org.questdbsf.admission.ConnectionTables.Schedule;
 import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.SenderConfig;

@@ -10,7 +10,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.questdbsf.admission.SqlTableWatch.Schedule;
+import org.questdbsf.admission.ConnectionTables.Schedule;
 import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.fixture.Database;

@@ -20,9 +20,13 @@ import org.questdbsf.admission.AdmissionCheck;
 import org.questdbsf.admission.SchemaMatch;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.admission.TableWatch;
+import org.questdbsf.admission.TableWatch.Lookup;
+import org.questdbsf.admission.TableWatch.LookupResult;
+import org.questdbsf.admission.TableWatch.Query;
 import org.questdbsf.config.Policy;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fixture.RawServer.Request;
 import org.questdbsf.fixture.Recorder;
 import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.Senders;
@@ -85,7 +89,14 @@ class AckAuditTest {
     }
 
     @Override
-    public Lookup lookUp(Query query) {
+    public Request request(Query query, long now) {
+      return () -> {
+        Lookup result = lookUp(query);
+        return answeredAt -> result;
+      };
+    }
+
+    Lookup lookUp(Query query) {
       queries.add(query);
       asked.incrementAndGet();
       return new Lookup(found, query.since(), null);

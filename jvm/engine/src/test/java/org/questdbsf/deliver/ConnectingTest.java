@@ -15,11 +15,13 @@ import org.junit.jupiter.api.Test;
 import org.questdbsf.admission.AdmissionCheck;
 import org.questdbsf.admission.AdmissionDenied;
 import org.questdbsf.admission.TableWatch;
+import org.questdbsf.admission.TableWatch.Query;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectString;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fixture.RawServer.Request;
 import org.questdbsf.fixture.Recorder;
 import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.ScriptServer.Session;
@@ -258,10 +260,10 @@ class ConnectingTest {
           }
 
           @Override
-          public Lookup lookUp(Query query) {
+          public Request request(Query query, long now) {
             added.set(false);
             log.add("more after " + script.all());
-            return new Lookup(LookupResult.SAME, query.since(), null);
+            return TableWatch.super.request(query, now);
           }
         };
     AdmissionCheck admission =

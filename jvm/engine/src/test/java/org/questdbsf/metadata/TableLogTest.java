@@ -33,10 +33,10 @@ class TableLogTest {
   @Test
   void aLongLogIsScannedOnlyIfItDoesNotCatchUp() {
     list(YEAR, YEAR + 5, 0);
-    assertFalse(log.isWorthScanning(SECOND / 2));
-    assertTrue(log.isWorthScanning(SECOND));
+    assertFalse(log.isWorthScanning(SECOND / 2, false));
+    assertTrue(log.isWorthScanning(SECOND, false));
     list(YEAR + 1, YEAR + 9, SECOND);
-    log.scanned(YEAR - 3, SECOND);
+    log.scanned(YEAR - 3, 0, SECOND);
     assertTrue(log.isSettledSince(SECOND));
     assertFalse(log.lags(), "the next listing does not scan it");
   }
@@ -44,10 +44,10 @@ class TableLogTest {
   @Test
   void aPendingChangeIsAwaitedWithoutFurtherScans() {
     list(3, 9, 10);
-    log.scanned(5, 20);
+    log.scanned(5, 1, 20);
     list(4, 9, 30);
     assertFalse(log.isSettledSince(10));
-    assertFalse(log.isWorthScanning(30));
+    assertFalse(log.isWorthScanning(30, false));
     list(5, 9, 40);
     assertFalse(log.isSettledSince(10));
     list(5, 9, 50);
@@ -59,10 +59,10 @@ class TableLogTest {
   void aResumedTableIsScannedAlthoughItLooksApplied() {
     log.listed(new Row("t", "3/3", false), true, 10);
     log.columnsRead(true, true);
-    log.scanned(0, 10);
+    log.scanned(0, 0, 10);
     log.listed(new Row("t", "3/3", false), false, 20);
     log.columnsRead(true, true);
     assertFalse(log.isSettledSince(20));
-    assertTrue(log.isWorthScanning(20));
+    assertTrue(log.isWorthScanning(20, false));
   }
 }

@@ -43,6 +43,15 @@ public final class SqlOverHttp {
     T run() throws SqlFailure, InterruptedException;
   }
 
+  /** Answers statements in place of the network, as the model server of a simulation does. */
+  @FunctionalInterface
+  public interface Transport {
+    /** Runs one statement, and fails if that takes longer than the time-out. */
+    SqlResult run(Endpoint endpoint, String sql, long timeoutMillis)
+        throws SqlFailure, InterruptedException;
+  }
+
+  private final Transport transport; // null for the network
   private final ConnectSettings settings;
   private final EngineContext context;
   private final Retry retry;
@@ -55,10 +64,17 @@ public final class SqlOverHttp {
 
   /** Uses these settings and the network of the given context. */
   public SqlOverHttp(ConnectSettings settings, EngineContext context) {
-    this(settings, context, Retry.NEVER);
+    this(settings, context, Retry.NEVER, null);
   }
 
-  private SqlOverHttp(ConnectSettings settings, EngineContext context, Retry retry) {
+  /** Sends its statements through a transport instead of the network. */
+  public SqlOverHttp(ConnectSettings settings, EngineContext context, Transport transport) {
+    this(settings, context, Retry.NEVER, transport);
+  }
+
+  private SqlOverHttp(
+      ConnectSettings settings, EngineContext context, Retry retry, Transport transport) {
+    this.transport = transport;
     this.retry = retry;
     this.settings = Objects.requireNonNull(settings, "settings");
     this.context = Objects.requireNonNull(context, "context");
@@ -67,17 +83,17 @@ public final class SqlOverHttp {
 
   /** Returns a client whose time-outs are at most this long. */
   public SqlOverHttp within(long millis) {
-    return new SqlOverHttp(settings.within(millis), context, retry);
+    return new SqlOverHttp(settings.within(millis), context, retry, transport);
   }
 
   /** Returns a client that waits at least this long for an answer. */
   public SqlOverHttp answeredWithin(int millis) {
-    return new SqlOverHttp(settings.answeredWithin(millis), context, retry);
+    return new SqlOverHttp(settings.answeredWithin(millis), context, retry, transport);
   }
 
   /** Returns a client that waits out passing failures, but repeats no change that may have run. */
   public SqlOverHttp with(Retry patience) {
-    return new SqlOverHttp(settings, context, patience);
+    return new SqlOverHttp(settings, context, patience, transport);
   }
 
   /** The context that provides the network. */
@@ -222,6 +238,9 @@ public final class SqlOverHttp {
     if (path().equals(ConnectSettings.SQL_OFF)) {
       throw new SqlFailure(
           SqlFailure.Source.NO_SQL, 0, "SQL is turned off (sql_path=off)", null, null);
+    }
+    if (transport != null) {
+      return transport.run(endpoint, request.sql(), settings.authTimeoutMillis());
     }
     boolean repeatable = REPEATABLE.matcher(request.sql()).lookingAt();
     int bytes = SqlExchange.encoded(request.sql()).length();

@@ -1,11 +1,11 @@
-package org.questdbsf.deliver;
+package org.questdbsf.deliver.core;
 
 import org.questdbsf.replay.ReplayPlan;
 
 /**
  * Identifies the frame that a server refuses, by sending one unit at a time until the suspected
  * frame is settled. A unit is a frame, or a whole deferred group, because the server acknowledges
- * only a group's last frame. Loop's thread only.
+ * only a group's last frame.
  */
 final class StopAndWait {
   private static final long NONE = -1;

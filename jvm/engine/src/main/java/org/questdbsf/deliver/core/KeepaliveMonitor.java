@@ -1,4 +1,4 @@
-package org.questdbsf.deliver;
+package org.questdbsf.deliver.core;
 
 import java.util.concurrent.TimeUnit;
 
@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
  * close a silent one.
  *
  * <p>Only acknowledgements count as progress: a server may answer PINGs and never acknowledge a
- * frame. Durable acks may take {@link #DURABLE_FACTOR} times the timeout. One per connection;
- * loop's thread only; times are nanoseconds.
+ * frame. Durable acks may take {@link #DURABLE_FACTOR} times the timeout. One per connection. Times
+ * are nanoseconds.
  */
 final class KeepaliveMonitor {
   /** The action that is due. */

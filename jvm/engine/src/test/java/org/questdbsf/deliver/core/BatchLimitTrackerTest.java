@@ -1,4 +1,4 @@
-package org.questdbsf.deliver;
+package org.questdbsf.deliver.core;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.junit.jupiter.api.Assertions.assertFalse;

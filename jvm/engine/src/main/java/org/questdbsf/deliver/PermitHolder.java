@@ -18,12 +18,15 @@ import org.slf4j.Logger;
  * loop. A loop without a connection budget, such as a plain sender's, may always connect. Loop's
  * thread only, except for the methods of {@link ConnectionPermits.Holder}.
  */
-final class ConnectionTurn implements ConnectionPermits.Holder {
-  private static final Logger LOG = EscapingLogger.of(ConnectionTurn.class);
+final class PermitHolder implements ConnectionPermits.Holder {
+  private static final Logger LOG = EscapingLogger.of(PermitHolder.class);
   private static final long POLL_NANOS = MILLISECONDS.toNanos(250);
   private static final long LEAST_NANOS = SECONDS.toNanos(1);
 
-  /** A turn's length as a multiple of its start-up time, which grows with the number of symbols. */
+  /**
+   * How long a permit is kept, as a multiple of the start-up time, which grows with the number of
+   * symbols.
+   */
   private static final int COST_FACTOR = 4;
 
   private final SendLoopContext context;
@@ -36,11 +39,10 @@ final class ConnectionTurn implements ConnectionPermits.Holder {
   private boolean first = true;
   private long began;
   private long length; // 0 until the first acknowledgement
-  private boolean over;
   private boolean connected;
   private volatile String table = "";
 
-  ConnectionTurn(
+  PermitHolder(
       SendLoopContext context,
       Supplier<ConnectionBudget> budget,
       Mailbox mailbox,
@@ -100,7 +102,6 @@ final class ConnectionTurn implements ConnectionPermits.Holder {
     context.progress().waitsForTurn(false);
     began = clock.nanoTime();
     length = 0;
-    over = false;
     connected = false;
     return outage;
   }
@@ -126,7 +127,7 @@ final class ConnectionTurn implements ConnectionPermits.Holder {
   }
 
   private void await(BooleanSupplier done) throws InterruptedException {
-    mailbox.awaitWake(POLL_NANOS, () -> stopSignal.stopping() || done.getAsBoolean());
+    mailbox.await(POLL_NANOS, () -> stopSignal.stopping() || done.getAsBoolean());
     if (stopSignal.stopping()) {
       throw new InterruptedException("stopping");
     }
@@ -145,10 +146,7 @@ final class ConnectionTurn implements ConnectionPermits.Holder {
   private void count(long millis) {
     context.counters().connectionWaitMillis.add(millis);
     if (context.counters().connectionWaitMillis() >= NANOSECONDS.toMillis(LEAST_NANOS)
-        && context
-            .engine()
-            .warnOnce()
-            .isFirst(ConnectionTurn.class, context.config().endpoints())) {
+        && context.engine().warnOnce().isFirst(PermitHolder.class, context.config().endpoints())) {
       LOG.warn(
           "Rows wait for a connection to {}: max_connections={} leaves this executor {} for rows."
               + " To wait less, raise the server's {}, and max_connections if you have set it.",
@@ -165,7 +163,7 @@ final class ConnectionTurn implements ConnectionPermits.Holder {
     permits.connected();
   }
 
-  /** Records an acknowledgement. Before the first, a turn does not end, so each makes progress. */
+  /** Records an acknowledgement. A permit is kept until the first, so each use makes progress. */
   void progressed() {
     if (length == 0) {
       length = Math.max(LEAST_NANOS, COST_FACTOR * (clock.nanoTime() - began));
@@ -173,24 +171,19 @@ final class ConnectionTurn implements ConnectionPermits.Holder {
   }
 
   /**
-   * Ends the turn if another loop needs the permit and this one has had its time.
+   * Whether the permit must be given back: another loop needs it, and this one has had its time.
    *
    * @param drained whether all of the ring's frames are acknowledged
    */
-  boolean endIfDue(boolean drained) {
-    if (budget != null && !over) {
+  boolean isRecalled(boolean drained) {
+    if (budget != null) {
       if (table.isEmpty()) {
         noteTable(); // a new loop connects before it has frames
       }
       boolean used = drained || (length > 0 && clock.nanoTime() - began >= length);
-      over = (drained && isScarce()) || (used && permits.recall(this));
+      return (drained && isScarce()) || (used && permits.recall(this));
     }
-    return over;
-  }
-
-  /** Whether the loop must send nothing more on this connection. */
-  boolean isOver() {
-    return over;
+    return false;
   }
 
   /** Gives the permit back, if the loop has one. Call it after the connection has closed. */

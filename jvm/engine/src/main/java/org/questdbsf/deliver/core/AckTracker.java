@@ -1,14 +1,12 @@
-package org.questdbsf.deliver;
+package org.questdbsf.deliver.core;
 
 import java.util.List;
-import java.util.NavigableSet;
-import java.util.TreeSet;
 import org.questdbsf.ack.InFlight;
 import org.questdbsf.ack.OkAudit;
 import org.questdbsf.admission.TableWatch;
 import org.questdbsf.admission.TableWatch.LookupResult;
 import org.questdbsf.config.Policy;
-import org.questdbsf.deliver.SendLoopContext.Frames;
+import org.questdbsf.deliver.core.Context.Frames;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.metadata.ServerRelease;
 import org.questdbsf.net.Endpoint;
@@ -21,7 +19,6 @@ import org.questdbsf.reject.FrameRefusal.Retryability;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.reject.TableActivity;
 import org.questdbsf.replay.ReplayPlan;
-import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.status.TerminalFailure;
 import org.slf4j.Logger;
@@ -29,9 +26,8 @@ import org.slf4j.Logger;
 /**
  * Advances the ring's watermark from the server's cumulative acknowledgements. The watermark covers
  * only sent frames that an OK proves ({@link OkAudit}), and never splits a deferred group. In
- * durable mode it covers only durable frames. {@link UndecidedOks} holds the OKs that need a
- * lookup; if none can explain an OK that falls short, its frames are sent again. Loop's thread
- * only.
+ * durable mode it covers only durable frames. {@link HeldOks} holds the OKs that need a lookup; if
+ * none can explain an OK that falls short, its frames are sent again.
  */
 final class AckTracker {
   private static final Logger LOG = EscapingLogger.of(AckTracker.class);
@@ -39,57 +35,40 @@ final class AckTracker {
   /** A dropped table explains one rejection, or two if it races with the replay, but no more. */
   private static final int EXPLAINED_BY_DROPS = 2;
 
-  private final SendLoopContext context;
-  private final Clock clock;
+  private final Context context;
   private final SegmentRing ring;
+  private final Link link;
+  private final TableWatch tables;
   private final InFlight inFlight;
   private final OkAudit audit;
+  private final HeldOks held;
+  private final Backlog backlog;
   private final RefusalHandler refusals;
   private final TableActivity activity;
-  private TableWatch watch;
-  private final UndecidedOks undecided;
   private final DurableAckLedger durableAcks = new DurableAckLedger();
+  private final boolean durable;
 
-  /** Frames behind the head that a server has stored, while an earlier one must be sent again. */
-  private final NavigableSet<Long> stored = new TreeSet<>();
-
-  private boolean durable;
-  private AdmittedConnection admitted;
-  private long rejectedHead = -1;
-  private int headRejections; // OKs rejected while rejectedHead was the head frame
-
-  AckTracker(
-      SendLoopContext context,
-      InFlight inFlight,
-      OkAudit audit,
-      UndecidedOks undecided,
-      RefusalHandler refusals,
-      TableActivity activity) {
+  AckTracker(Context context, Wire wire, HeldOks held, Backlog backlog, RefusalHandler refusals) {
     this.context = context;
-    this.clock = context.clock();
-    this.ring = context.ring();
-
-    this.inFlight = inFlight;
-    this.audit = audit;
-    this.undecided = undecided;
+    this.ring = context.ring;
+    this.link = wire.link();
+    this.tables = wire.tables();
+    this.inFlight = wire.inFlight();
+    this.audit = wire.audit();
+    this.held = held;
+    this.backlog = backlog;
     this.refusals = refusals;
-    this.activity = activity;
-  }
-
-  /** Resets the state for a new connection. */
-  void begin(AdmittedConnection next) {
-    admitted = next;
-    watch = next.watch();
-    durable = next.connection().durableAck();
-    durableAcks.reset();
-    undecided.begin(next);
-    audit.onCommit(watch::committed);
+    this.activity = context.parts.server().part(TableActivity.class, TableActivity::new);
+    this.durable = link.durable();
+    audit.onCommit(
+        (table, transaction, rows, now) ->
+            tables.committed(table, transaction, rows, inFlight.fsnOf(audit.answered()), now));
     // In durable mode the audit gets no table identities. A lookup could not explain a shortfall
     // there, because SQL cannot say which transaction must become durable.
     audit.begin(
-        clock.nanoTime(),
-        table -> durable || watch.match(table) == null ? null : watch.match(table).identity(),
-        () -> watch.release().orElse(ServerRelease.UNKNOWN));
+        context.now(),
+        table -> durable || tables.match(table) == null ? null : tables.match(table).identity(),
+        () -> tables.release().orElse(ServerRelease.UNKNOWN));
   }
 
   /** Whether durable acks are pending. */
@@ -99,38 +78,39 @@ final class AckTracker {
 
   /** Handles an OK. Disconnects if it fails the audit. */
   void onOk(ServerReply.Ok ok) throws Disconnect, TerminalFailure {
-    long now = clock.nanoTime();
-    List<TableTxn> tables = audit.known(ok.tables());
-    activity.accepted(tables, now);
-    ServerReply.Ok ours = new ServerReply.Ok(ok.sequence(), tables);
-    OkAudit.Verdict verdict = audit.validate(ok.sequence(), tables, now);
+    long now = context.now();
+    List<TableTxn> named = audit.known(ok.tables());
+    activity.accepted(named, now);
+    ServerReply.Ok ours = new ServerReply.Ok(ok.sequence(), named);
+    OkAudit.Verdict verdict = audit.validate(ok.sequence(), named, now);
     if (verdict == OkAudit.Verdict.UNPROVEN) {
       verdict = reassess(ok);
     }
     if (verdict == OkAudit.Verdict.UNPROVEN
-        && (durable || !watch.hasOthersThan(audit.fallenShort()))) {
+        && (durable || !tables.hasOthersThan(audit.fallenShort()))) {
       throw reject(ours);
     }
-    if (!undecided.holds(ours, verdict, now)) {
+    if (!held.holds(ours, verdict)) {
       accept(ours);
     }
   }
 
   private void accept(ServerReply.Ok ok) {
-    inFlight.ok(context.plan().boundary(inFlight.fsnOf(ok.sequence())));
+    inFlight.ok(context.plan.boundary(inFlight.fsnOf(ok.sequence())));
     acknowledgeSequence(durable ? durableAcks.onOk(ok.sequence(), ok.tables()) : ok.sequence());
-    refusals.settled();
+    refusals.released(inFlight);
   }
 
-  /**
-   * Applies the outcome of a lookup.
-   *
-   * @return whether a column was removed or has another type
-   */
-  boolean apply(UndecidedOks.Decision decision) throws Disconnect, TerminalFailure {
-    for (int i = 0; i < decision.accepted().size(); i++) {
-      accept(decision.accepted().get(i));
+  /** Lets held OKs count. */
+  void accept(List<ServerReply.Ok> oks) {
+    for (int i = 0; i < oks.size(); i++) {
+      accept(oks.get(i));
     }
+  }
+
+  /** Applies what follows from a lookup. */
+  void apply(HeldOks.Decision decision) throws Disconnect, TerminalFailure {
+    accept(decision.accepted());
     ServerReply.Ok unexplained = decision.unexplained();
     if (decision.spared() != null && !durable) {
       spare(decision.spared());
@@ -144,68 +124,61 @@ final class AckTracker {
           "a table was dropped, renamed or recreated; the server may lose rows sent on a"
               + " connection that wrote to the old table");
     }
-    return decision.tables() == LookupResult.ALTERED;
   }
 
-  private void spare(UndecidedOks.Spared spared) {
+  private void spare(HeldOks.Spared spared) {
     long last = inFlight.fsnOf(spared.sequence());
     for (long fsn = context.head(); fsn <= last; fsn++) {
       String table = context.peek(fsn).table();
-      ReplayPlan.Unit unit = context.plan().unitOf(fsn);
+      ReplayPlan.Unit unit = context.plan.unitOf(fsn);
       if (table != null
           && unit.first() == unit.last()
           && !spared.except().contains(Names.fold(table))) {
-        stored.add(fsn);
+        backlog.markStored(fsn);
       }
     }
     long leading = ring.ackedFsn();
-    while (stored.contains(leading + 1)) {
+    while (backlog.isStored(leading + 1)) {
       leading++;
     }
     inFlight.ok(leading);
     acknowledge(leading);
   }
 
-  /** Whether a frame's rows are in their table, although the watermark has not passed it. */
-  boolean isStored(long fsn) {
-    return !stored.isEmpty() && stored.contains(fsn);
-  }
-
   void onDurableAck(ServerReply.DurableAck ack) {
     if (durable) {
       acknowledgeSequence(durableAcks.onDurableAck(audit.known(ack.tables())));
-      refusals.settled();
+      refusals.released(inFlight);
     }
   }
 
   private void acknowledgeSequence(long sequence) {
     if (sequence >= 0) {
-      acknowledge(context.plan().boundary(inFlight.fsnOf(sequence)));
+      acknowledge(context.plan.boundary(inFlight.fsnOf(sequence)));
     }
   }
 
   private void acknowledge(long fsn) {
     long before = ring.ackedFsn();
     if (fsn > before) {
-      context.counters().framesAcked.add(fsn - before);
-      context.times().acknowledged(before + 1, fsn, clock.nanoTime(), context.counters());
-      context.counters().bytesSettled.add(inFlight.releaseBytes(fsn));
+      context.counters.framesAcked.add(fsn - before);
+      context.parts.times().acknowledged(before + 1, fsn, context.now(), context.counters);
+      context.counters.bytesSettled.add(inFlight.releaseBytes(fsn));
       ring.acknowledge(fsn);
-      if (!stored.isEmpty()) {
-        stored.headSet(fsn, true).clear();
-      }
+      backlog.release(fsn);
     }
   }
 
   /** Drops the head frames through {@code lastFsn} by advancing the watermark. */
   void drop(long lastFsn) {
-    context.counters().framesDropped.add(lastFsn - ring.ackedFsn());
-    context.counters().bytesSettled.add(inFlight.releaseBytes(lastFsn));
+    context.counters.framesDropped.add(lastFsn - ring.ackedFsn());
+    context.counters.bytesSettled.add(inFlight.releaseBytes(lastFsn));
     for (long unsent = inFlight.nextFsn(); unsent <= lastFsn; unsent++) {
-      context.counters().bytesSettled.add(ring.frameLength(unsent));
+      context.counters.bytesSettled.add(ring.frameLength(unsent));
     }
     ring.acknowledge(lastFsn);
-    refusals.settled();
+    backlog.release(lastFsn);
+    refusals.released(inFlight);
   }
 
   /**
@@ -214,12 +187,12 @@ final class AckTracker {
    * never named a table is assumed not to name tables.
    */
   private OkAudit.Verdict reassess(ServerReply.Ok ok) {
-    Endpoint endpoint = admitted.endpoint();
+    Endpoint endpoint = link.endpoint();
     boolean nameless = ok.tables().isEmpty() && !activity.namesTables();
     if (nameless && activity.isNameless()) {
       return OkAudit.Verdict.PROVEN;
     }
-    if (rejectionsOfHead() < EXPLAINED_BY_DROPS) {
+    if (backlog.headRejections() < EXPLAINED_BY_DROPS) {
       return OkAudit.Verdict.UNPROVEN;
     }
     if (nameless) {
@@ -228,11 +201,7 @@ final class AckTracker {
       }
       return OkAudit.Verdict.PROVEN;
     }
-    return watch.release().isPresent() ? OkAudit.Verdict.UNDECIDED : OkAudit.Verdict.UNPROVEN;
-  }
-
-  private int rejectionsOfHead() {
-    return rejectedHead == context.head() ? headRejections : 0;
+    return tables.release().isPresent() ? OkAudit.Verdict.UNDECIDED : OkAudit.Verdict.UNPROVEN;
   }
 
   private void reportNameless(Endpoint endpoint) {
@@ -240,8 +209,9 @@ final class AckTracker {
         ("Server %s acknowledges rows without naming their tables. Its OKs cannot be audited, so"
                 + " rows lost when a table is dropped, renamed or recreated will go undetected.")
             .formatted(endpoint);
-    LOG.warn("sender '{}': {}", context.name(), text);
-    context.notice(text);
+    LOG.warn("sender '{}': {}", context.parts.name(), text);
+    Frames none = new Frames(context.head(), ring.ackedFsn(), null, 0);
+    context.report(context.error(Category.SCHEMA_MISMATCH, Policy.RETRY, none, text, null));
   }
 
   /**
@@ -253,12 +223,12 @@ final class AckTracker {
    *     budget
    */
   private Disconnect reject(ServerReply.Ok ok) throws TerminalFailure {
-    watch.unproven(audit.unprovenTable());
+    tables.unproven(audit.unprovenTable());
     SenderError error = countRejection(ok);
-    if (headRejections > EXPLAINED_BY_DROPS) {
+    if (backlog.headRejections() > EXPLAINED_BY_DROPS) {
       return refusals.refused(error, Retryability.UNCLEAR);
     }
-    context.inbox().offer(error);
+    context.report(error);
     return Disconnect.of(Disconnect.Kind.FRAME, error.describe());
   }
 
@@ -267,9 +237,8 @@ final class AckTracker {
     String table = audit.unprovenTable();
     long first = context.head();
     long last = inFlight.fsnOf(ok.sequence());
-    headRejections = rejectionsOfHead() + 1;
-    rejectedHead = first;
-    context.counters().acksRejected.increment();
+    backlog.countRejection();
+    context.counters.acksRejected.increment();
     String text =
         ("the acknowledgement of frames %s to %s proves nothing for table '%s': it %s. The table"
                 + " may have been dropped, renamed or recreated, and rows discarded; or a frame"
@@ -285,9 +254,9 @@ final class AckTracker {
             ok.sequence(),
             frames,
             text,
-            admitted.host());
-    if (!context.inbox().logs()) {
-      LOG.warn("sender '{}': {}", context.name(), error.describe());
+            link.host());
+    if (!context.parts.errorsAreLogged()) {
+      LOG.warn("sender '{}': {}", context.parts.name(), error.describe());
     }
     return error;
   }

@@ -1,6 +1,5 @@
-package org.questdbsf.deliver;
+package org.questdbsf.deliver.core;
 
-import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
@@ -8,20 +7,18 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.questdbsf.admission.RetentionFloor;
 import org.questdbsf.admission.SchemaMatch;
 import org.questdbsf.admission.SchemaMatch.Expiry;
+import org.questdbsf.admission.TableWatch;
 import org.questdbsf.config.Policy;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ConvertedFrame;
-import org.questdbsf.deliver.SendLoopContext.Frames;
+import org.questdbsf.deliver.core.Context.Frames;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
-import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.frame.FramePeek;
 import org.questdbsf.qwp.frame.StoredFrame;
 import org.questdbsf.reject.Category;
@@ -38,7 +35,7 @@ import org.slf4j.Logger;
  *
  * <p>Rows that a TTL discards become dead letters only if they were some, or if the write has asked
  * for such. Others are sent and counted: they may have grown old while they waited, which must not
- * halt the rows behind them. Loop's thread only.
+ * halt the rows behind them.
  */
 final class FrameConverter {
   private static final Logger LOG = EscapingLogger.of(FrameConverter.class);
@@ -52,69 +49,61 @@ final class FrameConverter {
    */
   record Replacement(
       long fsn, String table, ConvertedFrame converted, List<byte[]> messages, boolean halts) {
-    /** Stands for a frame that must be converted again, after a lookup. */
+    /** Stands for a frame that gives a new column another type than an earlier frame has. */
     static final Replacement PREMATURE = new Replacement(-1, null, null, List.of(), true);
 
     boolean isPremature() {
       return converted == null;
-    }
-
-    /** Whether all earlier frames must be acknowledged first. */
-    boolean goesAlone() {
-      return halts || messages.size() > 1;
     }
   }
 
   /** An encoded schema that a table accepts as it is, so its frames need no check of values. */
   private record Taken(SchemaMatch match, byte[] schema) {}
 
-  private final SendLoopContext context;
+  private final Context context;
+  private final Link link;
+  private final TableWatch tables;
+  private final Backlog backlog;
   private final FramePeek peek = new FramePeek();
   private final Map<String, Taken> taken = new HashMap<>();
 
-  /** The types that this connection's frames have given to new columns, by folded table name. */
-  private final Map<String, Map<String, ColumnType>> added = new HashMap<>();
-
   private Expiry expiry = Expiry.NONE; // of the last frame, if such rows are sent
-  private String expiryTable; // sending masks the frame's bytes, and the name in them
+  private String expiryTable;
+  private long unsaved = -1; // a frame whose dead letter has failed behind other frames
 
-  /** The rows already dropped from each unacknowledged frame, which may be sent again. */
-  private final NavigableMap<Long, BitSet> dropped = new TreeMap<>();
-
-  FrameConverter(SendLoopContext context) {
+  FrameConverter(Context context, Wire wire, Backlog backlog) {
     this.context = context;
-  }
-
-  /** Forgets the tables of the last connection. */
-  void begin() {
-    taken.clear();
-    added.clear();
+    this.link = wire.link();
+    this.tables = wire.tables();
+    this.backlog = backlog;
   }
 
   /** Returns null if the frame is to be sent as it is. The bytes must outlive the result. */
-  Replacement convert(long fsn, byte[] bytes, int offset, int length, AdmittedConnection admitted) {
+  Replacement convert(long fsn, byte[] bytes, int offset, int length) {
     expiry = Expiry.NONE;
     peek.read(bytes, offset, length);
     String table = peek.table();
-    SchemaMatch match = table == null ? null : admitted.watch().match(table);
+    SchemaMatch match = table == null ? null : tables.match(table);
     if (match == null || peek.rows() == 0) {
       return null;
     }
-    long oldest = Math.max(0, admitted.watch().oldestMicros(table));
-    RetentionFloor floor = admitted.watch().floor(table);
-    long now = TimeUnit.MILLISECONDS.toMicros(context.clock().epochMillis());
+    long oldest = Math.max(0, tables.oldestMicros(table));
+    RetentionFloor floor = tables.floor(table);
+    long now = TimeUnit.MILLISECONDS.toMicros(context.wall().toEpochMilli());
     boolean ages = floor != null && floor.concerns(oldest, now);
     boolean anyTime = !ages && oldest >= match.readOnly().writableFrom();
     if (anyTime && isTaken(taken.get(table), match, bytes, offset + length)) {
       return null;
     }
     StoredFrame frame =
-        StoredFrame.of(bytes, offset, length, context.symbols().shipping()::utf8).orElse(null);
+        StoredFrame.of(bytes, offset, length, context.parts.symbols().shipping()::utf8)
+            .orElse(null);
     if (frame == null) {
       return null; // another client's frame: the server checks it
     }
     Map<String, ColumnType> newColumns = match.newColumns(frame);
-    if (!newColumns.isEmpty() && !addsAlike(fsn, table, newColumns, admitted)) {
+    if (!newColumns.isEmpty() && !tables.mayAdd(table, newColumns, fsn <= context.head())) {
+      taken.clear();
       return Replacement.PREMATURE;
     }
     boolean refusesOld = match.isReplay() || keepsLetters(match);
@@ -135,36 +124,23 @@ final class FrameConverter {
       expiry =
           match.expiry(frame, converted == null ? new BitSet() : converted.refused(), floor, now);
     }
+    if (!newColumns.isEmpty() && (converted == null || converted.faults().isEmpty())) {
+      tables.adds(table, newColumns, fsn);
+    }
     if (converted == null) {
       return null;
     }
-    int cap = admitted.connection().maxBatchBytes();
+    int cap = link.cap();
     List<byte[]> messages =
-        converted.messages(cap == 0 ? Math.max(length, context.sizeLimit().limit()) : cap);
+        converted.messages(
+            cap == 0 ? Math.max(length, context.parts.frameLimit().getAsInt()) : cap);
     return new Replacement(
         fsn, table, converted, messages, !converted.faults().isEmpty() && !drops(match));
   }
 
-  /**
-   * Whether a frame gives new columns the types that earlier frames have. If not, the server would
-   * force its values into those, so it waits until a lookup can show the columns.
-   */
-  private boolean addsAlike(
-      long fsn, String table, Map<String, ColumnType> columns, AdmittedConnection admitted) {
-    Map<String, ColumnType> before =
-        added.computeIfAbsent(Names.fold(table), key -> new HashMap<>());
-    if (columns.entrySet().stream()
-        .allMatch(
-            one -> before.getOrDefault(one.getKey(), one.getValue()).equals(one.getValue()))) {
-      before.putAll(columns);
-      return true;
-    }
-    if (fsn <= context.head()) {
-      before.clear();
-      taken.clear();
-      admitted.watch().outdate(table);
-    }
-    return false;
+  /** Whether a frame must wait until all earlier ones are acknowledged. */
+  boolean goesAlone(Replacement replacement) {
+    return replacement.halts || replacement.messages.size() > 1 || replacement.fsn == unsaved;
   }
 
   /** Counts the rows of the last frame that a TTL discards. Call it once for each frame. */
@@ -172,15 +148,15 @@ final class FrameConverter {
     if (expiry.rows() == 0) {
       return;
     }
-    context.counters().rowsDropped.add(expiry.rows());
-    context.counters().rowsExpired.add(expiry.rows());
-    List<String> subject = List.of(context.name(), expiryTable);
-    if (context.engine().warnOnce().isFirst(FrameConverter.class, subject)) {
+    context.counters.rowsDropped.add(expiry.rows());
+    context.counters.rowsExpired.add(expiry.rows());
+    List<String> subject = List.of(context.parts.name(), expiryTable);
+    if (context.parts.warnOnce().isFirst(FrameConverter.class, subject)) {
       LOG.warn(
           "sender '{}': {} rows for table '{}' are older than its TTL allows ({}), so the server"
               + " discards them. The counter rows_dropped counts these and later ones. Filter such"
               + " rows, or raise the TTL.",
-          context.name(),
+          context.parts.name(),
           expiry.rows(),
           expiryTable,
           Instant.EPOCH.plus(expiry.keptFrom(), ChronoUnit.MICROS));
@@ -188,9 +164,9 @@ final class FrameConverter {
   }
 
   /** Returns a self-contained frame with the casts that its times still lack. */
-  static byte[] asLetter(byte[] bytes, AdmittedConnection admitted) {
+  byte[] asLetter(byte[] bytes) {
     StoredFrame frame = StoredFrame.of(bytes, 0, bytes.length, id -> null).orElse(null);
-    SchemaMatch match = frame == null ? null : admitted.watch().match(frame.table());
+    SchemaMatch match = frame == null ? null : tables.match(frame.table());
     if (match == null || !match.casts()) {
       return bytes;
     }
@@ -208,22 +184,21 @@ final class FrameConverter {
   }
 
   private boolean keepsLetters(SchemaMatch match) {
-    return match.rules().dropsRows() && context.deadLetters() != null;
+    return match.rules().dropsRows() && context.parts.keepsLetters();
   }
 
   private boolean drops(SchemaMatch match) {
     return keepsLetters(match)
-        || context.errorPolicy().of(Category.SCHEMA_MISMATCH, Retryability.PERMANENT)
-            == Policy.DROP;
+        || context.errorPolicy.of(Category.SCHEMA_MISMATCH, Retryability.PERMANENT) == Policy.DROP;
   }
 
   /**
-   * Drops and reports the refused rows. Call it before the messages are sent.
+   * Drops and reports the refused rows, and returns if the others may be sent.
    *
    * @throws TerminalFailure if they may not be dropped
-   * @throws Disconnect if their dead letter cannot be written yet
+   * @throws Letters if their dead letter must be written first; the frame is then converted again
    */
-  void settleRefused(Replacement replacement, String host) throws TerminalFailure, Disconnect {
+  void dropRefusedRows(Replacement replacement) throws TerminalFailure, Letters {
     BitSet rows = replacement.converted.refused();
     if (replacement.halts) {
       String text =
@@ -231,43 +206,59 @@ final class FrameConverter {
               + ". Nothing of this frame was sent. Change the table, or keep such rows as dead"
               + " letters with on_schema_error=drop";
       throw new TerminalFailure(
-          ErrorCode.TABLE_MISMATCH, error(replacement, Policy.HALT, rows, text, host), null);
+          ErrorCode.TABLE_MISMATCH, error(replacement, Policy.HALT, rows, text), null);
     }
-    dropped.headMap(context.head()).clear();
-    rows.andNot(dropped.getOrDefault(replacement.fsn, new BitSet()));
+    rows.andNot(backlog.droppedRows(replacement.fsn));
     if (rows.isEmpty()) {
       return;
     }
     SenderError error =
-        error(replacement, Policy.DROP, rows, describe(replacement, FAULTS_REPORTED), host);
-    String keptIn = context.deadLetters() == null ? null : store(replacement, rows, error);
-    dropped.computeIfAbsent(replacement.fsn, fsn -> new BitSet()).or(rows);
-    context.counters().rowsDropped.add(rows.cardinality());
-    context.inbox().offer(error.withDeadLetter(keptIn));
-  }
-
-  private String store(Replacement replacement, BitSet rows, SenderError error)
-      throws Disconnect, TerminalFailure {
-    byte[] letter = replacement.converted.original(rows);
-    try {
-      SenderError whole = error.withMessage(describe(replacement, Integer.MAX_VALUE));
-      return context.deadLetters().store(context.name(), replacement.fsn, letter, whole);
-    } catch (DeadLetterSink.Full e) {
-      String text = e.getMessage() + "; last error: " + error.message();
-      throw new TerminalFailure(
-          ErrorCode.VALUE_INVALID,
-          error(replacement, Policy.HALT, rows, text, error.endpoint()),
-          null);
-    } catch (IOException | RuntimeException e) { // third-party file systems throw both
-      String why = error.message() + "; not dropped, because the dead letter write failed: " + e;
-      context.progress().refusing(why, error.endpoint());
-      throw new Disconnect(Disconnect.Kind.FRAME, why, DEAD_LETTER_PAUSE_MILLIS);
+        error(replacement, Policy.DROP, rows, describe(replacement, FAULTS_REPORTED));
+    if (context.parts.keepsLetters()) {
+      throw letter(replacement, rows, error);
     }
+    dropped(replacement.fsn, rows, error);
   }
 
-  private SenderError error(Replacement of, Policy policy, BitSet rows, String text, String host) {
+  private void dropped(long fsn, BitSet rows, SenderError error) {
+    backlog.droppedRows(fsn).or(rows);
+    context.counters.rowsDropped.add(rows.cardinality());
+    context.report(error);
+  }
+
+  private Letters letter(Replacement replacement, BitSet rows, SenderError error) {
+    byte[] bytes = replacement.converted.original(rows);
+    SenderError whole = error.withMessage(describe(replacement, Integer.MAX_VALUE));
+    long fsn = replacement.fsn;
+    return new Letters(new Action.SaveLetters(fsn, fsn, same -> bytes, whole)) {
+      private static final long serialVersionUID = 1L;
+
+      @Override
+      void saved(String keptIn) {
+        dropped(fsn, rows, error.withDeadLetter(keptIn));
+      }
+
+      @Override
+      void failed(Exception cause) throws Disconnect, TerminalFailure {
+        if (fsn > context.head()) {
+          unsaved = fsn; // ending the connection now would send the frames in flight again
+          return;
+        }
+        if (cause instanceof DeadLetterSink.Full) {
+          String text = cause.getMessage() + "; last error: " + error.message();
+          throw new TerminalFailure(
+              ErrorCode.VALUE_INVALID, error(replacement, Policy.HALT, rows, text), null);
+        }
+        String why = notDropped(error, cause);
+        context.progress.refusing(why, link.host());
+        throw new Disconnect(Disconnect.Kind.FRAME, why, DEAD_LETTER_PAUSE_MILLIS);
+      }
+    };
+  }
+
+  private SenderError error(Replacement of, Policy policy, BitSet rows, String text) {
     Frames frames = new Frames(of.fsn, of.fsn, of.table, rows.cardinality());
-    return context.error(Category.SCHEMA_MISMATCH, policy, frames, text, host);
+    return context.error(Category.SCHEMA_MISMATCH, policy, frames, text, link.host());
   }
 
   private static String describe(Replacement replacement, int most) {

@@ -2,9 +2,9 @@ package org.questdbsf.admission;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 
-import java.util.HashMap;
+import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -12,10 +12,15 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.questdbsf.admission.TableInspection.Findings;
+import org.questdbsf.admission.TableInspection.Subject;
+import org.questdbsf.admission.TableInspection.Verdict;
 import org.questdbsf.admission.TableWatch.LookupResult;
 import org.questdbsf.admission.TableWatch.Obstacle;
 import org.questdbsf.admission.TableWatch.Query;
-import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.admission.WatchedTable.Addition;
+import org.questdbsf.admission.WatchedTable.Basis;
+import org.questdbsf.convert.ColumnType;
 import org.questdbsf.metadata.ServerRelease;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableCache;
@@ -25,14 +30,12 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.runtime.Clock;
-import org.slf4j.Logger;
 
 /**
- * Decides when one connection looks its tables up, and has {@link TableCheck} judge each by itself.
- * Only tables with waiting frames are looked up, so what happens to any other is never noticed.
+ * Decides when one connection looks its tables up, and what each answer means for its frames. It
+ * runs no SQL and reads no clock: a {@link TableInspection} makes the lookups. Only tables with
+ * waiting frames are looked up, so what happens to any other is never noticed.
  *
  * <p>Clients are not notified of a drop: the server recreates the table from later frames, without
  * keys, and an older one loses a frame first. Two signals reveal this: an acknowledgement that does
@@ -42,9 +45,7 @@ import org.slf4j.Logger;
  * passed on. The other is an OK from 10.2 whose number follows the last: a change of the table
  * would have taken a number in between. Neither decides an OK. Loop's thread only.
  */
-final class SqlTableWatch implements TableWatch {
-  private static final Logger LOG = EscapingLogger.of(TableCheck.class);
-
+final class ConnectionTables implements TableWatch {
   /** OKs show neither a suspension nor always a new table, so they serve for so many intervals. */
   private static final int INTERVALS_BY_OKS = 10;
 
@@ -61,12 +62,12 @@ final class SqlTableWatch implements TableWatch {
 
   private final TableCheck check;
   private final KnownTables known;
-  private final SqlOverHttp sql;
+  private final TableInspection inspection;
+  private final AddedColumns addedColumns;
   private final Endpoint endpoint;
-  private final Clock clock;
   private final Schedule schedule;
   private final VisibilityWatch visibility;
-  private final Map<String, WatchedTable> watched = new HashMap<>();
+  private final Map<String, WatchedTable> watched = new LinkedHashMap<>();
   private Optional<ServerRelease> release = Optional.empty();
   private int unchecked; // how many tables
   private int evictions;
@@ -74,17 +75,24 @@ final class SqlTableWatch implements TableWatch {
   private long quietAt; // when a frame last found nothing in flight
   private boolean busy;
   private long serverNanos;
+  private boolean asking; // an answer is outstanding, and would overwrite what a digest says
 
-  SqlTableWatch(TableCheck check, SqlOverHttp sql, Endpoint endpoint, Schedule schedule) {
+  ConnectionTables(
+      TableCheck check,
+      TableInspection inspection,
+      AddedColumns addedColumns,
+      Endpoint endpoint,
+      Schedule schedule,
+      long now) {
     this.check = check;
     this.known = check.known();
-    this.sql = sql;
+    this.inspection = inspection;
+    this.addedColumns = addedColumns;
     this.endpoint = endpoint;
-    this.clock = sql.context().clock();
     this.schedule = schedule;
     this.evictions = known.evictions();
-    this.quietAt = clock.nanoTime();
-    this.visibility = new VisibilityWatch(check, sql, endpoint);
+    this.quietAt = now;
+    this.visibility = new VisibilityWatch(check, inspection, endpoint, now);
   }
 
   /** Null for a table without requirements. */
@@ -97,8 +105,8 @@ final class SqlTableWatch implements TableWatch {
     if (found == null || found.table.evicted) {
       boolean written = found != null && found.written;
       TableDescription first = found == null ? null : found.firstWritten;
-      unchecked -= found != null && found.unchecked ? 1 : 0;
-      found = new WatchedTable(table, clock.nanoTime());
+      unchecked -= found != null && found.isUnchecked() ? 1 : 0;
+      found = new WatchedTable(table, quietAt);
       found.written = written;
       found.firstWritten = first;
       watched.put(table.name, found);
@@ -144,9 +152,33 @@ final class SqlTableWatch implements TableWatch {
   }
 
   @Override
-  public void outdate(String table) {
-    for (WatchedTable one : of(table)) {
-      one.outdated |= !one.unchecked;
+  public boolean mayAdd(String table, Map<String, ColumnType> columns, boolean isHead) {
+    WatchedTable one = watch(table);
+    if (one == null) {
+      return true;
+    }
+    if (columns.entrySet().stream()
+        .allMatch(
+            next ->
+                one.newColumns
+                    .getOrDefault(next.getKey(), next.getValue())
+                    .equals(next.getValue()))) {
+      one.newColumns.putAll(columns);
+      return true;
+    }
+    if (isHead && one.isUnchecked()) {
+      one.newColumns.clear(); // no lookup could show them
+    }
+    one.awaitsNewColumns = isHead && !one.isUnchecked();
+    return false;
+  }
+
+  @Override
+  public void adds(String table, Map<String, ColumnType> columns, long fsn) {
+    WatchedTable one = watch(table);
+    if (one != null && !one.isUnchecked()) {
+      one.additions.removeIf(earlier -> earlier.fsn() == fsn);
+      columns.forEach((name, type) -> one.additions.add(new Addition(name, type, fsn)));
     }
   }
 
@@ -175,14 +207,21 @@ final class SqlTableWatch implements TableWatch {
   }
 
   @Override
-  public void committed(String table, long transaction, long rows, long now) {
+  public void committed(String table, long transaction, long rows, long fsn, long now) {
     WatchedTable one = watched.get(Names.fold(table));
-    if (one == null || one.unchecked || release.isEmpty()) {
+    if (one == null || one.isUnchecked() || release.isEmpty()) {
       return;
     }
     if (release.get().refusesDiscardedRows() && transaction == one.transaction + 1) {
       one.transaction = transaction;
       one.knownAt = now;
+    }
+    while (!one.additions.isEmpty() && one.additions.get(0).fsn() <= fsn) {
+      Addition added = one.additions.remove(0);
+      one.addedAt.putIfAbsent(added.column(), now);
+      if (one.firstWritten != null) {
+        addedColumns.put(one.firstWritten, added.column(), added.type(), transaction, now);
+      }
     }
     visibility.acknowledged(one.table, transaction, rows, now);
     if (check.receipts() != null && one.firstWritten != null) {
@@ -194,7 +233,9 @@ final class SqlTableWatch implements TableWatch {
   public OptionalLong dueSince(String table, boolean quiet, long now) {
     busy = !quiet;
     quietAt = quiet ? now : quietAt;
-    takeDigests();
+    if (!asking) {
+      takeDigests();
+    }
     for (WatchedTable one : of(table)) {
       OptionalLong since = dueSince(one, now);
       if (since.isPresent()) {
@@ -206,12 +247,12 @@ final class SqlTableWatch implements TableWatch {
 
   @SuppressWarnings("ReferenceEquality") // asked for each frame, so it must be cheap
   private OptionalLong dueSince(WatchedTable one, long now) {
-    if (one.obstacle != null || one.denied != null || one.outdated) {
+    if (one.obstacle != null || one.denied != null || one.outdated || one.awaitsNewColumns) {
       return OptionalLong.of(now);
     }
     boolean vouched = told != null && one.vouchedBy == told && now - told.at() < schedule.busyNanos;
     long run = check.run();
-    if (vouched && one.isNew(run) && !one.isNew(one.run)) {
+    if (vouched && !asking && one.isNew(run) && !one.isNew(one.run)) {
       check.renew(endpoint, one.table, run);
       one.run = run;
     }
@@ -219,7 +260,7 @@ final class SqlTableWatch implements TableWatch {
       return OptionalLong.of(recent(one, now));
     }
     boolean seenByTask = one.table.askedByTask != null && one.lookedUpAt - recent(one, now) >= 0;
-    if (one.withoutSql || vouched || seenByTask) {
+    if (one.basis == Basis.NOTHING || vouched || seenByTask) {
       return OptionalLong.empty();
     }
     // The first frame after a pause sets the standard for all tables of its flush.
@@ -301,8 +342,8 @@ final class SqlTableWatch implements TableWatch {
   }
 
   @Override
-  public Lookup lookUp(Query query) throws InterruptedException {
-    return lookUp(
+  public Request request(Query query, long now) {
+    return request(
         watchAll(table -> known.isWaiting(table) || query.columns() && table.requested),
         query,
         query.columns() ? Purpose.FRAME : Purpose.OK,
@@ -310,61 +351,109 @@ final class SqlTableWatch implements TableWatch {
   }
 
   /**
-   * Checks tables before any frame.
+   * Prepares the lookup before any frame; {@link #denials} has its result.
    *
-   * @param purpose {@code CONNECTION} for only those that wait
-   * @return their denials, in which null stands for a table that has passed
+   * @param purpose {@code CONNECTION} for only the tables that wait
    */
-  List<AdmissionDenied> admit(Purpose purpose, boolean backfilled) throws InterruptedException {
+  Request requestAdmission(Purpose purpose, boolean backfilled, long now) {
     boolean all = purpose != Purpose.CONNECTION;
     List<WatchedTable> tables = watchAll(table -> all || known.isWaiting(table) || table.requested);
-    long now = clock.nanoTime();
     long since =
         all
             ? known.validFrom()
             : tables.stream().map(one -> recent(one, now)).reduce(TableCache::later).orElse(now);
-    lookUp(tables, new Query(since, true, Set.of()), purpose, backfilled);
-    return tables.stream().map(one -> one.denied).toList();
+    return request(tables, new Query(since, true, Set.of()), purpose, backfilled);
   }
 
-  private Lookup lookUp(List<WatchedTable> all, Query query, Purpose purpose, boolean backfilled)
-      throws InterruptedException {
-    List<WatchedTable> tables =
-        all.stream()
-            .filter(one -> query.columns() || one.written)
-            .filter(one -> !one.withoutSql || query.columns() && one.isNew(check.run()))
-            .toList();
-    long asked = clock.nanoTime();
-    TableCache.Lookup found = fetch(tables, query, purpose, backfilled);
+  /** The denial of each table, in which null stands for one that has passed. */
+  List<AdmissionDenied> denials() {
+    return watched.values().stream().map(one -> one.denied).toList();
+  }
+
+  /** A table in a lookup, with the state that the answer will be compared with. */
+  private record Asked(WatchedTable one, Subject subject, boolean awaitsNewColumns) {}
+
+  private Request request(
+      List<WatchedTable> all, Query query, Purpose purpose, boolean allBackfilled) {
+    long run = check.run();
+    List<Asked> asked = new ArrayList<>();
+    Set<String> backfilled = new HashSet<>();
+    for (WatchedTable one : all) {
+      TableSpec spec = one.table.spec;
+      boolean isNew = one.isNew(run) || !spec.equals(one.spec);
+      if (query.columns()
+          ? one.basis == Basis.NOTHING && !isNew
+          : !one.written || one.basis == Basis.NOTHING) {
+        continue;
+      }
+      boolean hasPassed = one.spec != null && !one.isUnchecked();
+      var subject = new Subject(one.table, spec, one.table.checked.get(endpoint), isNew, hasPassed);
+      asked.add(new Asked(one, subject, one.awaitsNewColumns));
+      if (query.columns() && (allBackfilled || known.isBackfilled(one.table))) {
+        backfilled.add(one.table.name);
+      }
+    }
+    var need =
+        new TableCache.Need(
+            purpose,
+            query.since(),
+            known.validFrom(),
+            query.suspects(),
+            backfilled,
+            true,
+            busy,
+            addedColumns.tables());
+    List<Subject> subjects = asked.stream().map(Asked::subject).toList();
+    asking = true;
+    return () -> {
+      Findings findings = inspection.inspect(subjects, need, query.columns(), run);
+      return now -> apply(asked, findings, query, run, now);
+    };
+  }
+
+  private Lookup apply(List<Asked> tables, Findings findings, Query query, long run, long now) {
+    boolean columns = query.columns();
+    asking = false;
+    TableCache.Lookup found = findings.tables();
+    if (findings.release() != null) {
+      // A WebSocket stays with its server, even if SQL later reaches an upgraded one.
+      release = release.or(() -> Optional.of(findings.release()));
+      boolean anyNew = tables.stream().anyMatch(asked -> asked.subject.isNew());
+      serverNanos = !columns ? serverNanos : anyNew ? 0 : found.serverNanos();
+    }
     Set<String> replaced = new HashSet<>();
     boolean altered = false;
     boolean passed = true;
     Obstacle failure = null;
-    for (WatchedTable one : tables) {
+    for (Asked asked : tables) {
+      WatchedTable one = asked.one;
       TableState seen = found.tables().get(one.table.name);
       TableDescription before = one.table.on(endpoint);
       boolean isGone = one.table.isReplacedBy(endpoint, seen);
-      visibility.observe(one.table, found);
-      boolean repaired = false;
-      if (query.columns() || isGone || before == null || seen.failure() != null) {
-        repaired = follow(one, found, query.columns(), asked);
-        asked = seen.table() == null && one.table.on(endpoint) != null ? clock.nanoTime() : asked;
+      visibility.observe(one.table, found, now);
+      Verdict verdict = findings.verdicts().get(one.table.name);
+      if (verdict != null && take(one, verdict) && columns) {
+        altered |=
+            verdict.byLookup()
+                && seen.table() != null
+                && found.logs().get(one.table.name).settled()
+                && one.hasLostAddedColumn(seen.table(), query.since());
+        clear(asked, found, verdict.byLookup(), run);
       }
       if (!one.written) {
         continue;
       }
-      TableDescription now = one.table.on(endpoint);
-      if (isGone || repaired) {
+      if (isGone || verdict != null && verdict.repaired()) {
         replaced.add(one.table.name);
         passed &= one.denied == null;
-      } else if (seen.failure() != null && !one.unchecked) {
-        failure = failure(one.table, seen.failure());
+      } else if (seen.failure() != null && !one.isUnchecked()) {
+        failure = failure(asked.subject.spec(), seen.failure());
       }
-      altered |= before != null && now != null && !now.keepsColumnsOf(before);
+      TableDescription after = one.table.on(endpoint);
+      altered |= before != null && after != null && !after.keepsColumnsOf(before);
     }
-    if (query.columns()) {
-      boolean worked = !tables.isEmpty() && found.logs().size() == tables.size();
-      altered |= worked && hasWrittenToForgotten();
+    if (columns && !tables.isEmpty() && found.logs().size() == tables.size()) {
+      altered |= hasWrittenToForgotten();
     }
     LookupResult result =
         !replaced.isEmpty()
@@ -380,84 +469,56 @@ final class SqlTableWatch implements TableWatch {
       return false;
     }
     evictions = known.evictions();
-    watched.values().removeIf(one -> one.table.evicted && !one.written && !one.unchecked);
+    watched.values().removeIf(one -> one.table.evicted && !one.written && !one.isUnchecked());
     return watched.values().stream().anyMatch(one -> one.table.evicted);
   }
 
-  /** A failure of the whole lookup is one of each table. */
-  private TableCache.Lookup fetch(
-      List<WatchedTable> tables, Query query, Purpose purpose, boolean allBackfilled)
-      throws InterruptedException {
-    Set<String> names = new LinkedHashSet<>();
-    Set<String> backfilled = new HashSet<>();
-    boolean anyNew = false;
-    for (WatchedTable one : tables) {
-      names.add(one.table.name);
-      if (query.columns() && (allBackfilled || known.isBackfilled(one.table))) {
-        backfilled.add(one.table.name);
-      }
-      anyNew |= one.isNew(check.run());
+  /** Takes the result of validating a table, and returns whether the table has passed. */
+  private boolean take(WatchedTable one, Verdict verdict) {
+    one.denied = verdict.denied();
+    if (one.denied != null) {
+      one.obstacle = Obstacle.of(Obstacle.Kind.FAILURE, one.denied);
+      return false;
     }
-    TableCache cache = TableCache.of(sql, endpoint);
-    var need =
-        new TableCache.Need(
-            purpose, query.since(), known.validFrom(), query.suspects(), backfilled, true, busy);
-    try {
-      TableCache.Lookup found = cache.lookUp(names, need);
-      // A WebSocket stays with its server, even if SQL later reaches an upgraded one.
-      release = release.isEmpty() && !names.isEmpty() ? Optional.of(cache.release()) : release;
-      serverNanos = !query.columns() ? serverNanos : anyNew ? 0 : found.serverNanos();
-      return found;
-    } catch (SqlFailure e) {
-      Map<String, TableState> failed = new HashMap<>();
-      names.forEach(name -> failed.put(name, TableState.of(null, e)));
-      return new TableCache.Lookup(failed, Map.of(), clock.nanoTime(), 0, 0);
-    }
+    one.table.checked.compute(endpoint, (key, last) -> verdict.checked());
+    unchecked += Boolean.compare(verdict.basis() != Basis.DESCRIPTION, one.isUnchecked());
+    one.basis = verdict.basis();
+    return true;
   }
 
   /**
-   * Has a table judged, and notes what that means for its frames.
+   * Lets a table's frames rely on a lookup, unless the table's log holds a change of columns. The
+   * server would convert their rows by columns that SQL does not show yet. The columns that this
+   * process has added are known without SQL; see {@link AddedColumns}.
    *
-   * @param columns whether frames may rely on the lookup
-   * @return whether the table's keys were repaired
+   * @param described whether the lookup has described the table
    */
-  private boolean follow(WatchedTable one, TableCache.Lookup found, boolean columns, long asked)
-      throws InterruptedException {
-    TableSpec spec = one.table.spec;
-    long run = check.run();
-    boolean isNew = one.isNew(run);
-    boolean repaired = false;
-    TableCache.Log log = found.logs().get(one.table.name);
-    TableState seen = found.tables().get(one.table.name);
-    one.denied = null;
-    try {
-      try {
-        repaired = check.follow(endpoint, one.table, spec, seen.orThrow(), isNew, asked);
-        setUnchecked(one, false);
-      } catch (SqlFailure e) {
-        goOnWithout(one, spec, isNew, e);
-        log = null;
+  private void clear(Asked asked, TableCache.Lookup found, boolean described, long run) {
+    WatchedTable one = asked.one;
+    TableDescription seen = found.tables().get(one.table.name).table();
+    TableCache.Log log = described ? found.logs().get(one.table.name) : null;
+    one.obstacle = null;
+    if (log != null && seen != null) {
+      Map<String, ColumnType> own = addedColumns.explaining(seen, log);
+      if (!log.settled()) {
+        one.newColumns.putAll(own);
+        one.obstacle = own.isEmpty() || one.awaitsNewColumns ? unapplied(seen, log) : null;
       }
-    } catch (AdmissionDenied denied) {
-      one.denied = denied;
-      one.obstacle = Obstacle.of(Obstacle.Kind.FAILURE, denied);
-      return false;
     }
-    if (columns) {
-      boolean waits = log != null && seen.table() != null && !log.settled();
-      one.obstacle = waits ? unsettled(seen.table(), log) : null;
-      one.spec = spec;
-      one.run = run;
-      one.outdated = false;
-      one.lookedUpAt = found.began();
-      one.knownAt = one.answeredAt = found.began() + found.nanos();
-      one.transaction = log == null ? -1 : log.logged();
-      one.table.requested = false;
+    if (asked.awaitsNewColumns && one.obstacle == null) {
+      one.awaitsNewColumns = false;
+      one.newColumns.clear();
     }
-    return repaired;
+    one.spec = asked.subject.spec();
+    one.run = run;
+    one.outdated = false;
+    one.lookedUpAt = found.began();
+    one.knownAt = one.answeredAt = found.began() + found.nanos();
+    one.transaction = log == null ? -1 : log.logged();
+    one.table.requested = false;
   }
 
-  private Obstacle unsettled(TableDescription table, TableCache.Log log) {
+  private Obstacle unapplied(TableDescription table, TableCache.Log log) {
     String advice =
         table.suspended()
             ? "It is suspended; run ALTER TABLE %s RESUME WAL"
@@ -475,55 +536,10 @@ final class SqlTableWatch implements TableWatch {
                 advice));
   }
 
-  private Obstacle failure(KnownTable table, SqlFailure e) {
+  private Obstacle failure(TableSpec spec, SqlFailure e) {
     return Obstacle.of(
         e.isNoSql() ? Obstacle.Kind.LOGIN : Obstacle.Kind.FAILURE,
-        TableCheck.retry(endpoint, table.spec, e));
-  }
-
-  /** Returns if a table's frames may be sent although its lookup has failed. */
-  private void goOnWithout(WatchedTable one, TableSpec spec, boolean isNew, SqlFailure e)
-      throws AdmissionDenied {
-    KnownTable.Checked before = one.table.checked.get(endpoint);
-    boolean hasTypes =
-        spec.uncastZones().isEmpty() || before != null && before.state().recorded() != null;
-    boolean wasChecked = one.spec != null && !one.unchecked && hasTypes;
-    if (e.isNoSql() && wasChecked && (!isNew || !spec.mustBeChecked())) {
-      // An expired token does not end an open WebSocket.
-      one.table.checked.computeIfPresent(
-          endpoint,
-          (key, last) -> {
-            TableState state = last.state().with(last.state().readOnly().asFarAsKnown());
-            return new KnownTable.Checked(state, state, last.run());
-          });
-      warnOnce(
-          "Rows for {} are sent by the last description of their tables, because SQL now fails: {}."
-              + " A change of a table goes unnoticed. Renew the login; a token in ${file:PATH} is"
-              + " read again for each request.",
-          e);
-      return;
-    }
-    check.requireSql(endpoint, spec, isNew, e);
-    known.put(endpoint, spec, TableState.MISSING);
-    one.table.checked.remove(endpoint);
-    setUnchecked(one, true);
-    one.withoutSql = !e.isExpiredLogin();
-    warnOnce(
-        "Tables are not checked on {} (types, designated timestamp, dedup keys, TTL) because SQL"
-            + " failed: {}.",
-        e);
-  }
-
-  private void setUnchecked(WatchedTable one, boolean now) {
-    unchecked += Boolean.compare(now, one.unchecked);
-    one.unchecked = now;
-    one.withoutSql &= now;
-  }
-
-  private void warnOnce(String format, SqlFailure e) {
-    if (sql.context().warnOnce().isFirst(TableCheck.class, format + endpoint)) { // across all lanes
-      LOG.warn(format, endpoint, e.describe());
-    }
+        TableCheck.retry(endpoint, spec, e));
   }
 
   @Override
@@ -532,7 +548,7 @@ final class SqlTableWatch implements TableWatch {
   }
 
   @Override
-  public void lookForVisibleRows() throws InterruptedException {
-    visibility.look();
+  public Request requestVisibleRows(long now) {
+    return visibility.request(now);
   }
 }

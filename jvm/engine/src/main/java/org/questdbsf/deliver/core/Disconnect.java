@@ -1,6 +1,6 @@
-package org.questdbsf.deliver;
+package org.questdbsf.deliver.core;
 
-/** Ends the current connection; the loop then makes another. The message is for display. */
+/** Ends the current connection; the machine then makes another. The message is for display. */
 final class Disconnect extends Exception {
   private static final long serialVersionUID = 1L;
 
@@ -10,9 +10,7 @@ final class Disconnect extends Exception {
     TRANSPORT,
     /** A frame is at fault, not the host. */
     FRAME,
-    /**
-     * Not a failure: an empty dictionary or a table's new columns are needed, or the turn is over.
-     */
+    /** Not a failure: a new dictionary or a table's new columns need it, or another sender. */
     PLANNED,
     /** The host refuses writes. Treated as a role refusal. */
     HOST_REFUSES,
@@ -31,6 +29,10 @@ final class Disconnect extends Exception {
 
   static Disconnect of(Kind kind, String cause) {
     return new Disconnect(kind, cause, 0);
+  }
+
+  static Disconnect planned(String cause) {
+    return of(Kind.PLANNED, cause);
   }
 
   static Disconnect transport(String cause) {

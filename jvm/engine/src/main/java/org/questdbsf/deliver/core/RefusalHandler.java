@@ -1,16 +1,15 @@
-package org.questdbsf.deliver;
+package org.questdbsf.deliver.core;
 
-import java.io.IOException;
 import java.util.Set;
-import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
+import java.util.function.LongFunction;
 import java.util.function.UnaryOperator;
 import org.questdbsf.ack.InFlight;
 import org.questdbsf.config.Behavior;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
-import org.questdbsf.deliver.SendLoopContext.Frames;
+import org.questdbsf.deliver.core.Context.Frames;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.net.ws.CloseInfo;
 import org.questdbsf.net.ws.ServerReply;
@@ -29,7 +28,7 @@ import org.questdbsf.status.TerminalFailure;
  * Retries, drops or halts, as {@code ErrorPolicy} decides, after a frame is refused, either by an
  * error frame or by a WebSocket close code. Codes 1000, 1001 and 1006, a missing close frame and
  * role changes do not implicate a frame; they are reported if they persist. Transient refusals are
- * retried for up to {@code reconnect_max_duration_millis}. Loop's thread only.
+ * retried for up to {@code reconnect_max_duration_millis}.
  */
 final class RefusalHandler {
   /**
@@ -41,28 +40,29 @@ final class RefusalHandler {
   private static final int ABNORMAL = 1006;
   private static final int ROLE_CHANGE = 4001;
 
-  private final SendLoopContext context;
-  private final InFlight inFlight;
+  private final Context context;
   private final StopAndWait stopAndWait;
   private final PoisonDetector poison;
   private final TableActivity activity;
   private final UnansweredDisconnects unanswered = new UnansweredDisconnects();
 
-  RefusalHandler(
-      SendLoopContext context, InFlight inFlight, StopAndWait stopAndWait, TableActivity activity) {
-
+  RefusalHandler(Context context) {
     this.context = context;
-    this.inFlight = inFlight;
-    this.stopAndWait = stopAndWait;
-    this.activity = activity;
-    SenderConfig config = context.config();
+    this.stopAndWait = new StopAndWait(context.plan);
+    this.activity = context.parts.server().part(TableActivity.class, TableActivity::new);
+    SenderConfig config = context.config;
     this.poison =
         new PoisonDetector(
             config.maxFrameRejections(),
             config.poisonMinEscalationWindowMillis(),
             config.reconnectInitialBackoffMillis(),
             config.reconnectMaxBackoffMillis(),
-            new SplittableRandom());
+            context.parts.random());
+  }
+
+  /** Whether the search for a refused frame lets the next one go. */
+  boolean maySend(InFlight inFlight) {
+    return stopAndWait.maySend(inFlight.nextFsn(), inFlight.okFsn(), context.ring.ackedFsn());
   }
 
   /**
@@ -77,9 +77,13 @@ final class RefusalHandler {
    *     exhausted
    */
   Disconnect onNack(
-      ServerReply.Nack nack, String host, LongConsumer dropThrough, UnaryOperator<byte[]> asLetter)
-      throws TerminalFailure {
-    context.counters().serverErrors.increment();
+      ServerReply.Nack nack,
+      InFlight inFlight,
+      String host,
+      LongConsumer dropThrough,
+      UnaryOperator<byte[]> asLetter)
+      throws TerminalFailure, Letters {
+    context.counters.serverErrors.increment();
     long head = context.head();
     boolean ofDictionary = inFlight.isDictionary(nack.sequence());
     // A refused dictionary message stops the oldest frame, which needs its symbols.
@@ -88,10 +92,10 @@ final class RefusalHandler {
       return Disconnect.transport(
           "the server refused frame " + fsn + ", which it had acknowledged");
     }
-    ReplayPlan.Unit unit = context.plan().unitOf(fsn);
+    ReplayPlan.Unit unit = context.plan.unitOf(fsn);
     Category category = Category.ofStatus(nack.status());
     FrameRefusal refusal = FrameRefusal.of(category, nack.rawMessage());
-    Policy policy = context.errorPolicy().of(category, refusal);
+    Policy policy = context.errorPolicy.of(category, refusal);
     if (ofDictionary && policy == Policy.DROP) {
       // Dropping the frame would not help: the next one needs the same symbols.
       policy = Policy.RETRY;
@@ -117,33 +121,39 @@ final class RefusalHandler {
   }
 
   private Disconnect drop(
-      SenderError error, LongConsumer dropThrough, UnaryOperator<byte[]> asLetter)
-      throws TerminalFailure {
-    long rows = 0;
-    String keptIn = null;
-    for (long fsn = context.head(); fsn <= error.toFsn(); fsn++) {
-      FramePeek peek = context.peek(fsn);
-      rows += peek.rows();
-      if (context.deadLetters() != null) {
-        try {
-          byte[] copy = asLetter.apply(peek.selfContained(context.symbols().shipping()));
-          keptIn = context.deadLetters().store(context.name(), fsn, copy, error);
-        } catch (IOException | RuntimeException e) { // third-party file systems throw both
-          String why =
-              error.message() + "; not dropped, because the dead letter write failed: " + e;
-          return refused(error.withMessage(why), Retryability.TRANSIENT);
-        }
-      }
+      SenderError error, LongConsumer dropThrough, UnaryOperator<byte[]> asLetter) throws Letters {
+    if (!context.parts.keepsLetters()) {
+      return dropped(error, dropThrough);
     }
-    context.counters().rowsDropped.add(rows);
+    LongFunction<byte[]> letter =
+        fsn -> asLetter.apply(context.peek(fsn).selfContained(context.parts.symbols().shipping()));
+    throw new Letters(new Action.SaveLetters(context.head(), error.toFsn(), letter, error)) {
+      private static final long serialVersionUID = 1L;
+
+      @Override
+      void saved(String keptIn) throws Disconnect {
+        throw dropped(error.withDeadLetter(keptIn), dropThrough);
+      }
+
+      @Override
+      void failed(Exception cause) throws Disconnect, TerminalFailure {
+        throw refused(error.withMessage(notDropped(error, cause)), Retryability.TRANSIENT);
+      }
+    };
+  }
+
+  private Disconnect dropped(SenderError error, LongConsumer dropThrough) {
+    for (long fsn = context.head(); fsn <= error.toFsn(); fsn++) {
+      context.counters.rowsDropped.add(context.peek(fsn).rows());
+    }
     dropThrough.accept(error.toFsn());
-    context.inbox().offer(error.withDeadLetter(keptIn));
-    return Disconnect.of(Disconnect.Kind.FRAME, error.describe());
+    context.report(error);
+    return Disconnect.of(Disconnect.Kind.FRAME, error.withDeadLetter(null).describe());
   }
 
   /** Handles a retryable refusal of the head frame. */
   Disconnect refused(SenderError error, Retryability retryability) throws TerminalFailure {
-    long now = context.clock().nanoTime();
+    long now = context.now();
     boolean byHost = error.policy() == Policy.RETRY_OTHER;
     boolean strike =
         retryability == Retryability.PERMANENT
@@ -154,14 +164,14 @@ final class RefusalHandler {
       throw new TerminalFailure(
           ErrorCode.POISON_FRAME, error.asEnd(Category.PROTOCOL_VIOLATION, text), null);
     }
-    if (isOverBudget(poison.firstRefusal(), now)) {
+    if (context.isOverBudget(poison.firstRefusal())) {
       String text = refusedSince(poison.firstRefusal(), now);
       text += " (reconnect_max_duration_millis); last: " + error.message();
       throw new TerminalFailure(
           ErrorCode.OUTAGE_BUDGET_EXHAUSTED, error.asEnd(error.category(), text), null);
     }
-    context.inbox().offer(error);
-    context.progress().refusing(error.describe(), error.endpoint());
+    context.report(error);
+    context.progress.refusing(error.describe(), error.endpoint());
     if (byHost) {
       return Disconnect.of(Disconnect.Kind.HOST_REFUSES, error.describe());
     }
@@ -172,7 +182,7 @@ final class RefusalHandler {
   }
 
   /** Handles the end of a connection, with or without a close frame. */
-  Disconnect closed(CloseInfo info, String host) throws TerminalFailure {
+  Disconnect closed(CloseInfo info, InFlight inFlight, String host) throws TerminalFailure {
     String how =
         info.code() == CloseInfo.NONE ? "connection lost" : "ws-close[" + info.code() + "]";
     String text = how + ": " + info.reason();
@@ -187,7 +197,8 @@ final class RefusalHandler {
     if (info.code() == ROLE_CHANGE) {
       return Disconnect.of(Disconnect.Kind.HOST_REFUSES, text);
     }
-    if (context.defaults().has(Behavior.HALT_ON_PROTOCOL_CLOSE) && TERMINAL.contains(info.code())) {
+    if (context.parts.defaults().has(Behavior.HALT_ON_PROTOCOL_CLOSE)
+        && TERMINAL.contains(info.code())) {
       throw context.failure(
           ErrorCode.PROTOCOL_VIOLATION, Category.PROTOCOL_VIOLATION, text, host, info.cause());
     }
@@ -203,7 +214,7 @@ final class RefusalHandler {
 
   /** Handles an acknowledgement timeout. Other server traffic does not prevent one. */
   Disconnect unacknowledged(String host, boolean durable) throws TerminalFailure {
-    long millis = context.config().ackTimeoutMillis();
+    long millis = context.config.ackTimeoutMillis();
     String text =
         durable
             ? "nothing became durable for %s ms (ten times ack_timeout_millis) at %s"
@@ -214,22 +225,22 @@ final class RefusalHandler {
   }
 
   private void countUnanswered(long head, String text, String host) throws TerminalFailure {
-    long now = context.clock().nanoTime();
+    long now = context.now();
     int disconnects = unanswered.ended(head, now);
     String description =
         ("%s connections in a row ended without acknowledging this frame; it is kept and sent"
                 + " again. Check the server's log and any proxies; last: %s")
             .formatted(disconnects, text);
-    if (isOverBudget(unanswered.firstDisconnect(), now)) {
+    if (context.isOverBudget(unanswered.firstDisconnect())) {
       description += " (reconnect_max_duration_millis)";
       throw context.failure(
           ErrorCode.OUTAGE_BUDGET_EXHAUSTED, Category.OUTAGE, description, host, null);
     }
     if (disconnects >= UnansweredDisconnects.FIRST_REPORT) {
       SenderError error = headError(head, description, host);
-      context.progress().refusing(error.describe(), host);
+      context.progress.refusing(error.describe(), host);
       if (unanswered.isReportDue()) {
-        context.inbox().offer(error);
+        context.report(error);
       }
     }
   }
@@ -241,8 +252,8 @@ final class RefusalHandler {
   }
 
   /** Records that frames were accepted or dropped. */
-  void settled() {
-    long acked = context.ring().ackedFsn();
+  void released(InFlight inFlight) {
+    long acked = context.ring.ackedFsn();
     stopAndWait.settled(acked);
     poison.settled(Math.max(acked, inFlight.okFsn()));
   }
@@ -253,13 +264,8 @@ final class RefusalHandler {
     }
     // If no sender's rows reach the table, the table or server is at fault and may recover.
     return retryability != Retryability.UNCLEAR
-        || context.defaults().has(Behavior.POISON_ON_UNCLEAR_REFUSALS)
+        || context.parts.defaults().has(Behavior.POISON_ON_UNCLEAR_REFUSALS)
         || activity.acceptedSince(table, poison.firstStrike());
-  }
-
-  private boolean isOverBudget(long since, long now) {
-    long budget = context.config().reconnectMaxDurationMillis();
-    return budget > 0 && now - since >= TimeUnit.MILLISECONDS.toNanos(budget);
   }
 
   private String refusedSince(long since, long now) {

@@ -1,4 +1,4 @@
-package org.questdbsf.deliver;
+package org.questdbsf.deliver.core;
 
 import java.util.HashMap;
 import java.util.Map;
@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * Tracks which hosts have a batch cap below the size of the head frame, and since when. A host may
  * be in the middle of a reconfiguration, so the sender fails only if all hosts stay that way for a
- * long time. Loop's thread only; times are nanoseconds.
+ * long time. Times are nanoseconds.
  */
 final class BatchLimitTracker {
   private final Map<Integer, Long> tooSmallSince = new HashMap<>();

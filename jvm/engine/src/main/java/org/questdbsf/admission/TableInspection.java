@@ -1,0 +1,165 @@
+package org.questdbsf.admission;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.questdbsf.admission.KnownTable.Checked;
+import org.questdbsf.admission.WatchedTable.Basis;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.metadata.ServerRelease;
+import org.questdbsf.metadata.TableCache;
+import org.questdbsf.metadata.TableState;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.runtime.Clock;
+import org.slf4j.Logger;
+
+/**
+ * The part of a lookup that runs SQL. It fetches the tables from the {@link TableCache}, and has
+ * {@link TableCheck} validate each by itself. It works on a copy of what the connection knows and
+ * changes none of that, so it can run beside the send loop.
+ */
+final class TableInspection {
+  private static final Logger LOG = EscapingLogger.of(TableCheck.class);
+
+  /**
+   * A table, and what was known of it when the lookup was requested.
+   *
+   * @param last the result of its last check on this host, or null
+   * @param isNew whether its requirements have yet to pass on this connection
+   * @param hasPassed whether earlier requirements have passed there
+   */
+  record Subject(
+      KnownTable table, TableSpec spec, Checked last, boolean isNew, boolean hasPassed) {}
+
+  /**
+   * The result of validating a table.
+   *
+   * @param checked what its frames are now converted by; null if nothing is known
+   * @param byLookup whether this lookup has described it, and not an earlier one
+   * @param repaired whether its keys were restored
+   * @param denied why it has not passed, in which case the other values mean nothing; or null
+   */
+  record Verdict(
+      Checked checked, Basis basis, boolean byLookup, boolean repaired, AdmissionDenied denied) {}
+
+  /**
+   * All that a lookup has found.
+   *
+   * @param verdicts by lower-case name, for the tables that needed one
+   * @param release null if the server has not answered
+   */
+  record Findings(TableCache.Lookup tables, Map<String, Verdict> verdicts, ServerRelease release) {}
+
+  private final TableCheck check;
+  private final SqlOverHttp sql;
+  private final Endpoint endpoint;
+  private final Clock clock;
+
+  TableInspection(TableCheck check, SqlOverHttp sql, Endpoint endpoint) {
+    this.check = check;
+    this.sql = sql;
+    this.endpoint = endpoint;
+    this.clock = sql.context().clock();
+  }
+
+  /**
+   * Looks tables up.
+   *
+   * @param columns whether frames will rely on the result, and not only OKs
+   * @param run the sender's run when the lookup was requested
+   */
+  Findings inspect(List<Subject> subjects, TableCache.Need need, boolean columns, long run)
+      throws InterruptedException {
+    long asked = clock.nanoTime();
+    List<String> names = subjects.stream().map(one -> one.table.name).toList();
+    TableCache cache = TableCache.of(sql, endpoint);
+    TableCache.Lookup found;
+    ServerRelease release = null;
+    try {
+      found = cache.lookUp(names, need);
+      release = names.isEmpty() ? null : cache.release();
+    } catch (SqlFailure e) { // a failure of the whole lookup is one of each table
+      Map<String, TableState> failed = new HashMap<>();
+      names.forEach(name -> failed.put(name, TableState.of(null, e)));
+      found = new TableCache.Lookup(failed, Map.of(), clock.nanoTime(), 0, 0);
+    }
+    Map<String, Verdict> verdicts = new HashMap<>();
+    for (Subject one : subjects) {
+      TableState seen = found.tables().get(one.table.name);
+      if (columns
+          || Checked.tableOf(one.last) == null
+          || one.last.isReplacedBy(seen)
+          || seen.failure() != null) {
+        Verdict verdict = validate(one, seen, asked, run);
+        verdicts.put(one.table.name, verdict);
+        boolean created = seen.table() == null && Checked.tableOf(verdict.checked) != null;
+        asked = created ? clock.nanoTime() : asked; // others may have created the next meanwhile
+      }
+    }
+    return new Findings(found, verdicts, release);
+  }
+
+  /** Asks which transactions of these tables are applied; null if the server does not tell. */
+  TableCache.Lookup positions(List<String> names, TableCache.Need need, long withinMillis)
+      throws InterruptedException {
+    try {
+      return TableCache.of(sql.within(withinMillis), endpoint).lookUp(names, need);
+    } catch (SqlFailure e) {
+      LOG.debug("Cannot tell whether rows are visible on {}: {}", endpoint, e.describe());
+      return null;
+    }
+  }
+
+  private Verdict validate(Subject one, TableState seen, long asked, long run)
+      throws InterruptedException {
+    try {
+      try {
+        return check.validate(endpoint, one, seen.orThrow(), asked, run);
+      } catch (SqlFailure e) {
+        return withoutSql(one, e);
+      }
+    } catch (AdmissionDenied denied) {
+      return new Verdict(one.last, null, false, false, denied);
+    }
+  }
+
+  /**
+   * Returns if a table's frames may be sent although its lookup has failed. That takes a server
+   * that refuses SQL to this login. An expired token does not end an open WebSocket, so a table
+   * that has passed goes on by its last description.
+   */
+  private Verdict withoutSql(Subject one, SqlFailure e) throws AdmissionDenied {
+    TableSpec spec = one.spec;
+    Checked last = one.last;
+    boolean hasTypes =
+        spec.uncastZones().isEmpty() || last != null && last.state().recorded() != null;
+    if (e.isNoSql() && one.hasPassed && hasTypes && (!one.isNew || !spec.mustBeChecked())) {
+      warnOnce(
+          "Rows for {} are sent by the last description of their tables, because SQL now fails: {}."
+              + " A change of a table goes unnoticed. Renew the login; a token in ${file:PATH} is"
+              + " read again for each request.",
+          e);
+      if (last != null) {
+        TableState state = last.state().with(last.state().readOnly().asFarAsKnown());
+        last = new Checked(state, state, last.run());
+      }
+      return new Verdict(last, Basis.DESCRIPTION, false, false, null);
+    }
+    check.requireSql(endpoint, spec, one.isNew, e);
+    check.known().put(endpoint, spec, TableState.MISSING);
+    warnOnce(
+        "Tables are not checked on {} (types, designated timestamp, dedup keys, TTL) because SQL"
+            + " failed: {}.",
+        e);
+    Basis basis = e.isExpiredLogin() ? Basis.NOTHING_YET : Basis.NOTHING;
+    return new Verdict(null, basis, false, false, null);
+  }
+
+  private void warnOnce(String format, SqlFailure e) {
+    if (sql.context().warnOnce().isFirst(TableCheck.class, format + endpoint)) { // across all lanes
+      LOG.warn(format, endpoint, e.describe());
+    }
+  }
+}

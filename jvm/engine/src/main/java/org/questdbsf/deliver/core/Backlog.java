@@ -1,0 +1,58 @@
+package org.questdbsf.deliver.core;
+
+import java.util.BitSet;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** What a machine remembers of its unacknowledged frames from one connection to the next. */
+final class Backlog {
+  /** Frames behind the head that a server has stored, while an earlier one must be sent again. */
+  private final NavigableSet<Long> stored = new TreeSet<>();
+
+  /** The rows already dropped from each frame, which a second attempt must not report again. */
+  private final NavigableMap<Long, BitSet> dropped = new TreeMap<>();
+
+  private long highestSent = -1;
+  private int headRejections;
+
+  /** Forgets the frames through this one, which the watermark has passed. */
+  void release(long fsn) {
+    headRejections = 0;
+    if (!stored.isEmpty() || !dropped.isEmpty()) {
+      stored.headSet(fsn, true).clear();
+      dropped.headMap(fsn, true).clear();
+    }
+  }
+
+  /** Records that a frame is sent, and returns whether it was sent before. */
+  boolean isReplay(long fsn) {
+    boolean again = fsn <= highestSent;
+    highestSent = Math.max(highestSent, fsn);
+    return again;
+  }
+
+  void markStored(long fsn) {
+    stored.add(fsn);
+  }
+
+  /** Whether a frame's rows are in their table, although the watermark has not passed it. */
+  boolean isStored(long fsn) {
+    return !stored.isEmpty() && stored.contains(fsn);
+  }
+
+  /** The rows that were dropped from a frame. The caller adds to the set. */
+  BitSet droppedRows(long fsn) {
+    return dropped.computeIfAbsent(fsn, key -> new BitSet());
+  }
+
+  /** How many OKs were rejected since the watermark last moved. */
+  int headRejections() {
+    return headRejections;
+  }
+
+  void countRejection() {
+    headRejections++;
+  }
+}

@@ -1,0 +1,341 @@
+package org.questdbsf.deliver.core;
+
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.questdbsf.ack.InFlight;
+import org.questdbsf.ack.OkAudit;
+import org.questdbsf.admission.AdmissionDenied;
+import org.questdbsf.admission.TableWatch;
+import org.questdbsf.admission.TableWatch.Obstacle;
+import org.questdbsf.net.ws.ServerReply;
+import org.questdbsf.qwp.MessageHeader;
+import org.questdbsf.qwp.encode.MessageEncoder;
+import org.questdbsf.qwp.encode.SymbolDictionary;
+import org.questdbsf.qwp.frame.FramePeek;
+import org.questdbsf.replay.SymbolEpochs;
+import org.questdbsf.status.TerminalFailure;
+
+/** Decides whether the next frame of a connection may go, and sends it. */
+final class FrameTransmitter {
+  /** The longest wait for an OK between frames. Servers normally acknowledge after each read. */
+  private static final long ACK_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private static final int DICTIONARY_HEADROOM = MessageHeader.SIZE + 16;
+  private static final int DEFAULT_DICTIONARY_CAP = 64 * 1024;
+
+  /** Why the next frame was not sent when it was last copied from the ring. */
+  private enum Hold {
+    NONE,
+    /** Its table is being looked up. */
+    LOOKUP,
+    /** The lookup has found that its table cannot take it yet. */
+    OBSTACLE,
+    /** All earlier frames must be acknowledged first. */
+    EARLIER_FRAMES,
+    /** Its table has as many commits in flight as an OK can account for. */
+    WINDOW
+  }
+
+  private final Context context;
+  private final Link link;
+  private final TableWatch tables;
+  private final InFlight inFlight;
+  private final OkAudit audit;
+  private final Backlog backlog;
+  private final Lookups lookups;
+  private final LookupWait wait;
+  private final FrameConverter converter;
+  private final HeldOks held;
+  private final KeepaliveMonitor keepalive;
+  private final SymbolEpochs symbols;
+  private final FramePeek peek = new FramePeek();
+
+  private Hold hold = Hold.NONE;
+  private long windowUntil;
+  private boolean okComesSoon = true; // false once the server has let a frame wait in vain
+  private boolean altered; // the server holds a writer with a table's old columns
+
+  FrameTransmitter(
+      Context context,
+      Wire wire,
+      Backlog backlog,
+      Lookups lookups,
+      LookupWait wait,
+      FrameConverter converter,
+      HeldOks held,
+      KeepaliveMonitor keepalive) {
+    this.context = context;
+    this.link = wire.link();
+    this.tables = wire.tables();
+    this.inFlight = wire.inFlight();
+    this.audit = wire.audit();
+    this.backlog = backlog;
+    this.lookups = lookups;
+    this.wait = wait;
+    this.converter = converter;
+    this.held = held;
+    this.keepalive = keepalive;
+    this.symbols = context.parts.symbols();
+  }
+
+  /**
+   * Records that a column was removed or has another type. The server applies a connection's next
+   * frame to the old columns, so further rows need a new connection.
+   */
+  void tableAltered() {
+    altered = true;
+  }
+
+  void onOk(ServerReply.Ok ok) {
+    hold = hold == Hold.WINDOW ? Hold.NONE : hold;
+    okComesSoon |= !ok.tables().isEmpty();
+  }
+
+  /** Whether the next frame waits because of what a lookup has found. */
+  boolean isBlocked() {
+    return hold == Hold.OBSTACLE;
+  }
+
+  /** Nanoseconds until the next frame is worth another look, if no event comes. */
+  long untilDue() {
+    long nanos =
+        switch (hold) {
+          case OBSTACLE -> wait.untilRetry();
+          case WINDOW -> windowUntil - context.now();
+          case NONE, LOOKUP, EARLIER_FRAMES -> 0;
+        };
+    return nanos > 0 ? nanos : Long.MAX_VALUE;
+  }
+
+  /**
+   * Sends the next frame if nothing holds it back, and returns the state that follows.
+   *
+   * @param open whether the socket and the search for a refused frame allow one
+   */
+  State sendNext(boolean open) throws Disconnect, TerminalFailure, Letters {
+    long fsn = inFlight.nextFsn();
+    if (open && fsn <= context.ring.publishedFsn() && !context.plan.isRetired(fsn) && !waits(fsn)) {
+      hold = attempt(fsn);
+    }
+    lookups.expireClearance();
+    return switch (hold) {
+      case NONE -> State.SENDING;
+      case LOOKUP, OBSTACLE -> State.AWAITING_LOOKUP;
+      case EARLIER_FRAMES, WINDOW -> State.AWAITING_OKS;
+    };
+  }
+
+  /** Whether the last reason to wait still holds, so that copying the frame would be in vain. */
+  private boolean waits(long fsn) {
+    return switch (hold) {
+      case NONE -> false;
+      case LOOKUP -> lookups.isAwaitedBy(fsn);
+      case OBSTACLE -> lookups.isAwaitedBy(fsn) || wait.untilRetry() > 0;
+      case EARLIER_FRAMES -> fsn > context.head();
+      case WINDOW -> {
+        okComesSoon &= context.now() - windowUntil < 0;
+        yield okComesSoon;
+      }
+    };
+  }
+
+  /** A frame that needs a new connection waits to be the head, so that no other is sent twice. */
+  private Hold attempt(long fsn) throws Disconnect, TerminalFailure, Letters {
+    int length = context.ring.frameLength(fsn);
+    if (fsn > context.head() && (altered || link.isTooLarge(length) || symbols.begins(fsn))) {
+      return Hold.EARLIER_FRAMES;
+    }
+    if (link.isTooLarge(length)) {
+      throw Disconnect.of(Disconnect.Kind.CAP, link.describeTooLarge(length));
+    }
+    Link.Buffer buffer = link.buffers().apply(length);
+    Action.Send original = new Action.Send(buffer, length);
+    try {
+      context.ring.copyFrame(fsn, buffer.array(), buffer.offset());
+      peek.read(buffer.array(), buffer.offset(), length);
+      return attempt(fsn, original);
+    } finally {
+      if (!context.wasLastEmitted(original)) {
+        buffer.release();
+      }
+    }
+  }
+
+  private Hold attempt(long fsn, Action.Send original) throws Disconnect, TerminalFailure, Letters {
+    final String table = peek.table();
+    final boolean isStored = backlog.isStored(fsn);
+    final boolean hasRows = peek.tableCount() > 0 && !isStored;
+    Hold byTable = hasRows ? checkTable(fsn, table) : Hold.NONE;
+    if (byTable != Hold.NONE) {
+      return byTable;
+    }
+    enterDictionary(fsn);
+    if (isStored) { // later frames still need its symbols, and its number needs an OK
+      sendDictionary();
+      sendInstead(List.of(peek.withoutTables()));
+      sent(original.length());
+      return Hold.NONE;
+    }
+    byte[] bytes = original.buffer().array();
+    int offset = original.buffer().offset();
+    FrameConverter.Replacement replacement =
+        converter.convert(fsn, bytes, offset, original.length());
+    if (replacement != null && converter.goesAlone(replacement) && fsn > context.head()) {
+      return Hold.EARLIER_FRAMES;
+    }
+    if (replacement != null && replacement.isPremature()) {
+      lookups.expireClearance();
+      return attempt(fsn, original); // the table is now due for a lookup, or can get none
+    }
+    audit.next(bytes, offset, original.length());
+    if (isWindowFull()) {
+      windowUntil = context.now() + ACK_WAIT_NANOS;
+      return Hold.WINDOW;
+    }
+    if (replacement != null) {
+      converter.dropRefusedRows(replacement);
+    }
+    sendDictionary();
+    if (hasRows) {
+      tables.sending(table);
+    }
+    if (replacement == null) {
+      audit.sent(context.now());
+      context.emit(original);
+    } else {
+      sendInstead(replacement.messages());
+    }
+    sent(original.length());
+    count(fsn);
+    return Hold.NONE;
+  }
+
+  /**
+   * A frame is never sent on a guess. It waits on this connection until a lookup has cleared its
+   * table. A table that can never take it ends the sender, but only after the earlier frames are
+   * acknowledged, so that they are not sent twice.
+   *
+   * @param table null if the frame has none or several
+   */
+  private Hold checkTable(long fsn, String table) throws Disconnect, TerminalFailure {
+    if (!lookups.isCurrent(fsn, table)) {
+      return hold == Hold.OBSTACLE ? Hold.OBSTACLE : Hold.LOOKUP;
+    }
+    try {
+      Obstacle obstacle = tables.obstacle(table);
+      if (obstacle != null) {
+        wait.met(obstacle, link.host());
+        return Hold.OBSTACLE;
+      }
+    } catch (AdmissionDenied denied) {
+      // The server acknowledges a deferred group only at its end.
+      if (fsn == context.head() || audit.isInGroup()) {
+        throw context.admissionDenied(denied, link.host());
+      }
+      return Hold.EARLIER_FRAMES;
+    }
+    if (!held.areStuck()) {
+      wait.end();
+    }
+    if (altered && !inFlight.fresh()) {
+      throw Disconnect.planned("the server holds outdated writers of tables");
+    }
+    altered = false;
+    return Hold.NONE;
+  }
+
+  /**
+   * Whether the inspected frame must wait for an OK, because no lookup could make up for one that
+   * covers too much. A server that withholds its OKs gets the frames anyway after a second.
+   */
+  private boolean isWindowFull() {
+    boolean full =
+        audit.shouldWait() && tables.release().isEmpty()
+            || held.needSingleOks() && audit.wouldShareOk();
+    if (full && !okComesSoon) {
+      audit.overrun();
+    }
+    return full && okComesSoon && !audit.isAnswered(inFlight.lastSequence());
+  }
+
+  private void enterDictionary(long fsn) throws Disconnect {
+    if (symbols.begins(fsn)) {
+      if (!inFlight.fresh()) {
+        throw Disconnect.planned("the next frames need a new symbol dictionary");
+      }
+      symbols.enter(fsn);
+    }
+  }
+
+  private void sent(int length) {
+    inFlight.sentFrame(length);
+    keepalive.sent(context.now());
+    if (audit.isInGroup()) {
+      keepalive.progressed(context.now()); // the server acknowledges a group only at its end
+    }
+  }
+
+  private void count(long fsn) {
+    context.counters.framesSent.increment();
+    if (backlog.isReplay(fsn)) {
+      context.counters.framesReplayed.increment();
+      context.counters.rowsReplayed.add(peek.rows());
+    } else {
+      converter.countExpired();
+    }
+  }
+
+  private void sendInstead(List<byte[]> messages) {
+    for (byte[] bytes : messages) {
+      audit.next(bytes, 0, bytes.length);
+      audit.sent(context.now());
+      send(bytes, bytes.length);
+    }
+    if (messages.size() > 1) {
+      inFlight.sentParts(messages.size() - 1);
+    }
+  }
+
+  private void send(byte[] bytes, int length) {
+    Link.Buffer buffer = link.buffers().apply(length);
+    System.arraycopy(bytes, 0, buffer.array(), buffer.offset(), length);
+    context.emit(new Action.Send(buffer, length));
+  }
+
+  /**
+   * Sends a new connection the symbols that earlier frames defined, before its first frame
+   * (docs/internals/protocol.md, "Columns"). It takes as many messages as the server's cap
+   * requires.
+   *
+   * @throws Disconnect with nothing sent, if a single symbol exceeds the server's cap
+   */
+  private void sendDictionary() throws Disconnect {
+    if (symbols.inEachFrame() || !inFlight.fresh()) {
+      return;
+    }
+    SymbolDictionary dictionary = symbols.shipping();
+    int end = Math.max(peek.deltaStart(), symbols.catchUp());
+    int cap = link.cap();
+    long capacity = (cap == 0 ? DEFAULT_DICTIONARY_CAP : cap) - DICTIONARY_HEADROOM;
+    for (int id = 0; cap > 0 && id < end; id++) {
+      if (dictionary.encodedBytes(id, id + 1) > capacity) {
+        throw Disconnect.of(Disconnect.Kind.CAP, "a symbol exceeds the server's cap");
+      }
+    }
+    MessageEncoder encoder = end > 0 ? new MessageEncoder() : null;
+    int from = 0;
+    while (from < end) {
+      long bytes = dictionary.encodedBytes(from, from + 1);
+      int to = from + 1;
+      while (to < end && bytes + dictionary.encodedBytes(to, to + 1) <= capacity) {
+        bytes += dictionary.encodedBytes(to, to + 1);
+        to++;
+      }
+      encoder.encodeDictionary(dictionary, from, to);
+      send(encoder.array(), encoder.length());
+      inFlight.sentDictionary();
+      audit.sentDictionary(context.now());
+      from = to;
+    }
+  }
+}

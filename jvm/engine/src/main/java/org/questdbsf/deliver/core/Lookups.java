@@ -1,0 +1,174 @@
+package org.questdbsf.deliver.core;
+
+import java.util.OptionalLong;
+import org.questdbsf.admission.TableWatch;
+
+/**
+ * Begins the lookups of one connection, one at a time, and takes their answers.
+ *
+ * <p>A lookup under way blocks nothing. Replies are read, PINGs are sent, and frames go on unless
+ * their own table is due. So an answer may be older than some OKs and frames. It decides only the
+ * OKs that were held when it was requested, and it clears only the frame that was next then.
+ */
+final class Lookups {
+  private static final long NO_FRAME = -1;
+
+  /**
+   * A lookup under way.
+   *
+   * @param decides whether it is one that checks tables, and not one for visible rows
+   * @param heldThrough the newest OK that was held when it was requested
+   * @param clears the frame that may rely on it whatever its age, or {@link #NO_FRAME}
+   */
+  private record Pending(boolean decides, long heldThrough, long clears, long askedAt) {}
+
+  /** What is left to do for the OKs of a connection that has ended. */
+  private enum Last {
+    NOTHING,
+    LOOK_UP,
+    ACCEPT_COMPLETE
+  }
+
+  private final Context context;
+  private final Wire wire;
+  private final HeldOks held;
+  private Pending pending; // null if no lookup is under way
+  private long cleared = NO_FRAME;
+  private Last last = Last.NOTHING;
+  private Long patience; // with each lookup, in nanoseconds; null unless the sender stops
+
+  Lookups(Context context, Wire wire, HeldOks held) {
+    this.context = context;
+    this.wire = wire;
+    this.held = held;
+  }
+
+  boolean isAsking() {
+    return pending != null;
+  }
+
+  /** Whether a frame that was found to need a lookup still waits for its answer. */
+  boolean isAwaitedBy(long fsn) {
+    return pending != null && cleared != fsn;
+  }
+
+  /**
+   * Whether a frame may rely on what is known of its table. If not, a lookup is under way.
+   *
+   * <p>The lookup that was made for a frame clears it, even if the answer was so slow that the next
+   * lookup is already due. Otherwise a server with slow SQL would never get a frame.
+   *
+   * @param table null if the frame has none or several
+   */
+  boolean isCurrent(long fsn, String table) {
+    OptionalLong since = wire.tables().dueSince(table, wire.isQuiet(), context.now());
+    if (since.isEmpty() || cleared == fsn) {
+      return true;
+    }
+    if (pending == null) {
+      ask(since.getAsLong(), true, fsn);
+    }
+    return false;
+  }
+
+  /** Ends a frame's clearance, because the frame has to wait for something else. */
+  void expireClearance() {
+    cleared = NO_FRAME;
+  }
+
+  /**
+   * Begins a lookup if held OKs need one.
+   *
+   * @param confirming whether durable acks are awaited, which a dropped table never gets
+   */
+  void askForOks(boolean confirming) {
+    if (pending != null) {
+      return;
+    }
+    long now = context.now();
+    long next = wire.inFlight().nextFsn();
+    boolean hasNext = next <= context.ring.publishedFsn();
+    if (held.untilLookup() <= 0) {
+      // A producer may be waiting for the last OKs, and deciding them needs no columns.
+      boolean columns = hasNext || !held.coverAllSent();
+      ask(columns ? now : held.lookUpSince(), columns, hasNext ? next : NO_FRAME);
+    } else if (confirming && !hasNext) {
+      wire.tables().dueSince(null, wire.isQuiet(), now).ifPresent(at -> ask(at, true, NO_FRAME));
+    }
+  }
+
+  /** Begins a lookup if the rows of idle tables may have become visible. */
+  void askForVisibleRows() {
+    if (pending == null && wire.tables().untilVisibleRows(context.now()) <= 0) {
+      pending = new Pending(false, -1, NO_FRAME, context.now());
+      context.emit(new Action.LookUp(wire.tables().requestVisibleRows(context.now())));
+    }
+  }
+
+  private void ask(long since, boolean columns, long clears) {
+    var query = new TableWatch.Query(since, columns, wire.audit().suspects());
+    pending = new Pending(true, held.newestSequence(), clears, context.now());
+    context.progress.looksUp(true);
+    context.emit(new Action.LookUp(wire.tables().request(query, context.now())));
+  }
+
+  /** Nanoseconds until a lookup is due. While one is under way, its answer is the next event. */
+  long untilDue() {
+    return pending != null
+        ? Long.MAX_VALUE
+        : Math.min(held.untilLookup(), wire.tables().untilVisibleRows(context.now()));
+  }
+
+  /** Takes an answer, and says what follows for the held OKs. */
+  HeldOks.Decision answered(TableWatch.Answer answer, boolean ended) {
+    Pending asked = pending;
+    pending = null;
+    context.progress.looksUp(false);
+    TableWatch.Lookup found = answer.apply(context.now());
+    if (!asked.decides || ended && last == Last.NOTHING) {
+      return HeldOks.Decision.NONE;
+    }
+    cleared = asked.clears;
+    return held.decide(found, asked.heldThrough, last == Last.ACCEPT_COMPLETE);
+  }
+
+  /** See {@link Session#end}. */
+  void end(boolean decides) {
+    last = decides ? Last.LOOK_UP : Last.NOTHING;
+  }
+
+  /** Whether the held OKs of a connection that has ended may still count. */
+  boolean mayDecide() {
+    return last != Last.NOTHING;
+  }
+
+  /** See {@link Session#limitPatience}. */
+  void limitPatience(long nanos) {
+    patience = nanos;
+  }
+
+  /**
+   * Begins the last lookup of a connection that has ended, if its held OKs need one.
+   *
+   * <p>The next connection waits for a lookup that is under way, because that lookup may be
+   * creating a table, and its findings must not be lost. Only a sender that stops leaves one
+   * behind.
+   *
+   * @return the nanoseconds to wait for an answer; 0 if none is awaited
+   */
+  long askForLastOks() {
+    if (patience != null && (patience == 0 || held.isEmpty() || !mayDecide())) {
+      return 0;
+    }
+    if (pending == null && last == Last.LOOK_UP && !held.isEmpty()) {
+      last = Last.ACCEPT_COMPLETE;
+      ask(context.now(), false, NO_FRAME);
+    }
+    if (pending == null) {
+      return 0;
+    }
+    return patience == null
+        ? Long.MAX_VALUE
+        : Math.max(0, pending.askedAt + patience - context.now());
+  }
+}

@@ -1,0 +1,13 @@
+/**
+ * Decides everything about delivery, and does nothing itself. {@link
+ * org.questdbsf.deliver.core.DeliveryMachine} takes an {@link org.questdbsf.deliver.core.Event} and
+ * the time, and returns {@link org.questdbsf.deliver.core.Action}s. The package starts no thread,
+ * takes no lock, opens no socket, runs no SQL and reads no clock, so a simulation can drive it.
+ *
+ * <p>Read in this order: {@link org.questdbsf.deliver.core.State} (the diagram), {@code
+ * DeliveryMachine}, {@code Failover} (which host is next), {@code Session} (one connection), {@code
+ * FrameTransmitter} (when a frame may go), {@code AckTracker} and {@code HeldOks} (when an OK
+ * counts), {@code Lookups}, {@code RefusalHandler}.
+ */
+@org.questdbsf.Internal
+package org.questdbsf.deliver.core;
