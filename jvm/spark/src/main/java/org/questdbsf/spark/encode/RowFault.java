@@ -3,7 +3,10 @@ package org.questdbsf.spark.encode;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
-/** An error for a row that cannot be written. Exposes the table and the column. */
+/**
+ * An error for a row that cannot be written. Exposes the table and the column. Only an error of
+ * this type may turn the row in hand into a dead letter.
+ */
 public final class RowFault extends SfException {
   private static final long serialVersionUID = 1L;
 

@@ -15,7 +15,6 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.sender.Sender;
-import org.questdbsf.spark.encode.FieldWriters;
 import org.questdbsf.spark.encode.RowEncoder;
 import org.questdbsf.spark.encode.RowFault;
 import org.questdbsf.spark.encode.StagedRows;
@@ -114,8 +113,8 @@ public final class TaskRows {
    * Adds a row. Call {@link #publishDue} afterwards.
    *
    * @param number the row's number in its task, from 1
-   * @throws SfException VALUE_INVALID or similar if the row cannot be written; the row is then
-   *     discarded
+   * @throws RowFault if this row cannot be written; the row is then discarded
+   * @throws SfException of any other type if the lane or an earlier row has failed
    */
   public void append(InternalRow row, long number) throws InterruptedException {
     TableBuffer buffer = only != null ? only : byTable(row);
@@ -124,6 +123,10 @@ public final class TaskRows {
       sender.checkRow(buffer.block);
     } catch (SfException e) {
       buffer.block.cancelRow();
+      checkLane(); // a large row waits for a connection, and the lane may fail meanwhile
+      if (e.code() != ErrorCode.FRAME_TOO_LARGE) {
+        throw e;
+      }
       throw new RowFault(e.code(), buffer.block.table(), null, e.detail(), e);
     }
     long bytes = buffer.block.rowBytes();
@@ -220,9 +223,9 @@ public final class TaskRows {
 
   private TableBuffer byTable(InternalRow row) throws InterruptedException {
     if (row.isNullAt(tableOrdinal)) {
-      throw FieldWriters.invalid(
-          "column '%s' (table_column) is null; it must name a table"
-              .formatted(settings.options().get(SfOption.TABLE_COLUMN)));
+      String column = settings.options().get(SfOption.TABLE_COLUMN);
+      String text = "column '%s' (table_column) is null; it must name a table".formatted(column);
+      throw new RowFault(ErrorCode.VALUE_INVALID, null, column, text, null);
     }
     UTF8String name = row.getUTF8String(tableOrdinal);
     TableBuffer known = byTable.get(name);

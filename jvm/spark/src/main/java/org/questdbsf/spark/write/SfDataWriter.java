@@ -209,20 +209,20 @@ final class SfDataWriter implements DataWriter<InternalRow> {
       tombstones++;
       return;
     }
-    SfException fault = messages == null ? append(row, -1) : null;
+    RowFault fault = messages == null ? append(row, -1) : null;
     MessageLetters.Part part = null;
     if (messages != null) {
       int count = 0;
       try {
         count = messages.parse(row);
-      } catch (SfException e) {
+      } catch (RowFault e) {
         fault = e;
       }
       List<Integer> refused = null;
       for (int position = 0;
           position < count && (fault == null || deadLetters != null);
           position++) {
-        SfException own = append(null, position);
+        RowFault own = append(null, position);
         if (own != null) {
           fault = fault == null ? inMessage(own, position) : fault;
           refused = refused == null ? new ArrayList<>() : refused;
@@ -236,39 +236,44 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     }
   }
 
-  /** Appends a row, or the last message's row at a position. Returns its fault, or null. */
-  private SfException append(InternalRow row, int position) throws InterruptedException {
+  /**
+   * Appends a row, or the last message's row at a position. Returns its fault, or null. Any other
+   * error ends the task, because a failed lane can have the same code as a bad row.
+   */
+  private RowFault append(InternalRow row, int position) throws InterruptedException {
     try {
       if (rows == null) {
-        Lane lane = lanes.borrow();
-        lane.take(digests);
-        rows = new TaskRows(settings, lane, task, clock);
-        if (rowNumbers != null) {
-          rows.numberWith(rowNumbers);
-        }
+        borrowLane();
       }
       rows.append(row == null ? messages.row(position) : row, seen);
     } catch (SfException e) {
-      if (!isRowError(e)) {
-        throw withContext(e);
+      if (e instanceof RowFault fault && isAboutData(fault)) {
+        return fault;
       }
-      return e;
+      throw withContext(e);
     }
     appended(1);
     return null;
   }
 
-  private SfException inMessage(SfException e, int position) {
-    String text = "position %s of the message, %s".formatted(position, e.detail());
-    if (!messages.splits()) {
-      return e;
+  private void borrowLane() throws InterruptedException {
+    Lane lane = lanes.borrow();
+    lane.take(digests);
+    rows = new TaskRows(settings, lane, task, clock);
+    if (rowNumbers != null) {
+      rows.numberWith(rowNumbers);
     }
-    return e instanceof RowFault fault
-        ? new RowFault(e.code(), fault.table(), fault.column(), text, null)
-        : new SfException(e.code(), text);
   }
 
-  private void refuse(InternalRow row, MessageLetters.Part part, SfException fault) {
+  private RowFault inMessage(RowFault fault, int position) {
+    if (!messages.splits()) {
+      return fault;
+    }
+    String text = "position %s of the message, %s".formatted(position, fault.detail());
+    return new RowFault(fault.code(), fault.table(), fault.column(), text, null);
+  }
+
+  private void refuse(InternalRow row, MessageLetters.Part part, RowFault fault) {
     if (deadLetters == null) {
       throw withRowNumber(fault);
     }
@@ -312,8 +317,8 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     }
   }
 
-  /** Whether a failed append was caused by the current row. */
-  private static boolean isRowError(SfException e) {
+  /** Whether an error is about a name, a value or a size. It may be that of an earlier row. */
+  private static boolean isAboutData(SfException e) {
     return switch (e.code()) {
       case VALUE_INVALID, NAME_INVALID, FRAME_TOO_LARGE -> true;
       default -> false;
@@ -347,7 +352,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     if (!settings.streaming() && settings.staged() == null && rows.partlyAcknowledged()) {
       where += " Some rows of this task are in the table already.";
     }
-    if (isRowError(e)
+    if (isAboutData(e)
         || e.code() == ErrorCode.TABLE_MISMATCH
         || e.code() == ErrorCode.OUTAGE_BUDGET_EXHAUSTED) {
       return brief(e.code(), sentence(e.detail()) + where);
