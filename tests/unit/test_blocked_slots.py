@@ -73,6 +73,7 @@ def test_a_frame_that_no_server_takes_blocks_until_it_is_acknowledged(
     [
         (".failed", "too large", "too large"),
         (".last_error", "TABLE_MISMATCH", "TABLE_MISMATCH"),
+        (".last_error", "VALUE_INVALID: more than max_dead_letter_rows=2", "max_dead_letter_rows"),
         (".target", "", "format"),
         (".target", TARGET.replace("format=1", "format=9"), "format"),
         (".target", TARGET.replace("\n", "\r\n"), "line ends"),

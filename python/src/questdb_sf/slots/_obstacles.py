@@ -20,6 +20,7 @@ _WRITTEN = (
 )
 _LASTING = (
     ErrorCode.TABLE_MISMATCH,
+    ErrorCode.VALUE_INVALID,
     ErrorCode.TABLE_MISSING,
     ErrorCode.SERVER_REJECTED,
     ErrorCode.POISON_FRAME,

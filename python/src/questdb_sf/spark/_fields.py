@@ -428,7 +428,8 @@ class OptionFields:
 
     max_dead_letter_rows: int | None = None
     """Maximum number of rows of a task that may go to dead_letter_dir under on_row_error, also
-    inside frames, before it fails. Default: 10000.
+    inside frames, before it fails. For rows that a stopped process left on disk, it applies to
+    each slot. Default: 10000.
     """
 
     max_frame_rejections: int | None = None

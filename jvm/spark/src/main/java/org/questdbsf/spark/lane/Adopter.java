@@ -19,10 +19,8 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.orphan.DrainerPool;
 import org.questdbsf.orphan.DrainerPool.DrainListener;
-import org.questdbsf.orphan.DrainerPoolBuilder;
 import org.questdbsf.orphan.OrphanScanner;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.LogContext;
@@ -55,6 +53,7 @@ final class Adopter implements DrainListener, AutoCloseable {
   private final Path sfDir;
   private final SenderConfig config;
   private final SlotTarget target;
+  private final FrameDeadLetters.OfAdopter deadLetters;
   private final DrainerPool drainers;
   private final ArrayDeque<LaneReport> drained = new ArrayDeque<>();
   private final EventQueue<Function<String, SfEvent>> events = new EventQueue<>();
@@ -86,7 +85,7 @@ final class Adopter implements DrainListener, AutoCloseable {
       EngineContext engine,
       LaneSettings first,
       SenderConfig config,
-      DeadLetterSink deadLetters,
+      FrameDeadLetters.OfAdopter deadLetters,
       Supplier<ConnectionBudget> connections,
       Runnable onEvent) {
     this.engine = engine;
@@ -94,8 +93,9 @@ final class Adopter implements DrainListener, AutoCloseable {
     this.onEvent = onEvent;
     this.sfDir = config.sfDir().orElseThrow().toAbsolutePath().normalize();
     this.config = config;
+    this.deadLetters = deadLetters;
     this.target = LaneOpener.target(config, List.of());
-    DrainerPoolBuilder builder =
+    this.drainers =
         DrainerPool.builder(config, target)
             .context(engine)
             .connections(connections)
@@ -103,15 +103,14 @@ final class Adopter implements DrainListener, AutoCloseable {
             .amendment(this::amend)
             .suspended(suspended)
             .receipts(receipts)
-            .errorHandlers(slot -> error -> refused(slot, error));
-    if (deadLetters != null) {
-      builder.deadLetters(deadLetters);
-    }
-    this.drainers = builder.start();
+            .errorHandlers(slot -> error -> refused(slot, error))
+            .deadLetters(deadLetters)
+            .start();
   }
 
   @Override
   public synchronized void drained(String slot, long publishedFsn) {
+    deadLetters.released(slot);
     if (drained.size() >= MAX_REMEMBERED) {
       drained.removeFirst();
     }
@@ -156,6 +155,7 @@ final class Adopter implements DrainListener, AutoCloseable {
   /** A slot's terminal error is reported once: by its sender, or here if it had none. */
   @Override
   public void failed(String slot, SfException error, boolean givenUp) {
+    deadLetters.released(slot);
     count(SfMetric.DRAINERS_FAILED, givenUp ? 1 : 0);
     if (ended.remove(slot)) {
       return;

@@ -1,18 +1,27 @@
 package org.questdbsf.spark.lane;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
+import org.questdbsf.config.ConfigPreset;
+import org.questdbsf.config.Policy;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.DeadLetterSink;
+import org.questdbsf.reject.ErrorPolicy;
+import org.questdbsf.reject.FrameRefusal.Retryability;
 import org.questdbsf.reject.LocalDeadLetters;
+import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.slot.dir.SlotDirectory;
+import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.deadletter.DeadLetterFile;
 import org.questdbsf.spark.options.SfOption;
@@ -30,10 +39,32 @@ final class FrameDeadLetters {
   /** For a table beyond the latest so many, the run that opened the lane or adopter decides. */
   private static final int MOST_TABLES = 1024;
 
-  /** What is needed of a run; {@code letters} may be null. */
-  private record Run(long number, String queryId, DeadLetterDir letters) {
+  /**
+   * What is needed of a run.
+   *
+   * @param letters may be null
+   * @param limit its {@code max_dead_letter_rows}
+   * @param unlimited whether it drops unfit rows by {@code on_schema_error}, which has no limit
+   */
+  private record Run(
+      long number, String queryId, DeadLetterDir letters, long limit, boolean unlimited) {
     Run(LaneSettings settings) {
-      this(settings.run(), settings.queryId(), settings.letters());
+      this(
+          settings.run(),
+          settings.queryId(),
+          settings.letters(),
+          settings.options().number(SfOption.MAX_DEAD_LETTER_ROWS).orElseThrow(),
+          !settings.options().is(SfOption.ON_ROW_ERROR, "dead_letter") && dropsUnfit(settings));
+    }
+
+    private static boolean dropsUnfit(LaneSettings settings) {
+      ErrorPolicy policy = new ErrorPolicy(settings.config(), ConfigPreset.SINK, true);
+      return policy.of(Category.SCHEMA_MISMATCH, Retryability.PERMANENT) == Policy.DROP;
+    }
+
+    /** Whether dropped rows count towards the limit. The server's own refusals do not. */
+    boolean counts(SenderError error) {
+      return !unlimited && error.category() == Category.SCHEMA_MISMATCH && error.status() < 0;
     }
   }
 
@@ -57,32 +88,82 @@ final class FrameDeadLetters {
   /** The sink of a lane; null if its frames are in memory and have no place to go. */
   DeadLetterSink ofLane(LaneSettings settings, FrameRows rows) {
     boolean stored = settings.options().commitOn().onDisk();
-    return stored || settings.letters() != null
-        ? settings.forUser(sink(settings, rows, stored))
-        : null;
+    if (!stored && settings.letters() == null) {
+      return null;
+    }
+    Run own = new Run(settings);
+    DeadLetterSink files = files(settings, rows, stored);
+    return settings.forUser(
+        (slot, fsn, frame, error) -> {
+          if (own.counts(error)
+              && rows.find(fsn)
+                  .filter(range -> !RowDeadLetters.admits(range.task(), error.rows(), own.limit()))
+                  .isPresent()) {
+            throw new DeadLetterSink.Full(RowDeadLetters.tooMany(own.limit(), "task"));
+          }
+          return files.store(slot, fsn, frame, error);
+        });
   }
 
-  /** The sink of adopted slots, whose tasks are unknown. */
-  DeadLetterSink ofAdopter(LaneSettings first) {
-    return sink(first, new FrameRows(), true);
+  /** The sink of an adopter's slots. */
+  OfAdopter ofAdopter(LaneSettings first, DiskIo disk) {
+    return new OfAdopter(first, disk);
   }
 
-  private DeadLetterSink sink(LaneSettings own, FrameRows rows, boolean stored) {
+  /**
+   * The sink of adopted slots. Their tasks are unknown, so {@code max_dead_letter_rows} applies to
+   * each slot. A slot that the limit has halted gets no more letters until the limit is raised,
+   * because otherwise every retry and every restart would drop as many rows again.
+   */
+  final class OfAdopter implements DeadLetterSink {
+    private final LaneSettings first;
+    private final DiskIo disk;
+    private final DeadLetterSink files;
+
+    /** Rows by slot, since its adoption. Only the slot's send loop adds to its count. */
+    private final Map<String, Long> dropped = new ConcurrentHashMap<>();
+
+    private OfAdopter(LaneSettings first, DiskIo disk) {
+      this.first = first;
+      this.disk = disk;
+      this.files = files(first, new FrameRows(), true);
+    }
+
+    @Override
+    public String store(String slot, long fsn, byte[] frame, SenderError error) throws IOException {
+      Run run = newest(first, error.table());
+      if (!run.counts(error)) {
+        return files.store(slot, fsn, frame, error);
+      }
+      long rows = dropped.getOrDefault(slot, 0L) + error.rows();
+      if (rows > run.limit() || haltedAt(slot) >= run.limit()) {
+        throw new Full(RowDeadLetters.tooMany(run.limit(), "slot"));
+      }
+      String location = files.store(slot, fsn, frame, error);
+      dropped.put(slot, rows);
+      return location;
+    }
+
+    /** The limit that has halted a slot, in this process or an earlier one; 0 if none has. */
+    private long haltedAt(String slot) throws IOException {
+      Path directory = Path.of(first.options().get(SfOption.SF_DIR)).resolve(slot);
+      return SlotDirectory.hasError(directory, disk)
+          ? RowDeadLetters.exceededLimit(SlotDirectory.error(directory, disk))
+          : 0;
+    }
+
+    /** Forgets the count of a slot that the adopter has released, because names are reused. */
+    void released(String slot) {
+      dropped.remove(slot);
+    }
+  }
+
+  /** A sink without a limit. */
+  private DeadLetterSink files(LaneSettings own, FrameRows rows, boolean stored) {
     DeadLetterSink besideSlots =
         stored ? new LocalDeadLetters(Path.of(own.options().get(SfOption.SF_DIR))) : null;
     return (slot, fsn, frame, error) -> {
       Run run = stored ? newest(own, error.table()) : new Run(own);
-      long limit = own.options().number(SfOption.MAX_DEAD_LETTER_ROWS).orElseThrow();
-      boolean counts =
-          own.options().is(SfOption.ON_ROW_ERROR, "dead_letter")
-              && error.category() == Category.SCHEMA_MISMATCH
-              && error.status() < 0; // the server's own refusals have their policies
-      if (counts
-          && rows.find(fsn)
-              .filter(range -> !RowDeadLetters.admits(range.task(), error.rows(), limit))
-              .isPresent()) {
-        throw new DeadLetterSink.Full(RowDeadLetters.tooMany(limit));
-      }
       if (run.letters() == null) {
         return besideSlots.store(slot, fsn, frame, error);
       }

@@ -240,7 +240,7 @@ public final class LanePools implements AutoCloseable {
                 engine,
                 settings,
                 config,
-                deadLetters.ofAdopter(settings),
+                deadLetters.ofAdopter(settings, engine.disk()),
                 connections.of(settings),
                 publish));
   }

@@ -9,6 +9,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.WeakHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
@@ -52,6 +54,9 @@ public final class RowDeadLetters {
   /** An entry lasts while its task or one of its frames does. */
   private static final PerContext<Map<TaskRef, Long>> DROPPED =
       PerContext.of(() -> Collections.synchronizedMap(new WeakHashMap<>()));
+
+  private static final Pattern TOO_MANY =
+      Pattern.compile("more than max_dead_letter_rows=(\\d{1,10}) rows");
 
   private final DeadLetterDir dir;
   private final StructType schema;
@@ -108,7 +113,7 @@ public final class RowDeadLetters {
     int count = part == null ? 1 : part.positions().size();
     if (!admits(task, count, maxRows)) {
       throw new SfException(
-          reason.code(), tooMany(maxRows) + "; last error: " + reason.detail(), reason);
+          reason.code(), tooMany(maxRows, "task") + "; last error: " + reason.detail(), reason);
     }
     byte[] line = line(row, number, part, reason).getBytes(StandardCharsets.UTF_8);
     try {
@@ -130,8 +135,16 @@ public final class RowDeadLetters {
     return DROPPED.in(EngineContext.shared()).merge(task, count, Long::sum) <= limit;
   }
 
-  static String tooMany(long limit) {
-    return "more than max_dead_letter_rows=%s rows of this task cannot be written".formatted(limit);
+  /** Halted slots keep this text in {@code .last_error}, where {@link #exceededLimit} reads it. */
+  static String tooMany(long limit, String owner) {
+    return "more than max_dead_letter_rows=%s rows of this %s cannot be written"
+        .formatted(limit, owner);
+  }
+
+  /** The limit that an error's text reports as exceeded; 0 for any other error. */
+  static long exceededLimit(String error) {
+    Matcher found = TOO_MANY.matcher(error);
+    return found.find() ? Long.parseLong(found.group(1)) : 0;
   }
 
   private SfException failed(String step, Throwable cause) {

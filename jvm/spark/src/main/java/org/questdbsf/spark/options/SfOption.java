@@ -365,7 +365,8 @@ public enum SfOption {
       ints(1, Integer.MAX_VALUE),
       "10000",
       "Maximum number of rows of a task that may go to dead_letter_dir under on_row_error, also"
-          + " inside frames, before it fails."),
+          + " inside frames, before it fails. For rows that a stopped process left on disk, it"
+          + " applies to each slot."),
   MAX_FRAME_REJECTIONS(ConnectKey.MAX_FRAME_REJECTIONS),
   POISON_MIN_ESCALATION_WINDOW_MILLIS(ConnectKey.POISON_MIN_ESCALATION_WINDOW_MILLIS),
 

@@ -32,6 +32,7 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RecordedColumns;
 import org.questdbsf.spark.plan.SchemaCheck;
+import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.report.TaskRef;
 
 /** Dead letters contain row data, so other users on the host must not be able to read them. */
@@ -82,7 +83,7 @@ class DeadLetterFilesTest {
     SfOptions options = SfOptions.of(Map.of("addr", "h", "table", "t", "timestamp", "x"));
     return new LaneSettings(
         options,
-        null,
+        SenderSettings.of(options, true, "family", 1),
         SchemaCheck.plan(options, SCHEMA, null),
         true,
         "q",

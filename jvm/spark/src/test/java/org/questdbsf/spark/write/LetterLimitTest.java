@@ -1,9 +1,12 @@
 package org.questdbsf.spark.write;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.unsafe.types.UTF8String;
 import org.junit.jupiter.api.AfterEach;
@@ -14,6 +17,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.slot.dir.SlotDirectory;
+import org.questdbsf.slot.dir.SlotInfo;
+import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.spark.Await;
 import org.questdbsf.spark.Errors;
 import org.questdbsf.spark.Relay;
@@ -31,6 +37,7 @@ class LetterLimitTest {
   private static final int UNFIT_ROWS = 5;
 
   @RegisterExtension final TestExecutor executor = new TestExecutor();
+  @RegisterExtension final TestExecutor restarted = new TestExecutor();
   @TempDir Path dir;
   private final String table = TestSpark.uniqueTable();
   private final Relay relay = new Relay(TestSpark.SERVER.port());
@@ -83,5 +90,56 @@ class LetterLimitTest {
     String message =
         Errors.of(ErrorCode.VALUE_INVALID, () -> write(settings, 1, "a", 1)).getMessage();
     assertTrue(message.contains("max_dead_letter_rows=2"), message);
+  }
+
+  @Test
+  void anAdopterHaltsAtTheLimitUntilItIsRaised() throws Exception {
+    write(run(1, 2, "off"), 0, "too long", UNFIT_ROWS);
+    executor.pools.closeLanes();
+    relay.up();
+    executor.borrow(run(2, 2, "own")).giveBack();
+    awaitHalt(executor, "max_dead_letter_rows=2 rows of this slot");
+    assertEquals(2, letters().size());
+
+    executor.borrow(run(3, UNFIT_ROWS, "own")).giveBack();
+    executor.awaitInTime(
+        "the slot is sent", () -> slotsWithFrames().stream().allMatch(s -> errorOf(s).isEmpty()));
+    assertEquals(UNFIT_ROWS, letters().size());
+  }
+
+  @Test
+  void aSlotThatTheLimitHasHaltedGetsNoMoreLettersAfterARestart() throws Exception {
+    halt(run(1, 2, "off"));
+    awaitHalt(executor, "max_dead_letter_rows=2 rows of this task");
+    letters().forEach(File::delete); // a repeated letter would replace its own file unnoticed
+    restarted.borrow(run(2, 2, "own")).giveBack();
+    awaitHalt(restarted, "max_dead_letter_rows=2 rows of this slot");
+    assertEquals(List.of(), letters());
+  }
+
+  private void awaitHalt(TestExecutor on, String error) throws InterruptedException {
+    on.awaitInTime(
+        error,
+        () -> slotsWithFrames().stream().anyMatch(s -> !s.locked() && errorOf(s).contains(error)));
+  }
+
+  private List<SlotInfo> slotsWithFrames() {
+    return SlotDirectory.list(dir, DiskIo.PRODUCTION).stream()
+        .filter(SlotInfo::hasSegments)
+        .toList();
+  }
+
+  private static String errorOf(SlotInfo slot) {
+    try {
+      return SlotDirectory.error(slot.directory(), DiskIo.PRODUCTION);
+    } catch (IOException e) {
+      return "";
+    }
+  }
+
+  /** Each frame has one row. Settings that no driver has planned keep letters beside the slots. */
+  private List<File> letters() {
+    File rejected = dir.resolve(".rejected").toFile();
+    return List.of(rejected.listFiles((parent, name) -> name.endsWith(".qwp")));
   }
 }
