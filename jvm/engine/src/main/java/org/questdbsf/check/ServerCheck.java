@@ -56,7 +56,7 @@ public final class ServerCheck {
     return first;
   }
 
-  /** Tries to connect and reports the outcome. Returns whether an HTTP server responded. */
+  /** Tries to connect and reports the outcome. Returns whether SQL is worth trying. */
   private boolean connect(Endpoint endpoint) throws InterruptedException {
     String about = "server " + endpoint;
     ServerProbe probe = new ServerProbe(settings);
@@ -67,7 +67,7 @@ public final class ServerCheck {
       return true;
     } catch (ConnectFailure failure) {
       report.error(about, failure.getMessage(), advice(failure, probe));
-      return failure.httpStatus() != 0 && !failure.isOfProxy();
+      return failure.httpStatus() != 0 && !failure.isOfProxy() && !failure.isOfHostName();
     }
   }
 
@@ -107,6 +107,10 @@ public final class ServerCheck {
 
   private String transportAdvice(ConnectFailure failure, ServerProbe probe)
       throws InterruptedException {
+    if (failure.isOfHostName()) {
+      return "list %s in http.allowed.hosts in server.conf, or use the server's IP address"
+          .formatted(failure.endpoint().host());
+    }
     if (failure.httpStatus() == 404 && !failure.isOfProxy()) {
       return "use a QuestDB that speaks QWP, and the port of its web console";
     }

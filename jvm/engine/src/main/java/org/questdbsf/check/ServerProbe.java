@@ -153,7 +153,7 @@ public final class ServerProbe {
     } catch (ConnectFailure e) {
       // TLS proxies answer plain requests with 400, so that status proves nothing.
       return settings.tls()
-          ? e.kind() == Kind.AUTH
+          ? e.kind() == Kind.AUTH || e.isOfHostName()
           : e.httpStatus() > 0 || ProxyRefusal.isOfCertificate(e.getCause());
     }
   }

@@ -85,10 +85,10 @@ public enum ErrorCode {
   // Servers
   CONNECT_FAILED(
       "No server accepted a connection.",
-      "The message gives the cause per server: refused, timeout, unknown host, certificate or"
-          + " role."),
+      "The message gives the cause per server: refused, timeout, unknown host, certificate, role,"
+          + " or a host name that the server's `http.allowed.hosts` does not list."),
   AUTH_FAILED(
-      "Every server answered 401 or 403.",
+      "Every server refused the login with 401 or 403.",
       "Check `username` and `password`, or `token`, and the user's permissions."),
   DURABLE_ACK_UNAVAILABLE(
       "No server grants durable acknowledgements.",

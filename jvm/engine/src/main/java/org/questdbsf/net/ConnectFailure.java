@@ -11,7 +11,7 @@ public final class ConnectFailure extends Exception {
 
   /** Classes of failure, by what a reconnect loop does about them. */
   public enum Kind {
-    /** HTTP 401 or 403. */
+    /** HTTP 401 or 403, except for a {@linkplain ConnectFailure#isOfHostName host name}. */
     AUTH,
     /** HTTP 421 with a lasting role: REPLICA, or any other except PRIMARY_CATCHUP. */
     ROLE_TOPOLOGY,
@@ -37,6 +37,7 @@ public final class ConnectFailure extends Exception {
   private final int httpStatus;
   private boolean hungUp;
   private boolean ofProxy;
+  private boolean ofHostName;
 
   public ConnectFailure(
       Kind kind, Endpoint endpoint, int httpStatus, String message, Throwable cause) {
@@ -74,6 +75,16 @@ public final class ConnectFailure extends Exception {
 
   public boolean isOfProxy() {
     return ofProxy;
+  }
+
+  ConnectFailure ofHostName() {
+    ofHostName = true;
+    return this;
+  }
+
+  /** Whether the server does not allow the host name in {@code addr}. The message has the cure. */
+  public boolean isOfHostName() {
+    return ofHostName;
   }
 
   public Kind kind() {

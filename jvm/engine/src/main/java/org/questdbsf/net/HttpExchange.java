@@ -19,6 +19,7 @@ import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -27,6 +28,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLHandshakeException;
+import org.questdbsf.net.ConnectFailure.Kind;
 
 /**
  * One HTTP request and its response under a single timeout, on a reused connection or a new one
@@ -43,6 +45,7 @@ public abstract class HttpExchange<T, E extends Exception>
       HttpResponseStatus status, HttpHeaders headers, byte[] body, boolean complete) {}
 
   private static final int MAX_EXCERPT_LENGTH = 300;
+  private static final String HOST_NAME_REJECTED = "host name rejected";
 
   /** Ends before the first word with an entity, in which the sanitizer would not know a secret. */
   private static final Pattern TITLE = Pattern.compile("(?i)<(?:title|h1)[^<>]*+>([^<&]+)[< ]");
@@ -99,6 +102,25 @@ public abstract class HttpExchange<T, E extends Exception>
       case 501, 505 -> false;
       default -> status >= 500;
     };
+  }
+
+  /**
+   * The failure if the response is QuestDB's refusal of a host name that {@code http.allowed.hosts}
+   * does not list. Its status is 403, but it says nothing about the login or the path. At an
+   * address that has worked, the server has been upgraded or set up anew, so the refusal is an
+   * outage.
+   */
+  protected final Optional<ConnectFailure> refusedHostName(Response response) {
+    int status = response.status().code();
+    if (status != 403 || !excerpt(response).startsWith(HOST_NAME_REJECTED)) {
+      return Optional.empty();
+    }
+    Kind kind = server.host(endpoint).hasWorked() ? Kind.TRANSPORT : Kind.MISCONFIGURED;
+    String message =
+        ("cannot use %s: the server answered HTTP 403: %s; add the host name to the server's"
+                + " http.allowed.hosts, or use its IP address in addr")
+            .formatted(endpoint, excerpt(response));
+    return Optional.of(new ConnectFailure(kind, endpoint, status, message, null).ofHostName());
   }
 
   /** Whether QuestDB has ever answered at this address and path. */

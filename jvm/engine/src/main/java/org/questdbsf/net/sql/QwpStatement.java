@@ -81,6 +81,9 @@ final class QwpStatement {
               endpoint,
               host -> QueryConnection.open(host, settings, SqlExchange.MAX_BODY_BYTES, context));
     } catch (ConnectFailure e) {
+      if (e.isOfHostName()) {
+        throw SqlFailure.ofHostName(e);
+      }
       int status = e.httpStatus();
       String message = "a long SQL statement needs /read/v1: " + e.getMessage();
       if (status == 0 || status == 421 || e.kind() == ConnectFailure.Kind.TRANSPORT) {

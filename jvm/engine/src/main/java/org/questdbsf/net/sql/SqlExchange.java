@@ -122,7 +122,9 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
   Page read() throws SqlFailure, InterruptedException {
     Response response = await();
     if (response.status().code() != 200) {
-      throw refused(response);
+      throw refusedHostName(response)
+          .map(SqlFailure::ofHostName)
+          .orElseGet(() -> refused(response));
     }
     if (!response.complete()) {
       int size = response.body().length;

@@ -91,6 +91,14 @@ public final class SqlFailure extends Exception {
     this.serverMessage = serverMessage;
   }
 
+  /**
+   * The failure for a refused host name. Like that for an unknown host it has no status, because
+   * the SQL service never saw the request, and callers take a 403 for a missing grant.
+   */
+  static SqlFailure ofHostName(ConnectFailure refusal) {
+    return new SqlFailure(0, refusal.getMessage(), refusal);
+  }
+
   /** Marks a failure after which {@link org.questdbsf.net.Retry} must not repeat the statement. */
   SqlFailure finalIf(boolean condition) {
     isFinal |= condition;
@@ -113,7 +121,7 @@ public final class SqlFailure extends Exception {
     };
   }
 
-  /** The HTTP status; 0 if there was no response. */
+  /** The HTTP status; 0 if there was no response, or the host name was refused. */
   public int httpStatus() {
     return httpStatus;
   }
@@ -165,7 +173,9 @@ public final class SqlFailure extends Exception {
 
   /** Whether the request got no response at all. */
   public boolean isUnanswered() {
-    return source == Source.TRANSPORT && httpStatus == 0;
+    return source == Source.TRANSPORT
+        && httpStatus == 0
+        && !(getCause() instanceof ConnectFailure cause && cause.isOfHostName());
   }
 
   /** Whether a retry cannot help. A refused credential may be replaced. */

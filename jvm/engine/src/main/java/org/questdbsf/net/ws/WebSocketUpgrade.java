@@ -94,7 +94,7 @@ public abstract class WebSocketUpgrade<T> extends HttpExchange<T, ConnectFailure
     if (response.status().code() == 101) {
       upgraded(ctx, response);
     } else {
-      fail(refused(response));
+      fail(refusedHostName(response).orElseGet(() -> refused(response)));
     }
   }
 
