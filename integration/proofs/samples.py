@@ -53,6 +53,7 @@ SAMPLES = {
     "hostile": Sample("PINGs", "modes"),
     "mistakes": Sample("", "mistakes"),
     "selftest": Sample("--fault 'where a segment is scanned'", "caught"),
+    "simulate": Sample("--seeds 2000 --fault 'no refit' --histories 3", "seeds"),
     "scale": Sample("lanes_store", "lanes_store_1"),
     "bench": Sample("--quick --only database_vs_jdbc", "database_vs_jdbc"),
     # The target installs all six versions of Spark.

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from integration.kills.scenario import Blow, Plan
 
 ENGINE = "jvm/engine/src/main/java/org/questdbsf"
+CORE = f"{ENGINE}/deliver/core"
 
 
 @dataclass(frozen=True)
@@ -53,13 +54,17 @@ Proof = Plan | Scenario | Demo | Drops | Fit | JUnit
 
 @dataclass(frozen=True)
 class Fault:
-    """Replaces ``old`` with ``new`` in ``file``. All of ``proofs`` must then fail."""
+    """Replaces ``old`` with ``new`` in ``file``. All of ``proofs`` must then fail.
+
+    :param simulated: whether the random histories of ``make simulate`` must find it too
+    """
 
     name: str
     file: str
     old: str
     new: str
     proofs: tuple[Proof, ...]
+    simulated: bool = False
 
 
 def kill(scenario: str, mode: str, cut: float = 0, pause: float = 0, more: int = 0) -> Plan:
@@ -80,21 +85,24 @@ SPARK_KILLED = Scenario("spark_killed_in_outage", "store")
 # The server discards acknowledged rows in these rounds.
 TABLES_DROPPED = Drops(rounds=200, seed=1)
 VALUES_FITTED = Fit(cases=200, seed=1)
+HISTORIES = JUnit(("org.questdbsf.sim.HistoriesTest",))
 
 FAULTS = (
     Fault(
         "a frame is left out at a reconnect",
-        f"{ENGINE}/deliver/FrameTransmitter.java",
-        "inFlight.begin(ring.ackedFsn() + 1);",
-        "inFlight.begin(ring.ackedFsn() + (highestSent > ring.ackedFsn() ? 2 : 1));",
+        f"{CORE}/Session.java",
+        "inFlight.begin(context.head());",
+        "inFlight.begin(context.head() + (context.counters.framesSent() > context.head() ? 1 : 0));",
         (SERVER_KILLED, CONTAINER_KILLED),
+        simulated=True,
     ),
     Fault(
         "a frame counts as acknowledged when it is sent",
-        f"{ENGINE}/deliver/FrameTransmitter.java",
-        "    keepalive.sent(now);\n",
-        "    keepalive.sent(now);\n    ring.acknowledge(fsn);\n",
+        f"{CORE}/FrameTransmitter.java",
+        "    count(fsn);\n",
+        "    count(fsn);\n    context.ring.acknowledge(fsn);\n",
         (SERVER_KILLED_LATE, CONTAINER_KILLED_LATE),
+        simulated=True,
     ),
     Fault(
         "the watermark is written before the acknowledgement",
@@ -120,25 +128,27 @@ FAULTS = (
     ),
     Fault(
         "a byte of a replayed frame is altered",
-        f"{ENGINE}/deliver/FrameTransmitter.java",
-        "      message.writerIndex(message.writerIndex() + length);\n",
-        "      if (fsn <= highestSent) {\n        message.array()[offset + length - 8] ^= 1;\n      }\n"
-        "      message.writerIndex(message.writerIndex() + length);\n",
+        f"{CORE}/FrameTransmitter.java",
+        "      context.emit(original);\n",
+        "      bytes[offset + original.length() - 8] ^= backlog.isReplay(fsn) ? 1 : 0;\n      context.emit(original);\n",
         (Demo(),),
+        simulated=True,
     ),
     Fault(
         "an acknowledgement counts for one frame too many",
-        f"{ENGINE}/deliver/AckTracker.java",
-        "acknowledge(context.plan().boundary(inFlight.fsnOf(sequence)));",
-        "acknowledge(context.plan().boundary(inFlight.fsnOf(sequence)) + 1);",
+        f"{CORE}/AckTracker.java",
+        "acknowledge(context.plan.boundary(inFlight.fsnOf(sequence)));",
+        "acknowledge(context.plan.boundary(inFlight.fsnOf(sequence)) + 1);",
         (JUnit(("org.questdbsf.deliver.RandomScriptTest",)),),
+        simulated=True,
     ),
     Fault(
         "the dictionary is not sent again on a new connection",
-        f"{ENGINE}/deliver/FrameTransmitter.java",
-        "if (catchUp != null && inFlight.fresh()) {",
-        "if (catchUp != null && inFlight.fresh() && highestSent < 0) {",
+        f"{CORE}/FrameTransmitter.java",
+        "if (symbols.inEachFrame() || !inFlight.fresh()) {",
+        "if (symbols.inEachFrame() || context.counters.framesSent() > 0) {",
         (JUnit(("org.questdbsf.deliver.CutsTest",)),),
+        simulated=True,
     ),
     Fault(
         "the CRC is not checked where a frame is read",
@@ -184,10 +194,11 @@ FAULTS = (
     ),
     Fault(
         "gap in a delta: a connection does not get the symbols that no frame carries",
-        f"{ENGINE}/deliver/FrameTransmitter.java",
-        "Math.max(known, symbols.catchUp())",
-        "known",
+        f"{CORE}/FrameTransmitter.java",
+        "Math.max(peek.deltaStart(), symbols.catchUp())",
+        "peek.deltaStart()",
         (JUnit(("org.questdbsf.sender.SlotFormatsTest",)),),
+        simulated=True,
     ),
     Fault(
         "a segment is unlinked before the watermark is forced",
@@ -198,17 +209,19 @@ FAULTS = (
     ),
     Fault(
         "no audit: every OK settles its frames",
-        f"{ENGINE}/deliver/AckTracker.java",
-        "OkAudit.Verdict verdict = audit.validate(ok.sequence(), tables, now);",
-        "OkAudit.Verdict verdict = OkAudit.Verdict.PROVEN;",
+        f"{CORE}/AckTracker.java",
+        "OkAudit.Verdict verdict = audit.validate(ok.sequence(), named, now);",
+        "audit.validate(ok.sequence(), named, now);\n    OkAudit.Verdict verdict = OkAudit.Verdict.PROVEN;",
         (TABLES_DROPPED, JUnit(("org.questdbsf.deliver.AckAuditTest",))),
+        simulated=True,
     ),
     Fault(
         "a rejected OK still releases its frames",
-        f"{ENGINE}/deliver/AckTracker.java",
-        "    context.counters().acksRejected.increment();\n",
-        "    context.counters().acksRejected.increment();\n    context.ring().acknowledge(last);\n",
+        f"{CORE}/AckTracker.java",
+        "    context.counters.acksRejected.increment();\n",
+        "    context.counters.acksRejected.increment();\n    ring.acknowledge(last);\n",
         (TABLES_DROPPED,),
+        simulated=True,
     ),
     Fault(
         "an OK of several frames needs one transaction",
@@ -216,27 +229,31 @@ FAULTS = (
         "release.get().commitsEachFrame() ? table.commits : 1",
         "1",
         (JUnit(("org.questdbsf.deliver.AckAuditTest", "org.questdbsf.ack.OkAuditTest")),),
+        simulated=True,
     ),
     Fault(
         "an OK that may be for another table counts without a lookup",
-        f"{ENGINE}/deliver/UndecidedOks.java",
-        "verdict == OkAudit.Verdict.PROVEN || watch.release().isEmpty()",
+        f"{CORE}/HeldOks.java",
+        "verdict == OkAudit.Verdict.PROVEN || tables.release().isEmpty()",
         "verdict != null",
         (JUnit(("org.questdbsf.deliver.AckAuditTest",)),),
+        simulated=True,
     ),
     Fault(
         "a replaced table is written to through the old connection",
-        f"{ENGINE}/deliver/UndecidedOks.java",
+        f"{CORE}/HeldOks.java",
         "leaving |= lookup.result() == LookupResult.REPLACED;",
         "",
         (JUnit(("org.questdbsf.admission.TableReplacedTest",)),),
+        simulated=True,
     ),
     Fault(
         "no refit: frames are sent as they were stored",
-        f"{ENGINE}/deliver/FrameConverter.java",
+        f"{CORE}/FrameConverter.java",
         "converted = match.convert(frame, keptFrom).orElse(null);",
         "converted = null;",
         (VALUES_FITTED,),
+        simulated=True,
     ),
     Fault(
         "no key check: rows may lack a DEDUP key",
@@ -244,5 +261,69 @@ FAULTS = (
         "facts.dedupKeys().forEach(key -> keys.add(Names.fold(key)));",
         "",
         (VALUES_FITTED,),
+    ),
+    Fault(
+        "a slow lookup counts against the acknowledgement timeout",
+        f"{CORE}/Session.java",
+        "&& !held.coverAllSent();",
+        "&& !(held.areStuck() && held.coverAllSent());",
+        (HISTORIES,),
+        simulated=True,
+    ),
+    Fault(
+        "a slow lookup at a close leaves complete OKs undecided",
+        f"{CORE}/Session.java",
+        "nanos == 0 && lookups.mayDecide()",
+        "nanos == 0 && held.areStuck()",
+        (HISTORIES,),
+        simulated=True,
+    ),
+    Fault(
+        "a refused login holds OKs for good",
+        f"{CORE}/HeldOks.java",
+        "            sql == Sql.REFUSES_LOGIN\n                || sql",
+        "            sql == Sql.REFUSES_LOGIN && one.complete\n                || sql",
+        (HISTORIES,),
+        simulated=True,
+    ),
+    Fault(
+        "changed keys are not validated",
+        f"{ENGINE}/admission/TableCheck.java",
+        "same && seen.table().isDefinedAs(before)",
+        "same",
+        (HISTORIES,),
+        simulated=True,
+    ),
+    Fault(
+        "a writer's own new column holds its frames back",
+        f"{ENGINE}/admission/ConnectionTables.java",
+        "own.isEmpty() || one.awaitsNewColumns ?",
+        "own != null ?",
+        (HISTORIES,),
+        simulated=True,
+    ),
+    Fault(
+        "a change of a column that the connection has added goes unnoticed",
+        f"{ENGINE}/admission/WatchedTable.java",
+        "return lost;",
+        "return false;",
+        (HISTORIES,),
+        simulated=True,
+    ),
+    Fault(
+        "frames share an OK while no lookup has seen their table",
+        f"{ENGINE}/admission/ConnectionTables.java",
+        "&& one.writerUnknown",
+        "&& false",
+        (HISTORIES,),
+        simulated=True,
+    ),
+    Fault(
+        "a dead letter that fails ends the connection with frames in flight",
+        f"{CORE}/FrameConverter.java",
+        "if (fsn > context.head()) {",
+        "if (fsn < 0) {",
+        (HISTORIES,),
+        simulated=True,
     ),
 )

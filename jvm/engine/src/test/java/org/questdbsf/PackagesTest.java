@@ -1,5 +1,8 @@
 package org.questdbsf;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -7,13 +10,22 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaFieldAccess;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.questdbsf.config.ConfigPreset;
+import org.questdbsf.deliver.core.State;
 import org.questdbsf.sender.Sender;
 
 /** Checks the allowed dependencies of the engine's packages, and prints each rule. */
@@ -110,6 +122,40 @@ class PackagesTest {
   @DisplayName("As an exception, deliver may use Netty's buffers")
   void nettyInDeliver() {
     RULES.nettyInDeliver();
+  }
+
+  @Test
+  @DisplayName("What decides delivery uses no thread, lock, socket, SQL, clock or unseeded chance")
+  void pureCore() {
+    var deciding =
+        resideInAnyPackage(ROOT + ".deliver.core", ROOT + ".ack")
+            .or(nameMatching(".*[.](ConnectionTables|WatchedTable|VisibilityWatch)([$].*)?"));
+    String impure =
+        "java[.](net|nio[.]file|nio[.]channels)[.].*|java[.]lang[.]Thread|java[.]util[.]Random"
+            + "|java[.]util[.]concurrent[.](?!TimeUnit|atomic[.]LongAdder).*"
+            + "|.*[.](Clock|Wait|EngineContext|QwpConnection|SqlOverHttp|DeadLetterSink)";
+    noClasses()
+        .that(deciding)
+        .should()
+        .dependOnClassesThat(nameMatching(impure))
+        .orShould()
+        .callConstructor(SplittableRandom.class)
+        .check(ENGINE);
+  }
+
+  @Test
+  @DisplayName("The diagram of the state machine has all its states")
+  void diagram() throws IOException {
+    String source =
+        Files.readString(Path.of("src/main/java/org/questdbsf/deliver/core/State.java"));
+    String diagram = source.substring(source.indexOf("<pre>"), source.indexOf("</pre>"));
+    assertEquals(
+        Stream.of(State.values()).map(State::name).collect(Collectors.toSet()),
+        Pattern.compile("[A-Z_]{5,}")
+            .matcher(diagram)
+            .results()
+            .map(MatchResult::group)
+            .collect(Collectors.toSet()));
   }
 
   @Test

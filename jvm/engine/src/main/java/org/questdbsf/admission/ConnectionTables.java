@@ -74,7 +74,8 @@ final class ConnectionTables implements TableWatch {
   private TableCheck.Told told;
   private long quietAt; // when a frame last found nothing in flight
   private boolean busy;
-  private long serverNanos;
+  private long serverNanos; // what a lookup is taken to cost the server
+  private long lastServerNanos;
   private boolean asking; // an answer is outstanding, and would overwrite what a digest says
 
   ConnectionTables(
@@ -179,6 +180,7 @@ final class ConnectionTables implements TableWatch {
     if (one != null && !one.isUnchecked()) {
       one.additions.removeIf(earlier -> earlier.fsn() == fsn);
       columns.forEach((name, type) -> one.additions.add(new Addition(name, type, fsn)));
+      one.additions.removeIf(added -> added.column().equals(TableSpec.DESIGNATED));
     }
   }
 
@@ -197,9 +199,24 @@ final class ConnectionTables implements TableWatch {
     }
   }
 
+  /**
+   * The table that the server creates for a frame may be dropped and created again before any
+   * lookup has seen it. Later lookups then find nothing changed, while the connection's writer
+   * discards a frame. So frames go one at a time, until an OK has named one that was sent after a
+   * lookup found the table. That shows that the writer belongs to this table.
+   */
+  @Override
+  public boolean needsSingleOks(String table) {
+    WatchedTable one = table == null ? null : watch(table);
+    return one != null
+        && one.writerUnknown
+        && release().filter(server -> !server.refusesDiscardedRows()).isPresent();
+  }
+
   @Override
   public void sending(String table) {
     for (WatchedTable one : of(table)) {
+      one.writerUnknown |= !one.written && one.table.on(endpoint) == null;
       one.written = true;
       one.firstWritten = one.firstWritten == null ? one.table.on(endpoint) : one.firstWritten;
       one.table.askedByTask = null;
@@ -216,6 +233,7 @@ final class ConnectionTables implements TableWatch {
       one.transaction = transaction;
       one.knownAt = now;
     }
+    one.writerUnknown &= one.firstWritten == null;
     while (!one.additions.isEmpty() && one.additions.get(0).fsn() <= fsn) {
       Addition added = one.additions.remove(0);
       one.addedAt.putIfAbsent(added.column(), now);
@@ -418,8 +436,10 @@ final class ConnectionTables implements TableWatch {
     if (findings.release() != null) {
       // A WebSocket stays with its server, even if SQL later reaches an upgraded one.
       release = release.or(() -> Optional.of(findings.release()));
-      boolean anyNew = tables.stream().anyMatch(asked -> asked.subject.isNew());
-      serverNanos = !columns ? serverNanos : anyNew ? 0 : found.serverNanos();
+      if (columns) {
+        boolean anyNew = tables.stream().anyMatch(asked -> asked.subject.isNew());
+        noteCost(anyNew ? 0 : found.serverNanos());
+      }
     }
     Set<String> replaced = new HashSet<>();
     boolean altered = false;
@@ -462,6 +482,15 @@ final class ConnectionTables implements TableWatch {
                 ? LookupResult.ALTERED
                 : failure != null ? LookupResult.UNKNOWN : LookupResult.SAME;
     return new Lookup(result, found.began(), failure, replaced, passed);
+  }
+
+  /**
+   * Lookups become rarer if they are costly for the server, and frames then rely on older answers.
+   * One slow lookup may be an accident, so it takes two in a row.
+   */
+  private void noteCost(long nanos) {
+    serverNanos = Math.min(nanos, lastServerNanos);
+    lastServerNanos = nanos;
   }
 
   private boolean hasWrittenToForgotten() {

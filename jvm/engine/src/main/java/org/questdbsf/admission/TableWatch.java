@@ -131,6 +131,11 @@ public interface TableWatch {
     return null;
   }
 
+  /** Whether a table may have only one commit in flight, because no lookup could vouch for more. */
+  default boolean needsSingleOks(String table) {
+    return false;
+  }
+
   /** Records that a frame is about to be sent; {@code table} as for {@link #dueSince}. */
   default void sending(String table) {}
 

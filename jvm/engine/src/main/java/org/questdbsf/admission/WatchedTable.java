@@ -58,6 +58,11 @@ final class WatchedTable {
   /** Whether this connection has sent it a frame, so that the server holds a writer for it. */
   boolean written;
 
+  /**
+   * Its first frame found no table, so the server's writer may belong to one that no lookup saw.
+   */
+  boolean writerUnknown;
+
   /** The table may have changed, so look it up before its next frame. */
   boolean outdated;
 

@@ -188,7 +188,7 @@ final class FrameTransmitter {
       return attempt(fsn, original); // the table is now due for a lookup, or can get none
     }
     audit.next(bytes, offset, original.length());
-    if (isWindowFull()) {
+    if (isWindowFull(table)) {
       windowUntil = context.now() + ACK_WAIT_NANOS;
       return Hold.WINDOW;
     }
@@ -248,10 +248,10 @@ final class FrameTransmitter {
    * Whether the inspected frame must wait for an OK, because no lookup could make up for one that
    * covers too much. A server that withholds its OKs gets the frames anyway after a second.
    */
-  private boolean isWindowFull() {
+  private boolean isWindowFull(String table) {
     boolean full =
         audit.shouldWait() && tables.release().isEmpty()
-            || held.needSingleOks() && audit.wouldShareOk();
+            || audit.wouldShareOk() && (held.needSingleOks() || tables.needsSingleOks(table));
     if (full && !okComesSoon) {
       audit.overrun();
     }

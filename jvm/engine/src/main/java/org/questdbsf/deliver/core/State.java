@@ -22,10 +22,11 @@ package org.questdbsf.deliver.core;
  *   │    CLOSING ────────────▶ DECIDING ◀─────────▶ SAVING_LETTERS
  *   │                           │    │
  *   └───────────────────────────┘    └─ after a stop ─▶ STOPPED
+ *
+ *   any state ── a failure that no retry can cure ──▶ FAILED
  * </pre>
  *
- * <p>A stop leads straight to {@code STOPPED} while no connection is admitted. A failure that no
- * retry can cure leads from any state to {@code FAILED}.
+ * <p>A stop leads straight to {@code STOPPED} while no connection is admitted.
  */
 public enum State {
   /** Pauses before the next round over the hosts. A new machine begins here, with no pause. */

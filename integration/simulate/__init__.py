@@ -1,0 +1,1 @@
+"""The proof of ``make simulate``."""

@@ -1,0 +1,232 @@
+package org.questdbsf.sim;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.questdbsf.deliver.core.State;
+
+/**
+ * Short histories that have once failed. The oracle judges each, and a further assertion shows that
+ * the history still meets what it is about.
+ */
+class HistoriesTest {
+  private static Simulation play(String history) {
+    Simulation played = Simulation.play(History.parse(history));
+    assertEquals(List.of(), played.oracle.findings);
+    return played;
+  }
+
+  /** How many connections have carried a message. */
+  private static long connections(Simulation played) {
+    return played.server.inputs.stream()
+        .flatMap(input -> input instanceof ModelServer.Message it ? Stream.of(it) : Stream.empty())
+        .map(ModelServer.Message::connection)
+        .distinct()
+        .count();
+  }
+
+  @Test
+  void aSlowLookupDoesNotCountAgainstTheAcknowledgementTimeout() {
+    Simulation played =
+        play(
+            """
+            V10_1 latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            +0 CREATE b full
+            +1000 WRITE 0 b 3 -
+            +25 SLOW_SQL 6000
+            """);
+    assertEquals(1, connections(played));
+  }
+
+  @Test
+  void aCloseDuringASlowLookupSendsNothingAgain() {
+    Simulation played =
+        play(
+            """
+            JULY latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            +0 CREATE a none
+            +1000 WRITE 0 a 1 -
+            +25 SLOW_SQL 6000
+            +100 CLOSE 0 0
+            """);
+    assertTrue(played.states.contains(State.STOPPED));
+  }
+
+  @Test
+  void aCloseFarFromTheServerStillDecidesItsOks() {
+    Simulation played =
+        play(
+            """
+            JULY latency=300 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            +0 CREATE a none
+            +480 WRITE 0 a 2 -
+            +1330 CLOSE 0 0
+            """);
+    assertTrue(played.states.contains(State.DECIDING));
+  }
+
+  @Test
+  void anExpiredLoginDoesNotHoldAnOkThatAnotherWriterHasBlurred() {
+    Simulation played =
+        play(
+            """
+            JULY latency=40 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            +0 CREATE a none
+            +1000 WRITE 0 a 1 -
+            +1000 WRITE 0 a 3 -
+            +90 FEED a 2
+            +0 EXPIRE
+            """);
+    assertEquals(Set.of(), played.oracle.reached);
+  }
+
+  @Test
+  void anOkThatFallsShortAfterTheLoginHasExpiredEndsTheWriterWithItsRows() {
+    Simulation played =
+        play(
+            """
+            JULY latency=40 hosts=1 processes=1 prior=0 skew=0 sql=true APPEND
+            +0 CREATE b none
+            +0 WRITE 0 b 1 -
+            +1000 EXPIRE
+            +0 DROP b
+            +0 WRITE 0 b 1 -
+            """);
+    assertTrue(played.oracle.reached.contains("ended with AUTH_FAILED"));
+  }
+
+  @Test
+  void changedKeysEndTheWriterOnItsOpenConnection() {
+    Simulation played =
+        play(
+            """
+            V10_2 latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true KEYED
+            +0 WRITE 0 a 1 -
+            +2000 KEYS a narrow
+            +200 WRITE 0 a 1 -
+            """);
+    assertEquals(Set.of("ended with TABLE_MISMATCH"), played.oracle.reached);
+  }
+
+  @Test
+  void aWritersOwnColumnInASuspendedTableHoldsNothingBack() {
+    Simulation played =
+        play(
+            """
+            JULY latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            +0 CREATE a none
+            +0 CREATE b none
+            +0 SUSPEND a
+            +0 WRITE 0 a 1 w
+            +1200 WRITE 0 a 1 x
+            +1200 WRITE 0 a 1 w
+            +0 WRITE 0 b 1 -
+            """);
+    assertEquals(1, connections(played));
+  }
+
+  @Test
+  void anotherChangeBesideTheWritersOwnIsAwaited() {
+    Simulation played =
+        play(
+            """
+            JULY latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            +0 CREATE a none
+            +0 SUSPEND a
+            +0 WRITE 0 a 1 w
+            +1000 RETYPE a v
+            +1200 WRITE 0 a 1 w
+            """);
+    assertEquals(Set.of("dead letter"), played.oracle.reached);
+  }
+
+  @Test
+  void anotherTypeForTheWritersOwnColumnIsAwaited() {
+    Simulation played =
+        play(
+            """
+            V10_2 latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN PLAIN
+            +0 CREATE a none
+            +0 SUSPEND a
+            +0 WRITE 0 a 1 w:float
+            +1200 WRITE 1 a 1 w
+            """);
+    assertEquals(Set.of("dead letter"), played.oracle.reached);
+  }
+
+  @Test
+  void aColumnThatIsDroppedBeforeAnyLookupHasShownItNeedsANewConnection() {
+    Simulation played =
+        play(
+            """
+            JULY latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            +0 CREATE a full
+            +0 WRITE 0 a 1 w
+            +1700 DROP_COLUMN a w
+            +0 WRITE 0 a 1 w
+            """);
+    assertEquals(2, connections(played));
+  }
+
+  @Test
+  void aTableThatTheServerCreatesNeedsNoNewConnection() {
+    Simulation played =
+        play(
+            """
+            JULY latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            +0 WRITE 0 a 3 w
+            +2000 WRITE 0 a 3 x
+            +2000 WRITE 0 a 3 x
+            """);
+    assertEquals(1, connections(played));
+  }
+
+  @Test
+  void aDeadLetterThatFailsWaitsForTheFramesInFlight() {
+    Simulation played =
+        play(
+            """
+            JULY latency=1 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            +0 CREATE b none
+            +0 FAIL_LETTERS 3000
+            +0 ADD_COLUMN b w
+            +0 WRITE 0 a 1 -
+            +0 WRITE 0 b 1 w
+            """);
+    assertEquals(Set.of("dead letter"), played.oracle.reached);
+  }
+
+  @Test
+  void oneSlowLookupDoesNotPutOffTheNextOnes() {
+    Simulation played =
+        play(
+            """
+            V10_1 latency=1 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            +0 WRITE 0 a 1 -
+            +0 WRITE 0 b 1 -
+            +100 SLOW_SQL 6000
+            +200 WRITE 0 b 1 -
+            +100 WRITE 0 a 1 -
+            +0 RETYPE a v
+            """);
+    assertEquals(Set.of("dead letter"), played.oracle.reached);
+  }
+
+  @Test
+  void aTableThatIsReplacedBeforeAnyLookupHasShownItLosesNoRow() {
+    Simulation played =
+        play(
+            """
+            JULY latency=40 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            +1000 WRITE 0 a 1 -
+            +230 DROP a
+            +0 FEED a 12
+            +1000 WRITE 0 a 3 -
+            """);
+    assertTrue(played.oracle.reached.contains("acknowledged and discarded"));
+  }
+}
