@@ -18,7 +18,7 @@ import org.questdbsf.deliver.core.State;
 /** A sample of {@code make simulate}. */
 class SimulatorTest {
   /** So many take about 20 seconds on a slow machine. */
-  private static final int SEEDS = 1500;
+  private static final int SEEDS = 3000;
 
   @Test
   @Timeout(180)
@@ -66,6 +66,6 @@ class SimulatorTest {
             .orElseThrow();
     History shortest = Shrinker.shrink(drawn, discards);
     assertTrue(discards.test(shortest));
-    assertTrue(drawn.steps().size() > 6 && shortest.steps().size() <= 4, shortest.toString());
+    assertTrue(2 * shortest.steps().size() < drawn.steps().size(), drawn + "\n" + shortest);
   }
 }
