@@ -129,7 +129,9 @@ class PackagesTest {
   void pureCore() {
     var deciding =
         resideInAnyPackage(ROOT + ".deliver.core", ROOT + ".ack")
-            .or(nameMatching(".*[.](ConnectionTables|WatchedTable|VisibilityWatch)([$].*)?"));
+            .or(
+                nameMatching(
+                    ".*[.](ConnectionTables|WatchedTable|NewColumns|VisibilityWatch)([$].*)?"));
     String impure =
         "java[.](net|nio[.]file|nio[.]channels)[.].*|java[.]lang[.]Thread|java[.]util[.]Random"
             + "|java[.]util[.]concurrent[.](?!TimeUnit|atomic[.]LongAdder).*"

@@ -366,7 +366,7 @@ public final class OkAudit {
     return Set.copyOf(suspects);
   }
 
-  /** Records that all OKs so far are settled. */
+  /** Records that all OKs so far are decided. */
   public void clearSuspects() {
     fallenShort.clear();
     moved.clear();

@@ -30,7 +30,7 @@ public interface AdmissionCheck {
    *
    * @param isReleased tells the producer whether an acknowledged frame can never be sent again
    */
-  default void follow(LongSupplier ackedFsn, LongPredicate isReleased) {}
+  default void trackWatermark(LongSupplier ackedFsn, LongPredicate isReleased) {}
 
   /**
    * Learns that a table's rows wait until this frame is acknowledged. Call it before the frame can

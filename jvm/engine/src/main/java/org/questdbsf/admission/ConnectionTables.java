@@ -12,13 +12,13 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.questdbsf.admission.NewColumns.Addition;
 import org.questdbsf.admission.TableInspection.Findings;
 import org.questdbsf.admission.TableInspection.Subject;
 import org.questdbsf.admission.TableInspection.Verdict;
 import org.questdbsf.admission.TableWatch.LookupResult;
 import org.questdbsf.admission.TableWatch.Obstacle;
 import org.questdbsf.admission.TableWatch.Query;
-import org.questdbsf.admission.WatchedTable.Addition;
 import org.questdbsf.admission.WatchedTable.Basis;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.metadata.ServerRelease;
@@ -155,22 +155,13 @@ final class ConnectionTables implements TableWatch {
   @Override
   public boolean mayAdd(String table, Map<String, ColumnType> columns, boolean isHead) {
     WatchedTable one = watch(table);
-    if (one == null) {
+    if (one == null || one.newColumns.tryPut(columns)) {
       return true;
+    } else if (isHead && one.isUnchecked()) {
+      one.newColumns.clear();
+    } else if (isHead) {
+      one.newColumns.await();
     }
-    if (columns.entrySet().stream()
-        .allMatch(
-            next ->
-                one.newColumns
-                    .getOrDefault(next.getKey(), next.getValue())
-                    .equals(next.getValue()))) {
-      one.newColumns.putAll(columns);
-      return true;
-    }
-    if (isHead && one.isUnchecked()) {
-      one.newColumns.clear(); // no lookup could show them
-    }
-    one.awaitsNewColumns = isHead && !one.isUnchecked();
     return false;
   }
 
@@ -178,9 +169,7 @@ final class ConnectionTables implements TableWatch {
   public void adds(String table, Map<String, ColumnType> columns, long fsn) {
     WatchedTable one = watch(table);
     if (one != null && !one.isUnchecked()) {
-      one.additions.removeIf(earlier -> earlier.fsn() == fsn);
-      columns.forEach((name, type) -> one.additions.add(new Addition(name, type, fsn)));
-      one.additions.removeIf(added -> added.column().equals(TableSpec.DESIGNATED));
+      one.newColumns.addedBy(fsn, columns);
     }
   }
 
@@ -234,9 +223,7 @@ final class ConnectionTables implements TableWatch {
       one.knownAt = now;
     }
     one.writerUnknown &= one.firstWritten == null;
-    while (!one.additions.isEmpty() && one.additions.get(0).fsn() <= fsn) {
-      Addition added = one.additions.remove(0);
-      one.addedAt.putIfAbsent(added.column(), now);
+    for (Addition added; (added = one.newColumns.acknowledge(fsn, now)) != null; ) {
       if (one.firstWritten != null) {
         addedColumns.put(one.firstWritten, added.column(), added.type(), transaction, now);
       }
@@ -265,7 +252,7 @@ final class ConnectionTables implements TableWatch {
 
   @SuppressWarnings("ReferenceEquality") // asked for each frame, so it must be cheap
   private OptionalLong dueSince(WatchedTable one, long now) {
-    if (one.obstacle != null || one.denied != null || one.outdated || one.awaitsNewColumns) {
+    if (one.obstacle != null || one.denied != null || one.outdated || one.newColumns.areAwaited()) {
       return OptionalLong.of(now);
     }
     boolean vouched = told != null && one.vouchedBy == told && now - told.at() < schedule.busyNanos;
@@ -406,7 +393,7 @@ final class ConnectionTables implements TableWatch {
       }
       boolean hasPassed = one.spec != null && !one.isUnchecked();
       var subject = new Subject(one.table, spec, one.table.checked.get(endpoint), isNew, hasPassed);
-      asked.add(new Asked(one, subject, one.awaitsNewColumns));
+      asked.add(new Asked(one, subject, one.newColumns.areAwaited()));
       if (query.columns() && (allBackfilled || known.isBackfilled(one.table))) {
         backfilled.add(one.table.name);
       }
@@ -457,7 +444,7 @@ final class ConnectionTables implements TableWatch {
             verdict.byLookup()
                 && seen.table() != null
                 && found.logs().get(one.table.name).settled()
-                && one.hasLostAddedColumn(seen.table(), query.since());
+                && one.newColumns.differFrom(seen.table(), query.since());
         clear(asked, found, verdict.byLookup(), run);
       }
       if (!one.written) {
@@ -531,11 +518,10 @@ final class ConnectionTables implements TableWatch {
       Map<String, ColumnType> own = addedColumns.explaining(seen, log);
       if (!log.settled()) {
         one.newColumns.putAll(own);
-        one.obstacle = own.isEmpty() || one.awaitsNewColumns ? unapplied(seen, log) : null;
+        one.obstacle = own.isEmpty() || one.newColumns.areAwaited() ? unapplied(seen, log) : null;
       }
     }
     if (asked.awaitsNewColumns && one.obstacle == null) {
-      one.awaitsNewColumns = false;
       one.newColumns.clear();
     }
     one.spec = asked.subject.spec();

@@ -69,7 +69,7 @@ public final class KnownTables {
     silentUntil = clock.nanoTime();
   }
 
-  void follow(LongSupplier acknowledged, LongPredicate released) {
+  void trackWatermark(LongSupplier acknowledged, LongPredicate released) {
     long recovered = acknowledged.getAsLong(); // the tables of these frames are not known
     ackedFsn = acknowledged;
     isReleased = fsn -> released.test(Math.max(fsn, recovered));

@@ -152,8 +152,8 @@ public final class TableCheck implements AdmissionCheck {
   }
 
   @Override
-  public void follow(LongSupplier ackedFsn, LongPredicate isReleased) {
-    known.follow(ackedFsn, isReleased);
+  public void trackWatermark(LongSupplier ackedFsn, LongPredicate isReleased) {
+    known.trackWatermark(ackedFsn, isReleased);
   }
 
   @Override

@@ -1,14 +1,7 @@
 package org.questdbsf.admission;
 
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import org.questdbsf.admission.TableWatch.Obstacle;
-import org.questdbsf.convert.ColumnType;
 import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.qwp.Names;
 
 /** What one connection has done with one table. Times are clock nanoseconds. Loop's thread only. */
 final class WatchedTable {
@@ -22,10 +15,8 @@ final class WatchedTable {
     NOTHING
   }
 
-  /** A column that the table lacks, and a frame that will add it. */
-  record Addition(String column, ColumnType type, long fsn) {}
-
   final KnownTable table;
+  final NewColumns newColumns = new NewColumns();
 
   /** The requirements that have passed on this connection, and in which run; null at first. */
   TableSpec spec;
@@ -66,18 +57,6 @@ final class WatchedTable {
   /** The table may have changed, so look it up before its next frame. */
   boolean outdated;
 
-  /** The types that frames have given to the columns that its description lacks, by folded name. */
-  final Map<String, ColumnType> newColumns = new HashMap<>();
-
-  /** The additions whose frames are not acknowledged yet. */
-  final List<Addition> additions = new ArrayList<>();
-
-  /** When the frame that added each of those columns was acknowledged, until a lookup shows it. */
-  final Map<String, Long> addedAt = new HashMap<>();
-
-  /** The next frame disagrees with {@link #newColumns}, and waits until SQL shows them. */
-  boolean awaitsNewColumns;
-
   /** Why its frames must wait after the last lookup, or null. */
   Obstacle obstacle;
 
@@ -91,31 +70,6 @@ final class WatchedTable {
 
   boolean isUnchecked() {
     return basis != Basis.DESCRIPTION;
-  }
-
-  /**
-   * Whether a column that this connection has added is gone or has another type. No earlier
-   * description had that column, but the server's writer for the connection does.
-   *
-   * @param since the description has all changes that were logged by this time
-   */
-  boolean hasLostAddedColumn(TableDescription seen, long since) {
-    if (addedAt.isEmpty()) {
-      return false;
-    }
-    Map<String, String> types = new HashMap<>();
-    seen.columns().forEach((name, type) -> types.put(Names.fold(name), type));
-    boolean lost = false;
-    for (String column : List.copyOf(addedAt.keySet())) {
-      if (types.containsKey(column) || since - addedAt.get(column) >= 0) {
-        addedAt.remove(column);
-        ColumnType added = newColumns.remove(column);
-        Optional<ColumnType> found =
-            Optional.ofNullable(types.get(column)).flatMap(ColumnType::find);
-        lost |= added != null && !found.equals(Optional.of(added));
-      }
-    }
-    return lost;
   }
 
   /** Whether its requirements have yet to pass. Cheap while they are the same object. */

@@ -100,7 +100,7 @@ public enum ConnectKey {
   AUTH_TIMEOUT_MS(
       millis(1),
       is("15000"),
-      "Timeout for the TLS handshake and WebSocket upgrade.",
+      "Timeout for the TLS handshake and WebSocket upgrade, and for each lookup of a table.",
       "auth_timeout"),
   ACK_TIMEOUT_MILLIS(
       millis(1),

@@ -142,8 +142,8 @@ public final class Delivery implements AutoCloseable {
     return ring.backpressureStalls();
   }
 
-  public boolean waitsForTurn() {
-    return context.progress().waitsForTurn();
+  public boolean waitsForPermit() {
+    return context.progress().waitsForPermit();
   }
 
   /**
@@ -167,7 +167,7 @@ public final class Delivery implements AutoCloseable {
     // server. A full disk always counts.
     boolean full =
         (stalled >= STALL_MILLIS || ring.isBlocked())
-            && (ring.lacksDiskSpace() || !context.progress().waitsForTurn());
+            && (ring.lacksDiskSpace() || !context.progress().waitsForPermit());
     if (loopState.kind() == SenderState.Kind.OK && full) {
       String cause = ring.lacksDiskSpace() ? DISK_IS_FULL : loopState.cause();
       return impaired(SenderState.Kind.BACKPRESSURE, stalled, cause, loopState);

@@ -210,7 +210,7 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
     if (plan.damage().isPresent()) {
       throw slot.refused(plan.damage().get());
     }
-    check.follow(ring::ackedFsn, ring::isReleasedForGood);
+    check.trackWatermark(ring::ackedFsn, ring::isReleasedForGood);
     plan.tables().forEach((table, lastFsn) -> check.expect(table, lastFsn, Long.MIN_VALUE));
     SymbolEpochs symbols = plan.epochs(slot == null || slot.format() > 1);
     if (symbols.canContinue() && !symbols.inEachFrame()) {

@@ -1,6 +1,7 @@
 package org.questdbsf.deliver;
 
 import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -44,7 +45,12 @@ final class LookupRunner {
   }
 
   void begin(TableWatch.Request request) {
-    running = THREADS.in(engine).submit(() -> mailbox.post(perform(request)));
+    Runnable lookup = () -> mailbox.post(perform(request));
+    try {
+      running = THREADS.in(engine).submit(lookup);
+    } catch (RejectedExecutionException | OutOfMemoryError e) {
+      lookup.run(); // a process that has run out of threads still delivers
+    }
   }
 
   private Event perform(TableWatch.Request request) {

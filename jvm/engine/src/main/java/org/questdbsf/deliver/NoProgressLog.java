@@ -61,7 +61,7 @@ final class NoProgressLog {
     }
     Instant at = context.clock().now();
     Map<String, String> entries = OutageNote.entries(state, at.minusNanos(now - since), at);
-    if (state.kind() != SenderState.Kind.RECONNECTING || takesTurn(now)) {
+    if (state.kind() != SenderState.Kind.RECONNECTING || mayLog(now)) {
       logged = true;
       LOG.warn(
           "sender '{}': {}; {}, host {}: {}. Try: questdb-sf doctor",
@@ -75,14 +75,14 @@ final class NoProgressLog {
     note.write(pending() + " of sender '" + context.name() + "'", entries);
   }
 
-  /** Leaves time out in which the loop waited for its turn. */
+  /** Leaves time out in which the loop waited for a connection permit. */
   void excuse(long nanos) {
     since += nanos;
     next += nanos;
   }
 
   /** All senders of a process that wait for the same servers share one line. */
-  private boolean takesTurn(long now) {
+  private boolean mayLog(long now) {
     AtomicLong line =
         context.server().part(LastLine.class, () -> new LastLine(new AtomicLong(now - AGAIN))).at;
     long last = line.get();

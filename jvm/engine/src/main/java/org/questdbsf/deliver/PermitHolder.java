@@ -93,13 +93,13 @@ final class PermitHolder implements ConnectionPermits.Holder {
     boolean early = budget == null || (first && !isScarce() && permits.takeIfFree(this));
     first = false;
     if (!early && !failing) {
-      context.progress().waitsForTurn(true);
+      context.progress().waitsForPermit(true);
       while (!context.hasRows()) {
         await(context::hasRows);
       }
     }
     boolean outage = early ? failing : awaitPermit(failing);
-    context.progress().waitsForTurn(false);
+    context.progress().waitsForPermit(false);
     began = clock.nanoTime();
     length = 0;
     connected = false;
@@ -118,7 +118,7 @@ final class PermitHolder implements ConnectionPermits.Holder {
         noProgress.check(clock.nanoTime());
       } else {
         failing = false;
-        context.progress().waitsForTurn(true);
+        context.progress().waitsForPermit(true);
         noProgress.excuse(MILLISECONDS.toNanos(millis));
         count(millis);
       }

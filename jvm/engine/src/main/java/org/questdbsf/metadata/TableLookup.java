@@ -179,7 +179,7 @@ final class TableLookup {
         clock.sleep(TimeUnit.NANOSECONDS.toMillis(pause - 1) + 1);
       }
       if (aside) {
-        sql.inTurnAside(host, () -> ask(planAside()));
+        sql.exclusivelyAside(host, () -> ask(planAside()));
       } else {
         sql.exclusively(host, () -> ask(plan()));
       }

@@ -15,7 +15,7 @@ import org.questdbsf.runtime.Clock;
  * among the loops that hold or want a permit applies. Thread-safe.
  */
 public final class ConnectionPermits {
-  /** After a turn without an acknowledgement, a table yields for this many times as long. */
+  /** After holding a permit in vain, a table yields for this many times as long. */
   private static final int PENALTY_FACTOR = 4;
 
   /** A send loop. */

@@ -122,7 +122,7 @@ public record Drainer(Slot slot, Delivery delivery, TableCheck check) {
     slot.writeFailed(reason(error));
   }
 
-  /** Writes the error to {@code .last_error}, for display. */
+  /** Writes the error to {@code .last_error}, for operators and later attempts. */
   public void recordError(SfException error) {
     slot.writeLastError(reason(error));
   }

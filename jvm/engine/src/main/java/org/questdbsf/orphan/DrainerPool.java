@@ -103,8 +103,8 @@ public final class DrainerPool implements AutoCloseable {
   private final Set<String> starting = new HashSet<>();
   private final Set<Thread> opening = new HashSet<>();
   private final Set<String> ending = new HashSet<>();
-  private ScheduledFuture<?> nextTurn;
-  private long turns;
+  private ScheduledFuture<?> nextPass;
+  private long passes;
   private boolean turning;
   private long nextScan;
   private long scannedEnds = -1; // the value of ends when the last complete scan began
@@ -230,37 +230,37 @@ public final class DrainerPool implements AutoCloseable {
   public synchronized void scanNow() {
     scanSoon();
     if (!turning) {
-      nextTurn.cancel(false);
-      scheduleTurn(0);
+      nextPass.cancel(false);
+      schedulePass(0);
     }
   }
 
-  /** Schedules the next turn. Turns run sequentially, each on a thread that may block. */
-  synchronized void scheduleTurn(long millis) {
+  /** Schedules the next pass. Passes run sequentially, each on a thread that may block. */
+  synchronized void schedulePass(long millis) {
     if (!closed) {
       turning = false;
       notifyAll();
-      long turn = ++turns;
-      nextTurn = threads.schedule(() -> beginTurn(turn), millis);
+      long pass = ++passes;
+      nextPass = threads.schedule(() -> beginPass(pass), millis);
     }
   }
 
-  private void beginTurn(long turn) {
+  private void beginPass(long pass) {
     synchronized (this) {
-      if (turn != turns) {
+      if (pass != passes) {
         return; // replaced by retryNow
       }
       turning = true;
     }
     try {
-      workers.execute(this::turn);
+      workers.execute(this::pass);
     } catch (RejectedExecutionException | OutOfMemoryError e) { // no thread available
       logFailure(e);
-      scheduleTurn(NO_THREAD_MILLIS);
+      schedulePass(NO_THREAD_MILLIS);
     }
   }
 
-  private void turn() {
+  private void pass() {
     try {
       pollDrainers();
       if (scanIsDue()) {
@@ -270,7 +270,7 @@ public final class DrainerPool implements AutoCloseable {
       logFailure(e);
     }
     synchronized (this) { // or a request for a scan between these two calls would wait
-      scheduleTurn(untilNextTurn());
+      schedulePass(untilNextPass());
     }
   }
 
@@ -278,7 +278,7 @@ public final class DrainerPool implements AutoCloseable {
     LOG.error("Adopting orphans in {} failed; will retry", config.sfDir().get(), e);
   }
 
-  private synchronized long untilNextTurn() {
+  private synchronized long untilNextPass() {
     long untilScan = TimeUnit.NANOSECONDS.toMillis(nextScan - clock.nanoTime());
     return isBusy() ? POLL_MILLIS : Math.max(1, untilScan);
   }
@@ -512,7 +512,7 @@ public final class DrainerPool implements AutoCloseable {
       closed = true;
       notifyAll();
       keepAlive.cancel(false);
-      nextTurn.cancel(false);
+      nextPass.cancel(false);
       opening.forEach(Thread::interrupt);
     }
     for (Drainer drainer : active) {

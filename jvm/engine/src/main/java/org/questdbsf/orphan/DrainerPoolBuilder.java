@@ -61,7 +61,9 @@ public final class DrainerPoolBuilder {
     return this;
   }
 
-  /** Sets the budget within which the drainers take turns with lanes; default: none. */
+  /**
+   * Sets the budget within which the drainers share connection permits with lanes; default: none.
+   */
   public DrainerPoolBuilder connections(Supplier<ConnectionBudget> budget) {
     this.connections = budget;
     return this;
@@ -115,7 +117,7 @@ public final class DrainerPoolBuilder {
       deadLetters = new LocalDeadLetters(config.sfDir().orElseThrow());
     }
     DrainerPool pool = new DrainerPool(this);
-    pool.scheduleTurn(0);
+    pool.schedulePass(0);
     return pool;
   }
 }

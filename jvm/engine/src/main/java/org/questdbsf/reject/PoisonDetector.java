@@ -57,7 +57,7 @@ public final class PoisonDetector {
   }
 
   /** Records that all frames through {@code fsn} were acknowledged or dropped. */
-  public void settled(long fsn) {
+  public void released(long fsn) {
     if (suspect != NONE && fsn >= suspect) {
       suspect = NONE;
       refusals = 0;

@@ -408,7 +408,7 @@ public final class Sender implements AutoCloseable {
 
   /** Whether it is without a connection by choice, as only the sink's lanes are. Any thread. */
   public boolean waitsForTurn() {
-    return delivery.waitsForTurn();
+    return delivery.waitsForPermit();
   }
 
   /** The terminal error, if any. Any thread. */

@@ -28,7 +28,7 @@ public final class DeliveryProgress {
   private volatile int waiters; // written while holding the lock
   private volatile boolean connectedOnce;
   private volatile boolean ended;
-  private volatile boolean waitsForTurn;
+  private volatile boolean waitsForPermit;
   private volatile TerminalFailure failure;
   private volatile boolean failureSeen;
   private SenderState degraded; // applies until frames are acknowledged; loop's thread only
@@ -60,15 +60,15 @@ public final class DeliveryProgress {
   }
 
   /** Records that the loop is without a connection by choice, which is no outage, or no longer. */
-  public void waitsForTurn(boolean waits) {
-    waitsForTurn = waits;
+  public void waitsForPermit(boolean waits) {
+    waitsForPermit = waits;
     if (waits && state.kind() == Kind.RECONNECTING) {
       state = degraded == null ? ok(state.host()) : degraded;
     }
   }
 
-  public boolean waitsForTurn() {
-    return waitsForTurn;
+  public boolean waitsForPermit() {
+    return waitsForPermit;
   }
 
   /** Records that a server is refusing the head frame. */
@@ -89,7 +89,7 @@ public final class DeliveryProgress {
     degraded(Kind.UNANSWERED, clock.now().minusNanos(nanos), cause, host);
   }
 
-  /** Records that a lookup begins or has ended. Meanwhile the loop cannot report a silence. */
+  /** Records that a lookup begins or has ended. One that drags on shows in the state. */
   public void looksUp(boolean begins) {
     lookupBegan = begins ? clock.now() : null;
   }
@@ -143,6 +143,7 @@ public final class DeliveryProgress {
   /** Records that the loop's thread has finished. */
   public void ended() {
     ended = true;
+    lookupBegan = null;
     wakeWaiters();
   }
 

@@ -32,7 +32,7 @@ public final class SenderCounters {
   public final LongAdder framesWritten = new LongAdder();
   public final LongAdder bytesWritten = new LongAdder();
   // Includes recovered frames, which bytesWritten does not count.
-  public final LongAdder bytesSettled = new LongAdder();
+  public final LongAdder bytesReleased = new LongAdder();
   public final LongAdder serverErrors = new LongAdder();
   public final LongAdder connectionWaitMillis = new LongAdder();
   final LongAdder errorNotificationsOffered = new LongAdder();
@@ -128,8 +128,8 @@ public final class SenderCounters {
 
   /** Bytes of frames that are neither acknowledged nor dropped, including recovered ones. */
   public long unackedBytes() {
-    long settled = bytesSettled.sum(); // read first, so it cannot run ahead of bytesWritten
-    return Math.max(0, bytesRecovered + bytesWritten.sum() - settled);
+    long released = bytesReleased.sum(); // read first, so it cannot run ahead of bytesWritten
+    return Math.max(0, bytesRecovered + bytesWritten.sum() - released);
   }
 
   /** Error frames received, of any category. */

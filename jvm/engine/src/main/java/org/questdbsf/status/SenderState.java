@@ -18,7 +18,7 @@ public record SenderState(Kind kind, Instant since, String cause, String host, i
   /** The states, from best to worst. */
   @Stable
   public enum Kind {
-    /** Connected, or without a connection only because it is idle or waits for its turn. */
+    /** Connected, or without a connection only because it is idle or waits for a permit. */
     OK,
     /** Connected; new frames have to wait for space in the ring or on its disk. */
     BACKPRESSURE,

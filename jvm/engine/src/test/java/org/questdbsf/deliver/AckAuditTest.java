@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -258,6 +259,34 @@ class AckAuditTest {
       admission.found = TableWatch.LookupResult.SAME;
       sender.awaitAcked(0);
       assertEquals(1, self[0].connections.size());
+    }
+  }
+
+  @Test
+  void framesGoOnWhileALookupHangsAndItsThreadEndsWithTheSender() throws Exception {
+    CountDownLatch begun = new CountDownLatch(1);
+    CountDownLatch interrupted = new CountDownLatch(1);
+    ScriptedLookups admission =
+        new ScriptedLookups() {
+          @Override
+          Lookup lookUp(Query query) {
+            begun.countDown();
+            assertThrows(InterruptedException.class, new CountDownLatch(1)::await);
+            interrupted.countDown();
+            return super.lookUp(query);
+          }
+        };
+    Recorder script = Recorder.accepting();
+    try (ScriptServer server = new ScriptServer(script)) {
+      Sender sender = builder(server, "close_flush_timeout_millis=0;").admission(admission).build();
+      Senders.publish(sender, "t", 0, 1);
+      begun.await();
+      Senders.publish(sender, "t", 1, 2);
+      assertTrueEventually(() -> script.all().size() == 2, "sent beside the lookup");
+      assertEquals(-1, sender.ackedFsn());
+      sender.close();
+      assertEquals(1, sender.ackedFsn(), "each OK names its only commit");
+      interrupted.await();
     }
   }
 

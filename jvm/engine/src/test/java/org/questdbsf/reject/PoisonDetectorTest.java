@@ -24,9 +24,9 @@ class PoisonDetectorTest {
     }
     poison.refused(7, true, SECONDS.toNanos(5));
     assertTrue(poison.isPoison(SECONDS.toNanos(5)));
-    poison.settled(6);
+    poison.released(6);
     assertTrue(poison.isPoison(SECONDS.toNanos(5)), "an acknowledgement below it says nothing");
-    poison.settled(7);
+    poison.released(7);
     assertFalse(poison.isPoison(SECONDS.toNanos(5)));
     poison.refused(8, true, SECONDS.toNanos(100));
     poison.refused(9, true, SECONDS.toNanos(200));

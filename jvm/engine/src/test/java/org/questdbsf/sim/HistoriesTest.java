@@ -3,6 +3,7 @@ package org.questdbsf.sim;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -214,6 +215,18 @@ class HistoriesTest {
             +0 RETYPE a v
             """);
     assertEquals(Set.of("dead letter"), played.oracle.reached);
+  }
+
+  @Test
+  void aBusyWriterBesideAFeedDoesNotPauseForItsLookups() {
+    String history =
+        "V10_2 latency=40 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN\n+0 CREATE a none\n"
+            + "+30 WRITE 0 a 1 -\n+0 FEED a 1\n".repeat(150);
+    List<String> trace = new ArrayList<>();
+    Simulation.play(History.parse(history), "", trace::add);
+    List<String> later = trace.subList(trace.size() / 2, trace.size());
+    assertTrue(later.stream().anyMatch(line -> line.contains("Answered")));
+    assertEquals(List.of(), later.stream().filter(line -> line.contains("AWAITING")).toList());
   }
 
   @Test

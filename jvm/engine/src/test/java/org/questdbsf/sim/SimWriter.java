@@ -104,7 +104,7 @@ final class SimWriter implements AutoCloseable {
     SqlOverHttp sql = new SqlOverHttp(config.connectSettings(), in.engine, in);
     TableCheck check = new TableCheck(sql);
     check.begin(world.nextRun());
-    check.follow(ring::ackedFsn, fsn -> true);
+    check.trackWatermark(ring::ackedFsn, fsn -> true);
     extras.keySet().forEach(table -> check.require(spec(table)));
     plan.tables().forEach((table, lastFsn) -> check.expect(table, lastFsn, Long.MIN_VALUE));
     MachineParts parts =

@@ -17,8 +17,8 @@ import org.questdbsf.deliver.core.State;
 
 /** A sample of {@code make simulate}. */
 class SimulatorTest {
-  /** So many take about 20 seconds on a slow machine. */
-  private static final int SEEDS = 3000;
+  /** So many take about 20 seconds beside the other everyday tests. */
+  private static final int SEEDS = 1500;
 
   @Test
   @Timeout(180)

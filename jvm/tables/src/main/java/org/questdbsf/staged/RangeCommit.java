@@ -25,7 +25,7 @@ final class RangeCommit {
   private final StagingSql db;
   private final TargetTable target;
   private final StagingTables names;
-  private final RangeLock turn;
+  private final RangeLock lease;
   private final ReadRows read;
   private final Views views;
   private final Consumer<String> notes;
@@ -39,14 +39,14 @@ final class RangeCommit {
       StagingSql db,
       TargetTable target,
       StagingTables names,
-      RangeLock turn,
+      RangeLock lease,
       ReadRows read,
       Views views,
       Consumer<String> notes) {
     this.db = db;
     this.target = target;
     this.names = names;
-    this.turn = turn;
+    this.lease = lease;
     this.read = read;
     this.views = views;
     this.notes = notes;
@@ -67,12 +67,12 @@ final class RangeCommit {
         views.exist()
             || !read.within(times).isEmpty()
             || !target.partitions().cutBy(times).isEmpty();
-    claim = turn.take(() -> Claim.toReplace(table, times, rows, alone));
+    claim = lease.take(() -> Claim.toReplace(table, times, rows, alone));
     before = db.count(table, times);
     return claim;
   }
 
-  /** How many rows the times had when the turn began. */
+  /** How many rows the times had when the lease began. */
   long before() {
     return before;
   }
@@ -180,7 +180,7 @@ final class RangeCommit {
     try {
       if (before == 0) {
         logged = db.logged(table.name());
-        turn.announce(claim);
+        lease.announce(claim);
       } else {
         verdict = remove(removal, partitions, watched);
       }
@@ -190,13 +190,13 @@ final class RangeCommit {
       }
       verify(table, claim.rows().parts(times).size() + (before == 0 ? 0 : 1));
     } catch (SqlFailure e) {
-      if (!isUnfinished() || turn.wasLost()) {
+      if (!isUnfinished() || lease.wasLost()) {
         throw e;
       }
       throw new SfException(StagingSql.code(e), failure(e.describe(), backup), e);
     } catch (SfException e) {
-      if (turn.wasLost()) {
-        throw turn.lost(e);
+      if (lease.wasLost()) {
+        throw lease.lost(e);
       }
       throw isUnfinished() ? new SfException(e.code(), failure(e.detail(), backup), e) : e;
     }
@@ -228,7 +228,7 @@ final class RangeCommit {
             throw intruded(beyond);
           }
           dropped[0] = watched.isEmpty() ? 0 : db.count(table, partitions);
-          long deadline = turn.deadline(claim, wasLate);
+          long deadline = lease.deadline(claim, wasLate);
           // The last look waits for nothing, or a long log would use up the deadline.
           if (!watched.isEmpty()
               && db.count(statement("%s WHERE ", table.name()) + watched.sql(table)) != rows) {
@@ -302,7 +302,7 @@ final class RangeCommit {
       throws SqlFailure, InterruptedException {
     TableDescription found = target.table();
     TimeRanges times = staging.span();
-    claim = turn.take(() -> Claim.toAppend(found, times, db.count(found, times), rows));
+    claim = lease.take(() -> Claim.toAppend(found, times, db.count(found, times), rows));
     leftovers.requireFirst(claim, found, serverTime);
     staging.requireUnexpired(rows, TimeRanges.none());
     staging.requireWritable(rows, TimeRanges.none());

@@ -55,7 +55,7 @@ public final class StagedWrite {
   private Staging staging;
   private ReadRows read;
   private Views views;
-  private RangeLock turn;
+  private RangeLock lease;
   private RangeCommit range;
   private Consumer<String> warnings = text -> LOG.warn("{}", text);
   private boolean creates;
@@ -154,8 +154,8 @@ public final class StagedWrite {
       names = new StagingTables(target.name(), staging());
       read = new ReadRows(db, target);
       views = new Views(db, table(), this::note);
-      turn = new RangeLock(db, target, names, leftovers);
-      range = new RangeCommit(db, target, names, turn, read, views, this::note);
+      lease = new RangeLock(db, target, names, leftovers);
+      range = new RangeCommit(db, target, names, lease, read, views, this::note);
       if (replaced instanceof Replaced.Touched && DynamicMode.isTimeless(target.table())) {
         replaced = new Replaced.All();
       }
@@ -310,7 +310,7 @@ public final class StagedWrite {
     }
     TableDescription finished = staging.finished(rows);
     List<String> stale = views.withoutHistory(all);
-    turn.announce(claim.invalidating(stale));
+    lease.announce(claim.invalidating(stale));
     heartbeat.stop();
     releases = true;
     mustClean = () -> !overwrite.isUnfinished();
@@ -373,7 +373,7 @@ public final class StagedWrite {
           heartbeat.start(db, staging());
         } else {
           mustClean = () -> false;
-          turn.doWithoutClaim();
+          lease.doWithoutClaim();
         }
         range.begin(times, NewRows.none(staging()));
         range.replace(null, null, saved, false);
@@ -402,7 +402,7 @@ public final class StagedWrite {
   }
 
   private SfException unchanged(SqlFailure e) throws InterruptedException {
-    return turn.wasLost() ? turn.lost(e) : target.unchanged(StagingSql.code(e), e.describe(), e);
+    return lease.wasLost() ? lease.lost(e) : target.unchanged(StagingSql.code(e), e.describe(), e);
   }
 
   /** Never throws, because the write has succeeded. */

@@ -42,13 +42,14 @@ final class AckTracker {
   private final InFlight inFlight;
   private final OkAudit audit;
   private final HeldOks held;
-  private final Backlog backlog;
+  private final FrameHistory history;
   private final RefusalHandler refusals;
   private final TableActivity activity;
   private final DurableAckLedger durableAcks = new DurableAckLedger();
   private final boolean durable;
 
-  AckTracker(Context context, Wire wire, HeldOks held, Backlog backlog, RefusalHandler refusals) {
+  AckTracker(
+      Context context, Wire wire, HeldOks held, FrameHistory history, RefusalHandler refusals) {
     this.context = context;
     this.ring = context.ring;
     this.link = wire.link();
@@ -56,7 +57,7 @@ final class AckTracker {
     this.inFlight = wire.inFlight();
     this.audit = wire.audit();
     this.held = held;
-    this.backlog = backlog;
+    this.history = history;
     this.refusals = refusals;
     this.activity = context.parts.server().part(TableActivity.class, TableActivity::new);
     this.durable = link.durable();
@@ -134,11 +135,11 @@ final class AckTracker {
       if (table != null
           && unit.first() == unit.last()
           && !spared.except().contains(Names.fold(table))) {
-        backlog.markStored(fsn);
+        history.markStored(fsn);
       }
     }
     long leading = ring.ackedFsn();
-    while (backlog.isStored(leading + 1)) {
+    while (history.isStored(leading + 1)) {
       leading++;
     }
     inFlight.ok(leading);
@@ -163,21 +164,21 @@ final class AckTracker {
     if (fsn > before) {
       context.counters.framesAcked.add(fsn - before);
       context.parts.times().acknowledged(before + 1, fsn, context.now(), context.counters);
-      context.counters.bytesSettled.add(inFlight.releaseBytes(fsn));
+      context.counters.bytesReleased.add(inFlight.releaseBytes(fsn));
       ring.acknowledge(fsn);
-      backlog.release(fsn);
+      history.release(fsn);
     }
   }
 
   /** Drops the head frames through {@code lastFsn} by advancing the watermark. */
   void drop(long lastFsn) {
     context.counters.framesDropped.add(lastFsn - ring.ackedFsn());
-    context.counters.bytesSettled.add(inFlight.releaseBytes(lastFsn));
+    context.counters.bytesReleased.add(inFlight.releaseBytes(lastFsn));
     for (long unsent = inFlight.nextFsn(); unsent <= lastFsn; unsent++) {
-      context.counters.bytesSettled.add(ring.frameLength(unsent));
+      context.counters.bytesReleased.add(ring.frameLength(unsent));
     }
     ring.acknowledge(lastFsn);
-    backlog.release(lastFsn);
+    history.release(lastFsn);
     refusals.released(inFlight);
   }
 
@@ -192,7 +193,7 @@ final class AckTracker {
     if (nameless && activity.isNameless()) {
       return OkAudit.Verdict.PROVEN;
     }
-    if (backlog.headRejections() < EXPLAINED_BY_DROPS) {
+    if (history.headRejections() < EXPLAINED_BY_DROPS) {
       return OkAudit.Verdict.UNPROVEN;
     }
     if (nameless) {
@@ -225,7 +226,7 @@ final class AckTracker {
   private Disconnect reject(ServerReply.Ok ok) throws TerminalFailure {
     tables.unproven(audit.unprovenTable());
     SenderError error = countRejection(ok);
-    if (backlog.headRejections() > EXPLAINED_BY_DROPS) {
+    if (history.headRejections() > EXPLAINED_BY_DROPS) {
       return refusals.refused(error, Retryability.UNCLEAR);
     }
     context.report(error);
@@ -237,7 +238,7 @@ final class AckTracker {
     String table = audit.unprovenTable();
     long first = context.head();
     long last = inFlight.fsnOf(ok.sequence());
-    backlog.countRejection();
+    history.countRejection();
     context.counters.acksRejected.increment();
     String text =
         ("the acknowledgement of frames %s to %s proves nothing for table '%s': it %s. The table"

@@ -31,7 +31,7 @@ public final class DeliveryMachine {
 
   private final Context context;
   private final Failover failover;
-  private final Backlog backlog = new Backlog();
+  private final FrameHistory history = new FrameHistory();
   private final RefusalHandler refusals;
   private final LookupWait wait;
 
@@ -115,7 +115,7 @@ public final class DeliveryMachine {
       serve(event);
     } else if (event instanceof Event.Admitted admitted) {
       Link link = failover.admitted();
-      session = new Session(context, link, admitted.tables(), backlog, refusals, wait);
+      session = new Session(context, link, admitted.tables(), history, refusals, wait);
       state = State.SENDING;
     } else {
       state = failover.take(event);

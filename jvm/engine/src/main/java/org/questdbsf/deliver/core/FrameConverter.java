@@ -63,7 +63,7 @@ final class FrameConverter {
   private final Context context;
   private final Link link;
   private final TableWatch tables;
-  private final Backlog backlog;
+  private final FrameHistory history;
   private final FramePeek peek = new FramePeek();
   private final Map<String, Taken> taken = new HashMap<>();
 
@@ -71,11 +71,11 @@ final class FrameConverter {
   private String expiryTable;
   private long unsaved = -1; // a frame whose dead letter has failed behind other frames
 
-  FrameConverter(Context context, Wire wire, Backlog backlog) {
+  FrameConverter(Context context, Wire wire, FrameHistory history) {
     this.context = context;
     this.link = wire.link();
     this.tables = wire.tables();
-    this.backlog = backlog;
+    this.history = history;
   }
 
   /** Returns null if the frame is to be sent as it is. The bytes must outlive the result. */
@@ -208,7 +208,7 @@ final class FrameConverter {
       throw new TerminalFailure(
           ErrorCode.TABLE_MISMATCH, error(replacement, Policy.HALT, rows, text), null);
     }
-    rows.andNot(backlog.droppedRows(replacement.fsn));
+    rows.andNot(history.droppedRows(replacement.fsn));
     if (rows.isEmpty()) {
       return;
     }
@@ -221,7 +221,7 @@ final class FrameConverter {
   }
 
   private void dropped(long fsn, BitSet rows, SenderError error) {
-    backlog.droppedRows(fsn).or(rows);
+    history.droppedRows(fsn).or(rows);
     context.counters.rowsDropped.add(rows.cardinality());
     context.report(error);
   }

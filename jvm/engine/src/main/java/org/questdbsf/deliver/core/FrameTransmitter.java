@@ -41,7 +41,7 @@ final class FrameTransmitter {
   private final TableWatch tables;
   private final InFlight inFlight;
   private final OkAudit audit;
-  private final Backlog backlog;
+  private final FrameHistory history;
   private final Lookups lookups;
   private final LookupWait wait;
   private final FrameConverter converter;
@@ -58,7 +58,7 @@ final class FrameTransmitter {
   FrameTransmitter(
       Context context,
       Wire wire,
-      Backlog backlog,
+      FrameHistory history,
       Lookups lookups,
       LookupWait wait,
       FrameConverter converter,
@@ -69,7 +69,7 @@ final class FrameTransmitter {
     this.tables = wire.tables();
     this.inFlight = wire.inFlight();
     this.audit = wire.audit();
-    this.backlog = backlog;
+    this.history = history;
     this.lookups = lookups;
     this.wait = wait;
     this.converter = converter;
@@ -163,7 +163,7 @@ final class FrameTransmitter {
 
   private Hold attempt(long fsn, Action.Send original) throws Disconnect, TerminalFailure, Letters {
     final String table = peek.table();
-    final boolean isStored = backlog.isStored(fsn);
+    final boolean isStored = history.isStored(fsn);
     final boolean hasRows = peek.tableCount() > 0 && !isStored;
     Hold byTable = hasRows ? checkTable(fsn, table) : Hold.NONE;
     if (byTable != Hold.NONE) {
@@ -277,7 +277,7 @@ final class FrameTransmitter {
 
   private void count(long fsn) {
     context.counters.framesSent.increment();
-    if (backlog.isReplay(fsn)) {
+    if (history.isReplay(fsn)) {
       context.counters.framesReplayed.increment();
       context.counters.rowsReplayed.add(peek.rows());
     } else {

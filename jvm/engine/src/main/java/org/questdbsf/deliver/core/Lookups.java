@@ -1,6 +1,7 @@
 package org.questdbsf.deliver.core;
 
 import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
 import org.questdbsf.admission.TableWatch;
 
 /**
@@ -12,6 +13,10 @@ import org.questdbsf.admission.TableWatch;
  */
 final class Lookups {
   private static final long NO_FRAME = -1;
+  private static final long MOST_LEAD_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  /** A table that has an obstacle is always due, so a wait for durable acks must pace itself. */
+  private static final long CONFIRMING_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
    * A lookup under way.
@@ -34,6 +39,8 @@ final class Lookups {
   private final HeldOks held;
   private Pending pending; // null if no lookup is under way
   private long cleared = NO_FRAME;
+  private long lead; // how long before a lookup is due it is begun, in nanoseconds
+  private long answeredAt;
   private Last last = Last.NOTHING;
   private Long patience; // with each lookup, in nanoseconds; null unless the sender stops
 
@@ -41,6 +48,7 @@ final class Lookups {
     this.context = context;
     this.wire = wire;
     this.held = held;
+    this.answeredAt = context.now() - CONFIRMING_PAUSE_NANOS;
   }
 
   boolean isAsking() {
@@ -63,12 +71,27 @@ final class Lookups {
   boolean isCurrent(long fsn, String table) {
     OptionalLong since = wire.tables().dueSince(table, wire.isQuiet(), context.now());
     if (since.isEmpty() || cleared == fsn) {
+      askAhead(table);
       return true;
     }
     if (pending == null) {
       ask(since.getAsLong(), true, fsn);
     }
     return false;
+  }
+
+  /**
+   * Begins a busy sender's next lookup so early that its answer comes when the last one expires.
+   * Otherwise the frames to a distant server would pause for a round trip every second.
+   */
+  private void askAhead(String table) {
+    if (pending == null && cleared == NO_FRAME && !wire.isQuiet()) {
+      long now = context.now();
+      OptionalLong since = wire.tables().dueSince(table, false, now + lead);
+      if (since.isPresent()) {
+        ask(since.getAsLong() - now > 0 ? now : since.getAsLong(), true, NO_FRAME);
+      }
+    }
   }
 
   /** Ends a frame's clearance, because the frame has to wait for something else. */
@@ -92,8 +115,10 @@ final class Lookups {
       // A producer may be waiting for the last OKs, and deciding them needs no columns.
       boolean columns = hasNext || !held.coverAllSent();
       ask(columns ? now : held.lookUpSince(), columns, hasNext ? next : NO_FRAME);
-    } else if (confirming && !hasNext) {
-      wire.tables().dueSince(null, wire.isQuiet(), now).ifPresent(at -> ask(at, true, NO_FRAME));
+    } else if (confirming && now - answeredAt >= CONFIRMING_PAUSE_NANOS) {
+      wire.tables()
+          .dueSince(null, wire.isQuiet(), now)
+          .ifPresent(since -> ask(hasNext ? now : since, true, hasNext ? next : NO_FRAME));
     }
   }
 
@@ -123,12 +148,14 @@ final class Lookups {
   HeldOks.Decision answered(TableWatch.Answer answer, boolean ended) {
     Pending asked = pending;
     pending = null;
+    answeredAt = context.now();
     context.progress.looksUp(false);
     TableWatch.Lookup found = answer.apply(context.now());
     if (!asked.decides || ended && last == Last.NOTHING) {
       return HeldOks.Decision.NONE;
     }
     cleared = asked.clears;
+    lead = Math.min(2 * (context.now() - asked.askedAt), MOST_LEAD_NANOS);
     return held.decide(found, asked.heldThrough, last == Last.ACCEPT_COMPLETE);
   }
 

@@ -254,8 +254,8 @@ final class RefusalHandler {
   /** Records that frames were accepted or dropped. */
   void released(InFlight inFlight) {
     long acked = context.ring.ackedFsn();
-    stopAndWait.settled(acked);
-    poison.settled(Math.max(acked, inFlight.okFsn()));
+    stopAndWait.released(acked);
+    poison.released(Math.max(acked, inFlight.okFsn()));
   }
 
   private boolean isPoison(String table, Retryability retryability, long now) {

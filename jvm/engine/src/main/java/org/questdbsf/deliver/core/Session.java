@@ -36,7 +36,7 @@ final class Session {
       Context context,
       Link link,
       TableWatch tables,
-      Backlog backlog,
+      FrameHistory history,
       RefusalHandler refusals,
       LookupWait wait) {
     this.context = context;
@@ -56,11 +56,11 @@ final class Session {
             context.now());
     Wire wire = new Wire(link, tables, inFlight, audit);
     this.held = new HeldOks(context, wire, wait);
-    this.acks = new AckTracker(context, wire, held, backlog, refusals);
+    this.acks = new AckTracker(context, wire, held, history, refusals);
     this.lookups = new Lookups(context, wire, held);
-    this.converter = new FrameConverter(context, wire, backlog);
+    this.converter = new FrameConverter(context, wire, history);
     this.transmitter =
-        new FrameTransmitter(context, wire, backlog, lookups, wait, converter, held, keepalive);
+        new FrameTransmitter(context, wire, history, lookups, wait, converter, held, keepalive);
   }
 
   boolean isInGroup() {

@@ -4,7 +4,7 @@ import org.questdbsf.replay.ReplayPlan;
 
 /**
  * Identifies the frame that a server refuses, by sending one unit at a time until the suspected
- * frame is settled. A unit is a frame, or a whole deferred group, because the server acknowledges
+ * frame is released. A unit is a frame, or a whole deferred group, because the server acknowledges
  * only a group's last frame.
  */
 final class StopAndWait {
@@ -17,13 +17,13 @@ final class StopAndWait {
     this.plan = plan;
   }
 
-  /** Sends one unit at a time until all frames through the suspect's unit are settled. */
+  /** Sends one unit at a time until all frames through the suspect's unit are released. */
   void upTo(long lastFsn) {
     suspect = Math.max(suspect, lastFsn);
   }
 
   /** Records that all frames through {@code fsn} were accepted or dropped. */
-  void settled(long fsn) {
+  void released(long fsn) {
     if (fsn >= suspect) {
       suspect = NONE;
     }

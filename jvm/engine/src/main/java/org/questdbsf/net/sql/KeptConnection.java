@@ -5,26 +5,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * The one SQL connection of a context to a server. Statements take turns on it, so a process needs
- * one connection for SQL however many senders and readers it has. Thread-safe.
+ * The one SQL connection of a context to a server. Statements run on it one at a time, so a process
+ * needs one connection for SQL however many senders and readers it has. Thread-safe.
  */
 final class KeptConnection {
-  private final ReentrantLock turn = new ReentrantLock(true);
+  private final ReentrantLock lock = new ReentrantLock(true);
   private Channel idle;
   private long dialed;
   private boolean retired = true; // the connection must not be used again
 
   /** Waits for the earlier statements. Returns false if they take longer than this. */
   boolean lock(long millis) throws InterruptedException {
-    return turn.tryLock(millis, TimeUnit.MILLISECONDS);
+    return lock.tryLock(millis, TimeUnit.MILLISECONDS);
   }
 
   boolean isLockedByMe() {
-    return turn.isHeldByCurrentThread();
+    return lock.isHeldByCurrentThread();
   }
 
   void unlock() {
-    turn.unlock();
+    lock.unlock();
   }
 
   /** Takes the connection for a statement; null if there is none. */

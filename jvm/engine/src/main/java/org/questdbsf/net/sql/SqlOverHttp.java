@@ -133,13 +133,13 @@ public final class SqlOverHttp {
   }
 
   /** Runs slow lookups one at a time, so that they add one connection at most. */
-  public <T> T inTurnAside(Endpoint endpoint, Statements<T> statements)
+  public <T> T exclusivelyAside(Endpoint endpoint, Statements<T> statements)
       throws SqlFailure, InterruptedException {
     Aside aside = server().host(endpoint).part(Aside.class, () -> new Aside(new KeptConnection()));
-    return locked(endpoint, aside.turn, statements);
+    return locked(endpoint, aside.lock, statements);
   }
 
-  private record Aside(KeptConnection turn) {}
+  private record Aside(KeptConnection lock) {}
 
   /** As {@link #query}, on a connection of its own: for a user's query, and all that reads rows. */
   public SqlResult queryAside(Endpoint endpoint, String sql)

@@ -301,7 +301,7 @@ public final class Slot implements AutoCloseable {
     writeError(MetadataFile.FAILED, reason);
   }
 
-  /** Writes and forces {@code .last_error}, which is informational only. */
+  /** Writes and forces {@code .last_error}, which operators and adopters read. */
   public void writeLastError(String text) {
     writeError(MetadataFile.LAST_ERROR, text);
   }

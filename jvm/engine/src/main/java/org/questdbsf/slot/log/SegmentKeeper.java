@@ -71,6 +71,7 @@ public final class SegmentKeeper implements AutoCloseable {
     }
   }
 
+  private static final long CLOSE_SECONDS = 5;
   private static final PerContext<SegmentKeeper> SHARED = PerContext.with(SegmentKeeper::new);
 
   private final EngineContext context;
@@ -171,11 +172,19 @@ public final class SegmentKeeper implements AutoCloseable {
     return pause;
   }
 
-  /** Stops the threads. Call only after all rings are closed. */
+  /**
+   * Stops the threads. Call only after all rings are closed. A slot whose opening was abandoned may
+   * still be changing its files, so this waits a few seconds for such work.
+   */
   @Override
   public void close() {
     closed = true;
     LockSupport.unpark(thread);
     slotThreads.shutdown();
+    try {
+      slotThreads.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 }

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
@@ -20,12 +21,13 @@ import org.questdbsf.reject.FrameRefusal.Retryability;
 import org.questdbsf.reject.LocalDeadLetters;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.dir.SlotDirectory;
-import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.deadletter.DeadLetterFile;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.report.TaskRef;
 
 /**
  * Saves the frames that an executor drops. A frame in a slot can outlive its run, so the newest run
@@ -95,19 +97,23 @@ final class FrameDeadLetters {
     DeadLetterSink files = files(settings, rows, stored);
     return settings.forUser(
         (slot, fsn, frame, error) -> {
-          if (own.counts(error)
-              && rows.find(fsn)
-                  .filter(range -> !RowDeadLetters.admits(range.task(), error.rows(), own.limit()))
-                  .isPresent()) {
+          Optional<TaskRef> task =
+              own.counts(error) ? rows.find(fsn).map(range -> range.task()) : Optional.empty();
+          if (task.isPresent() && !RowDeadLetters.admits(task.get(), error.rows(), own.limit())) {
             throw new DeadLetterSink.Full(RowDeadLetters.tooMany(own.limit(), "task"));
           }
-          return files.store(slot, fsn, frame, error);
+          try {
+            return files.store(slot, fsn, frame, error);
+          } catch (IOException | RuntimeException e) { // the retry counts these rows again
+            task.ifPresent(of -> RowDeadLetters.admits(of, -error.rows(), own.limit()));
+            throw e;
+          }
         });
   }
 
   /** The sink of an adopter's slots. */
-  OfAdopter ofAdopter(LaneSettings first, DiskIo disk) {
-    return new OfAdopter(first, disk);
+  OfAdopter ofAdopter(LaneSettings first, EngineContext engine) {
+    return new OfAdopter(first, engine);
   }
 
   /**
@@ -117,15 +123,15 @@ final class FrameDeadLetters {
    */
   final class OfAdopter implements DeadLetterSink {
     private final LaneSettings first;
-    private final DiskIo disk;
+    private final EngineContext engine;
     private final DeadLetterSink files;
 
     /** Rows by slot, since its adoption. Only the slot's send loop adds to its count. */
     private final Map<String, Long> dropped = new ConcurrentHashMap<>();
 
-    private OfAdopter(LaneSettings first, DiskIo disk) {
+    private OfAdopter(LaneSettings first, EngineContext engine) {
       this.first = first;
-      this.disk = disk;
+      this.engine = engine;
       this.files = files(first, new FrameRows(), true);
     }
 
@@ -147,8 +153,8 @@ final class FrameDeadLetters {
     /** The limit that has halted a slot, in this process or an earlier one; 0 if none has. */
     private long haltedAt(String slot) throws IOException {
       Path directory = Path.of(first.options().get(SfOption.SF_DIR)).resolve(slot);
-      return SlotDirectory.hasError(directory, disk)
-          ? RowDeadLetters.exceededLimit(SlotDirectory.error(directory, disk))
+      return SlotDirectory.hasError(directory, engine.disk())
+          ? RowDeadLetters.exceededLimit(SlotDirectory.error(directory, engine.disk()))
           : 0;
     }
 

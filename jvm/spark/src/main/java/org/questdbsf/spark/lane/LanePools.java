@@ -240,7 +240,7 @@ public final class LanePools implements AutoCloseable {
                 engine,
                 settings,
                 config,
-                deadLetters.ofAdopter(settings, engine.disk()),
+                deadLetters.ofAdopter(settings, engine),
                 connections.of(settings),
                 publish));
   }

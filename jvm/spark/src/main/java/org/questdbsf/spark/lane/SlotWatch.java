@@ -205,7 +205,7 @@ final class SlotWatch {
             ? orphan.mismatch()
             : isInScope(slot)
                 ? "drain_orphans is off"
-                : "it has the sender_id of an earlier checkpoint or of another job";
+                : "it has another sender_id, of an earlier checkpoint or of another job";
     return new SlotSurvey.Stranded(
         slot.directory().toString(),
         rows,

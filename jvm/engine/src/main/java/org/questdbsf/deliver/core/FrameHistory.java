@@ -7,7 +7,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** What a machine remembers of its unacknowledged frames from one connection to the next. */
-final class Backlog {
+final class FrameHistory {
   /** Frames behind the head that a server has stored, while an earlier one must be sent again. */
   private final NavigableSet<Long> stored = new TreeSet<>();
 

@@ -1,0 +1,101 @@
+package org.questdbsf.admission;
+
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.questdbsf.convert.ColumnType;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.qwp.Names;
+
+/**
+ * The columns that one connection's frames give to a table, and that no lookup has shown yet. Names
+ * are folded, and times are clock nanoseconds. Loop's thread only.
+ */
+final class NewColumns {
+  /** A column, and a frame that will add it. */
+  record Addition(String column, ColumnType type, long fsn) {}
+
+  private final Map<String, ColumnType> types = new HashMap<>();
+  private final ArrayDeque<Addition> unacknowledged = new ArrayDeque<>(1);
+  private final Map<String, Long> acknowledgedAt = new HashMap<>();
+  private boolean awaited;
+
+  /** Takes a frame's new columns, unless an earlier frame has given one of them another type. */
+  boolean tryPut(Map<String, ColumnType> columns) {
+    for (Map.Entry<String, ColumnType> column : columns.entrySet()) {
+      if (!types.getOrDefault(column.getKey(), column.getValue()).equals(column.getValue())) {
+        return false;
+      }
+    }
+    types.putAll(columns);
+    return true;
+  }
+
+  /** Takes the columns that other connections of this process have added. */
+  void putAll(Map<String, ColumnType> columns) {
+    types.putAll(columns);
+  }
+
+  /** Records that the next frame disagrees with these columns, and waits until SQL shows them. */
+  void await() {
+    awaited = true;
+  }
+
+  boolean areAwaited() {
+    return awaited;
+  }
+
+  /** Forgets the types, because SQL has shown them or never will. */
+  void clear() {
+    types.clear();
+    awaited = false;
+  }
+
+  /** Records that the server will have these columns once it has acknowledged a frame. */
+  void addedBy(long fsn, Map<String, ColumnType> columns) {
+    unacknowledged.removeIf(earlier -> earlier.fsn == fsn); // a frame may be converted again
+    columns.forEach(
+        (name, type) -> {
+          if (!name.equals(TableSpec.DESIGNATED)) {
+            unacknowledged.add(new Addition(name, type, fsn));
+          }
+        });
+  }
+
+  /** Takes the next addition that an OK through this frame covers; null if there is none. */
+  Addition acknowledge(long fsn, long now) {
+    if (unacknowledged.isEmpty() || unacknowledged.peek().fsn > fsn) {
+      return null;
+    }
+    acknowledgedAt.putIfAbsent(unacknowledged.peek().column, now);
+    return unacknowledged.poll();
+  }
+
+  /**
+   * Compares the acknowledged columns with a description, and returns whether one is gone or has
+   * another type. No earlier description had such a column, but the server's writer for this
+   * connection does, and would apply the next frame to it.
+   *
+   * @param since the description has all changes that were logged by this time
+   */
+  boolean differFrom(TableDescription seen, long since) {
+    if (acknowledgedAt.isEmpty()) {
+      return false;
+    }
+    Map<String, String> described = new HashMap<>();
+    seen.columns().forEach((name, type) -> described.put(Names.fold(name), type));
+    boolean differ = false;
+    for (String column : List.copyOf(acknowledgedAt.keySet())) {
+      if (described.containsKey(column) || since - acknowledgedAt.get(column) >= 0) {
+        acknowledgedAt.remove(column);
+        ColumnType added = types.remove(column);
+        Optional<ColumnType> found =
+            Optional.ofNullable(described.get(column)).flatMap(ColumnType::find);
+        differ |= added != null && !found.equals(Optional.of(added));
+      }
+    }
+    return differ;
+  }
+}
