@@ -454,7 +454,9 @@ class OptionFields:
     """Timeout for opening a TCP connection. Default: 5000."""
 
     auth_timeout_ms: int | None = None
-    """Timeout for the TLS handshake and WebSocket upgrade. Default: 15000."""
+    """Timeout for the TLS handshake and WebSocket upgrade, and for each lookup of a table.
+    Default: 15000.
+    """
 
     sql_path: str | None = None
     """Where the server takes SQL over HTTP, after any prefix in addr. off: run no SQL, and so
