@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.Await;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.Planned;
@@ -34,7 +35,7 @@ class AdopterTest {
     SenderConfig config =
         SenderConfig.parse("ws::addr=127.0.0.1:1;drain_orphans=on;sf_dir=" + dir + ";");
     LaneSettings run = Planned.stream("q", Planned.store(dir));
-    var letters = new FrameDeadLetters(executor.clock).ofAdopter(run, executor.engine);
+    var letters = new FrameDeadLetters(executor.clock).ofAdopter(run, EngineContext.shared());
     try (Adopter adopter = new Adopter(executor.engine(), run, config, letters, null, () -> {})) {
       SfException error = new SfException(ErrorCode.DISK_FAILED, "unreadable");
       adopter.assignTo("second");
