@@ -1,5 +1,6 @@
 package org.questdbsf.spark.driver;
 
+import org.apache.spark.sql.streaming.StreamingQueryStatus;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -148,11 +149,15 @@ public final class VisibilityWait {
     refuseIfHopeless(runs);
   }
 
-  /** Whether it will end by itself, or has not finished its first trigger. */
+  /**
+   * Whether it will end by itself, or has not finished its first trigger. A stream without input
+   * gets its run only at the end of that trigger, when Spark already calls it idle.
+   */
   private static boolean isBusy(StreamingQuery query) {
+    StreamingQueryStatus status = query.status();
+    boolean rests = IDLE.contains(status.message()) && !status.isTriggerActive();
     return query.isActive()
-        && (Streams.endsByItself(query)
-            || query.lastProgress() == null && !IDLE.contains(query.status().message()));
+        && (Streams.endsByItself(query) || query.lastProgress() == null && !rests);
   }
 
   private static void requireSink(StreamingQueryProgress progress) {
