@@ -1,6 +1,5 @@
 """A row that the server would discard or round is refused, also with a long history or while SQL fails."""
 
-import time
 from datetime import datetime, timedelta, timezone
 
 import pytest
@@ -73,20 +72,3 @@ def test_a_row_that_waited_in_an_outage_becomes_a_dead_letter(server, table, tmp
             eventually("the refusal", lambda: any("read-only" in error.message for error in errors))
     server.assert_count(table, days + 2)
     assert [error.rows for error in errors] == [1]
-
-
-def test_a_frame_waits_while_its_lookup_fails(server, table):
-    server.sql(f"CREATE TABLE {table} (ts TIMESTAMP, n LONG) TIMESTAMP(ts) PARTITION BY DAY WAL")
-    with Gateway(server) as gateway:
-        sender = Sender(f"ws::addr={gateway.addr};close_flush_timeout_millis=0;")
-        sender.row(table, columns={"n": 1}, at=Micros(1))
-        assert sender.drain(PATIENCE_SECONDS)
-        server.sql(f"ALTER TABLE {table} ALTER COLUMN n TYPE FLOAT")
-        server.await_applied(table)
-        time.sleep(1)  # a frame after a pause needs a lookup
-        refusals = iter([503, 429])
-        gateway.status = lambda request: next(refusals, None) if "/exec" in request else None
-        sender.row(table, columns={"n": 16_777_217}, at=Micros(2))
-        with sender, pytest.raises(QuestDBSfError, match="16777217"):
-            sender.drain(PATIENCE_SECONDS)
-    server.assert_count(table, 1)

@@ -202,6 +202,21 @@ class HistoriesTest {
   }
 
   @Test
+  void aFrameWaitsWhileItsLookupFails() {
+    Simulation played =
+        play(
+            """
+            V10_2 latency=1 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            +0 CREATE a none
+            +0 WRITE 0 a 1 -
+            +100 RETYPE a v
+            +200 FAIL_SQL 1500
+            +0 WRITE 0 a 1 -
+            """);
+    assertEquals(Set.of("dead letter"), played.oracle.reached);
+  }
+
+  @Test
   void oneSlowLookupDoesNotPutOffTheNextOnes() {
     Simulation played =
         play(
