@@ -274,7 +274,7 @@ FAULTS = (
     Fault(
         "a slow lookup at a close leaves complete OKs undecided",
         f"{CORE}/Session.java",
-        "nanos == 0 && lookups.mayDecide()",
+        "nanos == 0 && lookups.mayAcceptComplete()",
         "nanos == 0 && held.areStuck()",
         (HISTORIES,),
         simulated=True,
@@ -298,8 +298,8 @@ FAULTS = (
     Fault(
         "a writer's own new column holds its frames back",
         f"{ENGINE}/admission/ConnectionTables.java",
-        "own.isEmpty() || one.newColumns.areAwaited()",
-        "own != null",
+        "!own.isEmpty() && one.newColumns.tryPut(own)",
+        "own == null",
         (HISTORIES,),
         simulated=True,
     ),

@@ -445,7 +445,7 @@ final class ConnectionTables implements TableWatch {
                 && seen.table() != null
                 && found.logs().get(one.table.name).settled()
                 && one.newColumns.differFrom(seen.table(), query.since());
-        clear(asked, found, verdict.byLookup(), run);
+        approve(asked, found, verdict.byLookup(), run);
       }
       if (!one.written) {
         continue;
@@ -509,7 +509,7 @@ final class ConnectionTables implements TableWatch {
    *
    * @param described whether the lookup has described the table
    */
-  private void clear(Asked asked, TableCache.Lookup found, boolean described, long run) {
+  private void approve(Asked asked, TableCache.Lookup found, boolean described, long run) {
     WatchedTable one = asked.one;
     TableDescription seen = found.tables().get(one.table.name).table();
     TableCache.Log log = described ? found.logs().get(one.table.name) : null;
@@ -517,8 +517,8 @@ final class ConnectionTables implements TableWatch {
     if (log != null && seen != null) {
       Map<String, ColumnType> own = addedColumns.explaining(seen, log);
       if (!log.settled()) {
-        one.newColumns.putAll(own);
-        one.obstacle = own.isEmpty() || one.newColumns.areAwaited() ? unapplied(seen, log) : null;
+        boolean areOwn = !own.isEmpty() && one.newColumns.tryPut(own);
+        one.obstacle = areOwn && !one.newColumns.areAwaited() ? null : unapplied(seen, log);
       }
     }
     if (asked.awaitsNewColumns && one.obstacle == null) {

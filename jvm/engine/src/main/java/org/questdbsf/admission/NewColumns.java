@@ -22,7 +22,7 @@ final class NewColumns {
   private final Map<String, Long> acknowledgedAt = new HashMap<>();
   private boolean awaited;
 
-  /** Takes a frame's new columns, unless an earlier frame has given one of them another type. */
+  /** Takes new columns, unless a frame of this connection has given one of them another type. */
   boolean tryPut(Map<String, ColumnType> columns) {
     for (Map.Entry<String, ColumnType> column : columns.entrySet()) {
       if (!types.getOrDefault(column.getKey(), column.getValue()).equals(column.getValue())) {
@@ -31,11 +31,6 @@ final class NewColumns {
     }
     types.putAll(columns);
     return true;
-  }
-
-  /** Takes the columns that other connections of this process have added. */
-  void putAll(Map<String, ColumnType> columns) {
-    types.putAll(columns);
   }
 
   /** Records that the next frame disagrees with these columns, and waits until SQL shows them. */

@@ -120,19 +120,31 @@ final class SendLoop {
    */
   private Event step(Event lastResult) {
     Event result = null;
-    try {
-      Event event = lastResult != null ? lastResult : nextEvent();
-      for (Action action : machine.step(event, clock.nanoTime(), clock.now())) {
-        if (action instanceof Action.Awaited awaited) {
+    Event event = orNext(lastResult); // before the time is read
+    for (Action action : machine.step(event, clock.nanoTime(), clock.now())) {
+      try {
+        if (result instanceof Event.Crashed && action instanceof Action.Send send) {
+          send.buffer().release();
+        } else if (action instanceof Action.Fail fail) {
+          fail(fail.failure()); // even after a crash, because the machine takes no further event
+        } else if (result == null && action instanceof Action.Awaited awaited) {
           result = await(awaited);
-        } else {
+        } else if (result == null) {
           perform(action);
         }
+      } catch (RuntimeException | Error e) {
+        result = new Event.Crashed(e);
       }
+    }
+    return result;
+  }
+
+  private Event orNext(Event result) {
+    try {
+      return result != null ? result : nextEvent();
     } catch (RuntimeException | Error e) {
       return new Event.Crashed(e);
     }
-    return result;
   }
 
   private Event nextEvent() {
@@ -188,8 +200,6 @@ final class SendLoop {
       abort();
     } else if (action instanceof Action.ReleasePermit) {
       permit.release();
-    } else {
-      fail(((Action.Fail) action).failure());
     }
   }
 
@@ -280,12 +290,15 @@ final class SendLoop {
 
   private void fail(TerminalFailure failure) {
     LOG.debug("sender '{}' stops", context.name(), failure);
-    abort();
-    permit.release();
-    // Latch first, so that a handler that queries the sender sees the error.
-    context.progress().failed(failure);
-    context.ring().endAppending(failure.toException(context.name()));
-    context.inbox().offer(failure.error());
+    try {
+      abort();
+      permit.release();
+    } finally {
+      // Latch first, so that a handler that queries the sender sees the error.
+      context.progress().failed(failure);
+      context.ring().endAppending(failure.toException(context.name()));
+      context.inbox().offer(failure.error());
+    }
   }
 
   /** Asks the loop to stop; returns at once. Any thread. */

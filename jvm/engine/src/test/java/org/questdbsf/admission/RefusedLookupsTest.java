@@ -6,13 +6,19 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.questdbsf.fixture.Database.assertTrueEventually;
 
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.admission.TableWatch.Lookup;
+import org.questdbsf.admission.TableWatch.LookupResult;
+import org.questdbsf.admission.TableWatch.Obstacle;
+import org.questdbsf.admission.TableWatch.Query;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.Logs;
+import org.questdbsf.fixture.RawServer.Request;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.status.DeliveryProgress;
 import org.questdbsf.status.SenderState;
@@ -78,6 +84,44 @@ class RefusedLookupsTest extends WithOwnClock {
       assertTrue(e.getMessage().contains("HTTP 429"), e.getMessage());
     }
     assertOnce(table, 2);
+  }
+
+  @Test
+  void aLookupThatSucceedsAfterTheBudgetStillEndsTheWait() throws Exception {
+    create(table);
+    TableWatch slowToRecover =
+        new TableWatch() {
+          private int answers;
+
+          @Override
+          public OptionalLong dueSince(String name, boolean quiet, long now) {
+            return answers < 2 ? OptionalLong.of(now) : OptionalLong.empty();
+          }
+
+          @Override
+          public Request request(Query query, long now) {
+            boolean isRetry = answers == 1;
+            return () -> {
+              clock.skipSeconds(isRetry ? 120 : 0);
+              return answeredAt -> {
+                answers++;
+                return new Lookup(LookupResult.SAME, now, null);
+              };
+            };
+          }
+
+          @Override
+          public Obstacle obstacle(String name) {
+            return answers < 2 ? new Obstacle(Obstacle.Kind.FAILURE, "HTTP 503") : null;
+          }
+        };
+    try (Sender sender =
+        builder("reconnect_max_duration_millis=60000;ack_timeout_millis=600000;")
+            .admission((endpoint, lostAt, notices) -> slowToRecover)
+            .build()) {
+      deliver(sender, table);
+    }
+    assertOnce(table, 1);
   }
 
   @Test

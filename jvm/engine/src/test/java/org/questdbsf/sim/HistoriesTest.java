@@ -217,6 +217,42 @@ class HistoriesTest {
   }
 
   @Test
+  void aCloseWhileADeadLetterIsWrittenDoesNotHaveItWrittenAgain() {
+    String history =
+        """
+        V10_2 latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+        +0 CREATE a none
+        +0 RETYPE a v
+        +1000 WRITE 0 a 1 -
+        +21 CLOSE 0 0
+        """;
+    List<String> trace = new ArrayList<>();
+    Simulation.play(History.parse(history), "", trace::add);
+    List<String> around =
+        trace.stream().filter(line -> line.matches(".*(SAVING|LettersSaved|CLOSE).*")).toList();
+    assertEquals(3, around.size(), around.toString());
+    assertTrue(around.get(1).contains("CLOSE"), around.toString());
+  }
+
+  @Test
+  void aWriterWhoseNewColumnAnotherHasGivenAnotherTypeWaitsFromItsNextLookupOn() {
+    Simulation played =
+        play(
+            """
+            V10_2 latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN PLAIN
+            +0 CREATE a none
+            +0 SUSPEND a
+            +500 WRITE 0 a 1 -
+            +0 WRITE 1 a 1 -
+            +500 STALL 1 3000
+            +0 WRITE 1 a 1 w
+            +200 WRITE 0 a 1 w:float
+            +1800 WRITE 1 a 1 w
+            """);
+    assertTrue(played.oracle.reached.contains("dead letter"));
+  }
+
+  @Test
   void oneSlowLookupDoesNotPutOffTheNextOnes() {
     Simulation played =
         play(

@@ -154,13 +154,14 @@ public final class DeliveryMachine {
     }
   }
 
-  private void resumeAfterLetters(Event event) throws Disconnect, TerminalFailure {
+  private void resumeAfterLetters(Event event) throws Disconnect, TerminalFailure, Letters {
     Letters saving = letters;
     letters = null;
     if (event instanceof Event.LettersFailed failed) {
       saving.failed(failed.cause());
     } else {
       saving.saved(((Event.LettersSaved) event).keptIn());
+      session.sendAfterLetters();
     }
     state = State.SENDING;
   }

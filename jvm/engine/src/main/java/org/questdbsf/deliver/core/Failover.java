@@ -122,7 +122,8 @@ final class Failover {
   private State dialNext() throws TerminalFailure {
     int next = hosts.pickNext();
     if (next < 0) {
-      context.emit(new Action.ReleasePermit()); // so that every sender finds out about an outage
+      // A sender that waits for this permit must get to try the hosts, or it would show no outage.
+      context.emit(new Action.ReleasePermit());
       return endRound();
     }
     if (!planned || attempts > 0) {
@@ -188,7 +189,7 @@ final class Failover {
 
   /** Records that the connection has passed its admission check, and returns it. */
   Link admitted() {
-    // A lane that opens during an outage stands in for those that have lost their connection.
+    // The first connection of a lane that was opened during an outage counts as a reconnect too.
     boolean again =
         context.progress.connectedOnce() || context.parts.sharesPermits() && dials > 1 && hadWorked;
     authRounds = 0;

@@ -33,9 +33,9 @@ import org.slf4j.Logger;
  * original until the converted messages are acknowledged, so the conversion is repeated after a
  * crash. Rows that cannot be converted are dropped as a dead letter first, or halt the loop.
  *
- * <p>Rows that a TTL discards become dead letters only if they were some, or if the write has asked
- * for such. Others are sent and counted: they may have grown old while they waited, which must not
- * halt the rows behind them.
+ * <p>Rows that a TTL discards become dead letters only if they are replayed dead letters, or if the
+ * write has asked for such. Others are sent and counted: they may have grown old while they waited,
+ * which must not halt the rows behind them.
  */
 final class FrameConverter {
   private static final Logger LOG = EscapingLogger.of(FrameConverter.class);
@@ -69,7 +69,7 @@ final class FrameConverter {
 
   private Expiry expiry = Expiry.NONE; // of the last frame, if such rows are sent
   private String expiryTable;
-  private long unsaved = -1; // a frame whose dead letter has failed behind other frames
+  private long unsaved = -1; // its dead letter could not be written, so it waits to be the head
 
   FrameConverter(Context context, Wire wire, FrameHistory history) {
     this.context = context;
@@ -193,7 +193,7 @@ final class FrameConverter {
   }
 
   /**
-   * Drops and reports the refused rows, and returns if the others may be sent.
+   * Drops and reports the refused rows. The others may be sent unless this throws.
    *
    * @throws TerminalFailure if they may not be dropped
    * @throws Letters if their dead letter must be written first; the frame is then converted again

@@ -32,7 +32,7 @@ final class FrameTransmitter {
     OBSTACLE,
     /** All earlier frames must be acknowledged first. */
     EARLIER_FRAMES,
-    /** Its table has as many commits in flight as an OK can account for. */
+    /** Its table's frames in flight must get their OK first; see {@link #isWindowFull}. */
     WINDOW
   }
 
@@ -110,14 +110,14 @@ final class FrameTransmitter {
   /**
    * Sends the next frame if nothing holds it back, and returns the state that follows.
    *
-   * @param open whether the socket and the search for a refused frame allow one
+   * @param open whether the socket is writable, and {@link StopAndWait} allows a frame
    */
   State sendNext(boolean open) throws Disconnect, TerminalFailure, Letters {
     long fsn = inFlight.nextFsn();
     if (open && fsn <= context.ring.publishedFsn() && !context.plan.isRetired(fsn) && !waits(fsn)) {
       hold = attempt(fsn);
     }
-    lookups.expireClearance();
+    lookups.expireApproval();
     return switch (hold) {
       case NONE -> State.SENDING;
       case LOOKUP, OBSTACLE -> State.AWAITING_LOOKUP;
@@ -184,8 +184,10 @@ final class FrameTransmitter {
       return Hold.EARLIER_FRAMES;
     }
     if (replacement != null && replacement.isPremature()) {
-      lookups.expireClearance();
-      return attempt(fsn, original); // the table is now due for a lookup, or can get none
+      lookups.expireApproval();
+      // The converter has made a lookup due, for which the next attempt waits. Without SQL it has
+      // forgotten the earlier types instead, and the next attempt sends the frame.
+      return attempt(fsn, original);
     }
     audit.next(bytes, offset, original.length());
     if (isWindowFull(table)) {
@@ -211,7 +213,7 @@ final class FrameTransmitter {
   }
 
   /**
-   * A frame is never sent on a guess. It waits on this connection until a lookup has cleared its
+   * A frame is never sent on a guess. It waits on this connection until a lookup has checked its
    * table. A table that can never take it ends the sender, but only after the earlier frames are
    * acknowledged, so that they are not sent twice.
    *
@@ -245,8 +247,9 @@ final class FrameTransmitter {
   }
 
   /**
-   * Whether the inspected frame must wait for an OK, because no lookup could make up for one that
-   * covers too much. A server that withholds its OKs gets the frames anyway after a second.
+   * Whether the inspected frame must wait for an OK. One OK for several frames of a table can hide
+   * that the server has discarded the first. Normally a lookup reveals that. Where none can, fewer
+   * frames may be in flight. A server that withholds its OKs gets the frames anyway after a second.
    */
   private boolean isWindowFull(String table) {
     boolean full =

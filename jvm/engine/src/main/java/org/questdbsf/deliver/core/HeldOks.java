@@ -27,6 +27,10 @@ import org.slf4j.Logger;
  * begins after the OK has arrived, and finds the same table, proves that nothing was discarded. OKs
  * are cumulative, so one that is held also holds those behind it.
  *
+ * <p>An OK <em>falls short</em> if it omits a table that its frames wrote to, or names too low a
+ * transaction. It is <em>complete</em> if its numbers account exactly for each commit. A frame is
+ * <em>spared</em> if it is known to be stored, although an earlier one must be sent again.
+ *
  * <p>While lookups fail, the connection and its OKs are kept. If SQL refuses the login, no lookup
  * may ever succeed, and a new connection would be refused too. The OKs then count as they do on a
  * connection that never had SQL: all but those that fall short.
@@ -75,7 +79,7 @@ final class HeldOks {
   private final LookupWait wait;
   private final ArrayDeque<Held> held = new ArrayDeque<>();
 
-  /** For each replaced table, whether its successor has passed its check. */
+  /** For each replaced table, whether the new table of its name has passed its check. */
   private final Map<String, Boolean> replaced = new HashMap<>();
 
   private Ok questioned; // the newest held OK that falls short, or null
@@ -199,6 +203,7 @@ final class HeldOks {
             : failure != null || lookup.result() == LookupResult.UNKNOWN ? Sql.FAILS : Sql.ANSWERS;
     leaving |= lookup.result() == LookupResult.REPLACED;
     lookup.replaced().forEach(table -> replaced.merge(table, lookup.passed(), Boolean::logicalAnd));
+    // The OKs that this lookup decides. With a refused login, no later one could do better.
     Predicate<Held> covered =
         one ->
             sql == Sql.REFUSES_LOGIN
@@ -207,6 +212,7 @@ final class HeldOks {
                     && lookup.began() - one.at >= 0;
     boolean decidesAll = sql != Sql.FAILS && held.stream().allMatch(covered);
     if (leaving || decidesAll && isUnexplained()) {
+      // The connection must go. It stays only while that can spare the frames of other tables.
       boolean ready = wire.isAnswered() && (decidesAll || held.isEmpty());
       if (last || ready || !tables.hasOthersThan(spoiled()) || audit.isInGroup()) {
         return leave(decidesAll);
@@ -218,6 +224,7 @@ final class HeldOks {
       if (sql == Sql.ANSWERS) {
         audit.tablesUnchanged(lookup.began());
       }
+      // An OK that falls short casts doubt on those before it, so they are decided together.
       accepted = decidesAll ? acceptAll() : isQuestioned() ? accepted : takeWhile(covered);
     }
     scheduleRetry(failure);
@@ -233,7 +240,11 @@ final class HeldOks {
     }
   }
 
-  /** Only a lookup can explain an OK that falls short, and only one whose table is the same. */
+  /**
+   * Whether an OK that falls short stands for lost rows. It is harmless only if it merely omits
+   * commits, and a lookup shows that its table was not replaced: the server has then committed
+   * early.
+   */
   private boolean isUnexplained() {
     return isQuestioned()
         && (sql == Sql.REFUSES_LOGIN
@@ -250,6 +261,7 @@ final class HeldOks {
     return takeWhile(one -> true);
   }
 
+  /** The tables whose held frames may not be stored: those replaced, and those short in an OK. */
   private Set<String> spoiled() {
     Set<String> names = new HashSet<>(replaced.keySet());
     names.addAll(audit.fallenShort());
@@ -257,8 +269,9 @@ final class HeldOks {
   }
 
   /**
-   * Gives the connection up. If the server has moved on without a loss to a new table, which has
-   * passed its check, the frames that it named one by one need not be sent again.
+   * Gives the connection up, and says which frames must be sent again. A server from 10.1 on writes
+   * to the new table of a name by itself. If its OKs have named each of those commits, and the new
+   * table has passed its check, even the frames of the replaced table are spared.
    *
    * @param spares whether a lookup has shown that the other tables hold the rows of all held OKs
    */

@@ -17,10 +17,10 @@ abstract class Letters extends Exception {
     this.action = action;
   }
 
-  /** Drops the rows, and returns if their connection goes on. */
+  /** Drops the rows. Their connection goes on unless this throws. */
   abstract void saved(String keptIn) throws Disconnect;
 
-  /** Keeps the rows, and returns if their connection goes on. */
+  /** Keeps the rows. Their connection goes on unless this throws. */
   abstract void failed(Exception cause) throws Disconnect, TerminalFailure;
 
   /** The message of an error whose rows stay, because their letter could not be written. */

@@ -9,13 +9,17 @@ import org.questdbsf.admission.TableWatch;
  *
  * <p>A lookup under way blocks nothing. Replies are read, PINGs are sent, and frames go on unless
  * their own table is due. So an answer may be older than some OKs and frames. It decides only the
- * OKs that were held when it was requested, and it clears only the frame that was next then.
+ * OKs that were held when it was requested, and only the frame that was next then is
+ * <em>approved</em> by it, which means that this frame may go however old the answer is.
  */
 final class Lookups {
   private static final long NO_FRAME = -1;
   private static final long MOST_LEAD_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  /** A table that has an obstacle is always due, so a wait for durable acks must pace itself. */
+  /**
+   * While durable acks are awaited, tables are looked up although no frame needs it. A table whose
+   * last lookup has failed always asks for another, so those lookups are this far apart.
+   */
   private static final long CONFIRMING_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
@@ -23,9 +27,9 @@ final class Lookups {
    *
    * @param decides whether it is one that checks tables, and not one for visible rows
    * @param heldThrough the newest OK that was held when it was requested
-   * @param clears the frame that may rely on it whatever its age, or {@link #NO_FRAME}
+   * @param approves the frame that may rely on it whatever its age, or {@link #NO_FRAME}
    */
-  private record Pending(boolean decides, long heldThrough, long clears, long askedAt) {}
+  private record Pending(boolean decides, long heldThrough, long approves, long askedAt) {}
 
   /** What is left to do for the OKs of a connection that has ended. */
   private enum Last {
@@ -38,7 +42,7 @@ final class Lookups {
   private final Wire wire;
   private final HeldOks held;
   private Pending pending; // null if no lookup is under way
-  private long cleared = NO_FRAME;
+  private long approved = NO_FRAME;
   private long lead; // how long before a lookup is due it is begun, in nanoseconds
   private long answeredAt;
   private Last last = Last.NOTHING;
@@ -57,20 +61,20 @@ final class Lookups {
 
   /** Whether a frame that was found to need a lookup still waits for its answer. */
   boolean isAwaitedBy(long fsn) {
-    return pending != null && cleared != fsn;
+    return pending != null && approved != fsn;
   }
 
   /**
    * Whether a frame may rely on what is known of its table. If not, a lookup is under way.
    *
-   * <p>The lookup that was made for a frame clears it, even if the answer was so slow that the next
-   * lookup is already due. Otherwise a server with slow SQL would never get a frame.
+   * <p>The lookup that was made for a frame approves it, even if the answer was so slow that the
+   * next lookup is already due. Otherwise a server with slow SQL would never get a frame.
    *
    * @param table null if the frame has none or several
    */
   boolean isCurrent(long fsn, String table) {
     OptionalLong since = wire.tables().dueSince(table, wire.isQuiet(), context.now());
-    if (since.isEmpty() || cleared == fsn) {
+    if (since.isEmpty() || approved == fsn) {
       askAhead(table);
       return true;
     }
@@ -85,7 +89,7 @@ final class Lookups {
    * Otherwise the frames to a distant server would pause for a round trip every second.
    */
   private void askAhead(String table) {
-    if (pending == null && cleared == NO_FRAME && !wire.isQuiet()) {
+    if (pending == null && approved == NO_FRAME && !wire.isQuiet()) {
       long now = context.now();
       OptionalLong since = wire.tables().dueSince(table, false, now + lead);
       if (since.isPresent()) {
@@ -94,9 +98,14 @@ final class Lookups {
     }
   }
 
-  /** Ends a frame's clearance, because the frame has to wait for something else. */
-  void expireClearance() {
-    cleared = NO_FRAME;
+  /** Lets a frame rely on the last lookup, whatever its age. */
+  void approve(long fsn) {
+    approved = fsn;
+  }
+
+  /** Ends a frame's approval, because the frame has gone or has to wait for something else. */
+  void expireApproval() {
+    approved = NO_FRAME;
   }
 
   /**
@@ -112,7 +121,8 @@ final class Lookups {
     long next = wire.inFlight().nextFsn();
     boolean hasNext = next <= context.ring.publishedFsn();
     if (held.untilLookup() <= 0) {
-      // A producer may be waiting for the last OKs, and deciding them needs no columns.
+      // Deciding OKs takes only each table's identity. The slower question about columns is added
+      // when frames can use its answer, and not when a producer waits for its last OKs.
       boolean columns = hasNext || !held.coverAllSent();
       ask(columns ? now : held.lookUpSince(), columns, hasNext ? next : NO_FRAME);
     } else if (confirming && now - answeredAt >= CONFIRMING_PAUSE_NANOS) {
@@ -130,9 +140,9 @@ final class Lookups {
     }
   }
 
-  private void ask(long since, boolean columns, long clears) {
+  private void ask(long since, boolean columns, long approves) {
     var query = new TableWatch.Query(since, columns, wire.audit().suspects());
-    pending = new Pending(true, held.newestSequence(), clears, context.now());
+    pending = new Pending(true, held.newestSequence(), approves, context.now());
     context.progress.looksUp(true);
     context.emit(new Action.LookUp(wire.tables().request(query, context.now())));
   }
@@ -154,7 +164,7 @@ final class Lookups {
     if (!asked.decides || ended && last == Last.NOTHING) {
       return HeldOks.Decision.NONE;
     }
-    cleared = asked.clears;
+    approved = asked.approves;
     lead = Math.min(2 * (context.now() - asked.askedAt), MOST_LEAD_NANOS);
     return held.decide(found, asked.heldThrough, last == Last.ACCEPT_COMPLETE);
   }
@@ -164,9 +174,12 @@ final class Lookups {
     last = decides ? Last.LOOK_UP : Last.NOTHING;
   }
 
-  /** Whether the held OKs of a connection that has ended may still count. */
-  boolean mayDecide() {
-    return last != Last.NOTHING;
+  /**
+   * Whether the complete OKs of a connection that has ended count without a lookup. A lookup must
+   * have failed or run out of time, and a sender that is discarded tries none.
+   */
+  boolean mayAcceptComplete() {
+    return last != Last.NOTHING && (patience == null || patience > 0 || held.areStuck());
   }
 
   /** See {@link Session#limitPatience}. */
@@ -184,7 +197,7 @@ final class Lookups {
    * @return the nanoseconds to wait for an answer; 0 if none is awaited
    */
   long askForLastOks() {
-    if (patience != null && (patience == 0 || held.isEmpty() || !mayDecide())) {
+    if (patience != null && (patience == 0 || held.isEmpty() || last == Last.NOTHING)) {
       return 0;
     }
     if (pending == null && last == Last.LOOK_UP && !held.isEmpty()) {

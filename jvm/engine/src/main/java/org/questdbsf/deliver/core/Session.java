@@ -30,7 +30,7 @@ final class Session {
   private long ackedBefore;
   private long okBefore;
   private boolean permitRecalled;
-  private int pongsAtPing = -1; // when a PING was sent during a wait for lookups
+  private int pongsAtPing = -1; // the count of PONGs at the last PING of a wait for lookups
 
   Session(
       Context context,
@@ -100,6 +100,15 @@ final class Session {
     noteProgress();
   }
 
+  /**
+   * Sends the rest of the frame whose refused rows have just been saved. No event may come between:
+   * a stop would have the letter written again, and a lookup might let those rows be sent too.
+   */
+  void sendAfterLetters() throws Disconnect, TerminalFailure, Letters {
+    lookups.approve(inFlight.nextFsn());
+    transmitter.sendNext(true);
+  }
+
   /** Does what is due, sends at most one frame, and returns the state. */
   State poll(Event.Poll poll) throws Disconnect, TerminalFailure, Letters {
     skipRetired();
@@ -108,7 +117,6 @@ final class Session {
       throw Disconnect.planned("another sender needs its connection permit");
     }
     acks.apply(held.leaveIfAnswered());
-    limitWait();
     lookups.askForOks(acks.confirmationsPending() && wait.untilRetry() <= 0);
     long sentBefore = inFlight.lastSequence();
     State state =
@@ -117,6 +125,7 @@ final class Session {
             : held.isQuestioned()
                 ? State.EXPLAINING
                 : transmitter.sendNext(poll.writable() && refusals.maySend(inFlight));
+    limitWait(); // after the frame, which may have just ended the wait
     long nanos = checkSilence(poll.pongs());
     if (inFlight.lastSequence() == sentBefore) {
       lookups.askForVisibleRows();
@@ -129,8 +138,8 @@ final class Session {
   }
 
   /**
-   * Retires an aborted transaction at the end of a recovered slot once all earlier frames are
-   * acknowledged.
+   * Drops the frames of a deferred group that another client began and never committed. They end a
+   * recovered slot, and go once all earlier frames are acknowledged.
    */
   private void skipRetired() {
     long fsn = inFlight.nextFsn();
@@ -153,6 +162,7 @@ final class Session {
     long now = context.now();
     long counted = Math.max(context.ring.ackedFsn(), inFlight.okFsn());
     boolean owesOk = inFlight.sent(counted + 1) && !held.coverAllSent();
+    owesOk &= !(audit.isInGroup() && lookups.isAsking()); // a group is answered only at its end
     keepalive.unacknowledged(owesOk || wait.isWaiting() && pongsAtPing == pongs, now);
     boolean confirming = acks.confirmationsPending();
     switch (keepalive.check(now, confirming)) {
@@ -222,7 +232,7 @@ final class Session {
    */
   long decide() {
     long nanos = lookups.askForLastOks();
-    if (nanos == 0 && lookups.mayDecide()) {
+    if (nanos == 0 && lookups.mayAcceptComplete()) {
       acceptCompleteOks();
     }
     return nanos;
