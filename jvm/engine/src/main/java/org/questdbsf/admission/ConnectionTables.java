@@ -224,9 +224,7 @@ final class ConnectionTables implements TableWatch {
     }
     one.writerUnknown &= one.firstWritten == null;
     for (Addition added; (added = one.newColumns.acknowledge(fsn, now)) != null; ) {
-      if (one.firstWritten != null) {
-        addedColumns.put(one.firstWritten, added.column(), added.type(), transaction, now);
-      }
+      addedColumns.put(one.table.name, one.firstWritten, added, transaction, now);
     }
     visibility.acknowledged(one.table, transaction, rows, now);
     if (check.receipts() != null && one.firstWritten != null) {
@@ -333,6 +331,16 @@ final class ConnectionTables implements TableWatch {
   }
 
   @Override
+  public boolean isStale(String table, long now) {
+    for (WatchedTable one : of(table)) {
+      if (one.obstacle == null && now - one.knownAt >= Schedule.USUAL.busyNanos) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  @Override
   public Obstacle obstacle(String table) throws AdmissionDenied {
     for (WatchedTable one : of(table)) {
       if (one.denied != null && one.denied.terminal()) {
@@ -383,6 +391,7 @@ final class ConnectionTables implements TableWatch {
     long run = check.run();
     List<Asked> asked = new ArrayList<>();
     Set<String> backfilled = new HashSet<>();
+    Set<String> suspects = new HashSet<>(query.suspects());
     for (WatchedTable one : all) {
       TableSpec spec = one.table.spec;
       boolean isNew = one.isNew(run) || !spec.equals(one.spec);
@@ -394,6 +403,9 @@ final class ConnectionTables implements TableWatch {
       boolean hasPassed = one.spec != null && !one.isUnchecked();
       var subject = new Subject(one.table, spec, one.table.checked.get(endpoint), isNew, hasPassed);
       asked.add(new Asked(one, subject, one.newColumns.areAwaited()));
+      if (query.columns() && !spec.updateKeys().isEmpty()) {
+        suspects.add(one.table.name); // a listing that others have made does not show its keys
+      }
       if (query.columns() && (allBackfilled || known.isBackfilled(one.table))) {
         backfilled.add(one.table.name);
       }
@@ -403,7 +415,7 @@ final class ConnectionTables implements TableWatch {
             purpose,
             query.since(),
             known.validFrom(),
-            query.suspects(),
+            suspects,
             backfilled,
             true,
             busy,
@@ -445,7 +457,7 @@ final class ConnectionTables implements TableWatch {
                 && seen.table() != null
                 && found.logs().get(one.table.name).settled()
                 && one.newColumns.differFrom(seen.table(), query.since());
-        approve(asked, found, verdict.byLookup(), run);
+        approve(asked, findings, verdict.byLookup(), run);
       }
       if (!one.written) {
         continue;
@@ -509,17 +521,16 @@ final class ConnectionTables implements TableWatch {
    *
    * @param described whether the lookup has described the table
    */
-  private void approve(Asked asked, TableCache.Lookup found, boolean described, long run) {
+  private void approve(Asked asked, Findings findings, boolean described, long run) {
+    TableCache.Lookup found = findings.tables();
     WatchedTable one = asked.one;
     TableDescription seen = found.tables().get(one.table.name).table();
     TableCache.Log log = described ? found.logs().get(one.table.name) : null;
     one.obstacle = null;
-    if (log != null && seen != null) {
-      Map<String, ColumnType> own = addedColumns.explaining(seen, log);
-      if (!log.settled()) {
-        boolean areOwn = !own.isEmpty() && one.newColumns.tryPut(own);
-        one.obstacle = areOwn && !one.newColumns.areAwaited() ? null : unapplied(seen, log);
-      }
+    if (log != null && seen != null && !log.settled()) {
+      Map<String, ColumnType> own = findings.ownColumns().get(one.table.name);
+      boolean areOwn = !own.isEmpty() && one.newColumns.tryPut(own);
+      one.obstacle = areOwn && !one.newColumns.areAwaited() ? null : unapplied(seen, log);
     }
     if (asked.awaitsNewColumns && one.obstacle == null) {
       one.newColumns.clear();

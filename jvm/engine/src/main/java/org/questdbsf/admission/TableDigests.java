@@ -23,6 +23,8 @@ import org.questdbsf.runtime.Clock;
 public record TableDigests(Endpoint host, long epochMillis, Map<String, Digest> tables)
     implements Serializable {
 
+  private static final int FEW_TABLES = 16;
+
   /** The digest of a table, and those parts of its state that it leaves out. */
   public record Digest(
       long value, ReadOnlyPartitions readOnly, long newestMicros, long applied, long logged)
@@ -42,8 +44,10 @@ public record TableDigests(Endpoint host, long epochMillis, Map<String, Digest> 
     Clock clock = sql.context().clock();
     Set<String> backfilled =
         tables.keySet().stream().filter(tables::get).collect(Collectors.toSet());
+    // A listing that another stream has made does not show keys, and they take a question each.
+    Set<String> withKeys = tables.size() <= FEW_TABLES ? tables.keySet() : Set.of();
     var need =
-        new TableCache.Need(TableCache.Purpose.FRAME, since, runBegan, Set.of(), backfilled, true);
+        new TableCache.Need(TableCache.Purpose.FRAME, since, runBegan, withKeys, backfilled, true);
     TableCache.Lookup found = TableCache.of(sql, host).lookUp(tables.keySet(), need);
     Map<String, Digest> digests = new HashMap<>();
     found

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import org.questdbsf.admission.KnownTable.Checked;
 import org.questdbsf.admission.WatchedTable.Basis;
+import org.questdbsf.convert.ColumnType;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.metadata.ServerRelease;
 import org.questdbsf.metadata.TableCache;
@@ -48,9 +49,15 @@ final class TableInspection {
    * All that a lookup has found.
    *
    * @param verdicts by lower-case name, for the tables that needed one
+   * @param ownColumns for each table, the columns of this process that account for the changes in
+   *     its log; see {@link AddedColumns}
    * @param release null if the server has not answered
    */
-  record Findings(TableCache.Lookup tables, Map<String, Verdict> verdicts, ServerRelease release) {}
+  record Findings(
+      TableCache.Lookup tables,
+      Map<String, Verdict> verdicts,
+      Map<String, Map<String, ColumnType>> ownColumns,
+      ServerRelease release) {}
 
   private final TableCheck check;
   private final SqlOverHttp sql;
@@ -86,6 +93,7 @@ final class TableInspection {
       found = new TableCache.Lookup(failed, Map.of(), clock.nanoTime(), 0, 0);
     }
     Map<String, Verdict> verdicts = new HashMap<>();
+    Map<String, Map<String, ColumnType>> ownColumns = new HashMap<>();
     for (Subject one : subjects) {
       TableState seen = found.tables().get(one.table.name);
       if (columns
@@ -94,11 +102,17 @@ final class TableInspection {
           || seen.failure() != null) {
         Verdict verdict = validate(one, seen, asked, run);
         verdicts.put(one.table.name, verdict);
+        if (columns && verdict.byLookup && seen.table() != null) {
+          TableCache.Log log = found.logs().get(one.table.name);
+          ownColumns.put(
+              one.table.name,
+              AddedColumns.of(sql, endpoint).explaining(sql, endpoint, seen.table(), log));
+        }
         boolean created = seen.table() == null && Checked.tableOf(verdict.checked) != null;
         asked = created ? clock.nanoTime() : asked; // others may have created the next meanwhile
       }
     }
-    return new Findings(found, verdicts, release);
+    return new Findings(found, verdicts, ownColumns, release);
   }
 
   /** Asks which transactions of these tables are applied; null if the server does not tell. */

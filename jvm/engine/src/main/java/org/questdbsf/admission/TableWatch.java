@@ -121,6 +121,11 @@ public interface TableWatch {
     return () -> answeredAt -> new Lookup(LookupResult.SAME, query.since, null);
   }
 
+  /** Whether the last lookup went on for a second or more after it had described a table. */
+  default boolean isStale(String table, long now) {
+    return false;
+  }
+
   /**
    * Why a frame must wait after the last lookup, or null.
    *

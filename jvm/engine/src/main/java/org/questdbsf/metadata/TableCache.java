@@ -48,8 +48,8 @@ public final class TableCache {
    *
    * @param since how new the tables' identities and columns must be
    * @param runBegan how new everything else must be
-   * @param suspects tables that must be shown to exist, since servers list a dropped one for a
-   *     moment
+   * @param suspects tables whose columns and keys must be asked for anew. That also shows that they
+   *     exist, since servers list a dropped one for a moment
    * @param backfilled tables for which there are rows before the {@link ReadOnlyPartitions#horizon}
    * @param types whether the recorded types are needed
    * @param busy whether frames are in flight, for which a long log may be settled less recently

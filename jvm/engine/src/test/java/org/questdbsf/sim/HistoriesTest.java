@@ -253,6 +253,62 @@ class HistoriesTest {
   }
 
   @Test
+  void changedKeysAreNoticedAlthoughAnotherTablesListingServes() {
+    Simulation played =
+        play(
+            """
+            V10_2 latency=1 hosts=1 processes=1 prior=0 skew=0 sql=true KEYED
+            +0 WRITE 0 b 1 -
+            +0 WRITE 0 a 1 -
+            +200 KEYS a narrow
+            +1900 WRITE 0 b 1 -
+            +2 WRITE 0 a 1 -
+            """);
+    assertEquals(Set.of("ended with TABLE_MISMATCH"), played.oracle.reached);
+  }
+
+  @Test
+  void aFrameDoesNotRelyOnAListingFromBeforeOtherTablesWereCreated() {
+    Simulation played =
+        play(
+            """
+            V10_2 latency=300 hosts=1 processes=1 prior=0 skew=0 sql=true KEYED
+            +0 CREATE b full
+            +0 WRITE 0 b 1 -
+            +1800 WRITE 0 a 1 -
+            +1000 KEYS b none
+            """);
+    assertEquals(Set.of("ended with TABLE_MISMATCH"), played.oracle.reached);
+  }
+
+  @Test
+  void aColumnThatAnotherClientHasJustAddedIsNotTakenForTheWritersOwn() {
+    Simulation played =
+        play(
+            """
+            V10_2 latency=1 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            +0 CREATE a full
+            +1000 WRITE 0 a 1 w
+            +2 LAG a 8000
+            +0 ADD_COLUMN a w
+            +2000 WRITE 0 a 1 w
+            """);
+    assertTrue(played.oracle.reached.contains("dead letter"));
+  }
+
+  @Test
+  void withoutSqlASlowOkDoublesNothing() {
+    Simulation played =
+        play(
+            """
+            V10_1 latency=300 hosts=1 processes=1 prior=0 skew=0 sql=false PLAIN
+            +0 WRITE 0 a 10 -
+            +3030 BUSY 700
+            """);
+    assertEquals(1, connections(played));
+  }
+
+  @Test
   void oneSlowLookupDoesNotPutOffTheNextOnes() {
     Simulation played =
         play(

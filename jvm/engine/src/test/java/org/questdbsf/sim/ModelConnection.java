@@ -97,6 +97,15 @@ final class ModelConnection {
     }
   }
 
+  /** Answers a PING when the messages before it are read. */
+  void ping(Runnable pong) {
+    if (unread.isEmpty()) {
+      pong.run();
+    } else {
+      server.time.at(Math.max(server.busyUntil, server.time.now() + FRAME_NANOS), () -> ping(pong));
+    }
+  }
+
   /** Ends the connection at once. Rows that are not committed are rolled back. */
   void reset() {
     deaf = true;

@@ -151,9 +151,24 @@ final class ModelSql {
     }
   }
 
+  private void addColumn(ModelTable table, String sql) throws SqlFailure {
+    String name = first(QUOTED, sql, sql.indexOf("EXISTS"));
+    String type = sql.substring(sql.lastIndexOf(' ') + 1);
+    ModelTable.Column column = table.schema().columns().get(name);
+    if (column == null) {
+      table.addColumn(name, type, null);
+    } else if (!column.type().equals(type)) {
+      throw SqlFailures.refused("column already exists with a different column type");
+    }
+    server.inputs.add(new ModelServer.Statement(sql));
+  }
+
   private void alter(String sql) throws SqlFailure {
     ModelTable table = named(sql, 0);
-    if (!sql.contains("DEDUP ENABLE")) {
+    if (sql.contains("ADD COLUMN IF NOT EXISTS")) {
+      addColumn(table, sql);
+      return;
+    } else if (!sql.contains("DEDUP ENABLE")) {
       throw new AssertionError("the model does not know the statement " + sql);
     } else if (!table.schema().columns().keySet().containsAll(keys(sql))) {
       throw SqlFailures.refused("deduplicate key column not found");

@@ -316,6 +316,10 @@ final class Oracle {
     }
   }
 
+  boolean wasLoginRefused() {
+    return loginRefused;
+  }
+
   boolean isDisturbed(ModelConnection connection) {
     return disturbed.containsKey(connection) || leftUnnamed.contains(connection);
   }

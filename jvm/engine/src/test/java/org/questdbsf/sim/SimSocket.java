@@ -73,7 +73,7 @@ final class SimSocket {
   }
 
   void ping() {
-    carry(() -> carry(() -> pongs++));
+    carry(() -> server.ping(() -> carry(() -> pongs++)));
   }
 
   /** Sends a close frame, and gives the connection up if its echo takes too long. */

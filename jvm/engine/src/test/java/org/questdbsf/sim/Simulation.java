@@ -141,6 +141,9 @@ final class Simulation {
       if (table.isSuspended()
           && !table.unapplied().isEmpty()
           && (!table.unapplied().stream().allMatch(isOwn)
+              || oracle.wasLoginRefused()
+              || history.has(
+                  Verb.DROP_COLUMN, Verb.RENAME_COLUMN) // a frame may add what it took to exist
               || writers.stream().anyMatch(SimWriter::hasMixedTypes))) {
         return true;
       }

@@ -124,7 +124,8 @@ final class FrameConverter {
       expiry =
           match.expiry(frame, converted == null ? new BitSet() : converted.refused(), floor, now);
     }
-    if (!newColumns.isEmpty() && (converted == null || converted.faults().isEmpty())) {
+    if (!newColumns.isEmpty()
+        && (converted == null || converted.refused().cardinality() < frame.rows())) {
       tables.adds(table, newColumns, fsn);
     }
     if (converted == null) {

@@ -17,9 +17,10 @@ import org.questdbsf.status.TerminalFailure;
 
 /** Decides whether the next frame of a connection may go, and sends it. */
 final class FrameTransmitter {
-  /** The longest wait for an OK between frames. Servers normally acknowledge after each read. */
+  /** After so long without the OK that a frame waits for, the server is asked with a PING. */
   private static final long ACK_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  private static final long PONG_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final int DICTIONARY_HEADROOM = MessageHeader.SIZE + 16;
   private static final int DEFAULT_DICTIONARY_CAP = 64 * 1024;
 
@@ -52,6 +53,7 @@ final class FrameTransmitter {
 
   private Hold hold = Hold.NONE;
   private long windowUntil;
+  private int pongsAtPing = -1; // the count of PONGs at the PING of this wait for an OK
   private boolean okComesSoon = true; // false once the server has let a frame wait in vain
   private boolean altered; // the server holds a writer with a table's old columns
 
@@ -91,6 +93,23 @@ final class FrameTransmitter {
     okComesSoon |= !ok.tables().isEmpty();
   }
 
+  /**
+   * Ends a wait for an OK if the server withholds it. A server sends the OKs that it owes before a
+   * PONG. So one that is only slow keeps the frame waiting, and one whose PONG comes first does
+   * not.
+   */
+  void checkWindow(int pongs) {
+    if (hold != Hold.WINDOW || context.now() - windowUntil < 0) {
+      return;
+    }
+    if (pongsAtPing < 0) {
+      pongsAtPing = pongs;
+      context.emit(new Action.Ping());
+      keepalive.pinged(context.now());
+    }
+    okComesSoon &= pongs == pongsAtPing;
+  }
+
   /** Whether the next frame waits because of what a lookup has found. */
   boolean isBlocked() {
     return hold == Hold.OBSTACLE;
@@ -101,7 +120,7 @@ final class FrameTransmitter {
     long nanos =
         switch (hold) {
           case OBSTACLE -> wait.untilRetry();
-          case WINDOW -> windowUntil - context.now();
+          case WINDOW -> pongsAtPing < 0 ? windowUntil - context.now() : PONG_POLL_NANOS;
           case NONE, LOOKUP, EARLIER_FRAMES -> 0;
         };
     return nanos > 0 ? nanos : Long.MAX_VALUE;
@@ -132,10 +151,7 @@ final class FrameTransmitter {
       case LOOKUP -> lookups.isAwaitedBy(fsn);
       case OBSTACLE -> lookups.isAwaitedBy(fsn) || wait.untilRetry() > 0;
       case EARLIER_FRAMES -> fsn > context.head();
-      case WINDOW -> {
-        okComesSoon &= context.now() - windowUntil < 0;
-        yield okComesSoon;
-      }
+      case WINDOW -> okComesSoon;
     };
   }
 
@@ -192,6 +208,7 @@ final class FrameTransmitter {
     audit.next(bytes, offset, original.length());
     if (isWindowFull(table)) {
       windowUntil = context.now() + ACK_WAIT_NANOS;
+      pongsAtPing = -1;
       return Hold.WINDOW;
     }
     if (replacement != null) {
@@ -249,7 +266,8 @@ final class FrameTransmitter {
   /**
    * Whether the inspected frame must wait for an OK. One OK for several frames of a table can hide
    * that the server has discarded the first. Normally a lookup reveals that. Where none can, fewer
-   * frames may be in flight. A server that withholds its OKs gets the frames anyway after a second.
+   * frames may be in flight. A server that withholds its OKs gets the frames anyway; see {@link
+   * #checkWindow}.
    */
   private boolean isWindowFull(String table) {
     boolean full =

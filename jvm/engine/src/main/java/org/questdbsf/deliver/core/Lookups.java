@@ -43,6 +43,7 @@ final class Lookups {
   private final HeldOks held;
   private Pending pending; // null if no lookup is under way
   private long approved = NO_FRAME;
+  private long repeated = NO_FRAME; // this frame has had a second lookup, and needs no third
   private long lead; // how long before a lookup is due it is begun, in nanoseconds
   private long answeredAt;
   private Last last = Last.NOTHING;
@@ -74,6 +75,10 @@ final class Lookups {
    */
   boolean isCurrent(long fsn, String table) {
     OptionalLong since = wire.tables().dueSince(table, wire.isQuiet(), context.now());
+    if (approved == fsn && repeated != fsn && wire.tables().isStale(table, context.now())) {
+      approved = NO_FRAME; // the lookup has spent its time on other work, such as creating tables
+      repeated = fsn;
+    }
     if (since.isEmpty() || approved == fsn) {
       askAhead(table);
       return true;
@@ -100,7 +105,7 @@ final class Lookups {
 
   /** Lets a frame rely on the last lookup, whatever its age. */
   void approve(long fsn) {
-    approved = fsn;
+    approved = repeated = fsn;
   }
 
   /** Ends a frame's approval, because the frame has gone or has to wait for something else. */

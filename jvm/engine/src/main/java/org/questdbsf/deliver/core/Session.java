@@ -118,6 +118,7 @@ final class Session {
     }
     acks.apply(held.leaveIfAnswered());
     lookups.askForOks(acks.confirmationsPending() && wait.untilRetry() <= 0);
+    transmitter.checkWindow(poll.pongs());
     long sentBefore = inFlight.lastSequence();
     State state =
         permitRecalled || held.isLeaving()
