@@ -41,6 +41,11 @@ public record SlotInfo(
    * Whether the slot belongs to a sender_id: it is {@code ID}, {@code ID-N} or {@code ID.spark-N}.
    */
   public boolean isOf(String senderId) {
+    return isOf(name, senderId);
+  }
+
+  /** As {@link #isOf(String)}, for a slot of which only the name is known. */
+  public static boolean isOf(String name, String senderId) {
     return name.matches(Pattern.quote(senderId) + "((" + Pattern.quote(APART) + ")?-[0-9]+)?");
   }
 

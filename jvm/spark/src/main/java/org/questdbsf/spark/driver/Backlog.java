@@ -2,6 +2,7 @@ package org.questdbsf.spark.driver;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -133,6 +134,7 @@ final class Backlog {
 
   private final Map<ExecutorId, Found> found = new HashMap<>();
   private boolean orphansChanged;
+  private Predicate<Path> sentByOthers = slot -> false;
 
   Backlog(Clock clock) {
     this.clock = clock;
@@ -407,13 +409,21 @@ final class Backlog {
         .map(lane -> lane.tasks.element());
   }
 
+  /**
+   * Sets which slots another stream of this driver sends. A new executor may have met this write
+   * before that stream, and then takes its slots for stranded. The test must take no lock.
+   */
+  synchronized void leaveToOthers(Predicate<Path> test) {
+    sentByOthers = test;
+  }
+
   /** The stranded slots by {@code host:slot}. */
   synchronized Map<String, SlotSurvey.Stranded> stranded() {
     Map<String, SlotSurvey.Stranded> bySlot = new TreeMap<>();
     found.forEach(
         (executor, last) ->
-            last.survey()
-                .stranded()
+            last.survey().stranded().stream()
+                .filter(one -> one.own() || !sentByOthers.test(Path.of(one.slot())))
                 .forEach(one -> bySlot.put(executor.host() + ":" + one.slot(), one)));
     return bySlot;
   }

@@ -166,6 +166,7 @@ public final class QueryRegistry implements AutoCloseable {
                         run.enclosingStream() != null
                             && run.enclosingStream().equals(earlier.enclosingStream()),
                         run.stream() != null));
+    run.ledger().backlog().leaveToOthers(slot -> unended.stream().anyMatch(one -> one.sends(slot)));
     refused.removeIf(earlier -> earlier.view.id().equals(run.queryId()));
     evict(run.queryId());
     runs.put(run.queryId(), run);

@@ -1,6 +1,7 @@
 package org.questdbsf.spark.driver;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,7 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.slot.dir.SlotInfo;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.ui.QueryStatus;
@@ -295,6 +297,18 @@ final class StreamWatch {
 
   boolean runs() {
     return end == null && !status.stopped();
+  }
+
+  /** Whether the stream runs, and so has each executor adopt this slot. Takes no lock. */
+  boolean sends(Path slot) {
+    WriteRun run = newest;
+    return runs()
+        && !run.options().is(SfOption.DRAIN_ORPHANS, "off")
+        && run.options()
+            .text(SfOption.SF_DIR)
+            .filter(dir -> Path.of(dir).normalize().equals(slot.normalize().getParent()))
+            .isPresent()
+        && SlotInfo.isOf(slot.getFileName().toString(), run.settings().senderId());
   }
 
   private Verdict failure() {
