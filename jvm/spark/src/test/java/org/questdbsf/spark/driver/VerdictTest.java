@@ -109,6 +109,17 @@ class VerdictTest {
   }
 
   @Test
+  void aSlotThatAnotherRunningStreamSendsIsNotStranded() {
+    var survey =
+        new SlotSurvey(
+            Map.of(), List.of(new SlotSurvey.Stranded("/sf/x", 9, false, "why", "drain x")));
+    ledger.backlog().leaveToOthers(slot -> slot.endsWith("x"));
+    assertEquals(State.OK, after(new Reports("1").found(survey)));
+    ledger.backlog().leaveToOthers(slot -> false);
+    assertEquals(State.STRANDED, ledger.verdict().state());
+  }
+
+  @Test
   void theAdviceSaysWhenAWriteGivesUp() {
     DriverLedger batch = driver.begin(Planned.batch("b")).ledger();
     Instant since = driver.clock.now();
