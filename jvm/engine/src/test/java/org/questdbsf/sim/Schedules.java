@@ -108,7 +108,16 @@ final class Schedules {
       case FAIL_SQL, FAIL_LETTERS -> add(after, verb, oneOf(100, 1500, 8000));
       case REFUSE -> add(after, verb, oneOf("busy", "replica", "rows"));
       case DOWN -> add(after, verb, random.nextInt(hosts), oneOf(50, 1500, 8000));
-      case EXPIRE, RENEW -> add(after, oneOf(Verb.EXPIRE, verb));
+      case EXPIRE -> {
+        if (random.nextBoolean()) { // between the lookup of some frames and that of their OK
+          add(after, Verb.WRITE, writer, table, 10, "-");
+          add(latency + random.nextInt(2 * latency), verb);
+          add(0, oneOf(Verb.DROP, Verb.RESUME), table);
+        } else {
+          add(after, verb);
+        }
+      }
+      case RENEW -> add(after, oneOf(Verb.EXPIRE, verb));
       case COMMIT_EARLY -> add(after, verb);
     }
   }
