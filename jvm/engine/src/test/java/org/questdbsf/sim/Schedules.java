@@ -55,6 +55,12 @@ final class Schedules {
     if (faults.contains(Verb.DROP) || faults.contains(Verb.EXPIRE)) {
       faults.add(Verb.FEED); // the transactions of others are what hides a loss
     }
+    if (faults.contains(Verb.DROP) && !writers.contains(Kind.APPEND) && random.nextBoolean()) {
+      steps.clear(); // a table that the server creates, and that may go before a lookup sees it
+      add(10 * latency, Verb.WRITE, 0, tables.get(0), 1, "-");
+      add(4 * latency + random.nextInt(4 * latency), Verb.DROP, tables.get(0));
+      add(0, Verb.FEED, tables.get(0), oneOf(2, 12));
+    }
     for (int count = random.nextInt(6, 26); count > 0; count--) {
       draw(random.nextInt(5) < 3 ? Verb.WRITE : any(faults), pause());
     }
