@@ -32,7 +32,7 @@ public final class SenderCounters {
   public final LongAdder framesWritten = new LongAdder();
   public final LongAdder bytesWritten = new LongAdder();
   // Includes recovered frames, which bytesWritten does not count.
-  public final LongAdder bytesReleased = new LongAdder();
+  public final LongAdder bytesSettled = new LongAdder();
   public final LongAdder serverErrors = new LongAdder();
   public final LongAdder connectionWaitMillis = new LongAdder();
   final LongAdder errorNotificationsOffered = new LongAdder();
@@ -128,7 +128,7 @@ public final class SenderCounters {
 
   /** Bytes of frames that are neither acknowledged nor dropped, including recovered ones. */
   public long unackedBytes() {
-    long released = bytesReleased.sum(); // read first, so it cannot run ahead of bytesWritten
+    long released = bytesSettled.sum(); // read first, so it cannot run ahead of bytesWritten
     return Math.max(0, bytesRecovered + bytesWritten.sum() - released);
   }
 

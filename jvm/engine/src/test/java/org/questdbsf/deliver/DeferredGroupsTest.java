@@ -140,7 +140,7 @@ class DeferredGroupsTest {
       start(server, "");
       assertEquals(2, context.plan().appendAfter());
       awaitAcked(2);
-      assertEquals(context.plan().bytes(), context.counters().bytesReleased.sum());
+      assertEquals(context.plan().bytes(), context.counters().bytesSettled.sum());
       append(3, false);
       awaitAcked(3);
       assertEquals(List.of(0L, 3L), self[0].all());

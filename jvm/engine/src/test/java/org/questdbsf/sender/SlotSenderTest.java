@@ -83,12 +83,12 @@ class SlotSenderTest {
     try (ScriptServer server = new ScriptServer(silent);
         Sender sender = builder(server.address(), "close_flush_timeout_millis=0;").build()) {
       long atOpen = sender.counters().unackedBytes();
-      assertEquals(0, sender.counters().bytesReleased.sum());
+      assertEquals(0, sender.counters().bytesSettled.sum());
       Senders.publish(sender, "t", 10, 12);
       assertTrueEventually(() -> silent.all().size() == 2, "both frames");
       server.run(() -> server.open.get(0).ok(0));
       sender.awaitAcked(0);
-      assertEquals(recovered, sender.counters().bytesReleased.sum());
+      assertEquals(recovered, sender.counters().bytesSettled.sum());
       assertEquals(sender.counters().bytesWritten(), sender.counters().unackedBytes());
       server.run(() -> server.open.get(0).ok(1));
       sender.awaitAcked(1);

@@ -164,7 +164,7 @@ final class AckTracker {
     if (fsn > before) {
       context.counters.framesAcked.add(fsn - before);
       context.parts.times().acknowledged(before + 1, fsn, context.now(), context.counters);
-      context.counters.bytesReleased.add(inFlight.releaseBytes(fsn));
+      context.counters.bytesSettled.add(inFlight.releaseBytes(fsn));
       ring.acknowledge(fsn);
       history.release(fsn);
     }
@@ -173,9 +173,9 @@ final class AckTracker {
   /** Drops the head frames through {@code lastFsn} by advancing the watermark. */
   void drop(long lastFsn) {
     context.counters.framesDropped.add(lastFsn - ring.ackedFsn());
-    context.counters.bytesReleased.add(inFlight.releaseBytes(lastFsn));
+    context.counters.bytesSettled.add(inFlight.releaseBytes(lastFsn));
     for (long unsent = inFlight.nextFsn(); unsent <= lastFsn; unsent++) {
-      context.counters.bytesReleased.add(ring.frameLength(unsent));
+      context.counters.bytesSettled.add(ring.frameLength(unsent));
     }
     ring.acknowledge(lastFsn);
     history.release(lastFsn);
