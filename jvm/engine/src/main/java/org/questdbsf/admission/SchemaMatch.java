@@ -454,7 +454,7 @@ public final class SchemaMatch {
       return new Step(time, "the designated timestamp is null", false, true, cast, timeCheck);
     }
     String nullFault = null;
-    if (needsValue(name, origin) && IntStream.range(0, rows).anyMatch(column::isNull)) {
+    if (needsValue(name, origin) && column.hasNulls()) {
       nullFault = name.isEmpty() ? lacksTime() : lacksKey(name);
     }
     boolean checked =

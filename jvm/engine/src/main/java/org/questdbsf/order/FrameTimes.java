@@ -1,6 +1,7 @@
 package org.questdbsf.order;
 
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import org.questdbsf.qwp.MessageHeader;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.frame.FramePeek;
@@ -34,15 +35,9 @@ final class FrameTimes {
   }
 
   private static void read(StoredTable table, StoredColumn times, Visitor visitor) {
-    long oldest = Long.MAX_VALUE;
-    long newest = Long.MIN_VALUE;
-    for (int row = 0; row < table.rows(); row++) {
-      if (!times.isNull(row)) {
-        oldest = Math.min(oldest, times.integer(row));
-        newest = Math.max(newest, times.integer(row));
-      }
-    }
+    LongSummaryStatistics range = times.range();
     long unit = times.type() == QwpType.TIMESTAMP_NANOS ? 1000 : 1;
-    visitor.range(table.name(), Math.floorDiv(oldest, unit), Math.floorDiv(newest, unit));
+    visitor.range(
+        table.name(), Math.floorDiv(range.getMin(), unit), Math.floorDiv(range.getMax(), unit));
   }
 }

@@ -27,10 +27,16 @@ public final class SlotOrder {
   /** The frames of one batch for one table. Frames for other tables may lie between them. */
   private record Run(Span span, long rank, long lastFsn) {}
 
-  /** A table's runs by their first frames, and a range that covers them all. */
+  /** A table's runs by their first frames. */
   private static final class Runs {
     final NavigableMap<Long, Run> byFirstFsn = new TreeMap<>();
-    Span all;
+
+    /** For each rank, a range that covers its runs and all earlier ones. */
+    final NavigableMap<Long, Span> covers = new TreeMap<>();
+
+    Span all() {
+      return covers.lastEntry().getValue();
+    }
   }
 
   private final BatchOrder order;
@@ -141,7 +147,9 @@ public final class SlotOrder {
     synchronized (order) {
       Runs runs = tables.computeIfAbsent(key, any -> new Runs());
       Span span = new Span(stamp, key, oldest, newest);
-      runs.all = runs.byFirstFsn.isEmpty() ? span : runs.all.including(oldest, newest);
+      runs.covers.put(
+          stamp.rank(order.driver),
+          runs.covers.isEmpty() ? span : runs.all().including(oldest, newest));
       Map.Entry<Long, Run> last = runs.byFirstFsn.lastEntry();
       boolean continues = last != null && last.getValue().span.stamp().equals(stamp);
       runs.byFirstFsn.put(
@@ -160,7 +168,12 @@ public final class SlotOrder {
         && runs.byFirstFsn.firstEntry().getValue().lastFsn <= released) {
       runs.byFirstFsn.pollFirstEntry();
     }
-    return runs.byFirstFsn.isEmpty();
+    if (runs.byFirstFsn.isEmpty()) {
+      runs.covers.clear();
+      return true;
+    }
+    runs.covers.headMap(runs.byFirstFsn.firstEntry().getValue().rank).clear();
+    return false;
   }
 
   /** Call this when frames are acknowledged, or when a task has ended. */
@@ -210,7 +223,9 @@ public final class SlotOrder {
   /** Whether it may yet send rows of an earlier batch that could replace these. */
   boolean precedes(Span rows, long rank) {
     Runs runs = tables.get(rows.table());
-    if (runs == null || trim(runs) || !runs.all.meets(rows)) {
+    Map.Entry<Long, Span> earlier =
+        runs == null || trim(runs) ? null : runs.covers.lowerEntry(rank);
+    if (earlier == null || !earlier.getValue().meets(rows)) {
       return false;
     }
     int compared = 0;
@@ -242,7 +257,7 @@ public final class SlotOrder {
       for (Map.Entry<Long, Run> entry : runs.byFirstFsn.entrySet()) {
         if (isPending(entry, forGood)) {
           Span span = entry.getValue().span;
-          spans.add(room > 0 ? span : span.including(runs.all.oldest(), runs.all.newest()));
+          spans.add(room > 0 ? span : span.including(runs.all().oldest(), runs.all().newest()));
           if (room-- == 0) {
             break;
           }

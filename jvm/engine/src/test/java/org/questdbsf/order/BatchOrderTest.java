@@ -236,6 +236,18 @@ class BatchOrderTest {
   }
 
   @Test
+  void aSlotMayRunFarAheadOfAnotherWhoseEarlierTimesItCannotReplace() throws Exception {
+    Lane slow = new Lane("s-0");
+    for (int number = 0; number < 1000; number++) {
+      slow.write(batch(number), "t", 10L * number, 10L * number + 5);
+    }
+    Lane fast = new Lane("s-1");
+    assertFalse(fast.holds(fast.write(batch(500), "t", 5000, 5005)));
+    assertTrue(fast.holds(fast.write(batch(501), "t", 5005, 5015)));
+    assertTrue(fast.holds(fast.write(batch(502), "t", 0, 0)));
+  }
+
+  @Test
   void theFileStaysSmallAndKeepsTheBatchesThatWait() throws InterruptedException, IOException {
     Lane lane = new Lane("s-0");
     int batches = 3 * OrderFile.MOST_OUTDATED;

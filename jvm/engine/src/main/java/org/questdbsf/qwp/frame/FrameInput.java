@@ -38,6 +38,15 @@ final class FrameInput {
     }
   }
 
+  int[] varints(int count) {
+    require(count <= end - at);
+    int[] all = new int[count];
+    for (int i = 0; i < count; i++) {
+      all[i] = at < end && bytes[at] >= 0 ? bytes[at++] : varint();
+    }
+    return all;
+  }
+
   /** Reads the number of items that follow, each of at least one byte. */
   int count() {
     int count = varint();

@@ -6,6 +6,7 @@ import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.Arrays;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.stream.IntStream;
 import org.questdbsf.qwp.LittleEndian;
 import org.questdbsf.qwp.MessageHeader;
@@ -72,7 +73,7 @@ public final class StoredColumn {
     require(encoding <= 1);
     switch (type) {
       case BOOLEAN -> in.take((values + 7) / 8);
-      case SYMBOL -> entries = IntStream.range(0, values).map(value -> in.varint()).toArray();
+      case SYMBOL -> entries = in.varints(values);
       case VARCHAR, BINARY -> {
         in.take(4L * values);
         in.take(LittleEndian.getInt(bytes, in.take(4))); // the last offset is the data's length
@@ -141,6 +142,29 @@ public final class StoredColumn {
       case LONG, DATE, TIMESTAMP, TIMESTAMP_NANOS -> integer(row) == Long.MIN_VALUE;
       case GEOHASH -> integer(row) == QwpType.nullGeohash(parameter);
       default -> false;
+    };
+  }
+
+  /** The least and the greatest value of a LONG or a time, without nulls. */
+  public LongSummaryStatistics range() {
+    LongSummaryStatistics range = new LongSummaryStatistics();
+    for (int value = 0; value < values; value++) {
+      long number = LittleEndian.getLong(bytes, valuesAt + Long.BYTES * value);
+      if (number != Long.MIN_VALUE || hasBitmap()) {
+        range.accept(number);
+      }
+    }
+    return range;
+  }
+
+  /** Whether a server would store null for any row. */
+  public boolean hasNulls() {
+    if (hasBitmap()) {
+      return values < rows;
+    }
+    return switch (type) {
+      case LONG, DATE, TIMESTAMP, TIMESTAMP_NANOS -> range().getCount() < rows;
+      default -> IntStream.range(0, rows).anyMatch(this::isNull);
     };
   }
 
