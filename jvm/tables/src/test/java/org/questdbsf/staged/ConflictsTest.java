@@ -2,7 +2,9 @@ package org.questdbsf.staged;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -89,6 +91,48 @@ class ConflictsTest extends WithDays {
     } else {
       assertRefused(error, () -> repair("b"));
     }
+  }
+
+  /**
+   * A feed makes transactions 2 to 4. The fifth has a writer of its own, the sixth is the removal,
+   * and three more follow it. No statement chooses a writer, so the gateway names them.
+   */
+  @ParameterizedTest
+  @CsvSource({
+    "feed, feed, '5, 7, 8, 9',",
+    "late row, feed, 5, may have been removed",
+    "late row, feed, '5, 7', may have been removed",
+    "late row, late row, '5, 7, 8, 9', may have been removed"
+  })
+  void aNewWriterIsAStrangerUnlessItCarriesAFeedOn(
+      String before, String after, String ofNewWriter, String error) throws Exception {
+    create("");
+    gateway.restate =
+        query ->
+            query.replace(
+                "cast(walId AS long)",
+                "CASE WHEN sequencerTxn IN (%s) THEN 9L WHEN sequencerTxn = 6 THEN 6L ELSE 1L END"
+                    .formatted(ofNewWriter));
+    List<Map.Entry<String, List<String>>> steps =
+        new CopyOnWriteArrayList<>(
+            List.of(
+                Map.entry("SELECT _staged_row", List.of("feed")),
+                Map.entry(DROP, List.of("feed", "feed", before)),
+                Map.entry("SELECT DISTINCT", List.of(after, "feed", "feed"))));
+    gateway.rule =
+        statement -> {
+          if (!steps.isEmpty() && statement.contains(steps.get(0).getKey())) {
+            steps.remove(0).getValue().forEach(other -> sql(OTHERS.get(other)));
+          }
+          return null;
+        };
+    if (error == null) {
+      repair("b");
+      assertWarned("only a log that keeps");
+    } else {
+      assertRefused(error, () -> repair("b"));
+    }
+    assertEquals(List.of(), steps);
   }
 
   @Test

@@ -4,12 +4,14 @@ import static org.questdbsf.metadata.Sql.literal;
 
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.runtime.Wait;
 
 /**
  * The transactions of other writers between the last check of some times and the statement that
@@ -33,6 +35,9 @@ public final class LogWindow {
 
   /** Beside a feed, a few tries find a moment without a transaction. */
   private static final int ATTEMPTS = 3;
+
+  /** How long a new writer has to show that it carries a feed on. */
+  private static final long HANDOVER_MILLIS = 1000;
 
   /**
    * A table's counts.
@@ -118,7 +123,7 @@ public final class LogWindow {
       return hit || rowless.size() > 1 ? Verdict.CONFLICT : Verdict.HARMLESS;
     }
     long surplus = gained - (span.size() - 1);
-    return surplus < 0 || isNewMerge(merged) || (surplus > 0 && hasStranger(window, span))
+    return surplus < 0 || isNewMerge(merged) || (surplus > 0 && hasStranger(window, span, watched))
         ? Verdict.CONFLICT
         : Verdict.UNPROVEN;
   }
@@ -175,15 +180,38 @@ public final class LogWindow {
   }
 
   /** Whether a feed's rows may hide the transaction of a writer that has not been seen before. */
-  private boolean hasStranger(List<Entry> window, List<Entry> span)
+  private boolean hasStranger(List<Entry> window, List<Entry> span, TimeRanges removed)
       throws SqlFailure, InterruptedException {
     Set<Object> feeds =
         db.slow("SELECT DISTINCT cast(walId AS long) FROM " + log(began.last, opened.last)).stream()
             .map(row -> row.get(0))
             .collect(Collectors.toSet());
-    return window.stream().filter(entry -> !feeds.contains(entry.writer)).count()
-            > 1 // this write is one
-        && span.stream().anyMatch(entry -> feeds.contains(entry.writer));
+    List<Entry> unknown =
+        new ArrayList<>(window.stream().filter(entry -> !feeds.contains(entry.writer)).toList());
+    if (unknown.size() <= 1 // this write is one
+        || span.stream().noneMatch(entry -> feeds.contains(entry.writer))) {
+      return false;
+    }
+    long end = window.get(window.size() - 1).number;
+    for (Wait wait = Wait.every(db.clock(), 50).atMost(HANDOVER_MILLIS); ; wait.pause()) {
+      List<Entry> log = entries(db.logged(table.name()));
+      unknown.removeIf(entry -> carriesOn(entry.writer, feeds, log, end));
+      if (unknown.size() <= 1 || wait.isOver()) {
+        return unknown.size() > 1 || db.count(table, removed) > 0;
+      }
+    }
+  }
+
+  /**
+   * Whether a writer has taken a feed over, as happens when the server's pool hands that feed
+   * another: it goes on after the window, and a known one has stopped when it began.
+   */
+  private static boolean carriesOn(long writer, Set<Object> feeds, List<Entry> log, long end) {
+    List<Entry> since = log.stream().dropWhile(entry -> entry.writer != writer).toList();
+    return since.stream().anyMatch(entry -> entry.writer == writer && entry.number > end)
+        && feeds.stream() // the removal itself may have used the known one
+            .anyMatch(
+                feed -> since.stream().filter(entry -> feed.equals(entry.writer)).count() <= 1);
   }
 
   private List<Entry> entries(long last) throws SqlFailure, InterruptedException {
