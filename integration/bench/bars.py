@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Literal
+from typing import Final, Literal
+
+CPU: Final = "CPU s/M rows"
 
 
 @dataclass(frozen=True)
@@ -13,7 +15,7 @@ class Bar:
     key: str
     what: str
     limit: float
-    unit: Literal["M rows/s", "ms", "MB"] = "M rows/s"
+    unit: Literal["M rows/s", "ms", "MB", "CPU s/M rows"] = "M rows/s"
 
     @property
     def at_most(self) -> bool:
@@ -46,13 +48,19 @@ BARS = {
         Bar("far_catch_up_vs_stream", "Catching up at 80 ms, against 5 micro-batches a second", 1),
         Bar("ordered_vs_unordered", "Keeping batches in order, against 0.5.0", 0.9),
         Bar("once_vs_keys", "A stream with exactly_once, against one with keys", 0.5),
+        Bar("kafka_shape_vs_java", "A stream from 32 tasks, against the Java client", 2.5),
         Bar("arrow_vs_released", "Arrow without Spark, against the Python client", 3),
         Bar("row_vs_released", "Single rows, against the Python client", 0.4),
+        Bar("row_database_vs_released", "Single rows into a table, against the Python client", 0.4),
         Bar("row_varying_vs_fixed", "Single rows with varying fields, against fixed", 3, "ms"),
         Bar("read_vs_jdbc", "A full scan, against JDBC", 8),
         Bar("read_vs_released", "A full scan, against the Python client", 1.5),
         Bar("ack_vs_released", "Acknowledging 50 rows, against the Python client", 4, "ms"),
         Bar("small_batch_vs_noop", "A micro-batch of 100 rows, against noop", 1.5, "ms"),
+        Bar("many_tasks_vs_noop", "A micro-batch from 200 tasks, against noop", 1.6, "ms"),
+        Bar("server_cpu_200_vs_2", "The server's CPU for 200 small tasks, against two", 2, CPU),
+        Bar("server_cpu_32_vs_2", "The server's CPU for 32 large tasks, against two", 1.2, CPU),
+        Bar("spark_cpu_vs_server", "Spark's CPU for those 32 tasks, against the server's", 2, CPU),
         Bar("group_vs_query", "GROUP BY, against the same in QuestDB's SQL", 1.5, "ms"),
         Bar("replace_100_vs_10", "Replacing one day of 100, against one of 10", 1.5, "ms"),
         Bar("replace_vs_append", "Replacing one day, against appending its rows", 3, "ms"),

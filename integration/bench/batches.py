@@ -13,7 +13,7 @@ from integration.bench.rounds import Comparison, Contender, Sample, check_rows, 
 from integration.bench.source import Source
 
 _FLOOR = "org.questdbsf.bench.FloorSink"
-_JAVA_CLIENT = "org.questdbsf.bench.PeerSink"
+JAVA_CLIENT = "org.questdbsf.bench.PeerSink"
 
 Write = Callable[[Any, list[str], str, str], None]
 """Writes a DataFrame with these symbol columns to an address and a table."""
@@ -24,7 +24,7 @@ def _save(sink: str, frame: Any, symbols: list[str], addr: str, table: str, **mo
     frame.write.format(sink).mode("append").options(**options, **more).save()
 
 
-_sink, _java = partial(_save, "questdb-sf"), partial(_save, _JAVA_CLIENT)
+_sink, _java = partial(_save, "questdb-sf"), partial(_save, JAVA_CLIENT)
 
 
 def _peer(frame: Any, symbols: list[str], addr: str, table: str) -> None:

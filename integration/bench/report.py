@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from importlib.metadata import version
 from pathlib import Path
 
-from integration.bench.bars import BARS
+from integration.bench.bars import BARS, CPU
 from integration.bench.rounds import Comparison
 
 Results = Mapping[str, Comparison]
@@ -46,7 +46,7 @@ class Row:
 
 def _figure(key: str, values: list[float]) -> str:
     median, unit = statistics.median(values), BARS[key].unit
-    return f"{median:.1f} ms" if unit == "ms" else f"{median / 1e6:.3g} {unit}"
+    return f"{median:.1f} {unit}" if unit in ("ms", CPU) else f"{median / 1e6:.3g} {unit}"
 
 
 def rows_of(results: Results) -> dict[str, Row]:

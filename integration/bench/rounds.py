@@ -18,6 +18,12 @@ class Sample:
     rows: int
     seconds: float
     cpu_seconds: float = 0
+    server_cpu_seconds: float = 0
+
+    @property
+    def server_cpu_a_million(self) -> float:
+        """The server's CPU seconds for a million rows."""
+        return 1e6 * self.server_cpu_seconds / self.rows
 
 
 Contender = Callable[[], Sample]
@@ -76,13 +82,15 @@ def interleave(
         millis = statistics.median(1000 * s.seconds for s in taken)
         cpu = statistics.median(1e9 * s.cpu_seconds / s.rows for s in taken)
         used = f"{cpu:>11,.0f} ns of CPU a row" if cpu else ""
+        if server := statistics.median(1000 * s.server_cpu_a_million for s in taken):
+            used += f"{server:>11,.0f} in the server"
         print(f"  {name:<10}{rate:>14,.0f} rows/s{millis:>10,.1f} ms{used}", file=sys.stderr)
     return samples
 
 
 @dataclass(frozen=True)
 class Comparison:
-    """Our figure and the other's in each round: rows a second, milliseconds or bytes."""
+    """Our figure and the other's in each round: rows a second, milliseconds, CPU seconds or bytes."""
 
     ours: list[float]
     theirs: list[float]
@@ -96,6 +104,11 @@ class Comparison:
     def of_times(cls, ours: list[Sample], theirs: list[Sample]) -> Comparison:
         """Compares milliseconds."""
         return cls(*([1000 * s.seconds for s in side] for side in (ours, theirs)))
+
+    @classmethod
+    def of_server_cpu(cls, ours: list[Sample], theirs: list[Sample]) -> Comparison:
+        """Compares the server's CPU seconds for a million rows."""
+        return cls(*([s.server_cpu_a_million for s in side] for side in (ours, theirs)))
 
     @property
     def _ratios(self) -> list[float]:

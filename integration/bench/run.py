@@ -16,7 +16,7 @@ from collections.abc import Callable, Collection
 from dataclasses import asdict
 from pathlib import Path
 
-from integration.bench import backlog, batches, jfr, jmh, picture, reads, report, senders, streams
+from integration.bench import backlog, batches, jfr, jmh, picture, reads, report, senders, streams, tasks
 from integration.bench.bars import BARS
 from integration.bench.rig import CLIENT_JAR, LONG, OUT, QUICK, UNORDERED_JAR, USUAL, Rig
 from integration.bench.rounds import Comparison
@@ -40,8 +40,11 @@ CASES: dict[Case, tuple[str, ...]] = {
     batches.replace: ("replace_100_vs_10", "replace_vs_append"),
     streams.small_batch: ("small_batch_vs_noop",),
     streams.once: ("once_vs_keys",),
+    tasks.small: ("server_cpu_200_vs_2", "many_tasks_vs_noop"),
+    tasks.large: ("server_cpu_32_vs_2", "spark_cpu_vs_server", "kafka_shape_vs_java"),
     backlog.catch_up: ("catch_up_vs_batch", "ordered_vs_unordered"),
     backlog.far: ("far_catch_up_vs_stream",),
+    senders.rows_into_table: ("row_database_vs_released",),
     senders.acknowledgement: ("ack_vs_released",),
     reads.read: ("read_vs_jdbc", "read_vs_released", "read_day_bytes"),
     reads.pushdown: ("group_vs_query", "join_bytes"),

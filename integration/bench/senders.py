@@ -98,19 +98,44 @@ def arrow(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
         return _race(rig, "arrow_vs_released", data.num_rows, sender=ours, released=theirs)
 
 
+def _write_rows(data: list[Any], client: Any, drain: Callable[[Any], None], table: str) -> None:
+    for at, symbols, columns in data:
+        client.row(table, symbols=symbols, columns=columns, at=at)
+    drain(client)
+
+
 def rows(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     """The same calls of ``row()``, with each client's default settings."""
     data = _single_rows(rig.effort.rows // 40)
     conf = f"ws::addr={rig.ack_server.addr};"
-
-    def write(client: Any, drain: Callable[[Any], None], table: str) -> None:
-        for at, symbols, columns in data:
-            client.row(table, symbols=symbols, columns=columns, at=at)
-        drain(client)
-
+    write = partial(_write_rows, data)
     with Sender(conf) as sender, questdb.Sender.from_conf(conf) as released:
         ours, theirs = partial(write, sender, _drain), partial(write, released, _drain_released)
         return _race(rig, "row_vs_released", len(data), sender=ours, released=theirs)
+
+
+def rows_into_table(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
+    """As :func:`rows`, into a table of the database, against which ``Sender`` checks each row."""
+    data, server = _single_rows(rig.effort.rows // 40), rig.database
+    conf = f"ws::addr={server.addr};"
+
+    def turn(client: Any, drain: Callable[[Any], None]) -> Sample:
+        table = rig.new_table("rows")
+        job = partial(_write_rows, data, client, drain, table)
+        sample = timed(len(data), job, time.process_time)
+        check_rows(table, server.settled_count(table), len(data))
+        return sample
+
+    with Sender(conf) as sender, questdb.Sender.from_conf(conf) as released:
+        contenders = {
+            "sender": partial(turn, sender, _drain),
+            "released": partial(turn, released, _drain_released),
+        }
+        samples = interleave(contenders, 2 * rig.effort.warm_up, 2 * rig.effort.rounds)
+        if rig.profile:
+            jfr.profile(_Jvm(), "row_database_vs_released", contenders["sender"])
+    ratio = Comparison.of_rates(samples["sender"], samples["released"])
+    return {"row_database_vs_released": ratio}
 
 
 def varying_rows(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:

@@ -6,7 +6,7 @@ import itertools
 import os
 import shutil
 import sys
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from datetime import datetime
 from functools import partial
 from typing import Any
@@ -20,10 +20,18 @@ from tests.harness.spark import await_acknowledged, end_writes, last_progress
 _SMALL_ROWS = 100
 
 
-class _Stream:
-    """A running query that is given one micro-batch at a time."""
+class Stream:
+    """A running query that is given one micro-batch at a time. ``change`` makes its rows from those."""
 
-    def __init__(self, rig: Rig, like: Source, sink: str, **options: str) -> None:
+    def __init__(
+        self,
+        rig: Rig,
+        like: Source,
+        sink: str,
+        change: Callable[[Any], Any] = lambda frame: frame,
+        /,
+        **options: str,
+    ) -> None:
         self.rows = 0
         self._last_batch = -1
         self._rig = rig
@@ -31,7 +39,7 @@ class _Stream:
         (self._home / "in").mkdir(parents=True)
         schema = rig.spark.read.parquet(str(like.directory)).schema
         frame = rig.spark.readStream.schema(schema).parquet(str(self._home / "in/*"))
-        writer = frame.writeStream.format(sink).options(**options)
+        writer = change(frame).writeStream.format(sink).options(**options)
         self._query = writer.start(checkpointLocation=str(self._home / "checkpoint"))
 
     def run(self, data: Source) -> dict[str, Any]:
@@ -56,12 +64,12 @@ class _Stream:
         return progress
 
 
-def _sink(rig: Rig, like: Source, addr: str, table: str, **options: str) -> _Stream:
+def _sink(rig: Rig, like: Source, addr: str, table: str, **options: str) -> Stream:
     columns = {"timestamp": "ts", "symbols": ",".join(like.symbols)}
-    return _Stream(rig, like, "questdb-sf", addr=addr, table=table, **columns, **options)
+    return Stream(rig, like, "questdb-sf", addr=addr, table=table, **columns, **options)
 
 
-def _delivered(rig: Rig, stream: _Stream, table: str, data: Source) -> Sample:
+def _delivered(rig: Rig, stream: Stream, table: str, data: Source) -> Sample:
     """Times a micro-batch from its trigger until it is both committed and acknowledged."""
     used = rig.spark_cpu()
     progress = stream.run(data)
@@ -103,14 +111,14 @@ def small_batch(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
         rows = source.trades(_SMALL_ROWS, first=next(firsts))
         return Source.of(rows, rig.work / rig.unique("small"), tasks=1)
 
-    def add_batch(stream: _Stream) -> Sample:
+    def add_batch(stream: Stream) -> Sample:
         return Sample(_SMALL_ROWS, stream.run(next_rows())["durationMs"]["addBatch"] / 1000)
 
     like, table = next_rows(), rig.new_table("small")
     sink = _sink(rig, like, rig.database.addr, table)
     contenders = {
         "sink": partial(add_batch, sink),
-        "noop": partial(add_batch, _Stream(rig, like, "noop")),
+        "noop": partial(add_batch, Stream(rig, like, "noop")),
     }
     samples = interleave(contenders, rig.effort.samples // 2, rig.effort.samples, alternate=False)
     if rig.profile:

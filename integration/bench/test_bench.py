@@ -59,16 +59,19 @@ def test_a_rate_must_reach_its_bar_and_a_time_must_stay_below(tmp_path: Path) ->
     assert [row[1].strip("` ") for row in rows if row[-2].strip() == "missed"] == [
         "database_vs_jdbc",
         "batch_vs_released",
+        "kafka_shape_vs_java",
         "arrow_vs_released",
         "read_vs_jdbc",
         "small_batch_vs_noop",
+        "many_tasks_vs_noop",
+        "server_cpu_32_vs_2",
         "group_vs_query",
         "replace_100_vs_10",
         "read_day_bytes",
         "join_bytes",
     ]
     picture.draw(shown, tmp_path / "bench.svg")
-    assert (tmp_path / "bench.svg").read_text().count("missed") == 9
+    assert (tmp_path / "bench.svg").read_text().count("missed") == 12
 
 
 def test_the_readme_names_the_fastest_rival_and_no_difference_within_the_spread() -> None:

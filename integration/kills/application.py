@@ -171,6 +171,7 @@ def _described(stream: Stream) -> dict[str, Any]:
         "checkpoint": str(stream.checkpoint),
         "options": stream.options(),
         "foreach": stream.foreach,
+        "tasks": stream.tasks,
     }
 
 
@@ -189,9 +190,11 @@ class _Commands:
         checkpoint: str,
         options: dict[str, str],
         foreach: bool,
+        tasks: int,
         **trigger: bool,
     ) -> None:
         frame = self._spark.readStream.schema(schema).option("maxFilesPerTrigger", 1).json(source)
+        frame = frame.repartition(tasks, "id") if tasks else frame
         if foreach:
             writer = frame.writeStream.foreachBatch(lambda rows, _: _save(rows, "append", options))
             self._queries[name] = writer.option("checkpointLocation", checkpoint).start()

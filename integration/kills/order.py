@@ -1,6 +1,7 @@
 """The scenario ``order``: after any failure, each table is what it would have been without that failure.
 
-Three streams run on a standalone cluster of two hosts. One corrects its earlier rows under ``store``. Two write equal
+Four streams run on a standalone cluster of two hosts. Two correct their earlier rows under ``store``, and one of these
+has so many tasks that the sink shuffles their rows. Two write equal
 rows under ``exactly_once``, with ``ack`` and with ``store``. Most faults strike while a relay withholds the server's
 acknowledgements, so that rows are stored and yet sent again.
 """
@@ -48,7 +49,10 @@ class Faults:
         self._waiting = EqualRows(
             scene.work / "once_ack", scene.server, "ack", relay.addr, features
         )
+        many = Corrections(scene.work / "many_tasks", *where)
+        many.tasks = 20
         self._storing = (
+            many,
             Corrections(scene.work / "corrections", *where),
             EqualRows(scene.work / "once_store", *where, features),
         )

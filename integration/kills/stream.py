@@ -39,6 +39,8 @@ class Stream:
         self.checkpoint = home / "checkpoint"
         self.feed = make_feed(home / "source", 0, FILE_ROWS)
         self.files = 0
+        self.tasks = 0
+        """If it is set, each micro-batch is spread over so many tasks."""
         self.first_row = 0
         """Rows below this one were removed on purpose."""
 

@@ -109,6 +109,8 @@ OLDEST_SPARK_SAMPLE = (
     "tests/spark/test_types.py::test_conversions",
     "tests/spark/test_kinds.py::test_a_batch_takes_the_types_of_the_table",
     "tests/spark/test_read_types.py::test_wall_clock_times_follow_their_zone",
+    # The nodes of a plan.
+    "tests/spark/test_many_tasks.py::test_an_aggregation_keeps_its_partitions_and_its_checkpoint",
     # The interfaces of catalogs and of overwrites.
     "tests/spark/test_catalog.py::test_the_life_of_a_table",
     "tests/spark/test_catalog.py::test_tables_from_rows",

@@ -15,6 +15,8 @@ import org.apache.spark.sql.connector.write.PhysicalWriteInfo;
 import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
+import org.apache.spark.sql.connector.write.streaming.StreamingDataWriterFactory;
+import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 
@@ -48,7 +50,7 @@ public final class PeerSink implements TableProvider {
 
     @Override
     public Set<TableCapability> capabilities() {
-      return Set.of(TableCapability.BATCH_WRITE);
+      return Set.of(TableCapability.BATCH_WRITE, TableCapability.STREAMING_WRITE);
     }
 
     @Override
@@ -57,6 +59,20 @@ public final class PeerSink implements TableProvider {
       return new PeerWrite(
           new PeerWriter.Target(options.get("addr"), options.get("table"), symbols, schema));
     }
+  }
+
+  private record PeerStream(PeerWriter.Target target) implements StreamingWrite {
+    @Override
+    public StreamingDataWriterFactory createStreamingWriterFactory(PhysicalWriteInfo info) {
+      PeerWriter.Target each = target;
+      return (partition, task, epoch) -> each.createWriter(partition, task);
+    }
+
+    @Override
+    public void commit(long epoch, WriterCommitMessage[] messages) {}
+
+    @Override
+    public void abort(long epoch, WriterCommitMessage[] messages) {}
   }
 
   private record PeerWrite(PeerWriter.Target target) implements WriteBuilder, Write, BatchWrite {
@@ -68,6 +84,11 @@ public final class PeerSink implements TableProvider {
     @Override
     public BatchWrite toBatch() {
       return this;
+    }
+
+    @Override
+    public StreamingWrite toStreaming() {
+      return new PeerStream(target);
     }
 
     @Override

@@ -132,6 +132,11 @@ final class FormatTable implements SupportsRead, WriteTarget, ReportsSinkMetrics
   }
 
   @Override
+  public String destination() {
+    return sink().options().target();
+  }
+
+  @Override
   public RuntimeException unsupported(String message) {
     return SinkException.of(OptionRules.unsupported(message));
   }

@@ -161,6 +161,11 @@ public final class CatalogTable
   }
 
   @Override
+  public String destination() {
+    return SfOptions.target(table.name());
+  }
+
+  @Override
   public RuntimeException unsupported(String message) {
     return SinkException.of(OptionRules.unsupported(message));
   }

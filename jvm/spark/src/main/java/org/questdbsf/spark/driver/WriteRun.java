@@ -199,7 +199,7 @@ public final class WriteRun {
   }
 
   /** The id under which users ask for its counters. */
-  String shownAs() {
+  public String shownAs() {
     return enclosingStream == null ? queryId() : enclosingStream;
   }
 

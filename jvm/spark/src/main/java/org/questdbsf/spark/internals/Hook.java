@@ -15,6 +15,8 @@ public enum Hook {
   PLAN,
   /** The extension's rule for the optimizer. */
   PUSHDOWN,
+  /** The shuffle that brings a stream's rows to few tasks. */
+  GATHER,
   /** The statement that a thread runs. */
   STATEMENT,
   /** A running stream. */

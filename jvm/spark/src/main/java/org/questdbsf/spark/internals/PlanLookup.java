@@ -126,7 +126,7 @@ public final class PlanLookup {
         && Trees.expressions(node).stream()
             .noneMatch(
                 whole ->
-                    !whole.deterministic()
+                    !whole.deterministic() && !GatherRule.isSource(whole)
                         || Trees.exists(whole, part -> part instanceof UserDefinedExpression));
   }
 

@@ -20,6 +20,15 @@ public final class Scala {
     return items;
   }
 
+  /** Copies a list into one of Scala's, which is a sequence in both versions. */
+  static Object sequence(List<?> items) {
+    scala.collection.immutable.List<Object> all = scala.collection.immutable.List$.MODULE$.empty();
+    for (int i = items.size() - 1; i >= 0; i--) {
+      all = all.$colon$colon(items.get(i));
+    }
+    return all;
+  }
+
   /** The arguments of a case class, such as a node of a plan. */
   static Stream<Object> arguments(Object node) {
     Product product = (Product) node;

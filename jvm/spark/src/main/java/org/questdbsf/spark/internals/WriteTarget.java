@@ -28,6 +28,11 @@ public interface WriteTarget extends SupportsWrite {
     return List.of();
   }
 
+  /** Names where an append's rows go, as the options of its write do; null if it is unknown. */
+  default String destination() {
+    return null;
+  }
+
   /** The error that refuses a statement on this table. */
   RuntimeException unsupported(String message);
 

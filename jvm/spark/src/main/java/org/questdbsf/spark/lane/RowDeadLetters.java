@@ -70,6 +70,8 @@ public final class RowDeadLetters {
   private DeadLetterFile file;
   private String committedPath;
   private long rows;
+  private int source; // the partition that the rows come from
+  private long rowsBeforeSource;
   private SfException first;
 
   /**
@@ -85,6 +87,7 @@ public final class RowDeadLetters {
     settings.plan().inOrder().forEach(column -> targets.put(column.name(), column.target()));
     this.schema = schema;
     this.task = task;
+    this.source = task.partition();
     this.options = settings.options();
     this.maxRows = options.number(SfOption.MAX_DEAD_LETTER_ROWS).orElseThrow();
   }
@@ -111,7 +114,7 @@ public final class RowDeadLetters {
    */
   public void add(InternalRow row, long number, MessageLetters.Part part, SfException reason) {
     int count = part == null ? 1 : part.positions().size();
-    if (!admits(task, count, maxRows)) {
+    if (rows - rowsBeforeSource + count > maxRows || !admits(task, count, maxRows)) {
       throw new SfException(
           reason.code(), tooMany(maxRows, "task") + "; last error: " + reason.detail(), reason);
     }
@@ -133,6 +136,18 @@ public final class RowDeadLetters {
    */
   static boolean admits(TaskRef task, long count, long limit) {
     return DROPPED.in(EngineContext.shared()).merge(task, count, Long::sum) <= limit;
+  }
+
+  /** Says that the next rows are those of another task, which a shuffle has brought here. */
+  public void beginSource(int partition) {
+    source = partition;
+    rowsBeforeSource = rows;
+  }
+
+  /** Allows a task as many dropped rows again, because its frames hold the rows of one more. */
+  public static void renewLimit(LaneSettings settings, TaskRef task) {
+    long limit = settings.options().number(SfOption.MAX_DEAD_LETTER_ROWS).orElseThrow();
+    admits(task, -limit, limit);
   }
 
   /** Halted slots keep this text in {@code .last_error}, where {@link #exceededLimit} reads it. */
@@ -162,7 +177,7 @@ public final class RowDeadLetters {
     line.put("column", fault == null ? null : fault.column());
     line.put("code", reason.code().name()).put("reason", reason.detail());
     line.put("query_id", task.queryId()).put("batch", task.batch());
-    line.put("partition", task.partition()).put("row_number", number);
+    line.put("partition", source).put("row_number", number);
     line.put("timestamp", options.text(SfOption.TIMESTAMP).orElse(null));
     line.put("table_column", options.text(SfOption.TABLE_COLUMN).orElse(null));
     ObjectNode types = line.putObject("types");

@@ -233,7 +233,7 @@ public final class TaskRows {
       return known;
     }
     String table = tableName(name.getBytes());
-    if (byTable.size() >= Lane.TASK_TABLES) {
+    if (hasMostTables()) {
       throw new SfException(
           ErrorCode.LIMIT_EXCEEDED,
           ("table_column names more than %s tables in one task; the limit per connection is %s,"
@@ -318,6 +318,11 @@ public final class TaskRows {
    */
   public boolean wantsNewLane() {
     return dictionaryFull;
+  }
+
+  /** Whether a row for one more table would be refused. */
+  public boolean hasMostTables() {
+    return byTable.size() >= Lane.TASK_TABLES;
   }
 
   /** Bytes of all rows so far, as encoded. */

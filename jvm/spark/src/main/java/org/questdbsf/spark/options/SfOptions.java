@@ -433,8 +433,13 @@ public final class SfOptions implements Serializable {
   /** The table, or the column that names it, for display. */
   public String target() {
     return text(SfOption.TABLE)
-        .map(table -> "table '" + table + "'")
+        .map(SfOptions::target)
         .orElseGet(() -> "tables named by column '" + get(SfOption.TABLE_COLUMN) + "'");
+  }
+
+  /** The {@link #target()} of a write to one table. */
+  public static String target(String table) {
+    return "table '" + table + "'";
   }
 
   /** The options that were set, with secrets masked. */

@@ -74,7 +74,8 @@ final class SfBatchWrite implements BatchWrite {
       var reports = SfCommitMessage.reports(messages);
       SfCommitMessage.watchFields(registry, run, messages);
       SfCommitMessage.settle(run, messages);
-      TinyTasks.advise(run.options(), reports);
+      String destination = staged == null ? run.options().target() : null;
+      TinyTasks.judge(session.sparkContext(), run, destination, TaskShape.of(messages));
       if (staged != null) {
         job.commitStaged(SfCommitMessage.sent(run.settings(), messages));
       }

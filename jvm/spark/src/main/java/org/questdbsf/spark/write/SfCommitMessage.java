@@ -29,26 +29,33 @@ import org.slf4j.Logger;
  *
  * @param tables those that it has written to, and whether their rows were old
  * @param fields null without {@code json_column}
+ * @param sources how many tasks have made its rows; more than one after a shuffle by the sink
  */
 record SfCommitMessage(
     TaskReport report,
     long taskId,
     boolean retried,
     Map<String, Boolean> tables,
-    FieldWatch.Seen fields)
+    FieldWatch.Seen fields,
+    int sources)
     implements WriterCommitMessage {
   private static final Logger LOG = EscapingLogger.of(SfCommitMessage.class);
   private static final long LOOKUP_MILLIS = 2_000;
 
   static SfCommitMessage of(
-      TaskReport report, long taskId, Map<String, Boolean> tables, FieldWatch.Seen fields) {
+      TaskReport report,
+      long taskId,
+      Map<String, Boolean> tables,
+      FieldWatch.Seen fields,
+      int sources) {
     TaskContext task = TaskContext.get();
     return new SfCommitMessage(
         report,
         taskId,
         task != null && task.attemptNumber() + task.stageAttemptNumber() > 0,
         tables,
-        fields);
+        fields,
+        sources);
   }
 
   /** Warns of fields that do not match the messages of a batch. */

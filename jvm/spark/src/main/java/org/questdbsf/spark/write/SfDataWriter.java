@@ -2,6 +2,7 @@ package org.questdbsf.spark.write;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -69,11 +70,15 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   private final StagedRows staged;
   private final RowDeadLetters deadLetters;
   private final List<TaskReport.Part> parts = new ArrayList<>();
+  private final Map<String, Boolean> tables = new HashMap<>(); // see TaskRows.tables
   private TableDigests digests;
   private Stamp stamp; // null if the batch's order does not matter
   private TaskRows rows;
   private long bytesBefore;
   private long seen;
+  private int sources; // how many tasks a shuffle has brought here so far
+  private int source; // the partition of the current row
+  private long seenBeforeSource;
   private long written;
   private long tombstones;
   private long rowsInParts;
@@ -92,6 +97,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     this.settings = settings;
     this.task = RowDeadLetters.task(settings, epoch, partition, taskId);
     this.taskId = taskId;
+    this.source = partition;
     this.rowNumbers = settings.staged() == null ? null : settings.staged().numbering().of(taskId);
     this.context = TaskContext.get();
     if (epoch != SfWriterFactory.NO_EPOCH
@@ -143,6 +149,19 @@ final class SfDataWriter implements DataWriter<InternalRow> {
       }
     } else {
       writeRows(row);
+    }
+  }
+
+  /** Says that the next rows are those of another task, by which they are numbered and limited. */
+  void beginSource(int partition) throws IOException {
+    writeRows(null);
+    source = partition;
+    seenBeforeSource = seen;
+    if (deadLetters != null) {
+      deadLetters.beginSource(partition);
+    }
+    if (sources++ > 0) {
+      RowDeadLetters.renewLimit(settings, task);
     }
   }
 
@@ -285,7 +304,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     if (deadLetters == null) {
       throw withRowNumber(fault);
     }
-    deadLetters.add(row, seen, part, RowDeadLetters.forUser(settings, fault));
+    deadLetters.add(row, seen - seenBeforeSource, part, RowDeadLetters.forUser(settings, fault));
     if (firstLetter == null) {
       firstLetter =
           "%s goes to dead_letter_dir when its batch ends: %s"
@@ -297,7 +316,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     written += count;
     try {
       rows.publishDue();
-      if (rows.wantsNewLane()) {
+      if (rows.wantsNewLane() || sources > 1 && rows.hasMostTables()) {
         changeLane();
       }
     } catch (SfException e) {
@@ -305,7 +324,9 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     }
   }
 
-  /** Commits and returns a lane that has too many symbols. The next row borrows another. */
+  /**
+   * Commits and returns a lane that has too many symbols or tables. The next row borrows another.
+   */
   private void changeLane() throws InterruptedException {
     commitRows();
     bytesBefore += rows.bytes();
@@ -316,6 +337,9 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   private void commitRows() throws InterruptedException {
     rows.commit();
     lanes.waited(rows.ackWaitNanos());
+    if (rowNumbers == null) {
+      rows.tables().forEach((table, old) -> tables.merge(table, old, Boolean::logicalOr));
+    }
     if (rows.lastFsn() >= 0) {
       Lane lane = rows.lane();
       parts.add(
@@ -335,7 +359,9 @@ final class SfDataWriter implements DataWriter<InternalRow> {
 
   private SfException withRowNumber(SfException error) {
     SfException e = settings.forUser(error);
-    lanes.reportError(SfErrorEvent.of(e, task, settings.forUser(settings.plan().table()), seen));
+    TaskRef origin = new TaskRef(task.queryId(), task.batch(), source, task.attempt());
+    String table = settings.forUser(settings.plan().table());
+    lanes.reportError(SfErrorEvent.of(e, origin, table, seen - seenBeforeSource));
     return brief(e.code(), currentRow() + " cannot be written: " + e.detail());
   }
 
@@ -348,7 +374,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
 
   private String currentRow() {
     String batch = task.batch() == SfWriterFactory.NO_EPOCH ? "" : ", batch " + task.batch() + ",";
-    return "row %s of partition %s%s".formatted(seen, task.partition(), batch);
+    return "row %s of partition %s%s".formatted(seen - seenBeforeSource, source, batch);
   }
 
   private SfException withContext(SfException error) {
@@ -392,9 +418,13 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     committed = true;
     updateSparkMetrics();
     TaskReport report = lanes.report(output());
-    Map<String, Boolean> tables = rows == null || rowNumbers != null ? Map.of() : rows.tables();
     lanes.release(true);
-    return SfCommitMessage.of(report, taskId, tables, messages == null ? null : messages.seen());
+    return SfCommitMessage.of(
+        report,
+        taskId,
+        tables,
+        messages == null ? null : messages.seen(),
+        written == 0 ? 0 : Math.max(1, sources));
   }
 
   /** Updates Spark's output metrics and the SQL tab with the final counts. */

@@ -12,6 +12,7 @@ import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.WriteRun;
+import org.questdbsf.spark.internals.GatherRule;
 import org.questdbsf.spark.report.TaskReport;
 import org.slf4j.Logger;
 
@@ -46,17 +47,17 @@ record SfStreamingWrite(SparkContext context, WriteRun run, StructType schema, T
     SfCommitMessage.removeRepeatedLetters(run.settings(), epochId, messages);
     SfCommitMessage.watchFields(QueryRegistry.shared(), run, messages);
     SfCommitMessage.settle(run, messages);
-    TinyTasks.advise(run.options(), end(messages));
+    end(messages);
+    TinyTasks.judge(context, run, GatherRule.SINK, TaskShape.of(messages));
   }
 
-  private List<TaskReport> end(List<SfCommitMessage> messages) {
+  private void end(List<SfCommitMessage> messages) {
     run.gate().leave();
     run.lookup().wrote(messages.stream().map(SfCommitMessage::tables).toList());
     List<TaskReport> reports = SfCommitMessage.reports(messages);
     messages.forEach(message -> run.wrote(message.tables().keySet()));
     run.commit(reports);
     QueryRegistry.shared().showInSqlTab(context, run);
-    return reports;
   }
 
   /** Never throws. Committed rows stay, and are written again when the query restarts. */

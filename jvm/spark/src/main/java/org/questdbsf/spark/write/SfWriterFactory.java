@@ -86,11 +86,12 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
     Optional<Long> linger = settings.options().number(SfOption.LINGER_MILLIS);
     DataWriter<InternalRow> timed =
         linger.isEmpty() ? writer : new LingeringWriter(writer, linger.get(), pools.clock());
-    return results.collecting(
+    DataWriter<InternalRow> identifying =
         settings.options().on(SfOption.EXACTLY_ONCE)
             ? new IdentifyingWriter(timed, settings, schema, epochId)
-            : timed,
-        writer::reportOfFailure);
+            : timed;
+    return results.collecting(
+        new GatheredWriter(identifying, writer, schema), writer::reportOfFailure);
   }
 
   /** Writes the version first, because another version might fail on the rest or misread it. */

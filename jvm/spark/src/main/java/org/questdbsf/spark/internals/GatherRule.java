@@ -1,0 +1,139 @@
+package org.questdbsf.spark.internals;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.catalyst.expressions.Attribute;
+import org.apache.spark.sql.catalyst.expressions.Expression;
+import org.apache.spark.sql.catalyst.expressions.NamedExpression;
+import org.apache.spark.sql.catalyst.expressions.SparkPartitionID;
+import org.apache.spark.sql.catalyst.parser.CatalystSqlParser$;
+import org.apache.spark.sql.catalyst.plans.logical.AppendData;
+import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
+import org.apache.spark.sql.catalyst.plans.logical.Project;
+import org.apache.spark.sql.catalyst.plans.logical.RepartitionByExpression$;
+import org.apache.spark.sql.catalyst.rules.Rule;
+import org.apache.spark.sql.execution.datasources.v2.DataSourceV2Relation;
+
+/**
+ * Shuffles the rows of a stream's many tasks to a few that write them. Each row gains a last column
+ * with the partition that it comes from, and is distributed by that alone. So a task's rows stay
+ * together and in order, also if Spark computes them again with other values. A distribution by
+ * columns, which is all that Spark's interface offers, would guarantee neither.
+ *
+ * <p>The rule is added to the stream's own session, and so needs no extension. Thread-safe.
+ */
+public final class GatherRule extends Rule<LogicalPlan> {
+  /** The destination that stands for a stream's own sink. */
+  public static final String SINK = "";
+
+  private static final String SOURCE = "questdb_sf_source_partition";
+  private static final int MOST_DESTINATIONS = 256;
+
+  private final SparkSession session;
+  private final Map<List<String>, IntSupplier> choices =
+      Collections.synchronizedMap(
+          new LinkedHashMap<>(16, 0.75f, true) {
+            @Override
+            protected boolean removeEldestEntry(Map.Entry<List<String>, IntSupplier> eldest) {
+              return size() > MOST_DESTINATIONS;
+            }
+          });
+
+  private GatherRule(SparkSession session) {
+    this.session = session;
+  }
+
+  /**
+   * What tells how many tasks write to a destination of this thread's stream, or 0 for no shuffle.
+   *
+   * @param first makes it if there is none yet; null to leave the session as it is
+   */
+  public static Optional<IntSupplier> choice(String destination, Supplier<IntSupplier> first) {
+    SparkSession session = SparkSession.active();
+    String stream = Streams.current(session);
+    if (stream == null) {
+      return Optional.empty();
+    }
+    return Hook.GATHER
+        .attempt(() -> of(session, first != null))
+        .map(
+            rule ->
+                rule.choices.computeIfAbsent(
+                    List.of(stream, destination), key -> first == null ? null : first.get()));
+  }
+
+  private static GatherRule of(SparkSession session, boolean add)
+      throws ReflectiveOperationException {
+    Object methods = Scala.call(session, "experimental");
+    synchronized (methods) {
+      List<Object> rules = Scala.list(Scala.call(methods, "extraOptimizations"), Object.class);
+      for (Object rule : rules) {
+        if (rule instanceof GatherRule known) {
+          return known;
+        }
+      }
+      if (!add) {
+        return null;
+      }
+      GatherRule rule = new GatherRule(session);
+      rules.add(rule);
+      Scala.call(methods, "extraOptimizations_$eq", Scala.sequence(rules));
+      return rule;
+    }
+  }
+
+  @Override
+  public LogicalPlan apply(LogicalPlan plan) {
+    return Hook.GATHER.attempt(() -> gathered(plan)).orElse(plan);
+  }
+
+  private LogicalPlan gathered(LogicalPlan write) throws ReflectiveOperationException {
+    String destination = destinationOf(write);
+    String stream = destination == null ? null : Streams.current(session);
+    IntSupplier choice = stream == null ? null : choices.get(List.of(stream, destination));
+    int writers = choice == null ? 0 : choice.getAsInt();
+    if (writers == 0) {
+      return null;
+    }
+    LogicalPlan rows = Trees.children(write).get(0);
+    List<Attribute> columns = Trees.output(rows);
+    if (columns.stream().anyMatch(GatherRule::isSource)) {
+      return null; // Spark repeats a rule until it changes nothing
+    }
+    // The constructors of an alias differ among Spark's versions.
+    Expression alias = CatalystSqlParser$.MODULE$.parseExpression("0 AS " + SOURCE);
+    NamedExpression source =
+        (NamedExpression) Trees.mapChildren(alias, zero -> new SparkPartitionID());
+    List<Object> withSource = new ArrayList<>(columns);
+    withSource.add(source);
+    Object marked =
+        Project.class.getConstructors()[0].newInstance(Scala.sequence(withSource), rows);
+    Object keys = Scala.sequence(List.of(source.toAttribute()));
+    LogicalPlan shuffled =
+        (LogicalPlan) Scala.call(RepartitionByExpression$.MODULE$, "apply", keys, marked, writers);
+    return Trees.mapChildren(write, query -> shuffled);
+  }
+
+  /** Whether an expression is the column that this rule adds. */
+  static boolean isSource(Expression column) {
+    return column instanceof NamedExpression named && named.name().equals(SOURCE);
+  }
+
+  private static String destinationOf(LogicalPlan write) {
+    if (write.nodeName().equals("WriteToDataSourceV2")) {
+      return SINK;
+    }
+    return write instanceof AppendData append
+            && append.table() instanceof DataSourceV2Relation relation
+            && WriteTarget.PlannedTable.unwrap(relation.table()) instanceof WriteTarget table
+        ? table.destination()
+        : null;
+  }
+}

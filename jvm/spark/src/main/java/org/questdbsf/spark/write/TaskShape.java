@@ -1,0 +1,16 @@
+package org.questdbsf.spark.write;
+
+import java.util.List;
+
+/**
+ * How the rows of a batch were spread over the tasks that made them.
+ *
+ * @param tasks only those with rows, because the others cost the server nothing
+ */
+record TaskShape(int tasks, long rows) {
+  static TaskShape of(List<SfCommitMessage> messages) {
+    return new TaskShape(
+        messages.stream().mapToInt(SfCommitMessage::sources).sum(),
+        messages.stream().mapToLong(message -> message.report().output().rows()).sum());
+  }
+}

@@ -1,0 +1,54 @@
+package org.questdbsf.spark.write;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.function.IntSupplier;
+
+/**
+ * Chooses from a stream's last batches how many tasks write its next one; 0 leaves its tasks as
+ * they are. Each task is at least one transaction, so a shuffle pays if many tasks have few rows
+ * each. Thread-safe.
+ */
+final class WriterCount implements IntSupplier {
+  private static final int MANY_TASKS = 16;
+
+  /** A task with more rows fills frames of its own, so fewer tasks would save few transactions. */
+  private static final long FEW_ROWS = 40_000;
+
+  private static final long ROWS_OF_A_WRITER = 250_000;
+  private static final int LEAST_SAVING = 4;
+
+  /** A stream whose batches vary keeps its shuffle for so many that do not need it. */
+  static final int REMEMBERED = 8;
+
+  private final Deque<Integer> wanted = new ArrayDeque<>();
+
+  /** The writers that would have suited a batch, or 0. */
+  static int suiting(TaskShape batch, int cores) {
+    // Two at least, so that a batch that is suddenly large does not go through one.
+    long writers = Math.min(cores, Math.max(2, 1 + (batch.rows() - 1) / ROWS_OF_A_WRITER));
+    boolean pays = batch.tasks() >= Math.max(MANY_TASKS, LEAST_SAVING * writers) && !isLarge(batch);
+    return pays ? (int) writers : 0;
+  }
+
+  private static boolean isLarge(TaskShape batch) {
+    return batch.rows() > FEW_ROWS * Math.max(MANY_TASKS, batch.tasks());
+  }
+
+  /** A batch without rows says nothing: an aggregation has many between the ends of its windows. */
+  synchronized void add(TaskShape batch, int cores) {
+    if (isLarge(batch)) {
+      wanted.clear();
+    } else if (batch.tasks() > 0) {
+      wanted.add(suiting(batch, cores));
+      if (wanted.size() > REMEMBERED) {
+        wanted.remove();
+      }
+    }
+  }
+
+  @Override
+  public synchronized int getAsInt() {
+    return wanted.stream().max(Integer::compare).orElse(0);
+  }
+}

@@ -1,0 +1,48 @@
+package org.questdbsf.spark.write;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class WriterCountTest {
+  private final WriterCount count = new WriterCount();
+
+  @ParameterizedTest
+  @CsvSource({
+    "200, 2000, 2, 2",
+    "200, 2000, 400, 2",
+    "200, 2000, 1, 1",
+    "32, 400000, 2, 2",
+    "200, 4000000, 400, 16",
+    "200, 4000000, 8, 8",
+    "200, 9000000, 400, 0",
+    "15, 150, 2, 0",
+    "2, 400000, 2, 0",
+    "0, 0, 2, 0"
+  })
+  void onlyManySmallTasksGetFewerWriters(int tasks, long rows, int cores, int writers) {
+    count.add(new TaskShape(tasks, rows), cores);
+    assertEquals(writers, count.getAsInt());
+  }
+
+  @Test
+  void theChoiceOutlastsEmptyBatchesAndAFewOfOtherShapes() {
+    count.add(new TaskShape(200, 2000), 2);
+    for (int i = 1; i < WriterCount.REMEMBERED; i++) {
+      count.add(new TaskShape(0, 0), 2);
+      count.add(new TaskShape(3, 3), 2);
+    }
+    assertEquals(2, count.getAsInt());
+    count.add(new TaskShape(3, 3), 2);
+    assertEquals(0, count.getAsInt());
+  }
+
+  @Test
+  void aBacklogEndsTheShuffleAtOnce() {
+    count.add(new TaskShape(32, 2000), 64);
+    count.add(new TaskShape(32, 50_000_000), 64);
+    assertEquals(0, count.getAsInt());
+  }
+}

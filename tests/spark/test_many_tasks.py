@@ -1,0 +1,150 @@
+"""A stream of many small tasks makes few transactions, and has the results that it had without the sink's shuffle."""
+
+import json
+
+import pytest
+
+from questdb_sf.spark import await_visible
+from tests.harness.spark import Feed, finish, time_zone, write_stream
+
+pytestmark = pytest.mark.spark
+
+TASKS, VERSIONS, BATCHES = 16, 5, 3
+CHOICE = "the sink shuffles their rows to 2 tasks"
+
+
+class Job:
+    """In each micro-batch, each task has one key and its versions, in order."""
+
+    def __init__(self, spark, server, table, work):
+        self.spark, self.server, self.table, self.work = spark, server, table, work
+        self.options = {"addr": server.addr, "table": table, "timestamp": "ts"}
+        self.feed = Feed(work / "in", "batch LONG")
+        for batch in range(BATCHES):
+            self.feed.add([{"batch": batch}])
+
+    def create(self, keys="DEDUP UPSERT KEYS(ts, k)"):
+        self.server.sql(
+            f"CREATE TABLE {self.table} (ts TIMESTAMP, k LONG, v INT) TIMESTAMP(ts)"
+            f" PARTITION BY DAY WAL {keys}"
+        )
+
+    def frame(self, tasks=TASKS, value=f"id % {VERSIONS}"):
+        numbers = self.spark.range(0, tasks * VERSIONS, 1, tasks)
+        rows = numbers.crossJoin(self.feed.stream(self.spark).hint("broadcast"))
+        return rows.selectExpr(
+            "timestamp_seconds(batch) ts", "bigint(spark_partition_id()) k", f"{value} v"
+        )
+
+    def run(self, frame, mode="append", **more):
+        options = self.options | more
+        query = write_stream(frame, self.work / "checkpoint", options, mode, availableNow=True)
+        finish(query)
+        return query
+
+    def transactions(self):
+        self.server.settle(self.table)
+        return self.server.sql(f"SELECT count() FROM wal_transactions('{self.table}')")[0][0]
+
+    def stored(self):
+        self.server.settle(self.table)
+        return self.server.sql(f"SELECT second(ts), k, v FROM {self.table} ORDER BY 1, 2, 3")
+
+
+@pytest.fixture
+def job(spark, server, table, tmp_path):
+    return Job(spark, server, table, tmp_path)
+
+
+def _ack(job):
+    job.run(job.frame())
+
+
+def _store(job):
+    slots = {"sf_dir": str(job.work / "sf"), "sf_min_free_bytes": "0"}
+    await_visible(job.run(job.frame(), commit_on="store", **slots))
+
+
+def _start(job, write):
+    writer = job.frame(value=f"int(id % {VERSIONS})").writeStream.trigger(availableNow=True)
+    job.spark.conf.set("spark.sql.catalog.many", "org.questdbsf.spark.QuestDbCatalog")
+    job.spark.conf.set("spark.sql.catalog.many.addr", job.server.addr)
+    finish(write(writer.option("checkpointLocation", str(job.work / "checkpoint"))))
+
+
+def _catalog(job):
+    _start(job, lambda writer: writer.toTable(f"many.{job.table}"))
+
+
+def _each_batch(job):
+    def save(rows, _):
+        rows.write.format("questdb-sf").mode("append").options(**job.options).save()
+
+    _start(job, lambda writer: writer.foreachBatch(save).start())
+
+
+def _each_batch_in_the_catalog(job):
+    def save(rows, _):
+        rows.writeTo(f"many.{job.table}").append()
+
+    _start(job, lambda writer: writer.foreachBatch(save).start())
+
+
+@pytest.mark.parametrize("way", [_ack, _store, _catalog, _each_batch, _each_batch_in_the_catalog])
+def test_later_batches_have_two_writers_and_the_last_row_of_a_task_wins(job, spark_log, way):
+    job.create()
+    way(job)
+    assert job.stored() == [[b, k, VERSIONS - 1] for b in range(BATCHES) for k in range(TASKS)]
+    assert job.transactions() <= TASKS + 2 * (BATCHES - 1)
+    assert spark_log().count(CHOICE) == 1
+
+
+@pytest.mark.parametrize(("tasks", "options"), [(TASKS - 1, {}), (TASKS, {"linger_millis": "100"})])
+def test_few_tasks_and_rows_that_must_not_wait_stay_as_they_are(job, spark_log, tasks, options):
+    job.create()
+    query = job.run(job.frame(tasks), **options)
+    assert "source_partition" not in query._jsq.explainInternal(False)
+    assert CHOICE not in spark_log()
+
+
+def test_dead_letters_are_limited_and_numbered_by_the_task_that_made_them(job):
+    job.create()
+    job.feed.add([{"batch": BATCHES}])
+    bad = f"id % {VERSIONS} = 1 OR batch = {BATCHES} AND id = {7 * VERSIONS + 3}"
+    letters = {"on_row_error": "dead_letter", "dead_letter_dir": str(job.work / "letters")}
+    with pytest.raises(Exception, match="more than max_dead_letter_rows=1 rows"):
+        job.run(job.frame(value=f"if({bad}, 1e12, 0)"), max_dead_letter_rows="1", **letters)
+    files = (job.work / "letters").glob("rows-*.jsonl")
+    saved = [json.loads(line) for file in files for line in file.read_text().splitlines()]
+    found = sorted((one["batch"], one["partition"], one["row_number"]) for one in saved)
+    assert found[: BATCHES * TASKS] == [(b, k, 2) for b in range(BATCHES) for k in range(TASKS)]
+
+
+def test_an_error_names_the_partition_that_made_the_row(job):
+    job.create()
+    with pytest.raises(Exception, match="row 4 of partition 7, batch 1, cannot be written"):
+        job.run(job.frame(value=f"if(batch = 1 AND id = {7 * VERSIONS + 3}, 1e12, 0)"))
+
+
+def test_an_aggregation_keeps_its_partitions_and_its_checkpoint(job, spark, spark_log):
+    from pyspark.sql import functions as f
+
+    rows = job.frame().selectExpr("ts", "explode(sequence(k * 10, k * 10 + 9)) k")
+    counts = rows.groupBy(f.window("ts", "1 hour"), "k").count()
+    frame = counts.selectExpr("window.start ts", "k", "count v")
+    job.create()
+    before = spark.conf.get("spark.sql.shuffle.partitions")
+    spark.conf.set("spark.sql.shuffle.partitions", TASKS)
+    try:
+        with time_zone(spark, "Asia/Tokyo"):
+            job.run(frame, "update", update_keys="k", linger_millis="100")
+            unshuffled = job.transactions()
+            for batch in range(BATCHES, 2 * BATCHES):
+                job.feed.add([{"batch": batch}])
+            query = job.run(frame, "update", update_keys="k")
+    finally:
+        spark.conf.set("spark.sql.shuffle.partitions", before)
+    assert query.lastProgress["stateOperators"][0]["numShufflePartitions"] == TASKS
+    assert job.stored() == [[0, k, 2 * BATCHES * VERSIONS] for k in range(10 * TASKS)]
+    assert job.transactions() - unshuffled <= TASKS + 2 * (BATCHES - 1)
+    assert CHOICE in spark_log()
