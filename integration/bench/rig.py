@@ -115,10 +115,10 @@ class Rig(ExitStack):
             "password": "quest",
         }
 
-    def new_table(self, name: str, keys: str = "") -> str:
+    def new_table(self, name: str, keys: str = "", columns: str = source.COLUMNS) -> str:
         """Creates a table for :func:`source.trades` in the database, and returns its name."""
         table = self.unique(name)
         self.database.sql(
-            f"CREATE TABLE {table} ({source.COLUMNS}) TIMESTAMP(ts) PARTITION BY DAY WAL {keys}"
+            f"CREATE TABLE {table} ({columns}) TIMESTAMP(ts) PARTITION BY DAY WAL {keys}"
         )
         return table

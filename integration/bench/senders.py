@@ -115,27 +115,32 @@ def rows(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
 
 
 def rows_into_table(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
-    """As :func:`rows`, into a table of the database, against which ``Sender`` checks each row."""
+    """As :func:`rows`, into tables of the database, against which ``Sender`` checks each row.
+
+    It is the lower ratio of a table with the values' own types, and of one that needs each ``id`` checked.
+    """
     data, server = _single_rows(rig.effort.rows // 40), rig.database
     conf = f"ws::addr={server.addr};"
 
-    def turn(client: Any, drain: Callable[[Any], None]) -> Sample:
-        table = rig.new_table("rows")
+    def turn(client: Any, drain: Callable[[Any], None], columns: str) -> Sample:
+        table = rig.new_table("rows", columns=columns)
         job = partial(_write_rows, data, client, drain, table)
         sample = timed(len(data), job, time.process_time)
         check_rows(table, server.settled_count(table), len(data))
         return sample
 
-    with Sender(conf) as sender, questdb.Sender.from_conf(conf) as released:
-        contenders = {
-            "sender": partial(turn, sender, _drain),
-            "released": partial(turn, released, _drain_released),
-        }
-        samples = interleave(contenders, 2 * rig.effort.warm_up, 2 * rig.effort.rounds)
-        if rig.profile:
-            jfr.profile(_Jvm(), "row_database_vs_released", contenders["sender"])
-    ratio = Comparison.of_rates(samples["sender"], samples["released"])
-    return {"row_database_vs_released": ratio}
+    ratios = []
+    for columns in (source.COLUMNS, source.COLUMNS.replace("id LONG", "id INT")):
+        with Sender(conf) as sender, questdb.Sender.from_conf(conf) as released:
+            contenders = {
+                "sender": partial(turn, sender, _drain, columns),
+                "released": partial(turn, released, _drain_released, columns),
+            }
+            samples = interleave(contenders, 2 * rig.effort.warm_up, 2 * rig.effort.rounds)
+            if rig.profile:
+                jfr.profile(_Jvm(), f"row_database_vs_released-{len(ratios)}", contenders["sender"])
+        ratios.append(Comparison.of_rates(samples["sender"], samples["released"]))
+    return {"row_database_vs_released": min(ratios, key=lambda ratio: ratio.value)}
 
 
 def varying_rows(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:

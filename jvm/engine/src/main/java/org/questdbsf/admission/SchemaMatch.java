@@ -389,21 +389,40 @@ public final class SchemaMatch {
     return asItIs ? Optional.empty() : Optional.of(ConvertedFrame.of(frame, steps));
   }
 
-  /** Whether the types of a block's columns need no conversion; see also {@link #needingValues}. */
-  public boolean takesColumnsOf(TableBlock block) {
+  /**
+   * The columns of a block whose values must be checked, by their folded names; see also {@link
+   * #needingValues}. Empty if the table may refuse the block whatever its values are.
+   */
+  public Optional<Map<String, ValueCheck>> checksOf(TableBlock block) {
     QwpType time = block.designatedType();
-    return problems(block.columns().stream().map(ColumnBuffer::name).toList(), time != null)
-            .isEmpty()
-        && (time == null || holds("", ColumnType.of(time)) && !isLimited(""))
-        && block.columns().stream().noneMatch(c -> isLimited(c.name()))
-        && block.columns().stream()
-            .allMatch(
-                c ->
-                    target(c.name()).isEmpty()
-                        || Column.of(c.name(), c.type(), Origin.CHECKED)
-                            .values()
-                            .filter(v -> holds(c.name(), v))
-                            .isPresent());
+    List<String> names = block.columns().stream().map(ColumnBuffer::name).toList();
+    if (casts() || !problems(names, time != null).isEmpty()) {
+      return Optional.empty();
+    }
+    Map<String, QwpType> types = new HashMap<>();
+    block.columns().forEach(column -> types.put(column.name(), column.type()));
+    types.put("", time);
+    Map<String, ValueCheck> checks = new HashMap<>();
+    types.forEach(
+        (name, type) -> {
+          if (type != null && target(name).isPresent() && !takesAll(name, type)) {
+            ColumnRules rules = rulesOrPlain(name, target(name).get());
+            checks.put(Names.fold(name), new ValueCheck(type, rules, converter(rules, name)));
+          }
+        });
+    return Optional.of(checks);
+  }
+
+  private boolean takesAll(String column, QwpType type) {
+    return !isLimited(column)
+        && Column.of(column, type, Origin.CHECKED)
+            .values()
+            .filter(v -> holds(column, v))
+            .isPresent();
+  }
+
+  private ColumnRules rulesOrPlain(String column, ColumnType type) {
+    return Optional.ofNullable(rulesOf(column)).orElseGet(() -> ColumnRules.of(column, type));
   }
 
   /** The columns of a block in which a null refuses its row. */
@@ -441,9 +460,7 @@ public final class SchemaMatch {
     UnaryOperator<Instant> cast = cast(column);
     String name = column.name();
     ColumnType source = typeOf(column);
-    ColumnRules rules =
-        Optional.ofNullable(rulesOf(name))
-            .orElseGet(() -> ColumnRules.of(name, target(name).orElse(source)));
+    ColumnRules rules = rulesOrPlain(name, target(name).orElse(source));
     // No float fits a time, and NaN leaves none to check.
     boolean days = rules.holdsDays() && ValueKind.of(source.type()).fits(rules.type().type());
     LongConsumer dayCheck = days ? rules::checkDay : null;

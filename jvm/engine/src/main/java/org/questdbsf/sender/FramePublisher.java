@@ -1,5 +1,6 @@
 package org.questdbsf.sender;
 
+import java.util.List;
 import java.util.Set;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.config.SenderConfig;
@@ -67,7 +68,8 @@ final class FramePublisher {
     if (tables != null && origin != TableSpec.Origin.SPARSE) {
       for (int from = block.published(); from < block.rows(); from += config.frameRows()) {
         int to = Math.min(block.rows(), from + config.frameRows());
-        tables.validate(new RowValidator.Rows(block, from, to, origin, Set.of()), firstNumber);
+        tables.validate(
+            new RowValidator.Rows(block, from, to, origin, Set.of(), null), firstNumber);
       }
     }
     if (tables != null && tables.isNew(block)) {
@@ -119,11 +121,12 @@ final class FramePublisher {
    *
    * @param nulls folded names of the columns that it gave as null
    */
-  void validateLastRow(TableBlock block, Set<String> nulls) throws InterruptedException {
+  void validateLastRow(TableBlock block, Set<String> nulls, List<Cell> cells)
+      throws InterruptedException {
     if (tables != null) {
       int end = block.rows();
       tables.validate(
-          new RowValidator.Rows(block, end - 1, end, TableSpec.Origin.SPARSE, nulls), -1);
+          new RowValidator.Rows(block, end - 1, end, TableSpec.Origin.SPARSE, nulls, cells), -1);
     }
   }
 

@@ -10,6 +10,7 @@ import org.questdbsf.admission.KnownTables;
 import org.questdbsf.admission.SchemaMatch;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.admission.TableSpec.Origin;
+import org.questdbsf.admission.ValueCheck;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.convert.ConvertedFrame;
 import org.questdbsf.error.ErrorCode;
@@ -28,17 +29,27 @@ import org.questdbsf.qwp.frame.StoredFrame;
  * It finds out by running the same conversion as the send loop. Producer's thread only.
  */
 final class RowValidator {
-  /** The cached check of a block's schema. It is valid until its columns or its table change. */
+  /**
+   * The cached check of a block's schema. It is valid until its columns or its table change.
+   *
+   * @param checks see {@link SchemaMatch#checksOf}; null for empty
+   */
   private record Verdict(
       TableBlock block,
       TableState table,
       int columns,
       SchemaMatch match,
-      boolean typesFit,
+      Map<String, ValueCheck> checks,
       List<ColumnBuffer> needValues) {}
 
-  /** Ended rows [from, to) of a block, and the folded names of the columns given as null. */
-  record Rows(TableBlock block, int from, int to, Origin origin, Set<String> nulls) {}
+  /**
+   * Ended rows [from, to) of a block.
+   *
+   * @param nulls the folded names of the columns given as null
+   * @param cells the values, if this is one row and they are at hand; or null
+   */
+  record Rows(
+      TableBlock block, int from, int to, Origin origin, Set<String> nulls, List<Cell> cells) {}
 
   private final KnownTables tables;
   private final boolean refusesValues;
@@ -97,7 +108,7 @@ final class RowValidator {
     }
     Verdict verdict =
         verdict(rows.block, rows.origin, nullKeys(rows.nulls, table), table, ignoresRecord);
-    boolean fits = verdict.typesFit;
+    boolean fits = verdict.checks != null && pass(rows.cells, verdict.checks);
     for (int i = 0; fits && i < verdict.needValues.size(); i++) {
       fits = !verdict.needValues.get(i).hasNulls(rows.from, rows.to);
     }
@@ -115,6 +126,19 @@ final class RowValidator {
                     .filter(one -> refusesValues || !isOfValue(one))
                     .findFirst())
         .orElse(null);
+  }
+
+  private static boolean pass(List<Cell> cells, Map<String, ValueCheck> checks) {
+    if (checks.isEmpty() || cells == null) {
+      return checks.isEmpty();
+    }
+    for (Cell cell : cells) {
+      ValueCheck check = cell.type() == null ? null : checks.get(Names.fold(cell.name()));
+      if (check != null && !check.passes(cell.type(), cell::convert)) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private static boolean isWritable(Rows rows, ReadOnlyPartitions readOnly) {
@@ -165,7 +189,7 @@ final class RowValidator {
               table,
               block.columnChanges(),
               match,
-              match.takesColumnsOf(block),
+              match.checksOf(block).orElse(null),
               match.needingValues(block, origin));
       if (origin != Origin.SPARSE && !block.equals(lastWhole)) {
         forget(other -> other.equals(lastWhole)); // its producer may have let go of it

@@ -176,14 +176,15 @@ final class RowWriter {
   /**
    * Ends the open row.
    *
+   * @param cells its values, or null
    * @throws SfException FRAME_TOO_LARGE if the row is too large for a frame; it then stays open.
    *     VALUE_INVALID or TABLE_MISMATCH if its table does not take it; it is then discarded
    */
-  void end() throws InterruptedException {
+  void end(List<Cell> cells) throws InterruptedException {
     publisher.checkRow(current());
     row.endRow();
     try {
-      publisher.validateLastRow(row, nulls);
+      publisher.validateLastRow(row, nulls, cells);
     } catch (SfException | InterruptedException e) {
       row.reopenRow();
       cancel();

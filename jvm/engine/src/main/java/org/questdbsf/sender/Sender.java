@@ -101,7 +101,7 @@ public final class Sender implements AutoCloseable {
         cellRows.fill(table, cells);
       }
       if (whole) {
-        endRow();
+        endRow(cells);
       }
     } finally {
       rows.cancel();
@@ -109,7 +109,11 @@ public final class Sender implements AutoCloseable {
   }
 
   void endRow() throws InterruptedException {
-    rows.end();
+    endRow(null);
+  }
+
+  private void endRow(List<Cell> cells) throws InterruptedException {
+    rows.end(cells);
     if (rows.isFlushDue()) {
       flush();
     }
