@@ -10,7 +10,7 @@ from tests.harness.spark import Feed, finish, time_zone, write_stream
 pytestmark = pytest.mark.spark
 
 TASKS, VERSIONS, BATCHES = 16, 5, 3
-CHOICE = "the sink shuffles their rows to 2 tasks"
+CHOICE = "the sink shuffles their rows to fewer tasks"
 
 
 class Job:
@@ -29,8 +29,8 @@ class Job:
             f" PARTITION BY DAY WAL {keys}"
         )
 
-    def frame(self, tasks=TASKS, value=f"id % {VERSIONS}"):
-        numbers = self.spark.range(0, tasks * VERSIONS, 1, tasks)
+    def frame(self, tasks=TASKS, value=f"id % {VERSIONS}", versions=VERSIONS):
+        numbers = self.spark.range(0, tasks * versions, 1, tasks)
         rows = numbers.crossJoin(self.feed.stream(self.spark).hint("broadcast"))
         return rows.selectExpr(
             "timestamp_seconds(batch) ts", "bigint(spark_partition_id()) k", f"{value} v"
@@ -91,12 +91,20 @@ def _each_batch_in_the_catalog(job):
 
 
 @pytest.mark.parametrize("way", [_ack, _store, _catalog, _each_batch, _each_batch_in_the_catalog])
-def test_later_batches_have_two_writers_and_the_last_row_of_a_task_wins(job, spark_log, way):
+def test_later_batches_have_one_writer_and_the_last_row_of_a_task_wins(job, spark_log, way):
     job.create()
     way(job)
     assert job.stored() == [[b, k, VERSIONS - 1] for b in range(BATCHES) for k in range(TASKS)]
-    assert job.transactions() <= TASKS + 2 * (BATCHES - 1)
+    assert job.transactions() <= TASKS + BATCHES - 1  # Frames of one lane may share one.
     assert spark_log().count(CHOICE) == 1
+
+
+def test_larger_batches_have_two_writers(job, spark_log):
+    job.create()
+    job.run(job.frame(value="id % 3000", versions=3000))
+    assert job.stored() == [[b, k, 2999] for b in range(BATCHES) for k in range(TASKS)]
+    assert job.transactions() < 2 * TASKS
+    assert f"{CHOICE}, now 2." in spark_log()
 
 
 @pytest.mark.parametrize(("tasks", "options"), [(TASKS - 1, {}), (TASKS, {"linger_millis": "100"})])
@@ -146,5 +154,5 @@ def test_an_aggregation_keeps_its_partitions_and_its_checkpoint(job, spark, spar
         spark.conf.set("spark.sql.shuffle.partitions", before)
     assert query.lastProgress["stateOperators"][0]["numShufflePartitions"] == TASKS
     assert job.stored() == [[0, k, 2 * BATCHES * VERSIONS] for k in range(10 * TASKS)]
-    assert job.transactions() - unshuffled <= TASKS + 2 * (BATCHES - 1)
+    assert job.transactions() - unshuffled == TASKS + BATCHES - 1
     assert CHOICE in spark_log()

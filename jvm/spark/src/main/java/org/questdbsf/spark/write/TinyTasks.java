@@ -44,8 +44,8 @@ final class TinyTasks {
       if (writers > 0 && isFirst(List.of(run.shownAs(), target))) {
         LOG.warn(
             "{} tasks wrote only {} rows to {}, and each task is a transaction in QuestDB. While"
-                + " the batches are like this, the sink shuffles their rows to {} tasks that write"
-                + " them. You need not change anything; see `questdb-sf manual performance`.",
+                + " the batches are like this, the sink shuffles their rows to fewer tasks, now {}."
+                + " You need not change anything; see `questdb-sf manual performance`.",
             batch.tasks(),
             batch.rows(),
             target,

@@ -25,8 +25,9 @@ final class WriterCount implements IntSupplier {
 
   /** The writers that would have suited a batch, or 0. */
   static int suiting(TaskShape batch, int cores) {
-    // Two at least, so that a batch that is suddenly large does not go through one.
-    long writers = Math.min(cores, Math.max(2, 1 + (batch.rows() - 1) / ROWS_OF_A_WRITER));
+    // Spark generates code in each task to distribute its rows, unless all go to one.
+    int least = batch.rows() <= FEW_ROWS ? 1 : 2;
+    long writers = Math.min(cores, Math.max(least, 1 + (batch.rows() - 1) / ROWS_OF_A_WRITER));
     boolean pays = batch.tasks() >= Math.max(MANY_TASKS, LEAST_SAVING * writers) && !isLarge(batch);
     return pays ? (int) writers : 0;
   }

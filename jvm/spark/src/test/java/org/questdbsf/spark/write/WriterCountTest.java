@@ -11,9 +11,9 @@ class WriterCountTest {
 
   @ParameterizedTest
   @CsvSource({
-    "200, 2000, 2, 2",
-    "200, 2000, 400, 2",
-    "200, 2000, 1, 1",
+    "200, 2000, 2, 1",
+    "200, 50000, 400, 2",
+    "200, 50000, 1, 1",
     "32, 400000, 2, 2",
     "200, 4000000, 400, 16",
     "200, 4000000, 8, 8",
@@ -34,7 +34,7 @@ class WriterCountTest {
       count.add(new TaskShape(0, 0), 2);
       count.add(new TaskShape(3, 3), 2);
     }
-    assertEquals(2, count.getAsInt());
+    assertEquals(1, count.getAsInt());
     count.add(new TaskShape(3, 3), 2);
     assertEquals(0, count.getAsInt());
   }
