@@ -16,23 +16,21 @@ from types import TracebackType
 from typing import Any
 
 import docker
-import requests
 from testcontainers.core.config import testcontainers_config
-from testcontainers.core.container import DockerContainer
 
 from questdb_sf import __version__
+from questdb_sf._trial.container import ContainerServer
 from tests.harness import servers
 from tests.harness.database import QuestDb
 from tests.harness.ports import free_port
 from tests.harness.real import IDLE_WORKERS
-from tests.harness.waiting import eventually
 
 IMAGES = {"testserver": f"questdb-sf/testserver:{__version__}", "real": "questdb-sf/questdb:real"}
 IMAGE = os.environ.get("QUESTDB_IMAGE") or IMAGES[servers.kind()]
 ROOT = "/var/lib/questdb"
 LABELS = {"questdb-sf-tests": str(Path(__file__).resolve().parents[2])}
 """`make docker-stop` finds this checkout's containers and volumes by these labels."""
-READY_SECONDS = 120
+STOP_SECONDS = 120
 FRUGAL = IDLE_WORKERS | {"JAVA_TOOL_OPTIONS": "-XX:TieredStopAtLevel=1"}
 """Settings that leave the cores to Spark. A server lives for seconds here."""
 
@@ -40,8 +38,8 @@ FRUGAL = IDLE_WORKERS | {"JAVA_TOOL_OPTIONS": "-XX:TieredStopAtLevel=1"}
 testcontainers_config.ryuk_disabled = True
 
 
-class Container(QuestDb):
-    """A container and its volume, which a successor can reuse. Use as a context manager.
+class Container(ContainerServer, QuestDb):
+    """The fixtures' container with more faults, and a volume that a successor can reuse. Use as a context manager.
 
     :param tmpfs_megabytes: store the data in a tmpfs of this size instead of a volume
     :param environment: QuestDB settings as ``QDB_...`` variables
@@ -54,31 +52,24 @@ class Container(QuestDb):
         tmpfs_megabytes: int | None = None,
         environment: Mapping[str, str] | None = None,
     ) -> None:
-        self.port = free_port()
+        super().__init__(IMAGE, free_port())
         self._client = docker.from_env()
         self._own_volume = volume is None and tmpfs_megabytes is None
         self.volume = volume or f"questdb-sf-{uuid.uuid4().hex[:12]}"
         self._tmpfs = tmpfs_megabytes
         self._environment = FRUGAL | dict(environment or {})
-        self._container: Any = None
 
     def start(self) -> Container:
         """Starts or restarts the container and waits until it answers SQL. Removes it on failure."""
         try:
-            if self._container is None:
-                self._container = self._run()
-            else:
-                self._container.start()
-            self.await_ready()
+            super().start()
         except BaseException:
             self.remove()
             raise
         return self
 
-    def _run(self) -> Any:
+    def _prepare(self, container: Any) -> None:
         self._client.images.get(IMAGE)  # fail on a missing image instead of pulling it
-        container = DockerContainer(IMAGE)
-        container.ports["9000/tcp"] = ("127.0.0.1", self.port)  # with_bind_ports takes no address
         container.with_kwargs(labels=LABELS)
         container.with_envs(**self._environment)
         if self._tmpfs:
@@ -86,25 +77,6 @@ class Container(QuestDb):
         else:
             self._client.volumes.create(self.volume, labels=LABELS)
             container.with_volume_mapping(self.volume, ROOT, "rw")
-        return container.start().get_wrapped_container()
-
-    def await_ready(self) -> None:
-        """Waits until the server answers SQL. A failure includes the server's output."""
-        try:
-            eventually("the container answers SQL", self._answers, READY_SECONDS, 0.2)
-        except AssertionError as error:
-            raise AssertionError(f"{error}; it printed: {self.logs()}") from None
-
-    def _answers(self) -> bool:
-        self._container.reload()
-        if self._container.status == "exited":
-            raise AssertionError("the server in the container ended")
-        try:
-            return bool(
-                requests.get(f"{self.http}/exec", params={"query": "SELECT 1"}, timeout=5).ok
-            )
-        except requests.RequestException:
-            return False
 
     def stop(self) -> None:
         """Stops the container with SIGTERM. A frozen one is thawed once the signal is pending.
@@ -114,13 +86,8 @@ class Container(QuestDb):
         self._container.kill(signal.SIGTERM.name)
         with contextlib.suppress(docker.errors.APIError):  # it is not frozen
             self._container.unpause()
-        status = self._container.wait(timeout=READY_SECONDS)["StatusCode"]
+        status = self._container.wait(timeout=STOP_SECONDS)["StatusCode"]
         assert status in (0, 128 + signal.SIGTERM), f"the server did not stop cleanly: {status}"
-
-    def kill(self) -> None:
-        """Kills the container with SIGKILL."""
-        self._container.kill()
-        self._container.wait()
 
     def pause(self) -> None:
         """Freezes the container. Connections stay open."""
@@ -138,12 +105,6 @@ class Container(QuestDb):
         """Reconnects the container to its network."""
         self._client.networks.get("bridge").connect(self._container)
 
-    def remove(self) -> None:
-        """Removes the container but keeps the volume."""
-        if self._container is not None:
-            self._container.remove(force=True)
-            self._container = None
-
     def successor(self) -> Container:
         """Returns a new container with the same volume and port. Remove this one first."""
         heir = Container(volume=self.volume)
@@ -157,10 +118,6 @@ class Container(QuestDb):
         if code:
             raise RuntimeError(f"{command}: exit status {code}: {text}")
         return text
-
-    def logs(self) -> str:
-        """Returns the tail of the server's output."""
-        return str(self._container.logs(tail=40), "utf-8", "replace")
 
     def __enter__(self) -> Container:
         try:

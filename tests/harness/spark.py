@@ -15,6 +15,8 @@ from typing import Any
 
 import requests
 
+from questdb_sf._trial import spark as local
+from questdb_sf._trial.spark import end_writes as end_writes  # noqa: PLC0414
 from tests.harness.waiting import PATIENCE_SECONDS, eventually
 
 LOG_FORMAT = """
@@ -57,8 +59,6 @@ def session(
 
     ``settings`` override the defaults below.
     """
-    from pyspark.sql import SparkSession
-
     from questdb_sf.spark import configure
 
     work.mkdir(parents=True, exist_ok=True)
@@ -66,19 +66,10 @@ def session(
     log_settings = work / "log4j2.properties"
     log_settings.write_text(LOG_FORMAT.format(file=work / "spark.log"), encoding="utf-8")
     builder = (
-        SparkSession.builder.master(f"local[{cores}]")
-        .appName(name)
+        local.builder(name, work, cores)
         .config("spark.driver.extraJavaOptions", f"-Dlog4j2.configurationFile=file:{log_settings}")
         .config("spark.driver.memory", "1g")
-        .config("spark.driver.host", "127.0.0.1")
         .config("spark.ui.port", "0")
-        .config("spark.ui.showConsoleProgress", "false")
-        .config("spark.sql.session.timeZone", "UTC")
-        .config("spark.sql.shuffle.partitions", "2")
-        # At the default of 10 ms an idle stream keeps a third of a core busy.
-        .config("spark.sql.streaming.pollingDelay", "100ms")
-        .config("spark.sql.streaming.stopTimeout", "60s")
-        .config("spark.sql.warehouse.dir", str(work / "warehouse"))
     )
     for key, value in (settings or {}).items():
         builder = builder.config(key, value)
@@ -245,13 +236,6 @@ def await_acknowledged(spark: Any) -> None:
         "all rows are acknowledged",
         lambda: not any(counters(query).undelivered_rows for query in spark.streams.active),
     )
-
-
-def end_writes(spark: Any) -> None:
-    """Stops all queries and closes their lanes, which would otherwise keep sending."""
-    for query in spark.streams.active:
-        query.stop()
-    spark.sparkContext._jvm.org.questdbsf.spark.lane.LanePools.shared().closeLanes()
 
 
 def recent_progress(query: Any) -> list[dict[str, Any]]:

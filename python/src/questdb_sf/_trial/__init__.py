@@ -1,1 +1,1 @@
-"""What lets the installed package be tried by itself: the local server and the demo."""
+"""What lets the installed package be tried by itself: the trial server, the demo, and the parts of the fixtures."""

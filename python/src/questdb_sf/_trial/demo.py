@@ -24,7 +24,7 @@ from questdb_sf._text.output import aligned
 from questdb_sf._trial import progress, session, signals
 from questdb_sf._trial.progress import say
 from questdb_sf._trial.rows import Difference, Source
-from questdb_sf._trial.server import DESCRIPTION, LOOPBACK, LocalServer, free_port
+from questdb_sf._trial.server import BRIEF, DESCRIPTION, LOOPBACK, LocalServer, free_port
 from questdb_sf.errors import ErrorCode, QuestDBSfError, TableError, UseError
 from questdb_sf.spark import FORMAT, counters, failure
 
@@ -56,8 +56,7 @@ class Server(Protocol):
 def local_server(directory: Path) -> Server:
     """The package's own server."""
     say(f"starting {DESCRIPTION}")
-    quick = ("-XX:TieredStopAtLevel=1", "-Dquestdbsf.testserver.noConsole=true")
-    return LocalServer(directory, free_port(), java_options=quick)
+    return LocalServer(directory, free_port(), java_options=BRIEF)
 
 
 def main(

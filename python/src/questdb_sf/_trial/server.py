@@ -20,6 +20,8 @@ from questdb_sf.errors import ConfigError, DeliveryError, ErrorCode, SetupError
 
 LOOPBACK = "127.0.0.1"
 DESCRIPTION = "a local server for trials: QuestDB 9.3.4 behind this project's QWP endpoint"
+BRIEF = ("-XX:TieredStopAtLevel=1", "-Dquestdbsf.testserver.noConsole=true")
+"""The JVM's options for a server that runs briefly, and that nobody opens in a browser."""
 _STOP_SECONDS = 30
 
 
@@ -42,7 +44,9 @@ def refusal(port: int, host: str = LOOPBACK) -> str | None:
 
 def free_port() -> int:
     """A port below the ephemeral range, so that no outgoing connection takes it while the server is down."""
-    return next(p for p in random.sample(range(10_000, 20_000), 10_000) if refusal(p) is None)
+    # Test runs may seed the shared generator, and alike in each of their processes.
+    ports = random.Random().sample(range(10_000, 20_000), 10_000)
+    return next(port for port in ports if refusal(port) is None)
 
 
 class LocalServer:
