@@ -18,9 +18,9 @@ class OptionFields:
     """A ws::... or wss::... string that can set any other option, up to 64 KiB."""
 
     addr: str | Sequence[str] | None = None
-    """Servers as host[:port] or URLs. The default port is 9000, and a proxy's path prefix
-    follows the port. You may give the address in connect_string instead, or as the options host
-    and port, or in the driver's QDB_CLIENT_CONF.
+    """Servers as host[:port] or URLs. The default port is 9000. Put IPv6 in brackets. A proxy's
+    path prefix follows the port. In Spark, you may give the address in connect_string instead,
+    or as the options host and port, or in the driver's QDB_CLIENT_CONF.
     """
 
     tls: bool | None = None
@@ -36,8 +36,8 @@ class OptionFields:
     """
 
     tls_roots: str | os.PathLike[str] | None = None
-    """File of trusted certificates (PEM, PKCS12 or JKS). It must exist on the driver and on
-    every executor. Default: the JVM's trust store.
+    """File of trusted certificates: PEM, PKCS12 or JKS, up to 4 MiB. Default: the JVM's trust
+    store. In Spark, the driver and every executor need the file.
     """
 
     tls_roots_password: str | None = None
@@ -245,7 +245,8 @@ class OptionFields:
 
     new_columns: Literal["add", "error"] | None = None
     """How to handle a column that an existing table lacks. add: the server adds it. error:
-    refuse the rows, which catches a mistyped name. Default: add.
+    refuse the rows, which catches a mistyped name. In the catalog the default is error. Default:
+    add.
     """
 
     require_dedup: bool | None = None
@@ -253,7 +254,8 @@ class OptionFields:
 
     allow_truncate: bool | None = None
     """Allow a write or a statement to remove rows of the table. The old rows are removed only
-    after the server has applied all new ones. Batch writes only. Default: off.
+    after the server has applied all new ones. In the catalog it is on by default. Batch writes
+    only. Default: off.
     """
 
     save_view_history: bool | None = None
@@ -296,13 +298,14 @@ class OptionFields:
 
     commit_on: Literal["ack", "store", "durable"] | None = None
     """When a task commits. ack: once the server has acknowledged its rows. store: once they are
-    synced to a slot in sf_dir. durable: once the server has confirmed that they are durable.
-    Must be set explicitly if sf_dir is set. Default: ack.
+    synced to a slot in sf_dir. durable: once the server has confirmed that they are replicated,
+    or on its disk with request_durable_ack=local. Must be set explicitly if sf_dir is set.
+    Default: ack.
     """
 
     request_durable_ack: bool | str | None = None
-    """Unless off, it means commit_on=durable. local waits for the server's disk; the other
-    values, and commit_on=durable alone, wait for replication. Default: off.
+    """Keep frames until they are on the server's disk (local) or replicated (on, replicated). In
+    Spark, any value but off means commit_on=durable. Default: off.
     """
 
     sf_dir: str | os.PathLike[str] | None = None
@@ -327,8 +330,8 @@ class OptionFields:
 
     sf_durability: Literal["memory", "periodic", "flush"] | None = None
     """When to sync rows to disk. flush: at every task commit. periodic: every
-    sf_sync_interval_millis. memory: never; rows survive only a process crash. Only with
-    commit_on=store. Default: flush.
+    sf_sync_interval_millis. memory: never. With the last two, a power cut at the executor's host
+    can lose committed rows. Only with commit_on=store. Default: flush.
     """
 
     sf_sync_interval_millis: int | None = None
@@ -391,43 +394,29 @@ class OptionFields:
     """
 
     on_schema_error: _Policy | None = None
-    """What to do when the server refuses a frame whose rows do not fit the table. halt: fail the
-    query with the server's message. drop: write the frame to dead_letter_dir and continue.
-    Default: halt.
-    """
+    """Like on_server_error, for a frame whose rows do not fit the table. Default: halt."""
 
     on_parse_error: _Policy | None = None
-    """What to do when the server refuses a frame that it cannot parse. halt: fail the query with
-    the server's message. drop: write the frame to dead_letter_dir and continue. Default: halt.
-    """
+    """Like on_server_error, for a frame that the server cannot parse. Default: halt."""
 
     on_security_error: _Policy | None = None
-    """What to do when the server refuses a frame because the user lacks permission. halt: fail
-    the query with the server's message. drop: write the frame to dead_letter_dir and continue.
-    Default: halt.
-    """
+    """Like on_server_error, for a frame that the user may not write. Default: halt."""
 
     on_write_error: _Policy | None = None
-    """What to do when the server refuses a frame because the write to the table failed. retry:
-    resend it with backoff while it may succeed. halt: fail the query with the server's message.
-    drop: write the frame to dead_letter_dir and continue. Default: retry.
-    """
+    """Like on_server_error, for a frame whose write to the table has failed. Default: retry."""
 
     on_internal_error: _Policy | None = None
-    """What to do when the server refuses a frame because of an internal error. retry: resend it
-    with backoff while it may succeed. halt: fail the query with the server's message. drop:
-    write the frame to dead_letter_dir and continue. Default: retry.
+    """Like on_server_error, for a frame that meets an internal error of the server. Default:
+    retry.
     """
 
     on_unknown_error: _Policy | None = None
-    """What to do when the server refuses a frame with an unrecognized status. retry: resend it
-    with backoff while it may succeed. halt: fail the query with the server's message. drop:
-    write the frame to dead_letter_dir and continue. Default: retry.
-    """
+    """Like on_server_error, for a frame that is refused with an unknown status. Default: retry."""
 
     on_server_error: _Policy | None = None
-    """What to do about each kind of refusal whose own option is not set, or is auto. In all
-    these options, terminal means halt, retriable means retry, and retriable_other means retry on
+    """What to do about each kind of refusal whose own option is not set, or is auto. halt or
+    terminal: fail with the server's message. drop: save the frame as a dead letter and continue.
+    retry or retriable: resend it with backoff while it may succeed. retriable_other: retry on
     another server.
     """
 
@@ -447,9 +436,9 @@ class OptionFields:
     """
 
     max_dead_letter_rows: int | None = None
-    """Maximum number of rows of a task that may go to dead_letter_dir under on_row_error, also
-    inside frames, before it fails. For rows that a stopped process left on disk, it applies to
-    each slot. Default: 10000.
+    """Maximum number of a task's rows that on_row_error may make dead letters before the task
+    fails. For rows that are sent after their lane or process has ended, it applies to each slot.
+    Default: 10000.
     """
 
     max_frame_rejections: int | None = None
@@ -474,18 +463,19 @@ class OptionFields:
     """Timeout for opening a TCP connection. Default: 5000."""
 
     auth_timeout_ms: int | None = None
-    """Timeout for the TLS handshake and WebSocket upgrade, and for each lookup of a table.
-    Default: 15000.
+    """Timeout for the TLS handshake and WebSocket upgrade, and for each lookup of a table. Raise
+    it if the server answers SQL slowly. Default: 15000.
     """
 
     sql_path: str | None = None
     """Where the server takes SQL over HTTP, after any prefix in addr. off: run no SQL, and so
-    check no table. Default: /exec.
+    check no table; the server may then round values and discard rows unnoticed. Default: /exec.
     """
 
     ack_timeout_millis: int | None = None
     """How long to wait for an acknowledgement before reconnecting, even if the server still
-    answers pings. Default: 30000.
+    answers pings. A durable acknowledgement may take ten times as long. In a read it limits the
+    server's silence, by default to ten minutes. Default: 30000.
     """
 
     reconnect_initial_backoff_millis: int | None = None
@@ -496,11 +486,12 @@ class OptionFields:
 
     reconnect_max_duration_millis: int | None = None
     """How long to retry during an outage or a transient refusal before failing. 0 means no
-    limit. Default: 0 for streams, 300000 for batch writes.
+    limit. Default: 0 for streams and the reads in them, 300000 for batch writes, and 30000 for
+    other reads.
     """
 
     durable_ack_keepalive_interval_millis: int | None = None
-    """With commit_on=durable, the interval between pings for acknowledgements. 0 disables them.
+    """Interval between pings while durable acknowledgements are pending. 0 disables them.
     Default: 200.
     """
 
@@ -508,8 +499,9 @@ class OptionFields:
     """Size of the error queue. If full, it drops the oldest error. Default: 256."""
 
     max_symbols_per_slot: int | None = None
-    """Number of distinct symbol values after which a lane starts a new connection or slot. A
-    value above 900000 counts as 900000, with a warning in the log. Default: 200000.
+    """Number of distinct symbol values after which a writer starts a new dictionary of them. A
+    value above 900000 counts as 900000, with a warning in the log. A lane then opens a new
+    connection or slot. Default: 200000.
     """
 
     max_name_len: int | None = None

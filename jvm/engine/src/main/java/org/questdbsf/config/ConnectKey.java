@@ -32,8 +32,8 @@ public enum ConnectKey {
   ADDR(
       of(LIST),
       none(),
-      "Servers as host[:port] or URLs, comma-separated. The default port is 9000. Put IPv6 in"
-          + " brackets. A proxy's path prefix follows the port."),
+      "Servers as host[:port] or URLs. The default port is 9000. Put IPv6 in brackets. A proxy's"
+          + " path prefix follows the port."),
   TLS(bool(), is("off"), "Whether to use TLS. The wss scheme also turns it on."),
   TLS_VERIFY(
       oneOf("on", "unsafe_off"),
@@ -48,7 +48,8 @@ public enum ConnectKey {
   TLS_ROOTS(
       of(PATH),
       none(),
-      "Trusted certificates: PEM, PKCS12 or JKS, up to 4 MiB. Default: the JVM's."),
+      "File of trusted certificates: PEM, PKCS12 or JKS, up to 4 MiB. Default: the JVM's trust"
+          + " store."),
   TLS_ROOTS_PASSWORD(of(SECRET), none(), "Password for the tls_roots file, up to 64 KiB."),
   CLIENT_CERT(
       of(PATH),
@@ -87,7 +88,7 @@ public enum ConnectKey {
       of(STRING),
       is("/exec"),
       "Where the server takes SQL over HTTP, after any prefix in addr. off: run no SQL, and so"
-          + " check no table."),
+          + " check no table; the server may then round values and discard rows unnoticed."),
   RECORD_TYPES(
       bool(),
       is("on"),
@@ -100,13 +101,14 @@ public enum ConnectKey {
   AUTH_TIMEOUT_MS(
       millis(1),
       is("15000"),
-      "Timeout for the TLS handshake and WebSocket upgrade, and for each lookup of a table.",
+      "Timeout for the TLS handshake and WebSocket upgrade, and for each lookup of a table. Raise"
+          + " it if the server answers SQL slowly.",
       "auth_timeout"),
   ACK_TIMEOUT_MILLIS(
       millis(1),
       is("30000"),
       "How long to wait for an acknowledgement before reconnecting, even if the server still"
-          + " answers pings."),
+          + " answers pings. A durable acknowledgement may take ten times as long."),
   RECONNECT_INITIAL_BACKOFF_MILLIS(
       millis(1),
       is("100"),
@@ -118,7 +120,8 @@ public enum ConnectKey {
   RECONNECT_MAX_DURATION_MILLIS(
       millis(0),
       is("300000", "0"),
-      "How long to retry during an outage or a transient refusal. 0 means no limit."),
+      "How long to retry during an outage or a transient refusal before failing. 0 means no"
+          + " limit."),
   INITIAL_CONNECT_RETRY(
       oneOf("off", "false=off", "on", "sync=on", "true=on", "async"),
       is("off", "async"),
@@ -150,11 +153,14 @@ public enum ConnectKey {
       ints(1, 1_000_000),
       is("65536"),
       "Maximum number of rows per frame." + SafeMaximum.FRAME_ROWS.doc()),
-  FRAME_BYTES(size(1024), is("1m"), "Maximum frame size, capped at 90% of the server's limit."),
+  FRAME_BYTES(
+      size(1024),
+      is("1m"),
+      "Maximum frame size, capped at 90% of the server's limit, or at 120k until that is known."),
   MAX_SYMBOLS_PER_SLOT(
       ints(1, 1_000_000),
       is("200000"),
-      "Start a new dictionary after this many distinct symbols."
+      "Number of distinct symbol values after which a writer starts a new dictionary of them."
           + SafeMaximum.MAX_SYMBOLS_PER_SLOT.doc()),
   CLOSE_FLUSH_TIMEOUT_MILLIS(
       millis(Integer.MIN_VALUE),
@@ -165,7 +171,10 @@ public enum ConnectKey {
   // Store and forward
   SF_DIR(of(PATH), none(), "Directory for slots. If unset, frames are buffered in memory."),
   SENDER_ID(of(STRING), is("default"), "Name of the slot in sf_dir: letters, digits, _ and -."),
-  TARGET_ID(of(STRING), none(), "Identifies the database even if its addresses change."),
+  TARGET_ID(
+      of(STRING),
+      none(),
+      "Identifies the database, so that its slots are drained even if its addresses have changed."),
   SF_MAX_SEGMENT_BYTES(size(4096, 1 << 30), is("4m"), "Size of a segment.", "sf_max_bytes"),
   SF_MAX_TOTAL_BYTES(
       size(8192), none(), "Maximum size of all segments. Default: 128m in memory, 10g on disk."),
@@ -173,8 +182,8 @@ public enum ConnectKey {
   SF_DURABILITY(
       oneOf("memory", "periodic", "flush", "append"),
       is("memory", "flush"),
-      "When to sync frames to disk. memory: never. periodic: every sf_sync_interval_millis. flush:"
-          + " on every flush. append is not supported."),
+      "When to sync frames to disk. memory: never, so a power cut can lose them. periodic: every"
+          + " sf_sync_interval_millis. flush: on every flush. append is not supported."),
   SF_SYNC_INTERVAL_MILLIS(millis(1), is("5000"), "Sync interval for sf_durability=periodic."),
   SF_FORMAT(
       oneOf("1", "2"),
@@ -199,14 +208,16 @@ public enum ConnectKey {
   ON_SERVER_ERROR(
       policy(),
       is("auto"),
-      "Policy for categories without their own. auto: retry transient errors, save frames that do"
-          + " not fit their table as dead letters if possible, and otherwise halt."),
-  ON_SCHEMA_ERROR(policy(), is("auto"), "Policy for schema mismatches."),
-  ON_PARSE_ERROR(policy(), is("auto"), "Policy for messages that the server cannot parse."),
-  ON_SECURITY_ERROR(policy(), is("auto"), "Policy for missing permissions."),
-  ON_WRITE_ERROR(policy(), is("auto"), "Policy for failed writes."),
-  ON_INTERNAL_ERROR(policy(), is("auto"), "Policy for internal server errors."),
-  ON_UNKNOWN_ERROR(policy(), is("auto"), "Policy for unrecognized status codes."),
+      "What to do about each kind of refusal whose own option is not set, or is auto. halt or"
+          + " terminal: fail with the server's message. drop: save the frame as a dead letter and"
+          + " continue. retry or retriable: resend it with backoff while it may succeed."
+          + " retriable_other: retry on another server."),
+  ON_SCHEMA_ERROR(policy(), is("auto"), refusal("whose rows do not fit the table")),
+  ON_PARSE_ERROR(policy(), is("auto"), refusal("that the server cannot parse")),
+  ON_SECURITY_ERROR(policy(), is("auto"), refusal("that the user may not write")),
+  ON_WRITE_ERROR(policy(), is("auto"), refusal("whose write to the table has failed")),
+  ON_INTERNAL_ERROR(policy(), is("auto"), refusal("that meets an internal error of the server")),
+  ON_UNKNOWN_ERROR(policy(), is("auto"), refusal("that is refused with an unknown status")),
   ERROR_INBOX_CAPACITY(
       ints(16, 1 << 20), is("256"), "Size of the error queue. If full, it drops the oldest error."),
   MAX_FRAME_REJECTIONS(
@@ -258,6 +269,10 @@ public enum ConnectKey {
   private static ValueType policy() {
     return oneOf(
         "auto", "halt", "terminal=halt", "drop", "retry", "retriable=retry", "retriable_other");
+  }
+
+  private static String refusal(String kind) {
+    return "Like on_server_error, for a frame " + kind + ".";
   }
 
   /** The key as written in a connect string. */

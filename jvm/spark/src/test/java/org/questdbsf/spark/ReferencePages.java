@@ -3,10 +3,14 @@ package org.questdbsf.spark;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.ValueType;
@@ -117,9 +121,10 @@ public final class ReferencePages {
 
         ## Reading
 
-        A read takes `table` or `query`, and the options for addresses, TLS, credentials,
-        timeouts, `sql_path` and `reconnect_*`. It ignores the other options of writes. The options
-        below are for reads only, and cannot be keys of `connect_string`.
+        A read takes `table` or `query`, and the options for addresses, TLS, credentials, proxies,
+        timeouts, `sql_path` and `reconnect_*`. It also obeys [`column_types` and `ntz_zone`](reading.md#choosing-a-type),
+        `record_types` and `max_connections`, and ignores the other options of writes. The options
+        below are for reads only. Those from `max_batch_rows` on may also be keys of `connect_string`.
 
         """);
     page.append(OPTIONS_HEAD);
@@ -150,24 +155,61 @@ public final class ReferencePages {
         | `drain_orphans=on` | The client drains every slot. | The sink leaves other clients' slots alone. |
         | `drain_orphans=off` | The client still sends its own slot. | In a string it means `own`. Only the sink's option turns all draining off. |
         | `sf_max_total_bytes` | It limits each slot. | In the sink, it limits each executor. |
+        """);
+    senderKeys(page);
+    return page.toString();
+  }
+
+  /** Describes only the keys that the sink lacks, or that mean something else there. */
+  private static void senderKeys(StringBuilder page) {
+    Map<String, List<String>> sharedByDefault = new LinkedHashMap<>();
+    StringBuilder own = new StringBuilder();
+    for (ConnectKey key : ConnectKey.values()) {
+      String byDefault = key.defaultText(ConfigPreset.ENGINE);
+      Optional<SfOption> shared = optionLike(key);
+      if (shared.isPresent()) {
+        boolean same = Objects.equals(byDefault, shared.get().defaultValue());
+        sharedByDefault
+            .computeIfAbsent(same ? "as above" : code(byDefault), any -> new ArrayList<>())
+            .add(code(key.key()));
+      } else {
+        row(own, names(key.key(), key.aliases()), value(key.type()), code(byDefault), key.doc());
+      }
+    }
+    page.append(
+        """
 
         ## Keys of the plain `Sender`
 
-        A connect string for [`Sender`](python.md) has these keys. Some of their defaults differ
-        from those of the sink.
+        [`Sender`](python.md) shares these keys with the sink, so they are described above. The notes in italics
+        there concern only Spark.
+
+        | keys | default in `Sender` |
+        |---|---|
+        """);
+    sharedByDefault.forEach((byDefault, keys) -> row(page, String.join(", ", keys), byDefault));
+    page.append(
+        """
+
+        With `auto`, a `Sender` retries a transient refusal. If it has an `sf_dir`, it saves a frame that
+        does not fit its table in `sf_dir/.rejected`. Any other refusal stops it.
+
+        The sink lacks the following keys, or gives them another meaning:
 
         | key | value | default | what it does |
         |---|---|---|---|
         """);
-    for (ConnectKey key : ConnectKey.values()) {
-      row(
-          page,
-          names(key.key(), key.aliases()),
-          value(key.type()),
-          code(key.defaultText(ConfigPreset.ENGINE)),
-          key.doc());
-    }
-    return page.toString();
+    page.append(own);
+  }
+
+  /**
+   * The option that takes the same values as this key, and whose description includes the key's.
+   */
+  private static Optional<SfOption> optionLike(ConnectKey key) {
+    return Stream.of(SfOption.values())
+        .filter(option -> option.connectKey().equals(Optional.of(key)))
+        .filter(option -> option.type().equals(key.type()) && option.doc().startsWith(key.doc()))
+        .findAny();
   }
 
   private static String names(String key, List<String> aliases) {

@@ -30,8 +30,8 @@ public enum ReadOption {
   PUSHDOWN(
       bool(),
       "on",
-      "Let the server apply filters, limits, count, min and max. If off, it only selects a table's"
-          + " columns."),
+      "Let the server apply filters and limits, and group rows for count, min, max, sum, avg and"
+          + " DISTINCT. If off, it only selects a table's columns."),
   WAIT_FOR_WAL(
       bool(),
       "on",

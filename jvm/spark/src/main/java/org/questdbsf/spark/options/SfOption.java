@@ -14,7 +14,6 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectKey;
-import org.questdbsf.config.SafeMaximum;
 import org.questdbsf.config.Setting;
 import org.questdbsf.config.ValueType;
 import org.questdbsf.metadata.PartitionUnit;
@@ -22,8 +21,9 @@ import org.questdbsf.metadata.PartitionUnit;
 /**
  * Defines every option of the sink: name, type and range, default, scope and description. The
  * options page, the Python dataclass and the start checks derive from it. An option that the engine
- * also has is bound to its {@link ConnectKey} and by default has its type and description. The
- * option's name is the constant's name in lower case.
+ * also has is bound to its {@link ConnectKey} and by default has its type and description. If its
+ * description begins with the key's, the options page describes the two together. The option's name
+ * is the constant's name in lower case.
  */
 public enum SfOption {
   // Server
@@ -33,16 +33,15 @@ public enum SfOption {
       "A ws::... or wss::... string that can set any other option, up to 64 KiB."),
   ADDR(
       ConnectKey.ADDR,
-      "Servers as host[:port] or URLs. The default port is 9000, and a proxy's path prefix follows"
-          + " the port. You may give the address in connect_string instead, or as the options host"
+      ConnectKey.ADDR.doc()
+          + " In Spark, you may give the address in connect_string instead, or as the options host"
           + " and port, or in the driver's QDB_CLIENT_CONF."),
   TLS(ConnectKey.TLS),
   TLS_VERIFY(ConnectKey.TLS_VERIFY),
   TLS_CA(ConnectKey.TLS_CA),
   TLS_ROOTS(
       ConnectKey.TLS_ROOTS,
-      "File of trusted certificates (PEM, PKCS12 or JKS). It must exist on the driver and on every"
-          + " executor. Default: the JVM's trust store."),
+      ConnectKey.TLS_ROOTS.doc() + " In Spark, the driver and every executor need the file."),
   TLS_ROOTS_PASSWORD(ConnectKey.TLS_ROOTS_PASSWORD),
   USERNAME(ConnectKey.USERNAME),
   PASSWORD(ConnectKey.PASSWORD),
@@ -199,14 +198,14 @@ public enum SfOption {
       oneOf("add", "error"),
       "add",
       "How to handle a column that an existing table lacks. add: the server adds it. error: refuse"
-          + " the rows, which catches a mistyped name."),
+          + " the rows, which catches a mistyped name. In the catalog the default is error."),
   REQUIRE_DEDUP(bool(), "off", "Fail if the table has no DEDUP UPSERT KEYS."),
   ALLOW_TRUNCATE(
       bool(),
       "off",
       Where.BATCH,
       "Allow a write or a statement to remove rows of the table. The old rows are removed only"
-          + " after the server has applied all new ones."),
+          + " after the server has applied all new ones. In the catalog it is on by default."),
   SAVE_VIEW_HISTORY(
       bool(),
       "on",
@@ -256,11 +255,12 @@ public enum SfOption {
       "ack",
       "When a task commits. ack: once the server has acknowledged its rows. store: once they are"
           + " synced to a slot in sf_dir. durable: once the server has confirmed that they are"
-          + " durable. Must be set explicitly if sf_dir is set."),
+          + " replicated, or on its disk with request_durable_ack=local. Must be set explicitly if"
+          + " sf_dir is set."),
   REQUEST_DURABLE_ACK(
       ConnectKey.REQUEST_DURABLE_ACK,
-      "Unless off, it means commit_on=durable. local waits for the server's disk; the other values,"
-          + " and commit_on=durable alone, wait for replication."),
+      ConnectKey.REQUEST_DURABLE_ACK.doc()
+          + " In Spark, any value but off means commit_on=durable."),
   SF_DIR(
       ConnectKey.SF_DIR,
       "Directory for slots, on each executor's local disk. Required for commit_on=store. In the"
@@ -278,17 +278,15 @@ public enum SfOption {
       Where.SF_DIR,
       "Prefix for slot names: letters, digits, _ and -. Default: spark- followed by the query ID."
           + " Required for batch writes, except with commit_on=ack and drain_orphans=off."),
-  TARGET_ID(
-      ConnectKey.TARGET_ID,
-      Where.SF_DIR,
-      "Identifies the database, so that its slots are drained even if its addresses have changed."),
+  TARGET_ID(ConnectKey.TARGET_ID, Where.SF_DIR),
   SF_DURABILITY(
       ConnectKey.SF_DURABILITY,
       oneOf("memory", "periodic", "flush"),
       "flush",
       Where.STORE,
       "When to sync rows to disk. flush: at every task commit. periodic: every"
-          + " sf_sync_interval_millis. memory: never; rows survive only a process crash."),
+          + " sf_sync_interval_millis. memory: never. With the last two, a power cut at the"
+          + " executor's host can lose committed rows."),
   SF_SYNC_INTERVAL_MILLIS(ConnectKey.SF_SYNC_INTERVAL_MILLIS, Where.STORE),
   SF_MAX_TOTAL_BYTES(
       ConnectKey.SF_MAX_TOTAL_BYTES,
@@ -301,14 +299,7 @@ public enum SfOption {
       "Size of a segment. Default: 4m, reduced if necessary so that two segments per lane fit in"
           + " half of sf_max_total_bytes."),
   SF_MIN_FREE_BYTES(ConnectKey.SF_MIN_FREE_BYTES, Where.STORE),
-  SF_FORMAT(
-      ConnectKey.SF_FORMAT,
-      oneOf("1", "2"),
-      "2",
-      Where.STORE,
-      "Format of new slots. QuestDB's own clients use 2. Version 0.1.0 of this connector reads only"
-          + " 1, which repeats all symbols in each frame. A slot keeps its format until it is"
-          + " empty."),
+  SF_FORMAT(ConnectKey.SF_FORMAT, Where.STORE),
   DRAIN_ORPHANS(
       ConnectKey.DRAIN_ORPHANS,
       Where.SF_DIR,
@@ -329,9 +320,7 @@ public enum SfOption {
       "5000",
       "How long an executor keeps draining its slots at shutdown. All lanes share this deadline."),
   FRAME_ROWS(ConnectKey.FRAME_ROWS),
-  FRAME_BYTES(
-      ConnectKey.FRAME_BYTES,
-      "Maximum frame size, capped at 90% of the server's limit, or at 120k until that is known."),
+  FRAME_BYTES(ConnectKey.FRAME_BYTES),
   LINGER_MILLIS(
       ValueType.millis(0),
       null,
@@ -340,19 +329,17 @@ public enum SfOption {
           + " ends."),
 
   // Refusals
-  ON_SCHEMA_ERROR(ConnectKey.ON_SCHEMA_ERROR, false, "whose rows do not fit the table"),
-  ON_PARSE_ERROR(ConnectKey.ON_PARSE_ERROR, false, "that it cannot parse"),
-  ON_SECURITY_ERROR(ConnectKey.ON_SECURITY_ERROR, false, "because the user lacks permission"),
-  ON_WRITE_ERROR(ConnectKey.ON_WRITE_ERROR, true, "because the write to the table failed"),
-  ON_INTERNAL_ERROR(ConnectKey.ON_INTERNAL_ERROR, true, "because of an internal error"),
-  ON_UNKNOWN_ERROR(ConnectKey.ON_UNKNOWN_ERROR, true, "with an unrecognized status"),
+  ON_SCHEMA_ERROR(ConnectKey.ON_SCHEMA_ERROR, false),
+  ON_PARSE_ERROR(ConnectKey.ON_PARSE_ERROR, false),
+  ON_SECURITY_ERROR(ConnectKey.ON_SECURITY_ERROR, false),
+  ON_WRITE_ERROR(ConnectKey.ON_WRITE_ERROR, true),
+  ON_INTERNAL_ERROR(ConnectKey.ON_INTERNAL_ERROR, true),
+  ON_UNKNOWN_ERROR(ConnectKey.ON_UNKNOWN_ERROR, true),
   ON_SERVER_ERROR(
       ConnectKey.ON_SERVER_ERROR,
       ConnectKey.ON_SERVER_ERROR.type(),
       null,
-      "What to do about each kind of refusal whose own option is not set, or is auto. In all these"
-          + " options, terminal means halt, retriable means retry, and retriable_other means"
-          + " retry on another server."),
+      ConnectKey.ON_SERVER_ERROR.doc()),
   ON_ROW_ERROR(
       oneOf("fail", "dead_letter"),
       "fail",
@@ -371,9 +358,9 @@ public enum SfOption {
   MAX_DEAD_LETTER_ROWS(
       ints(1, Integer.MAX_VALUE),
       "10000",
-      "Maximum number of rows of a task that may go to dead_letter_dir under on_row_error, also"
-          + " inside frames, before it fails. For rows that a stopped process left on disk, it"
-          + " applies to each slot."),
+      "Maximum number of a task's rows that on_row_error may make dead letters before the task"
+          + " fails. For rows that are sent after their lane or process has ended, it applies to"
+          + " each slot."),
   MAX_FRAME_REJECTIONS(ConnectKey.MAX_FRAME_REJECTIONS),
   POISON_MIN_ESCALATION_WINDOW_MILLIS(ConnectKey.POISON_MIN_ESCALATION_WINDOW_MILLIS),
 
@@ -390,23 +377,24 @@ public enum SfOption {
   CONNECT_TIMEOUT(ConnectKey.CONNECT_TIMEOUT),
   AUTH_TIMEOUT_MS(ConnectKey.AUTH_TIMEOUT_MS),
   SQL_PATH(ConnectKey.SQL_PATH),
-  ACK_TIMEOUT_MILLIS(ConnectKey.ACK_TIMEOUT_MILLIS),
+  ACK_TIMEOUT_MILLIS(
+      ConnectKey.ACK_TIMEOUT_MILLIS,
+      ConnectKey.ACK_TIMEOUT_MILLIS.doc()
+          + " In a read it limits the server's silence, by default to ten minutes."),
   RECONNECT_INITIAL_BACKOFF_MILLIS(ConnectKey.RECONNECT_INITIAL_BACKOFF_MILLIS),
   RECONNECT_MAX_BACKOFF_MILLIS(ConnectKey.RECONNECT_MAX_BACKOFF_MILLIS),
   RECONNECT_MAX_DURATION_MILLIS(
       ConnectKey.RECONNECT_MAX_DURATION_MILLIS,
       ConnectKey.RECONNECT_MAX_DURATION_MILLIS.type(),
       null,
-      "How long to retry during an outage or a transient refusal before failing. 0 means no"
-          + " limit. Default: 0 for streams, 300000 for batch writes."),
-  DURABLE_ACK_KEEPALIVE_INTERVAL_MILLIS(
-      ConnectKey.DURABLE_ACK_KEEPALIVE_INTERVAL_MILLIS,
-      "With commit_on=durable, the interval between pings for acknowledgements. 0 disables them."),
+      ConnectKey.RECONNECT_MAX_DURATION_MILLIS.doc()
+          + " Default: 0 for streams and the reads in them, 300000 for batch writes, and 30000 for"
+          + " other reads."),
+  DURABLE_ACK_KEEPALIVE_INTERVAL_MILLIS(ConnectKey.DURABLE_ACK_KEEPALIVE_INTERVAL_MILLIS),
   ERROR_INBOX_CAPACITY(ConnectKey.ERROR_INBOX_CAPACITY),
   MAX_SYMBOLS_PER_SLOT(
       ConnectKey.MAX_SYMBOLS_PER_SLOT,
-      "Number of distinct symbol values after which a lane starts a new connection or slot."
-          + SafeMaximum.MAX_SYMBOLS_PER_SLOT.doc()),
+      ConnectKey.MAX_SYMBOLS_PER_SLOT.doc() + " A lane then opens a new connection or slot."),
   MAX_NAME_LEN(ConnectKey.MAX_NAME_LEN);
 
   /** The scope of an option. Setting it outside its scope is an error. */
@@ -440,8 +428,8 @@ public enum SfOption {
   private final String doc;
 
   /** Defines a policy for refused frames. Transient categories are retried by default. */
-  SfOption(ConnectKey connectKey, boolean retried, String why) {
-    this(connectKey, connectKey.type(), retried ? "retry" : "halt", refused(retried, why));
+  SfOption(ConnectKey connectKey, boolean retried) {
+    this(connectKey, connectKey.type(), retried ? "retry" : "halt", connectKey.doc());
   }
 
   SfOption(ConnectKey connectKey) {
@@ -483,12 +471,6 @@ public enum SfOption {
   private static String nulls(String type, String zero) {
     return "How to handle nulls, which %s cannot store. error: refuse the row. zero: write %s."
         .formatted(type, zero);
-  }
-
-  private static String refused(boolean retried, String why) {
-    return ("What to do when the server refuses a frame %s.%s halt: fail the query with"
-            + " the server's message. drop: write the frame to dead_letter_dir and continue.")
-        .formatted(why, retried ? " retry: resend it with backoff while it may succeed." : "");
   }
 
   /** The name as users write it. */
