@@ -29,6 +29,9 @@ final class TypeChoice {
   /** Key in a column's metadata that names its QuestDB type. */
   static final String TYPE_METADATA = "questdb.type";
 
+  /** How to store a VARIANT. */
+  static final String AS_JSON = "set unsupported=json to store it as JSON text in a VARCHAR column";
+
   private final SfOptions options;
   private final Map<Integer, ColumnType> chosen;
   private final Map<String, String> live = new HashMap<>();
@@ -144,6 +147,7 @@ final class TypeChoice {
     boolean explicitOnly = kind.isDuration();
     if (explicitOnly || !kind.fits(target.type()) || dimensionsDiffer(field, target)) {
       String advice = explicitOnly ? "cast it, or set its type in column_types" : "cast it";
+      advice += kind == SparkType.VARIANT ? ", or " + AS_JSON : "";
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
           "%s is %s, but the rows have %s, which cannot be written to it unchanged; %s."
@@ -158,6 +162,7 @@ final class TypeChoice {
     boolean json = target.type() == QwpType.VARCHAR && writesJson(kind);
     if (!json && !kind.fits(target.type())) {
       String advice = kind.targets().isEmpty() ? "" : "; use one of " + kind.targets();
+      advice += kind == SparkType.VARIANT ? "; " + AS_JSON : "";
       throw wrongType(
           field, "it does not convert to %s (%s)%s".formatted(target.ddl(), why, advice));
     }
