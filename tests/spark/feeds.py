@@ -289,3 +289,49 @@ APPLICATIONS = {
 }
 
 SHAPES = MARKETS | SENSORS | APPLICATIONS
+
+LATER = "2026-01-01T07:00:01.000000Z"
+
+LAYOUTS = {
+    "parallel arrays": Shape(
+        [
+            f'[{{"hours":{{"rain":[0.1,null],"time":[{S},{S + 1}],"wind":[{{"kn":3}},{{"kn":4}}]}},"site":"a"}},'
+            f'{{"site":"b","hours":{{"time":[{S}],"rain":["7.25"]}}}},{{"hours":{{"time":[],"rain":[]}}}}]'
+        ],
+        "ts TIMESTAMP, site STRING, rain DOUBLE, knots INT",
+        [[at(), "a", 0.1, 3], [LATER, "a", None, 4], [at(), "b", 7.25, None]],
+        {
+            "json_rows": "hours.time",
+            "json_fields": "ts @, site $.site, rain $.hours.rain[#], knots $.hours.wind[#].kn",
+        },
+    ),
+    "objects keyed by device and time": Shape(
+        [
+            f'{{"devices":{{"pump.1":{{"{S}":{{"bar":2.5}},"fw":7,"{S + 1}":{{"bar":3}}}},'
+            f'"Lüfter \\"2\\"":{{"{S}":{{}}}},"idle":{{}}}}}}'
+        ],
+        "ts TIMESTAMP, device STRING NOT NULL, fw INT, bar DOUBLE",
+        [[at(), "pump.1", 7, 2.5], [LATER, "pump.1", 7, 3], [at(), 'Lüfter "2"', None, None]],
+        {
+            "json_rows": "devices[each][each]",
+            "json_fields": "ts [key], device $.devices[key], fw $.devices[each].fw",
+        },
+    ),
+    "both sides of a book": Shape(
+        [
+            f'{{"book":{{"asks":[["new",100.5,2],["delete",101,0]],"seq":9,"bids":[["new",99.5,1]],"at":{MS}}}}}',
+            f'{{"book":{{"at":{MS + 1000},"bids":[],"asks":[["change",100.5,3]]}}}}',
+        ],
+        "ts TIMESTAMP, side STRING, action STRING, price DOUBLE, size LONG",
+        [
+            [at(), "asks", "new", 100.5, 2],
+            [at(), "asks", "delete", 101, 0],
+            [at(), "bids", "new", 99.5, 1],
+            [LATER, "asks", "change", 100.5, 3],
+        ],
+        {
+            "json_rows": "book[bids|asks]",
+            "json_fields": "ts $.book.at, side [key], action [0], price [1], size [2]",
+        },
+    ),
+}

@@ -5,13 +5,13 @@ from contextlib import contextmanager
 
 import pytest
 
-from questdb_sf import dead_letters, slot_commands
+from questdb_sf import cli, dead_letters, slot_commands
 from questdb_sf.spark import failure, on_error, on_event
 from tests.harness.ports import free_port
 from tests.harness.relay import Relay
 from tests.harness.spark import end_writes, time_zone
 from tests.harness.waiting import eventually
-from tests.spark.feeds import MS, SHAPES, S, at
+from tests.spark.feeds import LAYOUTS, MS, SHAPES, S, at
 
 pytestmark = pytest.mark.spark
 
@@ -69,6 +69,61 @@ def test_a_feed_is_stored_at_once_or_after_the_named_change(spark, server, table
     assert stored(server, table) == sorted(shape.rows, key=str)
 
 
+@pytest.mark.parametrize("name", LAYOUTS)
+def test_a_layout_gives_the_same_rows_in_a_write_and_a_replay(
+    spark, server, table, options, tmp_path, name
+):
+    shape = LAYOUTS[name]
+    cut = [f"{message}cut" for message in shape.messages]
+    options |= shape.first | letters_in(tmp_path)
+    assert "replace" not in write(spark, shape.messages + cut, shape.schema, options)
+    assert stored(server, table) == sorted(shape.rows, key=str)
+    (letter,) = dead_letters.find(tmp_path)
+    letter.file.write_text(letter.file.read_text().replace('cut"', '"'))
+    (outcome,) = dead_letters.replay(tmp_path, server.addr)
+    assert (outcome.sent, outcome.left) == (len(cut), [])
+    assert stored(server, table) == sorted(shape.rows * 2, key=str)
+
+
+def test_a_replay_of_a_split_object_sends_no_other_key(spark, server, table, options, tmp_path):
+    message = json.dumps({"t": S, "a": 1, "b": "ground", "c": "-", "d": "ground"})
+    options |= {"json_rows": "[each]", "json_fields": "t $.t, id [key], v @", "json_nulls": "-"}
+    write(spark, [message], "t TIMESTAMP, id STRING, v INT", options | letters_in(tmp_path))
+    (letter,) = dead_letters.find(tmp_path)
+    saved = letter.file.read_text()
+    assert "json_nulls" in dead_letters.replay(tmp_path, server.addr)[0].left[0]
+
+    line = json.loads(saved)
+    line["row"]["value"] = {"t": S, "b": 2, "a": 1, "d": 4, "c": "-"}
+    letter.file.write_text(json.dumps(line))
+    assert "another order" in dead_letters.replay(tmp_path, server.addr)[0].left[0]
+
+    letter.file.write_text(saved.replace('d\\": \\"ground', 'd\\": \\"-'))
+    words = ["dlq", "replay", str(tmp_path), "--to", server.addr, "--option", "json_nulls=ground"]
+    assert cli.main(words) == 0
+    assert [row[1:] for row in stored(server, table)] == [
+        *(["a", 1], ["b", None], ["c", None], ["d", None])
+    ]
+
+
+def test_a_replay_takes_corrected_options(spark, server, table, options, tmp_path):
+    good = {"ts": S, "day": None, "up": True, "big": 1, "far": 1}
+    bad = {"ts": 5, "day": 20454, "big": 2**53 + 1, "far": "Infinity"}
+    schema = "ts TIMESTAMP, day DATE, up BOOLEAN, big DOUBLE, far DOUBLE"
+    write(spark, [json.dumps(good), json.dumps(bad)], schema, options | letters_in(tmp_path))
+    cures = {"timestamp_units": "TS s", "json_formats": "day days", "nulls_boolean": "zero"}
+    cures |= {"decimals_double": "far, big", "sentinel_values": "null"}
+    wrong = dead_letters.replay(tmp_path, server.addr, options=cures | {"json_formats": "big days"})
+    assert "no format for column 'big'" in wrong[0].left[0]
+    assert dead_letters.replay(tmp_path, server.addr, options=cures)[0].left == []
+    time, day, *others = stored(server, table)[0]
+    assert (time, day[:10], others) == (
+        "1970-01-01T00:00:05.000000Z",
+        "2026-01-01",
+        [False, 2**53, None],
+    )
+
+
 def trades(*prices):
     return json.dumps({"data": [{"t": MS, "p": price} for price in prices], "pair": "A"})
 
@@ -120,9 +175,13 @@ def test_rows_that_are_dropped_from_frames_count_too(spark, server, table, optio
     assert not list(letters.glob("*.qwp"))
 
 
-def test_rows_of_one_message_that_share_their_keys_warn(spark, options):
-    told = write(spark, [trades(1, 2)], TRADE, options | SPLIT | {"dedup_keys": "pair"})
-    assert "Add a column with the path #" in told
+def test_rows_of_one_message_warn_only_if_their_keys_are_equal(spark, options, tmp_path):
+    options |= SPLIT | letters_in(tmp_path)
+    later = json.dumps({"data": [{"t": MS + n, "p": 1} for n in range(3)]})
+    distinct = [trades(1, 2, "x", "y"), later.replace("}]", '}], "pair": "A"')]
+    assert "replace" not in write(spark, distinct, TRADE, options | {"dedup_keys": "pair,p"})
+    told = write(spark, [trades(1, 2, 1, 1, 3)], TRADE, options)  # only the table has the keys
+    assert "lacks 2 of this batch's 5 rows. Add a column with the path #" in told
 
 
 def test_an_absent_field_warns_once_after_many_rows_or_batches(spark, options):

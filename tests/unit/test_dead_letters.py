@@ -63,6 +63,22 @@ def test_a_uri_is_read_or_the_command_that_fetches_it_is_named(tmp_path, capsys)
             assert command in said and ":secret" not in said
 
 
+@pytest.mark.parametrize(
+    ("words", "code"),
+    [
+        (["json_rows=data"], "CONFIG_UNKNOWN_KEY"),
+        (["json_nulls"], "CONFIG_MISSING"),
+        (["nulls_byte=0"], "CONFIG_INVALID_VALUE"),
+        (["json_nulls=a", "--option", "json_nulls=b"], "CONFIG_CONFLICT"),
+        (["timestamp_unit=s", "--timestamp-unit", "ms"], "CONFIG_CONFLICT"),
+    ],
+)
+def test_a_replay_refuses_an_option_that_it_would_not_apply(tmp_path, capsys, words, code):
+    replay = ["dlq", "replay", str(tmp_path), "--json", "--to", "-"]
+    assert cli.main([*replay, "--option", *words]) == 2
+    assert json.loads(capsys.readouterr().out)["error"]["code"] == code
+
+
 def test_a_second_replay_at_the_same_time_is_refused(tmp_path):
     held = os.open(tmp_path, os.O_RDONLY)
     assert _platform.try_lock(held)

@@ -109,7 +109,7 @@ class _UsageError(Exception):
 def _parser() -> argparse.ArgumentParser:
     parser = _Parser(
         prog="questdb-sf",
-        description="Runs a demo and a local server; checks servers and this host; inspects and repairs slots, "
+        description="Runs a demo and the trial server; checks servers and this host; inspects and repairs slots, "
         "frames and dead letters.",
         epilog=_DOCS,
     )
@@ -177,7 +177,7 @@ def _parser() -> argparse.ArgumentParser:
 
 
 def _add_first_steps(topics: _Topics) -> None:
-    summary = "stream rows through Spark, kill a local server midway, and compare every row"
+    summary = "stream rows through Spark, kill a trial server midway, and compare every row"
     demo = _command(topics, "demo", _trial.show_demo, summary, None)
     demo.add_argument(
         "--addr",
@@ -185,7 +185,9 @@ def _add_first_steps(topics: _Topics) -> None:
         help=f"write two new tables to your QuestDB, without the kill: {_SERVER[1]}",
     )
     demo.add_argument("--keep", action="store_true", help="keep the demo's tables and files")
-    server = _command(topics, "server", _trial.serve, "run a local QuestDB for trials", None)
+    server = _command(
+        topics, "server", _trial.serve, "run the trial server, a QuestDB on this machine", None
+    )
     server.add_argument(
         "--port",
         type=_trial.port,
@@ -290,6 +292,13 @@ def _add_dlq(dlq: _Topics) -> None:
         choices=("exact", "truncate"),
         default="exact",
         help="truncate cuts the digits of a time in a .jsonl file that its column cannot hold",
+    )
+    replay.add_argument(
+        "--option",
+        metavar="KEY=VALUE",
+        action="append",
+        default=[],
+        help="a corrected option of the sink for the rows in .jsonl files, for example json_nulls=ground",
     )
 
 

@@ -37,8 +37,7 @@ def check(options: argparse.Namespace) -> int:
     else:
         if options.table is None:
             raise _usage("--schema needs a table: questdb-sf check ADDR TABLE --schema FILE")
-        if bad := [one for one in options.option if "=" not in one]:
-            raise _usage(f"--option {bad[0]} has no value; write --option {bad[0]}=...")
+        _require_values(options.option)
         report = commands.check_schema(server, options.table, Path(options.schema), options.option)
     found = report["findings"]
     if options.json:
@@ -53,6 +52,11 @@ def check(options: argparse.Namespace) -> int:
 
 def _usage(message: str) -> ConfigError:
     return ConfigError(ErrorCode.CONFIG_MISSING, message)
+
+
+def _require_values(pairs: list[str]) -> None:
+    if bad := [one for one in pairs if "=" not in one]:
+        raise _usage(f"--option {bad[0]} has no value; write --option {bad[0]}=...")
 
 
 def _is_address(text: str) -> bool:
@@ -139,6 +143,13 @@ def show_letters(options: argparse.Namespace) -> int:
 
 def replay_letters(options: argparse.Namespace) -> int:
     """Returns 0 if all dead letters were sent, else 1."""
+    _require_values(options.option)
+    corrected = dict(one.split("=", 1) for one in options.option)
+    if len(corrected) < len(options.option):
+        raise ConfigError(
+            ErrorCode.CONFIG_CONFLICT,
+            "--option has one key twice; give it once, as in --option json_nulls=ground,n/a",
+        )
     outcomes = dead_letters.replay(
         options.directory,
         options.to,
@@ -147,6 +158,7 @@ def replay_letters(options: argparse.Namespace) -> int:
         table_column=options.table_column,
         timestamp_unit=options.timestamp_unit,
         time_precision=options.time_precision,
+        options=corrected,
     )
     if options.json:
         print(json.dumps([asdict(one) for one in outcomes]))

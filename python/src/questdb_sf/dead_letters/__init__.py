@@ -15,7 +15,7 @@ import os
 import re
 import tempfile
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime, timezone
 from pathlib import Path
@@ -24,7 +24,7 @@ from typing import Any, Final, Literal
 from questdb_sf import frames, slots
 from questdb_sf._engine import commands
 from questdb_sf._text import saved, times
-from questdb_sf.dead_letters import _files, _place, _sent, _symbols
+from questdb_sf.dead_letters import _files, _options, _place, _sent, _symbols
 from questdb_sf.dead_letters._files import File
 from questdb_sf.errors import DataError, DeliveryError, ErrorCode
 
@@ -220,6 +220,7 @@ def replay(
     table_column: str | None = None,
     timestamp_unit: str | None = None,
     time_precision: Literal["exact", "truncate"] = "exact",
+    options: Mapping[str, str] | None = None,
 ) -> list[Replay]:
     """Sends the dead letters in a directory to a server, oldest first. Returns the outcome for each file.
 
@@ -234,6 +235,9 @@ def replay(
     :param table_column: the write's option ``table_column``, likewise
     :param timestamp_unit: ``s``, ``ms``, ``us`` or ``ns``: the unit of integers that go to a column of times
     :param time_precision: ``truncate`` cuts the digits of a time in a ``.jsonl`` file that its column cannot hold
+    :param options: corrected options of the sink for the rows in ``.jsonl`` files, such as
+        ``{"json_nulls": "ground"}``. They add to those of the write
+    :raises ~questdb_sf.errors.ConfigError: if a replay does not take one of the options
     :raises ~questdb_sf.errors.DeliveryError: if the server cannot be used; nothing was sent
     :raises ~questdb_sf.errors.SetupError: if Java or the jar is missing
     :raises ~questdb_sf.errors.StorageError: if another process is replaying the directory
@@ -245,6 +249,7 @@ def replay(
         "timestamp_unit": timestamp_unit,
         "time_precision": time_precision,
     }
+    flags = _options.added(flags, options or {})
     with _files.exclusive(_place.of(directory)) as check:
         letters = find(directory)
         return _replay(letters, commands.connect_string(server), flags, check) if letters else []

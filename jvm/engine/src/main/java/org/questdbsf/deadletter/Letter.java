@@ -55,19 +55,14 @@ record Letter(
       int index, Map<?, ?> flags, Map<?, ?> line, boolean ignoresRecord) {
     Map<String, Object> fields = new LinkedHashMap<>();
     ((Map<?, ?>) line.get("row")).forEach((name, value) -> fields.put((String) name, value));
-    ConversionRules rules = ConversionRules.fromMap(texts(line.get("rules"))).withoutOptions();
-    if (flags.get("timestamp_unit") instanceof String unit) {
-      rules = rules.amendedBy(ConversionRules.fromMap(Map.of("unit", unit)));
-    }
+    ReplayOptions options = new ReplayOptions(flags);
+    ConversionRules recorded = ConversionRules.fromMap(texts(line.get("rules")));
     // Up to 0.5.0, only this null shows record_types=off. The oldest lines lack the key.
     boolean wasOff = line.containsKey("session_zone") && line.get("session_zone") == null;
-    ConversionRules amended =
-        rules
-            .cuttingTimes("truncate".equals(flags.get("time_precision")))
-            .ignoringRecord(ignoresRecord || wasOff);
+    ConversionRules amended = options.amend(recorded).ignoringRecord(ignoresRecord || wasOff);
     List<Map<String, Object>> rows =
         line.get("json") instanceof Map<?, ?> layout
-            ? MessageFields.expand(layout, fields, amended)
+            ? MessageFields.expand(layout, fields, amended, options)
             : List.of(fields);
     return rows.stream().map(row -> of(index, flags, line, row, amended)).toList();
   }

@@ -39,23 +39,23 @@ final class MessageFields implements MessageValues {
    * @param stored the letter's key {@code json}
    */
   static List<Map<String, Object>> expand(
-      Map<?, ?> stored, Map<String, Object> given, ConversionRules rules) {
+      Map<?, ?> stored, Map<String, Object> given, ConversionRules rules, ReplayOptions options) {
     if (!(stored.get("column") instanceof String column)) {
       throw new IllegalArgumentException("\"json\" lacks a valid \"column\"");
     }
-    MessageLayout layout = MessageLayout.ofStored(stored);
+    MessageLayout layout = options.amend(MessageLayout.ofStored(stored));
     int width = layout.columns().size();
-    List<Object[]> parsed =
+    MessageParser parser =
         new MessageParser(
-                layout,
-                IntStream.range(0, width).toArray(),
-                width,
-                rules,
-                new MessageFields(),
-                Instant.EPOCH)
-            .parse(bytes(given.remove(column)));
+            layout,
+            IntStream.range(0, width).toArray(),
+            width,
+            rules,
+            new MessageFields(),
+            Instant.EPOCH);
+    List<Object[]> parsed = parser.parse(bytes(given.remove(column)));
     List<Map<String, Object>> rows = new ArrayList<>();
-    for (int position : unsent(stored, parsed.size())) {
+    for (int position : unsent(stored, parsed.size(), parser)) {
       Map<String, Object> row = new LinkedHashMap<>(given);
       for (int i = 0; i < width; i++) {
         String name = layout.columns().get(i).name();
@@ -71,13 +71,18 @@ final class MessageFields implements MessageValues {
     return rows;
   }
 
-  /** The sink has stored a message's other rows, so its array must still have them all. */
-  private static List<Integer> unsent(Map<?, ?> stored, int count) {
+  /** The sink has stored a message's other rows, so it must still have them in their places. */
+  private static List<Integer> unsent(Map<?, ?> stored, int count, MessageParser parser) {
     if (!(stored.get("positions") instanceof List<?> positions)) {
       return IntStream.range(0, count).boxed().toList();
     }
     int before = number(stored.get("count"));
     List<Integer> unsent = positions.stream().map(MessageFields::number).distinct().toList();
+    if (before > 0
+        && before == unsent.size()
+        && unsent.stream().allMatch(position -> position >= 0 && position < before)) {
+      return IntStream.range(0, count).boxed().toList(); // none was stored
+    }
     if (before != count
         || unsent.stream().anyMatch(position -> position < 0 || position >= count)) {
       throw invalid(
@@ -85,6 +90,14 @@ final class MessageFields implements MessageValues {
                + " has %s. Correct those rows in their places, or change count and positions under"
                + " json")
               .formatted(before, Escaping.value(unsent), count));
+    }
+    if (stored.get("keys_digest") instanceof String digest
+        && !digest.equals(parser.keysDigest(unsent))) {
+      throw invalid(
+          ("the keys of the message have another order or spelling than when a part of it was"
+                  + " stored, so the positions %s may now name other rows. Restore the keys, or"
+                  + " correct positions and remove keys_digest under json")
+              .formatted(Escaping.value(unsent)));
     }
     return unsent;
   }
@@ -173,14 +186,20 @@ final class MessageFields implements MessageValues {
 
   @Override
   public Object unfit(String text, boolean isNumber, SfException fault) {
-    try {
-      if (isNumber) {
-        SpelledNumbers.exact(text);
-        return new Digits(text);
-      }
-    } catch (SfException notANumber) {
-      return new Unfit(text, fault);
+    if (isNumber && isNumber(text)) {
+      return new Digits(text);
     }
-    return new Unfit(text, fault);
+    boolean nested = text.startsWith("{") || text.startsWith("[");
+    String advice = ". If it means null, name it in --option json_nulls=WORD";
+    return new Unfit(text, nested ? fault : invalid(fault.fault() + advice));
+  }
+
+  private static boolean isNumber(String text) {
+    try {
+      SpelledNumbers.exact(text);
+      return true;
+    } catch (SfException e) {
+      return false;
+    }
   }
 }

@@ -36,6 +36,11 @@ public record MessageLayout(
     }
   }
 
+  /** Whether the path of any column has a step. */
+  boolean has(PathStep step) {
+    return columns.stream().anyMatch(column -> column.path != null && column.path.contains(step));
+  }
+
   /** The stored form, as maps, lists, texts and booleans. */
   public Map<String, Object> stored() {
     Map<String, Object> stored = new LinkedHashMap<>();

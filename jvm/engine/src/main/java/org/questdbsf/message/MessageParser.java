@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.questdbsf.convert.ConversionRules;
@@ -81,11 +82,15 @@ public final class MessageParser {
     this.root = new Place(reading, List.of());
     List<PathStep> rows = layout.rows() == null ? List.of() : layout.rows();
     Place place = root;
-    for (int i = 0; i <= rows.size(); i++) {
-      place = place.leadsToRows(width, i < rows.size() ? rows.get(i) : null, layout.rows() != null);
+    for (PathStep step : rows) {
+      place = place.leadsToRows(width, step, true);
     }
+    place.leadsToRows(width, null, layout.rows() != null);
     for (int i = 0; i < slots.length; i++) {
       add(layout.columns().get(i), slots[i], rules, now);
+    }
+    if (layout.has(PathStep.PARALLEL) || layout.has(PathStep.KEY)) {
+      place.hasPartners(layout.has(PathStep.PARALLEL));
     }
     root.seal();
   }
@@ -119,8 +124,16 @@ public final class MessageParser {
       positions.put(slot, column.type().equals("long") ? Long.BYTES : Integer.BYTES);
       return;
     }
+    Place element = null; // of a parallel array: the root of a tree for this column alone
     for (PathStep step : column.path()) {
-      way.add(way.get(way.size() - 1).at(step));
+      Place holder = way.get(way.size() - 1);
+      if (step.equals(PathStep.PARALLEL)) {
+        element = new Place(reading, column.path().subList(0, way.size()));
+        holder.use(slot, ParallelArray.reader(reading, holder.name(), element));
+        way.add(element);
+      } else {
+        way.add(holder.at(step));
+      }
       if (column.required().contains(way.size() - 1)) {
         way.get(way.size() - 1).require();
       }
@@ -128,7 +141,11 @@ public final class MessageParser {
     boolean rounds = rules.asDouble().contains(Names.fold(column.name()));
     var readers =
         new NestedReaders(reading, new ScalarReaders(reading.values, own, rounds, format));
-    way.get(way.size() - 1).use(slot, readers.of(column.type(), column.path()));
+    way.get(way.size() - 1)
+        .use(element == null ? slot : 0, readers.of(column.type(), column.path()));
+    if (element != null) {
+      element.seal();
+    }
   }
 
   /**
@@ -161,6 +178,23 @@ public final class MessageParser {
       Object[] row = reading.rows.get(position);
       row[slot] = row[slot] == null ? reading.values.whole(position, bytes) : row[slot];
     }
+  }
+
+  /**
+   * A digest of the keys under which the last message has its rows, except some; null if it has no
+   * split object. A tool that rewrites JSON may reorder keys, which gives rows other positions.
+   */
+  public String keysDigest(List<Integer> except) {
+    Set<Integer> others = Set.copyOf(except);
+    long digest = 0;
+    for (ParseState.Span entry : reading.entries) {
+      for (int position = entry.first(); position < entry.end(); position++) {
+        if (!others.contains(position)) {
+          digest = (digest * 1_000_003 + position) * 1_000_003 + entry.name().hashCode();
+        }
+      }
+    }
+    return reading.entries.isEmpty() ? null : Long.toHexString(digest);
   }
 
   /** False only if no row of the last message has a fault. */

@@ -22,12 +22,22 @@ final class ParseState {
     }
   }
 
+  /** The rows from {@code first} to before {@code end}, which one array or one key has given. */
+  record Span(String name, int first, int end) {}
+
   /** The largest frame holds so many doubles. It also bounds the heap that one message can take. */
   private static final int MAX_VALUES = 2 << 20;
 
   final JsonFactory factory;
   final MessageValues values;
   final List<Object[]> rows = new ArrayList<>();
+
+  /** The innermost arrays of rows, if the layout has parallel arrays. */
+  final List<Span> arrays = new ArrayList<>();
+
+  /** The keys of the objects that were split. */
+  final List<Span> entries = new ArrayList<>();
+
   private final Set<String> nulls;
 
   /**
@@ -47,6 +57,8 @@ final class ParseState {
     careful = isCareful;
     room = MAX_VALUES;
     rows.clear();
+    arrays.clear();
+    entries.clear();
   }
 
   /** Lets only a careful pass go on. */

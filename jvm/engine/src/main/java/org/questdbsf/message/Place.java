@@ -8,11 +8,13 @@ import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
+import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.questdbsf.error.SfException;
+import org.questdbsf.net.JsonString;
 
 /**
  * A place in a message, with the places below it: the paths of all columns form a tree of these. It
@@ -21,6 +23,9 @@ import org.questdbsf.error.SfException;
  * <p>The places on the path to the rows split an array, and read each element as their value. The
  * last of them begins a row for each. The others copy what they have read beside that path into all
  * rows that were begun meanwhile, because an outer field may come after the array.
+ *
+ * <p>A place that splits an object has two places that no key names: one reads the value of each
+ * entry, and the other its key. A key that a column's path names is no entry.
  */
 final class Place {
   static final String MISSING = "it is missing or null in the message";
@@ -50,6 +55,12 @@ final class Place {
   private boolean splits;
   private Place towardsRows;
   private Object[] outer;
+  private boolean pairs; // whether it is the array of rows, and other arrays run parallel to it
+  private boolean keepsNull; // whether a null is a row
+
+  private Place entry; // null unless it splits an object
+  private Place entryKey; // null unless a column reads the keys
+  private List<String> listedKeys = List.of();
 
   long hits;
   long misses;
@@ -62,7 +73,7 @@ final class Place {
   /** The place after a step, which is added if it is new. */
   Place at(PathStep step) {
     for (Place child : below) {
-      if (Objects.equals(child.step().key(), step.key()) && child.step().index() == step.index()) {
+      if (child.step().isSame(step)) {
         child.folds &= step.folds();
         return child;
       }
@@ -92,19 +103,34 @@ final class Place {
   /** Makes this a place on the path to the rows, and returns the next; null for the last. */
   Place leadsToRows(int width, PathStep next, boolean maySplit) {
     rowWidth = width;
-    splits = maySplit && (next == null || next.key() != null);
+    splits = maySplit && (next == null || next.index() < 0);
     towardsRows = next == null ? null : at(next);
     outer = next == null ? null : new Object[width];
+    if (next != null && next.splitsObject()) {
+      entry = towardsRows;
+      listedKeys = next.listedKeys();
+    }
     return towardsRows;
+  }
+
+  /**
+   * Tells the place of the rows that a key or a parallel array gives each row a value too. A row
+   * that is one value then says something even if that is null.
+   */
+  void hasPartners(boolean parallel) {
+    pairs = parallel;
+    keepsNull = below.isEmpty();
   }
 
   /** Call it once, when the tree is complete. */
   void seal() {
-    children = below.toArray(Place[]::new);
+    children = below.stream().filter(child -> child.step().word() == null).toArray(Place[]::new);
     IntStream own = uses.stream().mapToInt(Use::slot);
-    for (Place child : children) {
+    for (Place child : below) {
       child.seal();
-      own = child.rowWidth > 0 ? own : IntStream.concat(own, IntStream.of(child.slots));
+      boolean isKey = child.step().equals(PathStep.KEY);
+      entryKey = isKey ? child : entryKey;
+      own = child.rowWidth > 0 || isKey ? own : IntStream.concat(own, IntStream.of(child.slots));
       int index = child.step().index();
       if (index >= 0) {
         byIndex = Arrays.copyOf(byIndex, Math.max(byIndex.length, index + 1));
@@ -114,8 +140,10 @@ final class Place {
     slots = own.toArray();
     keys =
         new KeyMatcher(
-            below.stream()
-                .map(child -> new PathStep(child.step().key(), -1, child.folds))
+            Stream.of(children)
+                .map(
+                    child -> // a key in another case is an entry
+                    new PathStep(child.step().key(), -1, child.folds && entry == null, null))
                 .toList());
     seen = new boolean[children.length];
     passedOver = new boolean[children.length];
@@ -127,7 +155,11 @@ final class Place {
 
   /** Keys that objects at this place have had, and that no column reads. */
   List<String> otherKeys() {
-    return keys.unknown();
+    return keys.unknown().stream().filter(key -> !isEntry(key)).toList();
+  }
+
+  private boolean isEntry(String key) {
+    return entry != null && (listedKeys.isEmpty() || listedKeys.contains(key));
   }
 
   /** Reads the value that begins at the current token, and stops at its last token. */
@@ -135,6 +167,7 @@ final class Place {
     if (rowWidth == 0) {
       readValue(in, token, into);
     } else if (splits && token == JsonToken.START_ARRAY) {
+      int first = reading.rows.size();
       for (JsonToken next = in.nextToken(); next != JsonToken.END_ARRAY; next = in.nextToken()) {
         if (towardsRows == null) {
           readElement(in, next);
@@ -142,26 +175,43 @@ final class Place {
           read(in, next, into);
         }
       }
+      if (pairs) {
+        reading.arrays.add(new ParseState.Span(name(), first, reading.rows.size()));
+      }
+    } else if (pairs) {
+      String why = isNot("an array", in).fault();
+      in.skipChildren();
+      addLostRow(why);
     } else {
       readElement(in, token);
     }
   }
 
   private void readElement(JsonParser in, JsonToken token) throws IOException {
-    if (reading.isNull(in, token)) {
+    if (!keepsNull && reading.isNull(in, token)) {
       addLostRow("it is null in the message, so there is no row; see json_rows");
     } else if (towardsRows == null) {
       readValue(in, token, addRow());
     } else {
       int first = reading.rows.size();
+      int firstArray = reading.arrays.size();
       Arrays.fill(outer, null);
       readValue(in, token, outer);
-      for (int row = first; row < reading.rows.size(); row++) {
-        Object[] values = reading.rows.get(row);
-        for (int slot : slots) {
-          values[slot] = outer[slot];
+      for (int slot : slots) {
+        if (outer[slot] instanceof ParallelArray parallel) {
+          for (ParseState.Span array : reading.arrays.subList(firstArray, reading.arrays.size())) {
+            parallel.spread(array, reading.rows, slot);
+          }
+        } else {
+          copy(slot, first);
         }
       }
+    }
+  }
+
+  private void copy(int slot, int firstRow) {
+    for (int row = firstRow; row < reading.rows.size(); row++) {
+      reading.rows.get(row)[slot] = outer[slot];
     }
   }
 
@@ -185,7 +235,7 @@ final class Place {
       if (required) {
         refuse(into, MISSING + ", but json_schema says NOT NULL");
       }
-    } else if (children.length == 0 && uses.size() == 1) {
+    } else if (children.length == 0 && entry == null && uses.size() == 1) {
       readFor(uses.get(0), in, token, into);
     } else if (uses.isEmpty()) {
       readBelow(in, token, into);
@@ -194,7 +244,7 @@ final class Place {
       for (Use use : uses) {
         again(json, copy -> readFor(use, copy, copy.currentToken(), into));
       }
-      if (children.length > 0) {
+      if (children.length > 0 || entry != null) {
         again(json, copy -> readBelow(copy, copy.currentToken(), into));
       }
     }
@@ -220,9 +270,8 @@ final class Place {
       into[use.slot] = use.reader.read(in, token);
     } catch (SfException e) {
       reading.requireCare();
-      boolean placeholder =
-          token == JsonToken.VALUE_STRING && in.getText().matches("(?i)|-+|n/?a|null|none");
-      String advice = placeholder ? ". If it means null, name it in json_nulls" : "";
+      String advice =
+          in.hasToken(JsonToken.VALUE_STRING) ? ". If it means null, name it in json_nulls" : "";
       into[use.slot] = e instanceof FieldFault ? e : new FieldFault(name(), e.fault() + advice);
       while (!in.getParsingContext().equals(holder)) {
         in.nextToken();
@@ -281,11 +330,16 @@ final class Place {
     Arrays.fill(seen, false);
     Arrays.fill(passedOver, false);
     List<Variant> variants = reading.careful ? new ArrayList<>() : null;
+    Set<String> entries = entry == null ? null : new HashSet<>();
     for (KeyMatcher.Key key = keys.first(in); key != null; key = keys.after(key, in)) {
       int at = key.field;
       JsonToken token = in.nextToken();
       if (at == KeyMatcher.UNKNOWN) {
-        in.skipChildren();
+        if (entries != null && isEntry(key.spelling.getValue())) {
+          readEntry(in, key.spelling.getValue(), entries);
+        } else {
+          in.skipChildren();
+        }
       } else if (!key.exact && variants != null) {
         variants.add(new Variant(key, ScalarReaders.json(in)));
       } else if (key.isOtherField) {
@@ -309,6 +363,43 @@ final class Place {
           reading.requireCare();
         }
         children[at].miss(this, into);
+      }
+    }
+    if (entries != null) {
+      missListedKeys(entries);
+    }
+  }
+
+  private void readEntry(JsonParser in, String key, Set<String> entries) throws IOException {
+    if (!entries.add(key)) {
+      throw NestedReaders.repeated(key);
+    }
+    if (!reading.admits(1)) {
+      throw ParseState.tooLong();
+    }
+    int first = reading.rows.size();
+    entry.hits++;
+    entry.read(in, in.currentToken(), outer);
+    reading.entries.add(new ParseState.Span(key, first, reading.rows.size()));
+    if (entryKey != null) {
+      entryKey.hits++;
+      for (int slot : entryKey.slots) {
+        outer[slot] = null;
+      }
+      again(JsonString.quote(key), copy -> entryKey.read(copy, copy.currentToken(), outer));
+      for (int slot : entryKey.slots) {
+        copy(slot, first);
+      }
+    }
+  }
+
+  /** A listed key must be there, or a misspelling would drop its rows in silence. */
+  private void missListedKeys(Set<String> entries) {
+    for (String key : listedKeys) {
+      if (!entries.contains(key)) {
+        entry.addLostRow(
+            "the key '%s' is missing in the message, so it has no rows%s"
+                .formatted(key, instead()));
       }
     }
   }

@@ -4,9 +4,9 @@
  * <p>In reading order: {@link org.questdbsf.message.MessageLayout} says where each column's value
  * is; {@link org.questdbsf.message.MessageParser} checks a message as a whole, and gets its parser
  * from {@code MessageFeed}; a tree of {@code Place}s follows the layout's paths, with {@code
- * KeyMatcher}; {@code NestedReaders} and {@code ScalarReaders} read the values, which {@link
- * org.questdbsf.message.MessageValues} turns into the caller's objects. Spark ships the Jackson
- * that this needs, and the standalone jar has its own.
+ * KeyMatcher} and {@code ParallelArray}; {@code NestedReaders} and {@code ScalarReaders} read the
+ * values, which {@link org.questdbsf.message.MessageValues} turns into the caller's objects. Spark
+ * ships the Jackson that this needs, and the standalone jar has its own.
  *
  * <p>May depend on: {@code convert}, {@code qwp}, {@code error}.
  */

@@ -143,6 +143,7 @@ public final class StartCheck {
         senderId(),
         mustStay ? OnMissingTable.FAIL : onMissing(), // it exists now; losing it is an error
         times,
+        live == null ? List.of() : List.copyOf(live.dedupKeys()),
         null,
         recorded,
         letters);

@@ -41,10 +41,9 @@ public final class FieldWatch {
   /**
    * What the messages of one task have shown.
    *
-   * @param ofRows if a message had several rows, the columns in which they can differ
+   * @param repeats how many rows had the time and keys of an earlier row of their message
    */
-  public record Seen(long rows, List<Sighting> columns, List<String> ofRows)
-      implements Serializable {}
+  public record Seen(long rows, List<Sighting> columns, long repeats) implements Serializable {}
 
   /** What is known of one column. */
   private static final class Column {
@@ -83,10 +82,9 @@ public final class FieldWatch {
   /**
    * Takes the tasks of a batch, and returns the new warnings.
    *
-   * @param dedupKeys gives the table's keys without its designated timestamp, if it has keys
+   * @param dedupKeys gives the table's keys without its designated timestamp
    */
-  public synchronized List<String> add(
-      List<Seen> tasks, Supplier<Optional<List<String>>> dedupKeys) {
+  public synchronized List<String> add(List<Seen> tasks, Supplier<List<String>> dedupKeys) {
     long rows = tasks.stream().mapToLong(Seen::rows).sum();
     if (rows == 0) {
       return List.of();
@@ -125,7 +123,7 @@ public final class FieldWatch {
           guessWarning(name, column, sightings)
               .ifPresent(text -> warnings.put("unit " + name, text));
         });
-    splitWarning(tasks, dedupKeys).ifPresent(text -> warnings.put("split", text));
+    splitWarning(tasks).ifPresent(text -> warnings.put("split", text));
     warnings.keySet().removeIf(kind -> !said.add(kind));
     absent.forEach(
         (instead, names) ->
@@ -136,20 +134,11 @@ public final class FieldWatch {
     return List.copyOf(warnings.values());
   }
 
-  private boolean isKey(String column, Supplier<Optional<List<String>>> dedupKeys) {
-    return keys(dedupKeys).contains(Names.fold(column));
-  }
-
-  /** With keys, the set also has an empty name for the designated timestamp. */
-  private Set<String> keys(Supplier<Optional<List<String>>> dedupKeys) {
+  private boolean isKey(String column, Supplier<List<String>> dedupKeys) {
     if (keys == null) {
-      keys =
-          dedupKeys.get().stream()
-              .flatMap(names -> Stream.concat(Stream.of(""), names.stream()))
-              .map(Names::fold)
-              .collect(Collectors.toSet());
+      keys = dedupKeys.get().stream().map(Names::fold).collect(Collectors.toSet());
     }
-    return keys;
+    return keys.contains(Names.fold(column));
   }
 
   private static Optional<String> guessWarning(
@@ -176,17 +165,15 @@ public final class FieldWatch {
                     .formatted(name, example));
   }
 
-  private Optional<String> splitWarning(
-      List<Seen> tasks, Supplier<Optional<List<String>>> dedupKeys) {
-    List<String> ofRows = tasks.stream().flatMap(task -> task.ofRows.stream()).toList();
-    if (ofRows.isEmpty()
-        || keys(dedupKeys).isEmpty()
-        || ofRows.stream().anyMatch(column -> isKey(column, dedupKeys))) {
+  private static Optional<String> splitWarning(List<Seen> tasks) {
+    long repeats = tasks.stream().mapToLong(Seen::repeats).sum();
+    if (repeats == 0) {
       return Optional.empty();
     }
     return Optional.of(
-        "The rows of one message differ in no deduplication key but their time, so those with one"
-            + " time replace each other. Add a column with the path # in json_fields, and make it a"
-            + " key.");
+        ("Rows of one message have the same time and deduplication keys, so they replace each"
+                + " other: the table lacks %s of this batch's %s rows. Add a column with the path #"
+                + " in json_fields, or with the feed's own id, and make it a key.")
+            .formatted(repeats, tasks.stream().mapToLong(Seen::rows).sum()));
   }
 }

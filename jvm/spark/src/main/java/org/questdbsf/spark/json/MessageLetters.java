@@ -37,14 +37,18 @@ public final class MessageLetters {
     layout.put("column", column).setAll(new ObjectMapper().<ObjectNode>valueToTree(given.stored()));
   }
 
-  /** The value of the letter's key {@code json}; {@code part} is null for all rows. */
+  /**
+   * The value of the letter's key {@code json}; {@code part} is of the last message, or null for
+   * all rows.
+   */
   public ObjectNode layout(Part part) {
     if (part == null) {
       return layout;
     }
     ObjectNode own = layout.objectNode().setAll(layout);
     part.positions.forEach(own.put("count", part.count).putArray("positions")::add);
-    return own;
+    String keys = rows.keysDigest(part.positions);
+    return keys == null ? own : own.put("keys_digest", keys);
   }
 
   /** Appends the value of the letter's key {@code row}, given a row of the frame. */

@@ -2,8 +2,11 @@ package org.questdbsf.spark.json;
 
 import java.time.ZoneId;
 import java.util.List;
+import java.util.Set;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.types.StructField;
@@ -16,11 +19,13 @@ import org.questdbsf.message.MessageParser;
 import org.questdbsf.message.PathStep;
 import org.questdbsf.message.Sighting;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.QwpType;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.encode.RowFault;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
+import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.MessageColumn;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.SparkType;
@@ -42,7 +47,7 @@ public final class MessageRows {
   private List<Object[]> rows = List.of();
   private InternalRow rest;
   private long count;
-  private boolean hasSplit;
+  private RepeatedKeys repeats; // null if no rows of a message can replace each other
 
   /**
    * Prepares the readers.
@@ -77,6 +82,45 @@ public final class MessageRows {
             EngineContext.shared().clock().now());
   }
 
+  /** Makes {@link #compareKeys} count, if the table has keys and none of them is the position. */
+  public MessageRows watchingKeys(LaneSettings settings) {
+    SfOptions options = settings.options();
+    Set<String> keys =
+        Stream.of(
+                settings.keys(),
+                options.list(SfOption.DEDUP_KEYS),
+                options.list(SfOption.UPDATE_KEYS))
+            .flatMap(List::stream)
+            .map(Names::fold)
+            .collect(Collectors.toSet());
+    int[] compared =
+        IntStream.range(0, slots.length)
+            .filter(
+                i ->
+                    i == time
+                        || slots[i] == settings.plan().tableOrdinal()
+                        || keys.contains(Names.fold(columns[slots[i]].name())))
+            .toArray();
+    boolean cuts =
+        time >= 0
+            && table != null
+            && options.is(SfOption.TIME_PRECISION, "truncate")
+            && settings.plan().designated().target().type() == QwpType.TIMESTAMP;
+    if (!keys.isEmpty()
+        && IntStream.of(compared).allMatch(i -> layout.columns().get(i).path() != null)) {
+      int[] places = IntStream.of(compared).map(i -> slots[i]).toArray();
+      repeats = new RepeatedKeys(places, cuts ? slots[time] : -1);
+    }
+    return this;
+  }
+
+  /** Looks for rows of the last message that replace each other; {@code refused} may be null. */
+  public void compareKeys(List<Integer> refused) {
+    if (repeats != null && rows.size() > 1) {
+      repeats.add(rows, refused == null ? Set.of() : Set.copyOf(refused));
+    }
+  }
+
   /** Whether a row's message is null, which is how Kafka marks a deleted key. */
   public boolean isTombstone(InternalRow row) {
     return row.isNullAt(ordinal);
@@ -100,7 +144,6 @@ public final class MessageRows {
     }
     rest = others.length == 0 ? null : unparsed(row);
     count += rows.size();
-    hasSplit |= rows.size() > 1;
     return rows.size();
   }
 
@@ -136,6 +179,10 @@ public final class MessageRows {
         ErrorCode.VALUE_INVALID, table, column, prefix + place + ": " + fault, null);
   }
 
+  String keysDigest(List<Integer> refused) {
+    return parser.keysDigest(refused);
+  }
+
   byte[] message(InternalRow row) {
     return binary ? row.getBinary(ordinal) : row.getUTF8String(ordinal).getBytes();
   }
@@ -153,12 +200,7 @@ public final class MessageRows {
 
   /** What the messages so far have shown. */
   public FieldWatch.Seen seen() {
-    List<String> ofRows =
-        layout.columns().stream()
-            .filter(column -> hasSplit && column.isWithin(layout.rows()))
-            .map(MessageLayout.Column::name)
-            .toList();
-    return new FieldWatch.Seen(count, parser.sightings(), ofRows);
+    return new FieldWatch.Seen(count, parser.sightings(), repeats == null ? 0 : repeats.count());
   }
 
   /** Prepares the dead letters of these rows. */

@@ -48,7 +48,7 @@ import org.questdbsf.spark.report.TaskRef;
  * goes by the value and the table's column. With {@code json_column}, the key {@code json} holds
  * that column's name, the session's zone, and each field's path, type and format. If a part of the
  * message was stored, {@code count} there is the number of its rows, and {@code positions} lists
- * the others.
+ * the others. If an object was split, {@code keys_digest} stands for the keys of the stored rows.
  */
 public final class RowDeadLetters {
   /** An entry lasts while its task or one of its frames does. */

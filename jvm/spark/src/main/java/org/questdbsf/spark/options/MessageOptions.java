@@ -1,15 +1,12 @@
 package org.questdbsf.spark.options;
 
-import java.util.HashSet;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.questdbsf.error.Escaping;
+import org.questdbsf.error.SfException;
+import org.questdbsf.message.OptionTexts;
 import org.questdbsf.message.PathStep;
 
 /** Reads the options that say where a JSON message has its values, and how it spells them. */
@@ -19,104 +16,121 @@ public final class MessageOptions {
 
   private static final String FROM_ROOT = "\\$([.\\[].*)?";
 
-  /** A name or a text, in any quotes or without. */
-  private static final String QUOTED = "`[^`]*`|\"[^\"]*\"|'(?:[^']|'(?!\\s*(?:,|$)))*'";
-
-  private static final Pattern PAIR =
-      Pattern.compile(
-          "\\s*(`[^`]+`|[^\\s,`]+)\\s+(%s(?=\\s*(?:,|$))|(?:`[^`]*`|[^,`])+?)\\s*(?:,|$)"
-              .formatted("(?:\"[^\"]*\"|'(?:[^']|'(?!\\s*(?:,|$)))*')"));
-
-  private static final Pattern TEXT = Pattern.compile("\\s*(" + QUOTED + "|[^,]*?)\\s*(?:,|$)");
-
   private MessageOptions() {}
 
   /** Reads {@code json_fields} or {@code json_formats}, by name as written. */
   public static Map<String, String> pairs(SfOptions options, SfOption option) {
-    String text = options.text(option).orElse("").strip();
-    Map<String, String> pairs = new LinkedHashMap<>();
-    Matcher found = PAIR.matcher(text);
-    for (int at = 0; at < text.length(); at = found.end()) {
-      if (!found.region(at, text.length()).lookingAt()) {
-        throw OptionRules.invalid(
-            "%s: '%s' needs a name and a %s."
-                .formatted(
-                    option,
-                    Escaping.excerpt(text.substring(at).strip()),
-                    option == SfOption.JSON_FIELDS
-                        ? "path, as in \"bid b\""
-                        : "format, as in \"born days\""));
-      }
-      String name = unquoted(found.group(1), "`");
-      if (pairs.put(name, unquoted(found.group(2), "'\"")) != null) {
-        throw OptionRules.conflict(option + " names '" + name + "' twice; keep one.");
-      }
-    }
-    return pairs;
+    return OptionTexts.pairs(
+        option.toString(),
+        options.text(option).orElse(""),
+        option == SfOption.JSON_FIELDS ? "path, as in \"bid b\"" : OptionTexts.FORMAT);
   }
 
   /** Reads {@code json_nulls}. */
   public static Set<String> nulls(SfOptions options) {
-    String text = options.text(SfOption.JSON_NULLS).orElse("").strip();
-    text = text.matches("\\[\\s*\".*\"\\s*]") ? text.substring(1, text.length() - 1) : text;
-    Set<String> texts = new HashSet<>();
-    Matcher found = TEXT.matcher(text);
-    for (int at = 0;
-        at < text.length() && found.region(at, text.length()).lookingAt();
-        at = found.end()) {
-      texts.add(unquoted(found.group(1), "`'\""));
-    }
-    return texts;
+    return OptionTexts.nulls(options.text(SfOption.JSON_NULLS).orElse(""));
   }
 
   /** Reads {@code json_rows}; null if it is not set. */
   public static List<PathStep> rows(SfOptions options) {
-    return options
-        .text(SfOption.JSON_ROWS)
-        .map(text -> path(SfOption.JSON_ROWS, text.strip(), List.of()))
-        .orElse(null);
-  }
-
-  /** Reads a path, which begins at the row unless it begins with {@code $}. */
-  public static List<PathStep> path(SfOption option, String text, List<PathStep> row) {
-    boolean fromRoot = text.matches(FROM_ROOT);
-    boolean itself = text.equals("@");
-    try {
-      List<PathStep> steps =
-          PathStep.parse(itself ? "" : text.substring(fromRoot ? 1 : 0).replace("[*]", ""));
-      return Stream.concat(fromRoot ? Stream.empty() : row.stream(), steps.stream()).toList();
-    } catch (IllegalArgumentException e) {
-      throw OptionRules.invalid(
-          "%s: '%s' is not a path such as data.price, [0] or $.symbol. Put a key with dots in backticks."
-              .formatted(option, Escaping.excerpt(text)));
+    String text = options.text(SfOption.JSON_ROWS).map(String::strip).orElse(null);
+    List<PathStep> rows = text == null ? null : steps(SfOption.JSON_ROWS, text);
+    if (rows != null && (rows.contains(PathStep.PARALLEL) || rows.contains(PathStep.KEY))) {
+      throw refusal(
+          SfOption.JSON_ROWS,
+          text,
+          "has [#] or [key], which belong in json_fields. Name an array, as in hourly.time, or"
+              + " split an object, as in quotes[each]");
     }
+    return rows;
   }
 
-  /** Refuses a path from the root that picks an element of an array that is split into rows. */
-  public static void checkOutside(String text, List<PathStep> rows) {
-    List<PathStep> path = path(SfOption.JSON_FIELDS, text, List.of());
+  /**
+   * Reads a path of {@code json_fields}, which begins at the row unless it begins with {@code $}.
+   *
+   * @param rows the path to the rows, or null
+   * @return the steps from the root of the message
+   */
+  public static List<PathStep> field(String text, List<PathStep> rows) {
+    List<PathStep> row = rows == null ? List.of() : rows;
+    List<PathStep> steps = steps(SfOption.JSON_FIELDS, text);
+    boolean fromRoot = text.matches(FROM_ROOT);
+    List<PathStep> path = new ArrayList<>(fromRoot ? List.of() : row);
+    if (steps.equals(List.of(PathStep.KEY))) { // that of the innermost object
+      int split = path.size() - 1;
+      while (split > 0 && !path.get(split).splitsObject()) {
+        split--;
+      }
+      path.subList(Math.max(0, split), path.size()).clear();
+    }
+    path.addAll(steps);
     int shared = 0;
-    while (shared < Math.min(path.size(), rows.size())
-        && Objects.equals(path.get(shared).key(), rows.get(shared).key())
-        && path.get(shared).index() == rows.get(shared).index()) {
+    while (shared < Math.min(path.size(), row.size()) && path.get(shared).isSame(row.get(shared))) {
       shared++;
     }
-    boolean splits = shared == rows.size() || rows.get(shared).key() != null;
-    if (text.matches(FROM_ROOT)
-        && splits
-        && shared < path.size()
-        && path.get(shared).key() == null) {
-      throw OptionRules.invalid(
-          "json_fields: '%s' picks an element of an array that json_rows splits. Leave out the index, to read the row's own element."
-              .formatted(Escaping.excerpt(text)));
+    List<PathStep> own = path.subList(shared, path.size());
+    boolean inRow = shared == row.size();
+    if (fromRoot && rows != null && inRow && own.indexOf(PathStep.PARALLEL) == 0) {
+      own.remove(0); // the array of rows runs parallel to itself
+    }
+    String fault = own.isEmpty() ? null : fault(own, inRow ? null : row.get(shared));
+    boolean splits = rows != null && (inRow || row.get(shared).index() < 0);
+    if (fault == null && fromRoot && splits && !own.isEmpty() && own.get(0).index() >= 0) {
+      fault =
+          "picks an element of an array that json_rows splits. Leave out the index, to read the"
+              + " row's own element";
+    }
+    if (fault != null) {
+      throw refusal(SfOption.JSON_FIELDS, text, fault);
+    }
+    return path;
+  }
+
+  /**
+   * What is wrong with the words in brackets of a path, or null.
+   *
+   * @param own the steps after it has left the path to the rows
+   * @param toRows the step that the path to the rows takes there; null within a row
+   */
+  private static String fault(List<PathStep> own, PathStep toRows) {
+    int parallel = own.indexOf(PathStep.PARALLEL);
+    if (own.stream().anyMatch(PathStep::splitsObject)) {
+      return "splits an object that json_rows does not. Begin it with the same steps as json_rows";
+    }
+    if (own.contains(PathStep.KEY)
+        && (own.size() > 1 || toRows == null || !toRows.splitsObject())) {
+      return "reads the key of no object that json_rows splits. With json_rows=quotes[each], write"
+          + " [key] or $.quotes[key]";
+    }
+    if (parallel >= 0
+        && (toRows == null
+            || parallel != own.lastIndexOf(PathStep.PARALLEL)
+            || (parallel == 0 && toRows.index() < 0))) {
+      return "must have one [#], after an array beside that of the rows. With"
+          + " json_rows=hourly.time, write $.hourly.rain[#]";
+    }
+    String key = own.get(0).key();
+    return toRows != null && key != null && toRows.listedKeys().contains(key)
+        ? "reads a key that json_rows splits. Begin the path at the row"
+        : null;
+  }
+
+  private static List<PathStep> steps(SfOption option, String text) {
+    try {
+      return PathStep.parse(
+          text.equals("@")
+              ? ""
+              : text.substring(text.matches(FROM_ROOT) ? 1 : 0).replace("[*]", ""));
+    } catch (IllegalArgumentException e) {
+      throw refusal(
+          option,
+          text,
+          "is not a path such as data.price, [0], $.symbol, quotes[each] or book[bids|asks]. Put a"
+              + " key with dots in backticks");
     }
   }
 
-  private static String unquoted(String text, String quotes) {
-    boolean quoted =
-        text.length() >= 2
-            && quotes.indexOf(text.charAt(0)) >= 0
-            && text.endsWith(text.substring(0, 1));
-    return quoted ? text.substring(1, text.length() - 1) : text;
+  private static SfException refusal(SfOption option, String path, String fault) {
+    return OptionRules.invalid("%s: '%s' %s.".formatted(option, Escaping.excerpt(path), fault));
   }
 }

@@ -3,6 +3,7 @@ package org.questdbsf.spark.plan;
 import java.io.Serializable;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.questdbsf.admission.RetentionFloor;
 import org.questdbsf.admission.TableSpec;
@@ -36,6 +37,7 @@ import org.questdbsf.staged.StagedWrite;
  * @param onMissing what lanes do if a table is missing
  * @param times the times that the table took when the query started; null if the driver has not
  *     seen it
+ * @param keys the deduplication keys that the table had then; empty if the driver has not seen it
  * @param staged null unless {@code plan} names a staging table
  * @param recorded fits the plan to a table's recorded Spark types
  * @param letters null without {@code dead_letter_dir}
@@ -50,6 +52,7 @@ public record LaneSettings(
     String senderId,
     OnMissingTable onMissing,
     Times times,
+    List<String> keys,
     Staged staged,
     RecordedColumns recorded,
     DeadLetterDir letters)
@@ -116,6 +119,7 @@ public record LaneSettings(
         senderId,
         OnMissingTable.FAIL,
         empty ? Times.ALL : times,
+        keys,
         new Staged(numbering, maxBytes),
         recorded,
         letters);

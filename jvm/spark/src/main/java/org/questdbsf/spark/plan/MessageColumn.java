@@ -92,13 +92,7 @@ public record MessageColumn(
       }
       return new MessageLayout.Column(name, null, Set.of(), type.typeName(), null);
     }
-    if (rows != null && given != null) {
-      MessageOptions.checkOutside(given, rows);
-    }
-    List<PathStep> row = rows == null ? List.of() : rows;
-    List<PathStep> path =
-        new ArrayList<>(
-            given == null ? row : MessageOptions.path(SfOption.JSON_FIELDS, given, row));
+    List<PathStep> path = MessageOptions.field(given == null ? "@" : given, rows);
     if (given == null) {
       path.add(PathStep.folding(top.name()));
     }
@@ -156,10 +150,14 @@ public record MessageColumn(
     }
     DataType type = frame.fields()[at].dataType();
     if (SparkType.of(type) != SparkType.STRING && SparkType.of(type) != SparkType.BINARY) {
+      String advice =
+          SparkType.of(type) == SparkType.VARIANT
+              ? "convert it with to_json, or leave out json_column and " + TypeChoice.AS_JSON
+              : "select the message itself";
       throw new SfException(
           ErrorCode.TYPE_UNSUPPORTED,
-          "json_column needs a string or binary column, but '%s' is %s; select the message itself."
-              .formatted(name, SparkType.displayName(type)));
+          "json_column needs a string or binary column, but '%s' is %s; %s."
+              .formatted(name, SparkType.displayName(type), advice));
     }
     return at;
   }

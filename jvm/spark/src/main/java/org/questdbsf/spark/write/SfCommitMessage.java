@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.TaskContext;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
@@ -70,7 +69,7 @@ record SfCommitMessage(
   }
 
   /** The table's keys without its time. If its server does not tell, those of the options count. */
-  private static Optional<List<String>> dedupKeys(LaneSettings settings) {
+  private static List<String> dedupKeys(LaneSettings settings) {
     SfOptions options = settings.options();
     List<String> keys = new ArrayList<>(options.list(SfOption.DEDUP_KEYS));
     keys.addAll(options.list(SfOption.UPDATE_KEYS));
@@ -84,9 +83,7 @@ record SfCommitMessage(
       LOG.debug("Cannot look up the keys of {}.", options.target(), e);
     }
     String time = Names.fold(options.text(SfOption.TIMESTAMP).orElse(""));
-    return Optional.of(keys)
-        .filter(any -> !any.isEmpty())
-        .map(all -> all.stream().filter(key -> !Names.fold(key).equals(time)).toList());
+    return keys.stream().filter(key -> !Names.fold(key).equals(time)).toList();
   }
 
   /** Tells the run if the reports cover all frames of their batch, as they do without retries. */

@@ -111,7 +111,8 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     this.messages =
         flat.message().isEmpty()
             ? null
-            : new MessageRows(flat, settings.options(), settings.recorded().session());
+            : new MessageRows(flat, settings.options(), settings.recorded().session())
+                .watchingKeys(settings);
     this.flatten = messages == null ? flat.rows() : UnaryOperator.identity();
     this.staged = new StagedRows(flat.schema().fields().length);
     this.metricsDue = clock.nanoTime();
@@ -254,6 +255,9 @@ final class SfDataWriter implements DataWriter<InternalRow> {
           refused = refused == null ? new ArrayList<>() : refused;
           refused.add(position);
         }
+      }
+      if (count > 0) {
+        messages.compareKeys(refused);
       }
       part = refused == null || !messages.splits() ? null : new MessageLetters.Part(refused, count);
     }

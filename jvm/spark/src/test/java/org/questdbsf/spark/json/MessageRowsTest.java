@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
 import java.time.ZoneId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;
@@ -99,7 +100,8 @@ class MessageRowsTest {
           TIMESTAMP | 1e999 | any unit
           TIMESTAMP_NTZ | "2026-01-01T07:00Z" | lose its offset
           DATE | 20454 | json_formats
-          INT | "-" | json_nulls
+          INT | "ground" | json_nulls
+          ARRAY<DOUBLE> | [1, "+Inf"] | json_nulls
           DECIMAL(9,2) | "B1vN" | base64
           BOOLEAN | 1 | json_formats
           DATE | "2026-01-01 07:00" | lose its time of day
@@ -129,6 +131,72 @@ class MessageRowsTest {
           """)
   void refusesASchema(String schema, String code) {
     assertEquals(code, assertThrows(SfException.class, () -> rows(schema)).code().name());
+  }
+
+  private static MessageRows split(String path, String fields) {
+    var options =
+        SfOptions.of(
+            Map.of(
+                "addr", "localhost",
+                "table", "t",
+                "json_column", "m",
+                "json_schema", "a STRING, b STRING",
+                "json_rows", path,
+                "json_fields", fields));
+    var flat = new FlatSchema(options, StructType.fromDDL("m BINARY"));
+    return new MessageRows(flat, options, ZoneId.of("UTC"));
+  }
+
+  /** Each message is the value of the key x. A refused row shows as an exclamation mark. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      textBlock =
+          """
+          x.* ; a *, b x.# ; {"*": [{"x": {"#": 5}, "*": 0}], "y": [{}]} ; 0=5
+          x[*] ; a each, b `[key]` ; [{"each": 1, "[key]": 2}] ; 1=2
+          x.t ; a $.x.t[#], b $.x.v[#] ; {"v": [1, 2], "t": [3, null]} ; 3=1 null=2
+          x.t ; a @, b $.x.v[#] ; {"t": [1, 2], "v": null} ; 1=null 2=null
+          x.t ; a @, b $.x.v[#] ; {"t": [1, 2], "v": 3} ; ! !
+          x.t ; a @, b $.x.v[#] ; {"t": 1, "v": [3]} ; !
+          x.t ; a @, b $.x.v[#][0] ; {"t": [1, 2], "v": [3, [4]]} ; ! 2=4
+          x[0] ; a @, b $.x[1][#] ; [[1, 2], [3, 4]] ; 1=3 2=4
+          x.s.v ; a $.x.t[#], b @ ; {"s": [{"v": [1, 2]}, {"v": [3, 4]}], "t": [8, 9]} ; 8=1 9=2 8=3 9=4
+          x.s.v ; a $.x.t[#], b @ ; {"s": [{"v": [1]}, {"v": [3]}], "t": [8, 9]} ; cannot be paired
+          x.t ; a @, b $.x.v[#] ; {"t": [1, 2], "v": [3]} ; cannot be paired
+          x.t ; a @, b $.x.v[#] ; {"t": [], "v": [3]} ; cannot be paired
+          x[each] ; a [key], b @ ; [{"k": [1, 2]}, {"k": 3, "K": null}] ; k=1 k=2 k=3 K=null
+          x[each] ; a [key], b v ; {"k": 1, "l": null, "m": {"v": 2}} ; ! ! m=2
+          x[each] ; a $.x, b @ ; {"k": 1} ; {"k":1}=1
+          x[each][0] ; a @, b $.x[each][1] ; {"k": [1, 2]} ; 1=2
+          x[each] ; a [key], b @ ; {"k": 1, "k": 2} ; is repeated
+          x[each] ; a [key], b @ ; 5 ; !
+          x[p | q] ; a [key], b @ ; {"q": [1], "r": [2]} ; q=1 !
+          x[p|q] ; a $.x.p[0], b @ ; {} ; reads a key that json_rows splits
+          x[p|q] ; a $.x[each].c, b @ ; {} ; splits an object that
+          x ; a [key], b @ ; {} ; reads the key of no object
+          x ; a t[#], b @ ; {} ; must have one [#]
+          x.t ; a $.x[#], b @ ; {} ; must have one [#]
+          x[#] ; a @ ; {} ; belong in json_fields
+          """)
+  void splits(String path, String fields, String value, String expected) {
+    List<String> found = new ArrayList<>();
+    try {
+      MessageRows rows = split(path, fields);
+      int count = rows.parse(message(value));
+      for (int position = 0; position < count; position++) {
+        try {
+          InternalRow row = rows.row(position);
+          found.add(row.getUTF8String(0) + "=" + row.getUTF8String(1));
+        } catch (RowFault e) {
+          found.add("!");
+        }
+      }
+    } catch (SfException e) {
+      assertTrue(e.detail().contains(expected) && expected.length() > 9, e.detail());
+      return;
+    }
+    assertEquals(expected, String.join(" ", found));
   }
 
   @Test

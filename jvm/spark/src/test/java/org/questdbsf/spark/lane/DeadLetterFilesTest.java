@@ -91,6 +91,7 @@ class DeadLetterFilesTest {
         "family",
         OnMissingTable.FAIL,
         LaneSettings.Times.ALL,
+        List.of(),
         null,
         new RecordedColumns(ZoneOffset.UTC, null),
         new DeadLetterDir(dir.toString(), new Configuration(), new Origin("q", -1, "a", "0")));

@@ -3,6 +3,7 @@ package org.questdbsf.spark.plan;
 import java.nio.file.Path;
 import java.time.ZoneOffset;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.spark.sql.types.StructType;
@@ -30,6 +31,7 @@ public final class Planned {
         senderId,
         OnMissingTable.FAIL,
         LaneSettings.Times.ALL,
+        List.of(),
         null,
         new RecordedColumns(ZoneOffset.UTC, null),
         null);

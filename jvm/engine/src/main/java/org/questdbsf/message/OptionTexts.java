@@ -1,0 +1,77 @@
+package org.questdbsf.message;
+
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.Escaping;
+import org.questdbsf.error.SfException;
+
+/** Reads the lists in the options for messages, which both the sink and a replay take. */
+public final class OptionTexts {
+  /** What follows a name in {@code json_formats}. */
+  public static final String FORMAT = "format, as in \"born days\"";
+
+  /** A name or a text, in any quotes or without. */
+  private static final String QUOTED = "`[^`]*`|\"[^\"]*\"|'(?:[^']|'(?!\\s*(?:,|$)))*'";
+
+  private static final Pattern PAIR =
+      Pattern.compile(
+          "\\s*(`[^`]+`|[^\\s,`]+)\\s+(%s(?=\\s*(?:,|$))|(?:`[^`]*`|[^,`])+?)\\s*(?:,|$)"
+              .formatted("(?:\"[^\"]*\"|'(?:[^']|'(?!\\s*(?:,|$)))*')"));
+
+  private static final Pattern TEXT = Pattern.compile("\\s*(" + QUOTED + "|[^,]*?)\\s*(?:,|$)");
+
+  private OptionTexts() {}
+
+  /**
+   * Reads names with their values, by name as written.
+   *
+   * @param value what follows a name, for an error
+   * @throws SfException CONFIG_INVALID_VALUE, CONFIG_CONFLICT
+   */
+  public static Map<String, String> pairs(String option, String given, String value) {
+    String text = given.strip();
+    Map<String, String> pairs = new LinkedHashMap<>();
+    Matcher found = PAIR.matcher(text);
+    for (int at = 0; at < text.length(); at = found.end()) {
+      if (!found.region(at, text.length()).lookingAt()) {
+        throw new SfException(
+            ErrorCode.CONFIG_INVALID_VALUE,
+            "%s: '%s' needs a name and a %s."
+                .formatted(option, Escaping.excerpt(text.substring(at).strip()), value));
+      }
+      String name = unquoted(found.group(1), "`");
+      if (pairs.put(name, unquoted(found.group(2), "'\"")) != null) {
+        throw new SfException(
+            ErrorCode.CONFIG_CONFLICT, option + " names '" + name + "' twice; keep one.");
+      }
+    }
+    return pairs;
+  }
+
+  /** Reads {@code json_nulls}. */
+  public static Set<String> nulls(String given) {
+    String text = given.strip();
+    text = text.matches("\\[\\s*\".*\"\\s*]") ? text.substring(1, text.length() - 1) : text;
+    Set<String> texts = new HashSet<>();
+    Matcher found = TEXT.matcher(text);
+    for (int at = 0;
+        at < text.length() && found.region(at, text.length()).lookingAt();
+        at = found.end()) {
+      texts.add(unquoted(found.group(1), "`'\""));
+    }
+    return texts;
+  }
+
+  private static String unquoted(String text, String quotes) {
+    boolean quoted =
+        text.length() >= 2
+            && quotes.indexOf(text.charAt(0)) >= 0
+            && text.endsWith(text.substring(0, 1));
+    return quoted ? text.substring(1, text.length() - 1) : text;
+  }
+}
