@@ -117,7 +117,7 @@ CASES = [
     ),
     *each(
         f"tls=off ack_timeout_millis={LONGEST} frame_rows=9 frame_bytes=64k max_symbols_per_slot=9"
-        " on_unknown_error=halt sf_max_bytes=1m sql_path=/exec",
+        " on_unknown_error=halt sf_max_bytes=1m sql_path=/exec record_types=off",
         *(NO, OK, OK, "keys of this client"),
     ),
     *each(
