@@ -122,12 +122,13 @@ class OptionFields:
 
     json_rows: str | None = None
     """The path to the rows of a message, such as payload.after, or $ for the message itself.
-    Each array on it is split into rows.
+    Each array on it is split into rows, and so is an object before [each].
     """
 
     json_fields: str | None = None
     """Paths for fields of json_schema, for example "bid b, price [0], pair $.s, n #". A path
-    begins at the row, or with $ at the message; # is the row's position.
+    begins at the row, or with $ at the message; # is the row's position. [#] reads the row's
+    element of a parallel array, and [key] its key in a split object.
     """
 
     json_formats: str | None = None
