@@ -26,11 +26,13 @@ import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.convert.ConvertedFrame;
 import org.questdbsf.convert.ConvertedFrame.Step;
+import org.questdbsf.convert.TooWide;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ReadOnlyPartitions;
 import org.questdbsf.metadata.RecordedType;
+import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TableState;
 import org.questdbsf.qwp.Names;
@@ -555,13 +557,23 @@ public final class SchemaMatch {
         .orElse(declared.isEmpty() ? Origin.UNCHECKED : Origin.SPARSE);
   }
 
-  /** Describes why a row was refused, without the table and the row's number. */
-  public static String describe(ConvertedFrame.Fault fault) {
+  /** Describes why a row was refused and any cure, without the row's number. */
+  public static String describe(String table, ConvertedFrame.Fault fault) {
     if (fault.column() == null) {
       return fault.error().fault();
     }
     String column =
         fault.column().isEmpty() ? "designated timestamp" : "column '" + fault.column() + "'";
-    return column + ": " + fault.error().fault();
+    String cure =
+        fault.error() instanceof TooWide wide
+            ? "; to store it, run " + widening(table, fault.column(), wide)
+            : "";
+    return column + ": " + fault.error().fault() + cure;
+  }
+
+  /** The statement after which a column takes the value. */
+  public static String widening(String table, String column, TooWide value) {
+    return "ALTER TABLE %s ALTER COLUMN %s TYPE %s"
+        .formatted(Sql.identifier(table), Sql.identifier(column), value.wider().ddl());
   }
 }

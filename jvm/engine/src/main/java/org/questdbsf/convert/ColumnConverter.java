@@ -107,7 +107,7 @@ public final class ColumnConverter {
   private void putInRange(long value, ColumnBuffer out) {
     int unused = Long.SIZE - Byte.SIZE * type.width();
     if (value << unused >> unused != value) {
-      throw doesNotFit(value);
+      throw doesNotFit(value, BigDecimal.valueOf(value));
     } else if (value << unused == Long.MIN_VALUE && target.hasNull()) {
       sentinel(value);
     } else {
@@ -122,7 +122,7 @@ public final class ColumnConverter {
 
   private double exactly(long value, double rounded) {
     if (rounded >= 0x1p63 || (long) rounded != value) {
-      throw tooManyDigits(value);
+      throw tooManyDigits(value, isExact((double) value, BigDecimal.valueOf(value)));
     }
     return rounded;
   }
@@ -146,7 +146,7 @@ public final class ColumnConverter {
     } else if (type == QwpType.DOUBLE) {
       out.putDouble(value);
     } else if (floating && (float) value != value && !Double.isNaN(value)) {
-      throw tooManyDigits(value);
+      throw tooManyDigits(value, true);
     } else if (floating) {
       out.putFloat((float) value);
     } else if (Double.isNaN(value)) {
@@ -184,7 +184,7 @@ public final class ColumnConverter {
       case INTEGER -> {
         BigInteger whole = rescaled(value, LONG_DIGITS + 1, 0).unscaledValue();
         if (whole.bitLength() >= Long.SIZE) {
-          throw doesNotFit(value);
+          throw doesNotFit(value, value);
         }
         putInRange(whole.longValue(), out);
       }
@@ -193,7 +193,7 @@ public final class ColumnConverter {
         if (!roundsDecimals && !isExact(nearest, value)) {
           String option = "list the column in decimals_double to round it";
           throw invalid(
-              tooManyDigits(value).fault() + "; " + remedy(option, "use a DECIMAL column"));
+              tooManyDigits(value, false).fault() + "; " + remedy(option, "use a DECIMAL column"));
         }
         putDouble(nearest, out);
       }
@@ -216,7 +216,7 @@ public final class ColumnConverter {
     // Check both before setScale, which would expand a huge exponent into digits.
     BigDecimal shortest = value.scale() > scale ? value.stripTrailingZeros() : value;
     if (shortest.scale() > scale || (long) value.precision() - value.scale() > precision - scale) {
-      throw doesNotFit(value);
+      throw doesNotFit(value, shortest);
     }
     return shortest.setScale(scale, RoundingMode.UNNECESSARY);
   }
@@ -267,7 +267,7 @@ public final class ColumnConverter {
   private void putSpelled(BigDecimal value, boolean negative, ColumnBuffer out) {
     double nearest = nearest(value);
     if (!SpelledNumbers.fits(value, nearest, type == QwpType.FLOAT)) {
-      throw tooManyDigits(value);
+      throw tooManyDigits(value, SpelledNumbers.fits(value, value.doubleValue(), false));
     }
     putDouble(Math.copySign(nearest, negative ? -1 : 1), out);
   }
@@ -468,10 +468,29 @@ public final class ColumnConverter {
     return invalid("value %s does not fit %s".formatted(Escaping.value(value), target.ddl()));
   }
 
-  private SfException tooManyDigits(Object value) {
-    return invalid(
+  /** Names a wider type, with room for larger numbers. A fraction among integers gets none. */
+  private SfException doesNotFit(Object value, BigDecimal number) {
+    SfException error = doesNotFit(value);
+    boolean integers = kind == ValueKind.INTEGER;
+    long digits = (long) number.precision() - number.scale();
+    long before =
+        Math.max(digits, integers ? LONG_DIGITS + 1 : target.precision() - target.scale());
+    int scale =
+        Math.max(number.scale() > 0 ? number.stripTrailingZeros().scale() : 0, target.scale());
+    if (before + scale > ColumnType.digits(QwpType.DECIMAL256) || (integers && scale > 0)) {
+      return error;
+    }
+    boolean isLong = integers && number.toBigInteger().abs().bitLength() < Long.SIZE;
+    int room = ColumnType.digits(ColumnType.ofDecimal((int) before + scale, scale).type());
+    return new TooWide(
+        error.fault(), isLong ? ColumnType.of(QwpType.LONG) : ColumnType.ofDecimal(room, scale));
+  }
+
+  private SfException tooManyDigits(Object value, boolean fitsDouble) {
+    String fault =
         "value %s has more digits than %s holds"
-            .formatted(Escaping.value(value), type == QwpType.FLOAT ? "FLOAT" : "DOUBLE"));
+            .formatted(Escaping.value(value), type == QwpType.FLOAT ? "FLOAT" : "DOUBLE");
+    return fitsDouble ? new TooWide(fault, ColumnType.of(QwpType.DOUBLE)) : invalid(fault);
   }
 
   /** The error for a value that cannot be stored. */

@@ -15,6 +15,7 @@ import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.SparkRules;
+import org.questdbsf.spark.internals.StreamedReads;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.internals.WriteTarget;
@@ -31,12 +32,14 @@ import org.questdbsf.spark.write.SfTable;
  */
 final class FormatTable implements SupportsRead, WriteTarget, ReportsSinkMetrics, OwnReads.Reader {
   private static final Set<TableCapability> CAPABILITIES =
-      Set.of(
-          TableCapability.BATCH_READ,
-          TableCapability.BATCH_WRITE,
-          TableCapability.STREAMING_WRITE,
-          TableCapability.TRUNCATE,
-          TableCapability.ACCEPT_ANY_SCHEMA);
+      StreamedReads.ofFormat(
+          Set.of(
+              TableCapability.BATCH_READ,
+              TableCapability.BATCH_WRITE,
+              TableCapability.STREAMING_WRITE,
+              TableCapability.TRUNCATE,
+              TableCapability.ACCEPT_ANY_SCHEMA),
+          SinkException::of);
 
   private final SparkSession session = SparkSession.active();
   private final StructType schema;

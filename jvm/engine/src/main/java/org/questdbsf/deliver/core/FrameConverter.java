@@ -271,7 +271,12 @@ final class FrameConverter {
             replacement.fsn,
             converted.faults().stream()
                 .limit(most)
-                .map(fault -> "row " + (fault.row() + 1) + ", " + SchemaMatch.describe(fault))
+                .map(
+                    fault ->
+                        "row "
+                            + (fault.row() + 1)
+                            + ", "
+                            + SchemaMatch.describe(replacement.table, fault))
                 .collect(Collectors.joining("; ")));
   }
 }

@@ -25,6 +25,7 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.internals.Answer;
 import org.questdbsf.spark.internals.NamespaceRules;
+import org.questdbsf.spark.internals.StreamedReads;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.internals.WriteTarget;
@@ -135,7 +136,7 @@ public final class CatalogTable
 
   @Override
   public Set<TableCapability> capabilities() {
-    return CAPABILITIES;
+    return StreamedReads.ofCatalog(CAPABILITIES, name());
   }
 
   @Override

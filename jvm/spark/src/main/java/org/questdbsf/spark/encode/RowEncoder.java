@@ -6,9 +6,11 @@ import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.questdbsf.admission.ColumnRules;
+import org.questdbsf.admission.SchemaMatch;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ConversionRules;
+import org.questdbsf.convert.TooWide;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.qwp.QwpType;
@@ -249,6 +251,14 @@ public final class RowEncoder {
     String table = to.block.table();
     String name = column.name();
     String message = "table '" + table + "', column '" + name + "': " + e.fault();
+    if (e instanceof TooWide wide) {
+      message +=
+          column.choice() == RowPlan.Choice.FOUND
+              ? "; to store it, run "
+              : "; to store it, choose %s in column_types, and if the table has %s, run "
+                  .formatted(wide.wider().ddl(), column.target().ddl());
+      message += SchemaMatch.widening(table, name, wide);
+    }
     return new RowFault(e.code(), table, name, message, e);
   }
 }

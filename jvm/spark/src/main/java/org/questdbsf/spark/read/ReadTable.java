@@ -37,6 +37,7 @@ import org.questdbsf.read.ServerChoice;
 import org.questdbsf.read.StoredRows;
 import org.questdbsf.read.TableLayout;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.spark.internals.StreamedReads;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
@@ -246,7 +247,7 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
 
   @Override
   public Set<TableCapability> capabilities() {
-    return Set.of(TableCapability.BATCH_READ);
+    return StreamedReads.ofFormat(Set.of(TableCapability.BATCH_READ), forSpark);
   }
 
   /**
