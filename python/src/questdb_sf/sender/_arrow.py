@@ -20,7 +20,8 @@ except ImportError as _error:
     raise missing("pyarrow") from _error
 
 from questdb_sf.sender._buffers import Buffers
-from questdb_sf.sender._write_args import ColumnChoices, Ipv4Texts, as_table
+from questdb_sf.sender._ipv4 import Ipv4Texts
+from questdb_sf.sender._write_args import ColumnChoices, as_table
 
 __all__ = ["ColumnChoices", "TablePlan", "as_table"]
 

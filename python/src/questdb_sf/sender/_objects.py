@@ -22,10 +22,10 @@ import pyarrow as pa
 
 from questdb_sf.errors import DataError, ErrorCode
 from questdb_sf.sender import _cells, _values
+from questdb_sf.sender._ipv4 import Ipv4Texts
 from questdb_sf.sender._jvm import missing
 from questdb_sf.sender._rows import describe
 from questdb_sf.sender._values import MAX_DIMENSIONS, Unfit, as_long, is_null, unsupported
-from questdb_sf.sender._write_args import Ipv4Texts
 
 try:
     import numpy as np

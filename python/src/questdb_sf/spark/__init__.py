@@ -11,8 +11,9 @@ Imports the standard library only, pyspark where it is used, and starts no JVM. 
     stream.writeStream.format("questdb-sf").options(**options)...
 """
 
-from questdb_sf.spark._counters import Counters, ExecutorCounters, counters, watch
+from questdb_sf.spark._counters import counters, watch
 from questdb_sf.spark._delivery import await_visible
+from questdb_sf.spark._display import Counters, ExecutorCounters
 from questdb_sf.spark._events import (
     Registration,
     SinkError,

@@ -1,4 +1,4 @@
-"""Counters and gauges of a query, typed; live in terminals and notebooks."""
+"""Asks for the counters and gauges of a query, and shows them live in terminals and notebooks."""
 
 from __future__ import annotations
 
@@ -14,13 +14,12 @@ import time
 from collections import deque
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, fields, replace
-from datetime import datetime, timezone
 from typing import TYPE_CHECKING, Any, TextIO
 
 from questdb_sf._text import times
 from questdb_sf._text.output import coloured
 from questdb_sf.errors import ErrorCode, UseError
-from questdb_sf.spark._display import render, render_html
+from questdb_sf.spark._display import Counters, ExecutorCounters, render, render_html
 from questdb_sf.spark._failures import failure
 from questdb_sf.spark._fields import MetricFields
 from questdb_sf.spark._options import tables
@@ -36,51 +35,6 @@ _STEP_SECONDS = 0.25
 _UNKNOWN = "unknown until the first rows: no server has been asked yet"
 _WAITING = re.compile(r"QuestDB: (?P<health>\w+ since (?P<since>\S+Z)[,:].*)", re.DOTALL)
 """The status of a stream whose micro-batch is held up."""
-
-
-@dataclass(frozen=True, kw_only=True)
-class ExecutorCounters(MetricFields):
-    """What one executor counted. ``undelivered_rows`` is known by slot only, see :class:`Counters`.
-
-    :param host: the executor's host
-    :param health: ``ok``, or its state and the cause
-    """
-
-    host: str = ""
-    health: str = "ok"
-
-
-@dataclass(frozen=True, kw_only=True)
-class Counters(MetricFields):
-    """A snapshot of one query's counters and gauges, in total and by executor.
-
-    It displays as a table when printed or shown in a notebook.
-
-    :param commit_on: ``ack`` or ``store``, if known
-    :param at: when the snapshot was taken
-    """
-
-    health: str = "ok"
-    """``ok``, ``unknown``, or what is wrong, since when and why. Troubleshooting lists its first words."""
-    advice: str | None = None
-    """What to do, if ``health`` needs attention."""
-    commit_on: str | None = None
-    executors: Mapping[str, ExecutorCounters] = field(default_factory=dict)
-    """By Spark's id; of a query with ``foreachBatch``, as its last write saw them. Through Spark Connect it may be
-    empty while ``health`` is ``ok``.
-    """
-    undelivered_rows_by_slot: Mapping[str, int] = field(default_factory=dict)
-    """Committed rows that are not known to be acknowledged, by host and slot."""
-    at: datetime = field(default_factory=lambda: datetime.now(timezone.utc))
-
-    def __str__(self) -> str:
-        return render(self)
-
-    def _repr_html_(self) -> str:
-        return render_html(self)
-
-    def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
-        printer.text(str(self))
 
 
 def counters(query: StreamingQuery) -> Counters:

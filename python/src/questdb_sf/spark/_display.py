@@ -1,19 +1,19 @@
-"""Renders counters for a terminal or notebook, most important first. Zero values are collapsed."""
+"""A snapshot of counters as a terminal or notebook shows it, most important first. Zero values are collapsed."""
 
 from __future__ import annotations
 
 import html
 import re
 import textwrap
-from datetime import datetime
-from typing import TYPE_CHECKING
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from datetime import datetime, timezone
+from typing import Any
 
 from questdb_sf._text import times
 from questdb_sf._text.output import aligned, html_rows, paint
+from questdb_sf.spark._fields import MetricFields
 from questdb_sf.spark._options import tables
-
-if TYPE_CHECKING:
-    from questdb_sf.spark._counters import Counters
 
 _MAX_EXECUTORS = 8
 _INSTANT = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z")
@@ -21,6 +21,52 @@ _WATCHED = ("undelivered_rows", "oldest_unacked_millis")
 _IN_SUMMARY = frozenset({"rows_written", *_WATCHED})
 _SAID_OTHERWISE = frozenset({"health_code"})
 _HTML_COLOURS = {"good": "green", "warning": "darkorange", "bad": "crimson"}
+
+
+@dataclass(frozen=True, kw_only=True)
+class ExecutorCounters(MetricFields):
+    """What one executor counted. ``undelivered_rows`` is known by slot only, see :class:`Counters`.
+
+    :param host: the executor's host
+    :param health: ``ok``, or its state and the cause
+    """
+
+    host: str = ""
+    health: str = "ok"
+
+
+@dataclass(frozen=True, kw_only=True)
+class Counters(MetricFields):
+    """A snapshot of one query's counters and gauges, in total and by executor.
+
+    It displays as a table when printed or shown in a notebook. A ``Sender`` has another class of this name,
+    :class:`questdb_sf.sender.Counters`.
+
+    :param commit_on: the option of that name, if known
+    :param at: when the snapshot was taken
+    """
+
+    health: str = "ok"
+    """``ok``, ``unknown``, or what is wrong, since when and why. Troubleshooting lists its first words."""
+    advice: str | None = None
+    """What to do, if ``health`` needs attention."""
+    commit_on: str | None = None
+    executors: Mapping[str, ExecutorCounters] = field(default_factory=dict)
+    """By Spark's id; of a query with ``foreachBatch``, as its last write saw them. Through Spark Connect it may be
+    empty while ``health`` is ``ok``.
+    """
+    undelivered_rows_by_slot: Mapping[str, int] = field(default_factory=dict)
+    """Committed rows that are not known to be acknowledged, by host and slot."""
+    at: datetime = field(default_factory=lambda: datetime.now(timezone.utc))
+
+    def __str__(self) -> str:
+        return render(self)
+
+    def _repr_html_(self) -> str:
+        return render_html(self)
+
+    def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
+        printer.text(str(self))
 
 
 def render(

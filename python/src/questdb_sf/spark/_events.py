@@ -12,7 +12,8 @@ from typing import TYPE_CHECKING, Any, ClassVar, Literal
 
 from questdb_sf._text.times import moment
 from questdb_sf.errors import ConfigError, ErrorCode
-from questdb_sf.spark._counters import Counters, of_metrics
+from questdb_sf.spark._counters import of_metrics
+from questdb_sf.spark._display import Counters
 from questdb_sf.spark._session import connector, context_of
 
 if TYPE_CHECKING:
@@ -42,15 +43,15 @@ class SinkError:
     PROTOCOL_VIOLATION, TABLE_MISSING, OUTAGE or LOCAL_FAILURE; for a row that cannot be written the code, such as
     VALUE_INVALID.
     """
-    policy: str
-    """What was done: HALT, DROP, RETRY or RETRY_OTHER (at another host)."""
+    policy: Literal["HALT", "DROP", "RETRY", "RETRY_OTHER"]
+    """What was done. RETRY_OTHER tries another host."""
     status: int | None
     """Status byte of the server's answer."""
     message: str
     """The server's message, or the sink's."""
     table: str | None
     fsn_range: tuple[int, int] | None
-    """First and last frame, by their number in the slot or lane."""
+    """First and last frame, by their numbers. A frame is a batch of rows."""
     row_range: tuple[int, int] | None
     """First and last row, counted from 1 in their task; see ``batch`` and ``partition``."""
     query_id: str
