@@ -1,13 +1,13 @@
-"""Sends rows and Arrow tables to QuestDB through the engine's store-and-forward log, without Spark.
+"""Writes pandas, polars and Arrow tables, or single rows, to QuestDB without Spark.
 
 The engine runs in a Java virtual machine inside this process (JPype), which is started with the first sender. ::
 
     from questdb_sf import Sender
 
-    with Sender.from_conf("ws::addr=localhost:9000;sf_dir=/var/lib/app/sf;sender_id=app") as sender:
+    with Sender(addr="localhost:9000", sf_dir="/var/lib/app/sf", sender_id="app") as sender:
         sender.write(table, table="trades", timestamp="time", symbols=["side"])
         sender.row("trades", symbols={"side": "buy"}, columns={"price": 3.5}, at=datetime.now(timezone.utc))
-        sender.flush()
+        sender.drain()
 
 With ``sf_dir`` every row flushed by :meth:`Sender.flush` outlives this process, and is sent by the next sender
 of the same ``sender_id``. Needs Java 17 and the extra ``[sender]``.
@@ -25,11 +25,12 @@ from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Literal
+from typing import TYPE_CHECKING, Any, Literal, Protocol
 
 from questdb_sf.errors import ConfigError, DataError, ErrorCode, QuestDBSfError, UseError
 from questdb_sf.sender._handler import ErrorHandler, Handler
 from questdb_sf.sender._jvm import Jvm, check_not_stopped, jvm
+from questdb_sf.sender._keys import Keys
 from questdb_sf.sender._packer import RowPacker
 from questdb_sf.sender._rows import (
     SERVER_TIMESTAMP,
@@ -39,12 +40,14 @@ from questdb_sf.sender._rows import (
     Time,
     check_table,
 )
+from questdb_sf.sender._settings import config_of
 from questdb_sf.sender._status import Counters, ErrorEvent, State, StateKind, Status
-from questdb_sf.sender._tables import ColumnNames, NewTable, TableOptions
+from questdb_sf.sender._tables import ColumnNames, NewTable, PartitionBy, TableOptions
 
 if TYPE_CHECKING:
     import pandas as pd
     import pyarrow as pa
+    from typing_extensions import Unpack
 
 __all__ = [
     "SERVER_TIMESTAMP",
@@ -63,39 +66,56 @@ LOG = logging.getLogger(__name__)
 _CONF_VARIABLE = "QDB_CLIENT_CONF"
 # The engine keeps the definitions. These only spare write() from declaring a table again.
 _MOST_REQUESTED = 1024
-_FULL_RING_SECONDS = 0.05
+_FULL_PAUSE_SECONDS = 0.05
+
+TimeUnit = Literal["s", "ms", "us", "ns"]
+
+
+class ArrowStream(Protocol):
+    """A table that can hand its rows to Arrow, such as a polars DataFrame."""
+
+    def __arrow_c_stream__(self) -> object: ...
 
 
 class Sender:
     """A sender, open from its construction to :meth:`close`; also a context manager.
 
     All methods are thread-safe; calls that write wait for each other. Ctrl-C interrupts a call that waits, except
-    :meth:`row`, which waits for a full ring for at most ``sf_append_deadline_millis``.
+    :meth:`row`, which waits at most ``sf_append_deadline_millis`` for room when ``sf_max_total_bytes`` is used up.
 
     A sender that the program drops delivers its rows in the background and then closes. One that is open at exit is
     closed then. The errors of both go to the log.
 
-    :param connect_string: ``ws::`` or ``wss::``, followed by the engine's settings as ``key=value;``
+    :param connect_string: ``ws::``, or ``wss::`` for TLS, followed by settings as ``key=value;``
+    :param settings: the keys of a connect string as keywords, such as ``addr="localhost:9000"``; the options page
+        lists them. They add to ``connect_string``, and must not contradict it. ``None`` sets nothing, and a semicolon
+        needs no escape.
     :param on_error: called with an :class:`ErrorEvent` for each refusal, one at a time, on its own thread. It may be
         slow: events beyond ``error_inbox_capacity`` are dropped, oldest first, and counted. Its exceptions are
         logged and counted. Without a handler, errors go to the log. With a handler and ``sf_dir``, a value that its
         column does not take is not raised: its row goes to ``sf_dir/.rejected`` and to the handler.
-    :raises ~questdb_sf.errors.ConfigError: if the connect string is invalid
+    :raises ~questdb_sf.errors.ConfigError: if a setting is unknown, invalid or missing, or conflicts with another
     :raises ~questdb_sf.errors.SetupError: if Java, JPype or the matching jar is missing
-    :raises ~questdb_sf.errors.StorageError: if the slot cannot be opened
+    :raises ~questdb_sf.errors.StorageError: if the sender's slot, its folder in ``sf_dir``, cannot be opened
     :raises ~questdb_sf.errors.DeliveryError: if the settings require a first connection, and it fails
     """
 
     _closed = True  # until it has opened
 
-    def __init__(self, connect_string: str, *, on_error: ErrorHandler | None = None) -> None:
+    def __init__(
+        self,
+        connect_string: str | None = None,
+        *,
+        on_error: ErrorHandler | None = None,
+        **settings: Unpack[Keys],
+    ) -> None:
         self._jvm: Jvm = jvm()
         self._lock = threading.RLock()
         self._rows_buffered = False
         self._handler = None if on_error is None else Handler(on_error)
         self._writer: Any = None
         self._requested: dict[str, NewTable] = {}  # the least recently used first
-        config = self._jvm.translated(lambda: self._jvm.sender_config.parse(connect_string))
+        config = self._jvm.translated(lambda: config_of(self._jvm, connect_string, settings))
         self._names = ColumnNames(self._jvm, int(config.maxNameLen()))
         self._slot = _slot_of(config)
         self._jvm.unclosed.make_room(self._slot)
@@ -103,13 +123,15 @@ class Sender:
         check_not_stopped()
 
     @classmethod
-    def from_conf(cls, conf: str, *, on_error: ErrorHandler | None = None) -> Sender:
-        """Opens a sender with a connect string, such as ``ws::addr=localhost:9000;``."""
-        return cls(conf, on_error=on_error)
+    def from_conf(
+        cls, conf: str, *, on_error: ErrorHandler | None = None, **settings: Unpack[Keys]
+    ) -> Sender:
+        """Opens a sender with a connect string, such as ``ws::addr=localhost:9000;``, and any further settings."""
+        return cls(conf, on_error=on_error, **settings)
 
     @classmethod
-    def from_env(cls, *, on_error: ErrorHandler | None = None) -> Sender:
-        """Opens a sender with the connect string in the environment variable ``QDB_CLIENT_CONF``.
+    def from_env(cls, *, on_error: ErrorHandler | None = None, **settings: Unpack[Keys]) -> Sender:
+        """Opens a sender with the connect string in the variable ``QDB_CLIENT_CONF``, and any further settings.
 
         :raises ~questdb_sf.errors.ConfigError: ``CONFIG_MISSING`` if the variable is not set
         """
@@ -121,7 +143,7 @@ class Sender:
                 f"environment variable {_CONF_VARIABLE} is not set; set it to a connect string like "
                 "ws::addr=localhost:9000; or use Sender.from_conf()",
             )
-        return cls(conf, on_error=on_error)
+        return cls(conf, on_error=on_error, **settings)
 
     def _open(self, config: Any) -> None:
         """Runs as one call, so that Ctrl-C leaves no engine without a sender that closes it."""
@@ -144,7 +166,7 @@ class Sender:
         *,
         timestamp: str,
         dedup_keys: Collection[str] = (),
-        partition_by: str | None = None,
+        partition_by: PartitionBy | None = None,
         ttl: str | None = None,
         require_dedup: bool = False,
     ) -> bool:
@@ -221,25 +243,25 @@ class Sender:
 
     def write(
         self,
-        data: pa.Table | pa.RecordBatch | pd.DataFrame,
+        data: pa.Table | pa.RecordBatch | pd.DataFrame | ArrowStream,
         *,
         table: str,
         timestamp: str | None,
         symbols: Collection[str] | Literal["auto"] = "auto",
         types: Mapping[str, str] | None = None,
         zero_for_null: Collection[str] = (),
-        timestamp_unit: str | Mapping[str, str] | None = None,
+        timestamp_unit: TimeUnit | Mapping[str, TimeUnit] | None = None,
         column_names: Literal["error", "clean"] = "error",
         create_table: bool = False,
         dedup_keys: Collection[str] = (),
-        partition_by: str | None = None,
+        partition_by: PartitionBy | None = None,
         ttl: str | None = None,
         require_dedup: bool = False,
     ) -> int:
         """Writes all rows of a table, column by column; returns how many.
 
-        They are in the store when this returns, in frames of at most ``frame_rows`` rows and about ``frame_bytes``;
-        :meth:`flush` waits for the disk, :meth:`drain` for the server.
+        When this returns, the rows wait for sending, in memory or in ``sf_dir``. :meth:`drain` waits for the server,
+        and with ``sf_durability=flush`` :meth:`flush` waits for the disk.
 
         :param data: pyarrow Table or RecordBatch, pandas DataFrame (a named index becomes columns, an index of integers
             without a name is left out, any other must be named), or anything with ``__arrow_c_stream__``, such as a
@@ -305,7 +327,7 @@ class Sender:
 
     def dataframe(
         self,
-        df: pa.Table | pa.RecordBatch | pd.DataFrame,
+        df: pa.Table | pa.RecordBatch | pd.DataFrame | ArrowStream,
         *,
         table_name: str,
         at: str | ServerTime,
@@ -350,30 +372,46 @@ class Sender:
         return int(batch.num_rows)
 
     def flush(self) -> int:
-        """Puts all rows into the store, on disk with ``sf_durability=flush``.
+        """Hands the buffered rows over for sending, and does not wait for the server.
 
-        Returns the number (FSN) of the newest frame, −1 when there is none.
+        With ``sf_dir`` they now outlive the process, and with ``sf_durability=flush`` this waits for the disk. Rows
+        travel in numbered batches, called frames. Returns the number of the newest frame, or −1 if there is none.
         """
         with self._writing():
             newest = int(self._jvm.call(self._sender.flush))
             self._rows_buffered = False
             return newest
 
-    def drain(self, timeout: float) -> bool:
-        """Flushes, then waits until every frame is acknowledged or dropped. Returns False on timeout.
+    def drain(self, timeout: float | None = None) -> bool:
+        """Flushes, and waits until the server has acknowledged all rows.
 
-        With ``sf_dir``, frames whose rows do not fit the table, and rows that have become too large for a frame, go
-        to ``sf_dir/.rejected``. They reach no table and are not waited for: check ``counters().rows_dropped``, or
-        set an error handler. Without ``sf_dir``, or with ``on_server_error=halt``, nothing is dropped and this
-        raises.
+        Without ``timeout`` it returns True or raises, for example when an outage has lasted for
+        ``reconnect_max_duration_millis``. Ctrl-C ends the wait, and the sender goes on.
 
-        :param timeout: longest wait, in seconds
+        With ``sf_dir``, rows that do not fit their table, or have become too large for the server, become dead letters
+        in ``sf_dir/.rejected``. They reach no table and are not waited for: check ``counters().rows_dropped``, or set
+        ``on_error``. Without ``sf_dir``, or with ``on_server_error=halt``, such a row makes this raise.
+
+        :param timeout: longest wait for acknowledgements, in seconds; after it, this returns False
         :raises ~questdb_sf.errors.QuestDBSfError: if the sender has failed or is closed
         """
         sender = self._sender  # another thread may close this one during the wait
+        if timeout is None:
+            newest = self._flush_when_there_is_room()
+            self._jvm.call(lambda: sender.awaitAcked(newest))
+            return True
         newest = self.flush()
         millis = max(0, math.ceil(timeout * 1_000))
         return bool(self._jvm.call(lambda: sender.awaitAcked(newest, millis)))
+
+    def _flush_when_there_is_room(self) -> int:
+        while True:
+            try:
+                return self.flush()
+            except QuestDBSfError as error:
+                if error.code != ErrorCode.BACKPRESSURE_TIMEOUT:
+                    raise
+            time.sleep(_FULL_PAUSE_SECONDS)  # the deadline may be very short
 
     # Status.
 
@@ -391,7 +429,7 @@ class Sender:
 
     @property
     def name(self) -> str:
-        """Name of the slot."""
+        """The sender's name in logs and errors. With ``sf_dir``, it is the name of the sender's folder there."""
         self._jvm.enter()
         return self._status.name
 
@@ -400,7 +438,7 @@ class Sender:
     def close(self) -> None:
         """Sends the remaining rows, waits up to ``close_flush_timeout_millis`` for acknowledgements, and closes.
 
-        With ``sf_dir``, unacknowledged frames stay for the next sender with the same ``sender_id``. A second call
+        With ``sf_dir``, unacknowledged rows stay for the next sender with the same ``sender_id``. A second call
         does nothing. Neither does a call in a forked child, because the parent owns the sender.
 
         :raises ~questdb_sf.errors.QuestDBSfError: the error that stopped the sender, unless it was already reported;
@@ -437,15 +475,7 @@ class Sender:
     def _deliver(self) -> None:
         """Waits for all rows of a dropped sender, and for the slots that it has adopted."""
         sender = self._sender
-        while True:
-            try:
-                newest = self.flush()
-                break
-            except QuestDBSfError as error:
-                if error.code != ErrorCode.BACKPRESSURE_TIMEOUT:
-                    raise
-            time.sleep(_FULL_RING_SECONDS)  # the deadline may be 0
-        self._jvm.call(lambda: sender.awaitAcked(newest))
+        self.drain()
         if sender.drainers().isPresent():
             self._jvm.call(sender.drainers().get().awaitRest)
 

@@ -79,6 +79,7 @@ class Jvm:
             self.thread = jpype.JClass("java.lang.Thread")
             self.sender = jpype.JClass("org.questdbsf.sender.Sender")
             self.sender_config = jpype.JClass("org.questdbsf.config.SenderConfig")
+            self.connect_string = jpype.JClass("org.questdbsf.config.ConnectString")
             self.arrow_writer = jpype.JClass("org.questdbsf.arrow.ArrowWriter")
             self.conversion = jpype.JClass("org.questdbsf.arrow.Conversion")
             self.numbers = jpype.JClass("org.questdbsf.arrow.ArrowNumbers")
@@ -87,6 +88,7 @@ class Jvm:
             self.column_type = jpype.JClass("org.questdbsf.convert.ColumnType")
             self.table_spec = jpype.JClass("org.questdbsf.admission.TableSpec")
             self.list = jpype.JClass("java.util.ArrayList")
+            self.map = jpype.JClass("java.util.HashMap")
             self.packed_rows = jpype.JClass("org.questdbsf.sender.PackedRows")
             self.empty_buffer = jpype.JClass("java.nio.ByteBuffer").allocate(0)
         except TypeError as error:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from enum import Enum
-from typing import Any
+from typing import Any, Literal, cast
 
 from questdb_sf._text.times import EPOCH
 
@@ -16,7 +16,7 @@ class StateKind(str, Enum):
     OK = "OK"
     BACKPRESSURE = "BACKPRESSURE"
     UNANSWERED = "UNANSWERED"
-    """Connected; frames were sent, and none has been acknowledged for 5 seconds or more."""
+    """Connected; rows were sent, and none has been acknowledged for 5 seconds or more."""
     REJECTING = "REJECTING"
     RECONNECTING = "RECONNECTING"
     """Not connected yet, or disconnected, and trying to connect."""
@@ -43,11 +43,13 @@ class State:
 
 @dataclass(frozen=True)
 class Counters:
-    """A snapshot of a sender's counters, consistent to within one row or frame.
+    """A snapshot of a sender's counters, consistent to within one row or frame. A frame is a batch of rows.
 
-    :param rows_written: rows put into the store
+    A Spark query has another class of this name, :class:`questdb_sf.spark.Counters`.
+
+    :param rows_written: rows handed over for sending
     :param bytes_written: their encoded size
-    :param frames_written: frames put into the store
+    :param frames_written: frames handed over for sending
     :param frames_sent: frames sent to a server
     :param frames_acked: frames acknowledged
     :param frames_replayed: frames sent again
@@ -87,7 +89,7 @@ class Counters:
     backpressure_stalls: int = 0
     """How often a call had to wait for room."""
     bytes_used: int = 0
-    """Bytes of the store in use."""
+    """Bytes of ``sf_max_total_bytes`` that are in use."""
     oldest_unacked_millis: int = 0
     published_fsn: int = -1
     """Number of the newest frame, −1 when there is none."""
@@ -109,7 +111,7 @@ class ErrorEvent:
     """A refusal by the server, or the error that stopped a sender.
 
     :param message_sequence: number of the refused message on its connection
-    :param from_fsn: first frame affected
+    :param from_fsn: number of the first frame affected; a frame is a batch of rows
     :param table: the table, if known
     :param message: the server's message, or the sender's
     :param endpoint: host:port of the server, if known
@@ -118,14 +120,14 @@ class ErrorEvent:
 
     category: str
     """SCHEMA_MISMATCH, PARSE_ERROR, WRITE_ERROR, SECURITY_ERROR, INTERNAL_ERROR, …"""
-    policy: str
-    """What was done about it: HALT, DROP, RETRY, RETRY_OTHER."""
+    policy: Literal["HALT", "DROP", "RETRY", "RETRY_OTHER"]
+    """What was done about it."""
     status: int
     """The server's status byte, or −1 for a local error."""
     message_sequence: int
     from_fsn: int
     to_fsn: int
-    """Last frame affected; below ``from_fsn`` if there is none."""
+    """Number of the last frame affected; below ``from_fsn`` if there is none."""
     table: str | None
     rows: int
     """Rows in the refused frame, or 0 if unknown."""
@@ -133,7 +135,7 @@ class ErrorEvent:
     endpoint: str | None
     at: datetime
     dead_letter: str | None
-    """Where the dropped frame was kept."""
+    """Where the dropped rows were kept as a dead letter."""
 
 
 class Status:
@@ -211,7 +213,7 @@ def event_of(error: Any) -> ErrorEvent:
     """Converts a Java sender error."""
     return ErrorEvent(
         category=str(error.category().name()),
-        policy=str(error.policy().name()),
+        policy=cast(Any, str(error.policy().name())),
         status=int(error.status()),
         message_sequence=int(error.messageSequence()),
         from_fsn=int(error.fromFsn()),

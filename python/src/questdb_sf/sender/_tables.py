@@ -4,11 +4,24 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, replace
-from typing import Any
+from typing import Any, Literal
 
 from questdb_sf.errors import ConfigError, DataError, ErrorCode
 from questdb_sf.sender._jvm import Jvm
 from questdb_sf.sender._rows import check_columns
+
+PartitionBy = Literal[
+    "5 MINUTES",
+    "10 MINUTES",
+    "15 MINUTES",
+    "20 MINUTES",
+    "30 MINUTES",
+    "HOUR",
+    "DAY",
+    "WEEK",
+    "MONTH",
+    "YEAR",
+]
 
 
 @dataclass(frozen=True)

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.ValueType;
 import org.questdbsf.spark.options.Combination;
 import org.questdbsf.spark.options.ReadOption;
@@ -14,8 +15,9 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * Generates the option and metric tables for Python: {@code _tables.json}, used for validation, and
- * the fields of {@code SinkOptions}. Runs together with the reference pages.
+ * Generates the option and metric tables for Python: {@code _tables.json}, used for validation, the
+ * fields of {@code SinkOptions} and the keywords of {@code Sender}. Runs together with the
+ * reference pages.
  */
 final class PythonTables {
   private static final String DIRECTORY = "python/src/questdb_sf/spark/";
@@ -26,7 +28,13 @@ final class PythonTables {
 
   /** Content by path in the repository. */
   static Map<String, String> files() {
-    return Map.of(DIRECTORY + "_tables.json", json(), DIRECTORY + "_fields.py", fields());
+    return Map.of(
+        DIRECTORY + "_tables.json",
+        json(),
+        DIRECTORY + "_fields.py",
+        fields(),
+        "python/src/questdb_sf/sender/_keys.py",
+        keys());
   }
 
   private static String json() {
@@ -149,6 +157,35 @@ final class PythonTables {
     return source.toString();
   }
 
+  private static String keys() {
+    StringBuilder source =
+        new StringBuilder(
+            """
+            \"\"\"The keywords of Sender. Made from the JVM's table by `make reference`: change them there.\"\"\"
+
+            from __future__ import annotations
+
+            import os
+            from collections.abc import Sequence
+            from typing import Literal, TypedDict
+
+            _Policy = %s
+
+
+            class Keys(TypedDict, total=False):
+                \"\"\"The keys of a connect string. ``None`` sets nothing.\"\"\"
+
+            """
+                .formatted(type(POLICY)));
+    for (ConnectKey key : ConnectKey.values()) {
+      String type = key.type().equals(POLICY) ? "_Policy" : type(key.type());
+      // A bool stands for on or off.
+      boolean isSwitch = key.type().accepted().containsAll(List.of("on", "off"));
+      source.append("    %s: %s%s | None\n".formatted(key.key(), isSwitch ? "bool | " : "", type));
+    }
+    return source.toString();
+  }
+
   private static void field(StringBuilder source, String name, String declared) {
     String line = "    " + name + ": " + declared;
     if (line.length() > WIDTH) { // a long list of choices, in the formatter's layout
@@ -182,12 +219,12 @@ final class PythonTables {
     return switch (type.kind()) {
       case BOOL -> type.choices().isEmpty() ? "bool" : "bool | str";
       case INT, MILLIS -> "int";
-      case SIZE -> "int | str";
+      case SIZE, SIZE_OR_OFF -> "int | str";
+      case INT_OR_OFF, MILLIS_OR_OFF -> "int | Literal[\"off\"]";
       case ENUM -> "Literal[\"" + String.join("\", \"", type.accepted()) + "\"]";
       case LIST -> "str | Sequence[str]";
       case PATH -> "str | os.PathLike[str]";
       case STRING, SECRET -> "str";
-      default -> throw new IllegalArgumentException("no option is a " + type.kind());
     };
   }
 }

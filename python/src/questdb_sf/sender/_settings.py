@@ -1,0 +1,68 @@
+"""Reads a sender's settings from its connect string and its keywords. The engine checks both by the same rules."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Mapping, Sequence
+from numbers import Integral
+from typing import Any
+
+from questdb_sf.errors import ConfigError, ErrorCode
+from questdb_sf.sender._jvm import Jvm
+
+_CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f]")
+
+
+def config_of(jvm: Jvm, connect_string: str | None, keywords: Mapping[str, object]) -> Any:
+    """The engine's settings. As in the sink, a keyword must not contradict the connect string."""
+    parse = jvm.connect_string.parse
+    values = jvm.map() if connect_string is None else jvm.map(parse(connect_string))
+    set_by: dict[str, str] = {}
+    for name, value in keywords.items():
+        if value is None:
+            continue
+        # Each has a connect string of its own, so that an error never quotes its neighbour.
+        for entry in parse(_connect_string(name, _text(name, value))).entrySet():
+            key = str(entry.getKey().key())
+            if key == "tls" and name != "tls":
+                continue  # it only comes from the scheme
+            before = values.put(entry.getKey(), entry.getValue())
+            if before is not None and before != entry.getValue():
+                raise ConfigError(
+                    ErrorCode.CONFIG_CONFLICT,
+                    f"the keyword {name} contradicts {set_by.get(key, 'the connect string')}; keep one.",
+                )
+            set_by[key] = f"the keyword {name}"
+    return jvm.sender_config.of(values)
+
+
+def _connect_string(name: str, text: str) -> str:
+    if not name.isidentifier():  # it is not shown, since it may be a whole connect string
+        raise ConfigError(
+            ErrorCode.CONFIG_UNKNOWN_KEY,
+            "a keyword is not the name of a key; `questdb-sf manual options` lists them.",
+        )
+    if found := _CONTROL.search(text):
+        raise ConfigError(
+            ErrorCode.CONFIG_INVALID_VALUE,
+            f"the value of {name} has a control character (U+{ord(found[0]):04X}); remove it.",
+        )
+    scheme = "wss" if name == "tls" and text.lower() in ("on", "true") else "ws"
+    return f"{scheme}::{name}={text.replace(';', ';;')};"
+
+
+def _text(name: str, value: object) -> str:
+    """Refuses other types: what ``str`` makes of an object that guards a secret is not that secret."""
+    if isinstance(value, bool):
+        return "on" if value else "off"
+    if isinstance(value, str | bytes | os.PathLike):
+        return os.fsdecode(value)
+    if isinstance(value, Integral):
+        return str(int(value))
+    if name == "addr" and isinstance(value, Sequence):
+        return ",".join(_text(name, entry) for entry in value)
+    raise ConfigError(
+        ErrorCode.CONFIG_INVALID_VALUE,
+        f"{name} is of type {type(value).__name__}; pass a str, an int, a bool or a path.",
+    )
