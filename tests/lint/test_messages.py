@@ -50,6 +50,7 @@ OTHERS = {
     *("lanes_ended", "rows_received", "unexpected_duplicates", "lost_silently", "rows_lost"),
     *("property_path", "batch_vs_unlimited", "others_refused", "peak_connections"),
     *("assert_count", "await_count", "start_server"),  # fixtures
+    *("pytest_plugins", "start_job"),  # of the page on testing
     *("a_b", "avg_v", "window_start", "window_end"),  # names of columns
     *("descriptor_growth", "heap_bytes", "heap_growth"),  # of make soak
     *("silent_losses", "false_alarms", "doubled_without_cause"),  # of make kills
