@@ -117,7 +117,7 @@ CASES = [
     ),
     *each(
         f"tls=off ack_timeout_millis={LONGEST} frame_rows=9 frame_bytes=64k max_symbols_per_slot=9"
-        " on_unknown_error=halt sf_max_bytes=1m sql_path=/exec",
+        " on_unknown_error=halt sf_max_bytes=1m sql_path=/exec record_types=off",
         *(NO, OK, OK, "keys of this client"),
     ),
     *each(
@@ -184,7 +184,8 @@ def save(frame: Any, table: str, **options: str) -> None:
 def test_the_table_has_every_key_and_explains_every_difference() -> None:
     page = (REPOSITORY / "docs/options.md").read_text("utf-8").partition("## Keys of the plain")[2]
     given = {pair.partition("=")[0] for case in CASES for pair in case.keys.split(";")}
-    assert set(re.findall(r"(?m)^\| `(\w+)`", page)) - given == {"addr"}
+    keys = re.findall(r"`(\w+)`", " ".join(re.findall(r"(?m)^\| `[^|]*", page)))
+    assert set(keys) - given == {"addr"}
     for case in CASES:
         agree = len({verdict == OK for verdict in (case.released, case.sender, case.sink)}) == 1
         assert agree != bool(case.why), case

@@ -27,6 +27,7 @@ OTHERS = {
     *("http_proxy", "https_proxy", "no_proxy", "unknown_ca", "handshake_failure", "decrypt_error"),
     *("questdb_sf_query", "questdb_sf_table", "questdb_sf_slot", "questdb_sf_code"),  # MDC
     *("unsafe_off", "dead_letter", "retriable_other", "nightly_load"),
+    "keys_digest",  # of a dead letter
     *("sf_row_id", "to_json", "stale_keys", "once_lost", "once_twice"),
     *("query_id", "last_refresh_finish_timestamp", "refresh_base_table_txn"),
     *(
@@ -49,6 +50,7 @@ OTHERS = {
     *("lanes_ended", "rows_received", "unexpected_duplicates", "lost_silently", "rows_lost"),
     *("property_path", "batch_vs_unlimited", "others_refused", "peak_connections"),
     *("assert_count", "await_count", "start_server"),  # fixtures
+    *("pytest_plugins", "start_job"),  # of the page on testing
     *("a_b", "avg_v", "window_start", "window_end"),  # names of columns
     *("descriptor_growth", "heap_bytes", "heap_growth"),  # of make soak
     *("silent_losses", "false_alarms", "doubled_without_cause"),  # of make kills
