@@ -1,6 +1,6 @@
 """Runs the demo of ``questdb-sf demo`` with the flights of 2013.
 
-``SERVER=real`` selects a QuestDB of your own in place of the local server. A gateway then holds back the frames
+``SERVER=real`` selects a QuestDB of your own in place of the trial server. A gateway then holds back the frames
 before the kill, and ``rows_received`` is null.
 """
 

@@ -1,6 +1,6 @@
 # QuestDB, a Spark stream with the sink, Prometheus and Grafana, to try an outage on one machine:
 #
-#   make docker                    builds the sink's jar and the image of the test server
+#   make docker                    builds the sink's jar and the image of the trial server
 #   cd examples/monitoring
 #   docker compose up -d
 #   docker compose stop questdb    rows wait on Spark's disk

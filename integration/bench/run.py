@@ -16,7 +16,18 @@ from collections.abc import Callable, Collection
 from dataclasses import asdict
 from pathlib import Path
 
-from integration.bench import backlog, batches, jfr, jmh, picture, reads, report, senders, streams, tasks
+from integration.bench import (
+    backlog,
+    batches,
+    jfr,
+    jmh,
+    picture,
+    reads,
+    report,
+    senders,
+    streams,
+    tasks,
+)
 from integration.bench.bars import BARS
 from integration.bench.rig import CLIENT_JAR, LONG, OUT, QUICK, UNORDERED_JAR, USUAL, Rig
 from integration.bench.rounds import Comparison

@@ -55,7 +55,7 @@ class _Tasks:
         return Source.of(firsts, self._rig.work / self._rig.unique("first"), tasks=1)
 
     def turn(self, batches: int) -> Sample:
-        """The mean of some micro-batches. The time is Spark's ``addBatch`` time, and then the wait until the rows are visible."""
+        """The mean ``addBatch`` time of some micro-batches, with the wait until their rows are visible."""
         rig, seconds = self._rig, 0.0
         spark_used, server_used = rig.spark_cpu(), tree_cpu_seconds(rig.database.pid)
         for _ in range(batches):

@@ -1,9 +1,8 @@
 """The scenario ``order``: after any failure, each table is what it would have been without that failure.
 
 Four streams run on a standalone cluster of two hosts. Two correct their earlier rows under ``store``, and one of these
-has so many tasks that the sink shuffles their rows. Two write equal
-rows under ``exactly_once``, with ``ack`` and with ``store``. Most faults strike while a relay withholds the server's
-acknowledgements, so that rows are stored and yet sent again.
+has so many tasks that the sink shuffles their rows. Two write equal rows under ``exactly_once``, with ``ack`` and with
+``store``. Most faults strike while a relay withholds the acknowledgements, so that rows are stored and yet sent again.
 """
 
 from __future__ import annotations

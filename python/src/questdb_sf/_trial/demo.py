@@ -262,7 +262,7 @@ class _Run:
         )
 
     def _received(self, table: str) -> int | None:
-        """Only the local server counts the rows that it receives."""
+        """Only the trial server counts the rows that it receives."""
         server = self._server
         return server.rows_received(table) if isinstance(server, LocalServer) else None
 

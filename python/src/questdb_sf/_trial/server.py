@@ -1,4 +1,4 @@
-"""The local server: a real QuestDB behind this project's QWP endpoint, in a JVM of its own."""
+"""The trial server: a real QuestDB behind this project's QWP endpoint, in a JVM of its own."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from questdb_sf._trial import signals
 from questdb_sf.errors import ConfigError, DeliveryError, ErrorCode, SetupError
 
 LOOPBACK = "127.0.0.1"
-DESCRIPTION = "a local server for trials: QuestDB 9.3.4 behind this project's QWP endpoint"
+DESCRIPTION = "the trial server: QuestDB 9.3.4 behind this project's QWP endpoint"
 BRIEF = ("-XX:TieredStopAtLevel=1", "-Dquestdbsf.testserver.noConsole=true")
 """The JVM's options for a server that runs briefly, and that nobody opens in a browser."""
 _STOP_SECONDS = 30
@@ -96,7 +96,7 @@ class LocalServer:
                     f"cannot listen on {host}:{port}: {why}; choose another port with {option}",
                 )
         self._launch()
-        signals.wait("the local server to start", self._is_ready)
+        signals.wait("the trial server to start", self._is_ready)
 
     def _launch(self) -> None:
         (self.directory / "java-tmp").mkdir(parents=True, exist_ok=True)
@@ -137,7 +137,7 @@ class LocalServer:
         why = f": {last[0]}" if last and status > 0 else ""
         raise DeliveryError(
             ErrorCode.CONNECT_FAILED,
-            f"the local server ended with status {status}{why}; see {self.log}",
+            f"the trial server ended with status {status}{why}; see {self.log}",
         )
 
     def kill(self) -> None:

@@ -26,7 +26,7 @@ def port(text: str) -> int:
 
 
 def serve(options: argparse.Namespace) -> int:
-    """Runs the local server until a signal comes, and then returns 0."""
+    """Runs the trial server until a signal comes, and then returns 0."""
     if "--help" in options.extra:
         return subprocess.run([*server.command(), "--help"], check=False).returncode
     given = {"--root": options.dir, "--host": server.LOOPBACK}
