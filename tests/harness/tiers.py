@@ -109,8 +109,9 @@ OLDEST_SPARK_SAMPLE = (
     "tests/spark/test_types.py::test_conversions",
     "tests/spark/test_kinds.py::test_a_batch_takes_the_types_of_the_table",
     "tests/spark/test_read_types.py::test_wall_clock_times_follow_their_zone",
-    # The nodes of a plan.
+    # The nodes of a plan, and the collections of Scala 2.12.
     "tests/spark/test_many_tasks.py::test_an_aggregation_keeps_its_partitions_and_its_checkpoint",
+    "tests/spark/test_cures.py::test_read_stream_names_the_batch_read",
     # The interfaces of catalogs and of overwrites.
     "tests/spark/test_catalog.py::test_the_life_of_a_table",
     "tests/spark/test_catalog.py::test_tables_from_rows",

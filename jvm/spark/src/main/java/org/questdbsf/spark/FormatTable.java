@@ -32,14 +32,12 @@ import org.questdbsf.spark.write.SfTable;
  */
 final class FormatTable implements SupportsRead, WriteTarget, ReportsSinkMetrics, OwnReads.Reader {
   private static final Set<TableCapability> CAPABILITIES =
-      StreamedReads.ofFormat(
-          Set.of(
-              TableCapability.BATCH_READ,
-              TableCapability.BATCH_WRITE,
-              TableCapability.STREAMING_WRITE,
-              TableCapability.TRUNCATE,
-              TableCapability.ACCEPT_ANY_SCHEMA),
-          SinkException::of);
+      Set.of(
+          TableCapability.BATCH_READ,
+          TableCapability.BATCH_WRITE,
+          TableCapability.STREAMING_WRITE,
+          TableCapability.TRUNCATE,
+          TableCapability.ACCEPT_ANY_SCHEMA);
 
   private final SparkSession session = SparkSession.active();
   private final StructType schema;
@@ -78,7 +76,7 @@ final class FormatTable implements SupportsRead, WriteTarget, ReportsSinkMetrics
       @Override
       public boolean contains(Object capability) {
         open(capability);
-        return CAPABILITIES.contains(capability);
+        return StreamedReads.ofFormat(CAPABILITIES, SinkException::of).contains(capability);
       }
 
       @Override

@@ -17,7 +17,7 @@ import org.questdbsf.spark.write.SfTable;
 class ScalaFreeTest {
   private static final String SHARED =
       "scala/(Function[01]|Option|Product|Tuple2|runtime/(BoxedUnit|AbstractFunction[01])"
-          + "|collection/(Itera(ble|tor)|immutable/Nil)|xml/Unparsed)\\b";
+          + "|collection/(Itera(ble|tor)|immutable/(Nil|List|Map))|xml/Unparsed)\\b";
 
   @Test
   void onlyInternalsReferToScala() throws Exception {
