@@ -31,6 +31,9 @@ final class TinyTasks {
    * @param destination see {@link GatherRule#choice}; null if its rows must not be shuffled
    */
   static void judge(SparkContext context, WriteRun run, String destination, TaskShape batch) {
+    if (context.isStopped()) {
+      return; // it would throw, and so fail a batch that is written
+    }
     int cores = context.defaultParallelism();
     int writers = WriterCount.suiting(batch, cores);
     Optional<WriterCount> choice =
