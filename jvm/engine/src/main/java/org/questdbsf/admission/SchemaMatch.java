@@ -557,18 +557,21 @@ public final class SchemaMatch {
         .orElse(declared.isEmpty() ? Origin.UNCHECKED : Origin.SPARSE);
   }
 
-  /** Describes why a row was refused and any cure, without the row's number. */
-  public static String describe(String table, ConvertedFrame.Fault fault) {
+  /** Describes why a row was refused, without the table and the row's number. */
+  public static String describe(ConvertedFrame.Fault fault) {
     if (fault.column() == null) {
       return fault.error().fault();
     }
     String column =
         fault.column().isEmpty() ? "designated timestamp" : "column '" + fault.column() + "'";
-    String cure =
-        fault.error() instanceof TooWide wide
-            ? "; to store it, run " + widening(table, fault.column(), wide)
-            : "";
-    return column + ": " + fault.error().fault() + cure;
+    return column + ": " + fault.error().fault();
+  }
+
+  /** As {@link #describe}, and names the statement that cures it, if there is one. */
+  public static String withCure(String table, ConvertedFrame.Fault fault) {
+    return fault.error() instanceof TooWide wide && fault.column() != null
+        ? describe(fault) + "; to store it, run " + widening(table, fault.column(), wide)
+        : describe(fault);
   }
 
   /** The statement after which a column takes the value. */

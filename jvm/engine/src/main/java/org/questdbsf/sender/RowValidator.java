@@ -85,7 +85,7 @@ final class RowValidator {
       long number = firstNumber + rows.from + fault.row();
       String row = firstNumber < 0 ? ", " : ", row " + number + ", ";
       String place = fault.column() == null ? " cannot take the rows: " : row;
-      String message = "table '%s'%s%s".formatted(table, place, SchemaMatch.describe(table, fault));
+      String message = "table '%s'%s%s".formatted(table, place, SchemaMatch.withCure(table, fault));
       throw isOfValue(fault)
           ? new ValueMismatchException(message)
           : new SfException(fault.error().code(), message);

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.questdbsf.admission.RetentionFloor;
 import org.questdbsf.admission.SchemaMatch;
@@ -203,7 +204,7 @@ final class FrameConverter {
     BitSet rows = replacement.converted.refused();
     if (replacement.halts) {
       String text =
-          describe(replacement, FAULTS_REPORTED)
+          describe(replacement)
               + ". Nothing of this frame was sent. Change the table, or keep such rows as dead"
               + " letters with on_schema_error=drop";
       throw new TerminalFailure(
@@ -213,8 +214,7 @@ final class FrameConverter {
     if (rows.isEmpty()) {
       return;
     }
-    SenderError error =
-        error(replacement, Policy.DROP, rows, describe(replacement, FAULTS_REPORTED));
+    SenderError error = error(replacement, Policy.DROP, rows, describe(replacement));
     if (context.parts.keepsLetters()) {
       throw letter(replacement, rows, error);
     }
@@ -229,7 +229,8 @@ final class FrameConverter {
 
   private Letters letter(Replacement replacement, BitSet rows, SenderError error) {
     byte[] bytes = replacement.converted.original(rows);
-    SenderError whole = error.withMessage(describe(replacement, Integer.MAX_VALUE));
+    SenderError whole =
+        error.withMessage(describe(replacement, Integer.MAX_VALUE, SchemaMatch::describe));
     long fsn = replacement.fsn;
     return new Letters(new Action.SaveLetters(fsn, fsn, same -> bytes, whole)) {
       private static final long serialVersionUID = 1L;
@@ -262,7 +263,13 @@ final class FrameConverter {
     return context.error(Category.SCHEMA_MISMATCH, policy, frames, text, link.host());
   }
 
-  private static String describe(Replacement replacement, int most) {
+  /** For an error. A letter's reason lists all faults instead, and no cure, which may get stale. */
+  private static String describe(Replacement of) {
+    return describe(of, FAULTS_REPORTED, fault -> SchemaMatch.withCure(of.table, fault));
+  }
+
+  private static String describe(
+      Replacement replacement, int most, Function<ConvertedFrame.Fault, String> text) {
     ConvertedFrame converted = replacement.converted;
     return "table '%s' cannot take %s of the rows of frame %s: %s"
         .formatted(
@@ -271,12 +278,7 @@ final class FrameConverter {
             replacement.fsn,
             converted.faults().stream()
                 .limit(most)
-                .map(
-                    fault ->
-                        "row "
-                            + (fault.row() + 1)
-                            + ", "
-                            + SchemaMatch.describe(replacement.table, fault))
+                .map(fault -> "row " + (fault.row() + 1) + ", " + text.apply(fault))
                 .collect(Collectors.joining("; ")));
   }
 }
