@@ -52,15 +52,8 @@ def _sink_option(option):
 
 def _sender_keys(page):
     """The page is generated from ``ConnectKey``, and a Java test fails if the two differ."""
-    above, _, section = page.partition("## Keys of the plain")
-    row = re.compile(r"(?m)^\| (`[^|]*) \| ([^|]*) \| ([^|]*) \| ")
-    options = row.findall(above.partition("## Reading")[0])
-    of_sink = {cells[0].partition(",")[0]: cells for cells in options}
-    rows = row.findall(section)
-    for shared, own_default in re.findall(r"(?m)^\| (`[^|]*) \| ([^|]*) \|$", section):
-        for names, value, default in (of_sink[name] for name in shared.split(", ")):
-            rows.append((names, value, default if own_default == "as above" else own_default))
-    for names, value, default in rows:
+    rows = page.partition("## Keys of the plain")[2]
+    for names, value, default in re.findall(r"(?m)^\| (`.*?) \| (.*?) \| (.*?) \|", rows):
         words = [*re.findall(r"^\w+", value), *re.findall(r"`(\w+)`", value)]
         if words[0] in ("number", "milliseconds", "size"):
             span = re.search(r"(?:(\d+) to|at least (\d+)) ?(\d*)", value)

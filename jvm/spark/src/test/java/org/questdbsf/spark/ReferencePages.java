@@ -3,11 +3,9 @@ package org.questdbsf.spark;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -162,16 +160,13 @@ public final class ReferencePages {
 
   /** Describes only the keys that the sink lacks, or that mean something else there. */
   private static void senderKeys(StringBuilder page) {
-    Map<String, List<String>> sharedByDefault = new LinkedHashMap<>();
+    StringBuilder common = new StringBuilder();
     StringBuilder own = new StringBuilder();
     for (ConnectKey key : ConnectKey.values()) {
       String byDefault = key.defaultText(ConfigPreset.ENGINE);
       Optional<SfOption> shared = optionLike(key);
       if (shared.isPresent()) {
-        boolean same = Objects.equals(byDefault, shared.get().defaultValue());
-        sharedByDefault
-            .computeIfAbsent(same ? "as above" : code(byDefault), any -> new ArrayList<>())
-            .add(code(key.key()));
+        row(common, names(key.key(), key.aliases()), value(key.type()), code(byDefault));
       } else {
         row(own, names(key.key(), key.aliases()), value(key.type()), code(byDefault), key.doc());
       }
@@ -184,10 +179,10 @@ public final class ReferencePages {
         [`Sender`](python.md) shares these keys with the sink, so they are described above. The notes in italics
         there concern only Spark.
 
-        | keys | default in `Sender` |
-        |---|---|
+        | key | value | default in `Sender` |
+        |---|---|---|
         """);
-    sharedByDefault.forEach((byDefault, keys) -> row(page, String.join(", ", keys), byDefault));
+    page.append(common);
     page.append(
         """
 
