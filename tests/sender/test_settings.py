@@ -130,3 +130,32 @@ def test_ctrl_c_ends_drain_and_the_sender_goes_on():
         f"127.0.0.1:{free_port()}",
     )
     assert out.split() == ["interrupted", "False"]
+
+
+def test_ctrl_c_ends_drain_at_whichever_line_it_comes():
+    out = ran(
+        """
+        import sys
+        from questdb_sf import Micros, Sender
+
+        def interrupt_at(lines):
+            def trace(frame, event, _):
+                nonlocal lines
+                if event == "line" and frame.f_code.co_filename.endswith("_threads.py"):
+                    if (lines := lines - 1) == 0:
+                        raise KeyboardInterrupt
+                return trace
+            return trace
+
+        with Sender(addr=sys.argv[1], initial_connect_retry="async", close_flush_timeout_millis=0) as sender:
+            sender.row("t", columns={"x": 1}, at=Micros(1))
+            for lines in range(1, 51):  # through the flush, and well into the wait
+                sys.settrace(interrupt_at(lines))
+                try:
+                    sender.drain()
+                except KeyboardInterrupt:
+                    print(sender.drain(0))
+        """,
+        f"127.0.0.1:{free_port()}",
+    )
+    assert out.split() == ["False"] * 50

@@ -10,6 +10,8 @@ from typing import Any, TypeVar
 
 T = TypeVar("T")
 
+_SIGNAL_CHECK_SECONDS = 0.1
+
 
 def on_main_thread() -> bool:
     """Unlike ``current_thread()``, this registers no dummy for a thread of the JVM."""
@@ -43,7 +45,10 @@ class _Job:
         self._calls = [call]
         self._errors: list[BaseException] = []
         self._result: Any = None
-        self.done = threading.Event()
+        self.begun = self.cancelled = self._ended = False
+        # Not an Event, whose inner lock a KeyboardInterrupt can leave held.
+        self._running = threading.Lock()
+        self._running.acquire()
 
     def run(self) -> None:
         # The call and its error are popped, so that no reference to a sender outlasts them.
@@ -51,7 +56,13 @@ class _Job:
             self._result = self._calls.pop()()
         except BaseException as error:
             self._errors.append(error)
-        self.done.set()
+        self._ended = True
+        self._running.release()
+
+    def wait(self) -> None:
+        # In slices, because a signal that comes just before a wait does not end it.
+        while not self._ended:
+            self._running.acquire(timeout=_SIGNAL_CHECK_SECONDS)
 
     def result(self) -> Any:
         if self._errors:
@@ -79,20 +90,28 @@ class Worker:
             started.set()
         while True:
             job = self._jobs.get()
-            # Clear an interrupt that was meant for the previous job.
-            self._java_threads.interrupted()
-            job.run()
+            if not job.begun:
+                # Clear an interrupt that was meant for the previous job.
+                self._java_threads.interrupted()
+                job.begun = True
+                if job.cancelled:
+                    self._java_thread.interrupt()
+                job.run()
             del job
 
     def run(self, call: Callable[[], T]) -> T:
         """Runs a call. Ctrl-C ends it, and is raised here when it has ended."""
         job = _Job(call)
-        self._jobs.put(job)
         try:
-            job.done.wait()
+            self._jobs.put(job)
+            job.wait()
         except BaseException:
-            self._java_thread.interrupt()
-            job.done.wait()
+            job.cancelled = True
+            if job.begun:
+                self._java_thread.interrupt()
+            else:
+                self._jobs.put(job)  # Ctrl-C may have come before the first put
+            job.wait()
             raise
         result: T = job.result()
         return result
@@ -118,5 +137,5 @@ class Task:
     def join(self) -> None:
         """Waits until the thread has ended. Ctrl-C ends the wait."""
         if self._thread.isAlive():
-            self._job.done.wait()
+            self._job.wait()
             self._thread.join()
