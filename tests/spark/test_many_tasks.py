@@ -6,6 +6,7 @@ import pytest
 
 from questdb_sf.spark import await_visible
 from tests.harness.spark import Feed, finish, time_zone, write_stream
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.spark
 
@@ -99,12 +100,52 @@ def test_later_batches_have_one_writer_and_the_last_row_of_a_task_wins(job, spar
     assert spark_log().count(CHOICE) == 1
 
 
-def test_larger_batches_have_two_writers(job, spark_log):
+def _rows_of_the_last_tasks(spark, query):
+    tracker = spark.sparkContext.statusTracker()
+    context = spark.sparkContext._jsc.sc()
+    context.listenerBus().waitUntilEmpty()
+    stage = max(tracker.getJobInfo(max(tracker.getJobIdsForGroup(query.runId))).stageIds)
+    tasks = context.statusStore().taskList(stage, 0, TASKS)
+    read = [tasks.apply(i).taskMetrics().get().shuffleReadMetrics() for i in range(tasks.size())]
+    return [one.recordsRead() for one in read]
+
+
+def test_larger_batches_have_two_writers_with_equal_shares(job, spark, spark_log):
     job.create()
-    job.run(job.frame(value="id % 3000", versions=3000))
-    assert job.stored() == [[b, k, 2999] for b in range(BATCHES) for k in range(TASKS)]
-    assert job.transactions() < 2 * TASKS
+    query = job.run(job.frame(32, "id % 3000", 3000))
+    assert _rows_of_the_last_tasks(spark, query) == [16 * 3000] * 2
+    assert job.stored() == [[b, k, 2999] for b in range(BATCHES) for k in range(32)]
+    assert job.transactions() < 2 * 32
     assert f"{CHOICE}, now 2." in spark_log()
+
+
+@pytest.mark.parametrize("columns", [63, 64, 65])
+def test_texts_and_nulls_of_wide_rows_pass_the_shuffle(job, columns):
+    texts = [f"if(k % 3 = {n % 3}, null, k || '-{n}') c{n}" for n in range(columns - 2)]
+    job.run(job.frame(versions=1).selectExpr("ts", "k", *texts), create_table="on")
+    assert job.transactions() == TASKS + BATCHES - 1
+    names = ", ".join(f"c{n}" for n in range(columns - 2))
+    assert job.server.sql(f"SELECT {names} FROM {job.table} ORDER BY k") == [
+        [None if k % 3 == n % 3 else f"{k}-{n}" for n in range(columns - 2)]
+        for k in range(TASKS)
+        for _ in range(BATCHES)
+    ]
+
+
+def test_a_view_follows_shuffled_batches_beside_a_feed(job):
+    job.create()
+    job.server.sql(f"ALTER TABLE {job.table} SET TTL 30 DAYS")
+    sums = f"SELECT ts, sum(v) v FROM {job.table} SAMPLE BY 1s"
+    job.server.sql(f"CREATE MATERIALIZED VIEW {job.table}_sums AS ({sums}) PARTITION BY DAY")
+
+    def save(rows, batch):
+        job.server.sql(f"INSERT INTO {job.table} VALUES ({batch}000000L, -1, 1000)")
+        rows.write.format("questdb-sf").mode("append").options(**job.options).save()
+
+    _start(job, lambda writer: writer.foreachBatch(save).start())
+    assert job.transactions() == TASKS + 2 * BATCHES  # The TTL and the feed have their own.
+    expected = [[1000 + TASKS * (VERSIONS - 1)]] * BATCHES
+    eventually("the view", lambda: job.server.sql(f"SELECT v FROM {job.table}_sums") == expected)
 
 
 @pytest.mark.parametrize(("tasks", "options"), [(TASKS - 1, {}), (TASKS, {"linger_millis": "100"})])

@@ -20,6 +20,7 @@ import org.apache.spark.sql.catalyst.plans.logical.Project;
 import org.apache.spark.sql.catalyst.plans.logical.RepartitionByExpression$;
 import org.apache.spark.sql.catalyst.rules.Rule;
 import org.apache.spark.sql.execution.datasources.v2.DataSourceV2Relation;
+import org.apache.spark.unsafe.hash.Murmur3_x86_32;
 
 /**
  * Shuffles the rows of a stream's many tasks to a few that write them. Each row gains a last column
@@ -35,6 +36,7 @@ public final class GatherRule extends Rule<LogicalPlan> {
 
   private static final String SOURCE = "questdb_sf_source_partition";
   private static final int MOST_DESTINATIONS = 256;
+  private static final int SHUFFLE_SEED = 42;
 
   private final SparkSession session;
   private final Map<List<String>, IntSupplier> choices =
@@ -115,10 +117,25 @@ public final class GatherRule extends Rule<LogicalPlan> {
     withSource.add(source);
     Object marked =
         Project.class.getConstructors()[0].newInstance(Scala.sequence(withSource), rows);
-    Object keys = Scala.sequence(List.of(source.toAttribute()));
+    Object keys = Scala.sequence(List.of(inTurn(source.toAttribute(), writers)));
     LogicalPlan shuffled =
         (LogicalPlan) Scala.call(RepartitionByExpression$.MODULE$, "apply", keys, marked, writers);
     return Trees.mapChildren(write, query -> shuffled);
+  }
+
+  /**
+   * A key that deals the sources to the writers in turn. Spark's hash of the sources themselves
+   * would give 20 of 32 to one of two.
+   */
+  private static Expression inTurn(Attribute source, int writers) {
+    StringBuilder sql = new StringBuilder("CASE source % " + writers);
+    for (int writer = 0, key = 0; writer < writers; key++) {
+      if (Math.floorMod(Murmur3_x86_32.hashInt(key, SHUFFLE_SEED), writers) == writer) {
+        sql.append(" WHEN ").append(writer++).append(" THEN ").append(key);
+      }
+    }
+    Expression parsed = CatalystSqlParser$.MODULE$.parseExpression(sql + " END");
+    return Trees.mapUp(parsed, part -> part instanceof Attribute ? source : part);
   }
 
   /** Whether an expression is the column that this rule adds. */

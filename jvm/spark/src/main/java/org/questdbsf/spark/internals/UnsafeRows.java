@@ -20,6 +20,19 @@ public final class UnsafeRows {
     return row -> projection.apply(row);
   }
 
+  /** Hides a last field that follows those of the schema. */
+  public static UnaryOperator<InternalRow> withoutLastField(StructType schema) {
+    if (schema.length() % Long.SIZE == 0) {
+      return copier(schema); // its null bit takes a word of its own, which moves all values
+    }
+    UnsafeRow view = new UnsafeRow(schema.length());
+    return row -> {
+      UnsafeRow whole = (UnsafeRow) row;
+      view.pointTo(whole.getBaseObject(), whole.getBaseOffset(), whole.getSizeInBytes());
+      return view;
+    };
+  }
+
   /** Hashes the values of a column by that form. */
   public static ToLongFunction<Object> hasher(StructField column) {
     UnsafeProjection projection = UnsafeProjection.create(new StructType().add(column));

@@ -3,6 +3,7 @@ package org.questdbsf.spark.write;
 import java.io.IOException;
 import java.util.function.UnaryOperator;
 import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.sql.catalyst.expressions.UnsafeRow;
 import org.apache.spark.sql.connector.metric.CustomTaskMetric;
 import org.apache.spark.sql.connector.write.DataWriter;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
@@ -38,7 +39,13 @@ final class GatheredWriter implements DataWriter<InternalRow> {
     if (row.getInt(columns) != source) {
       source = row.getInt(columns);
       innermost.beginSource(source);
-      withoutSource = withoutSource == null ? UnsafeRows.copier(schema) : withoutSource;
+    }
+    if (withoutSource == null) {
+      // A plugin that replaces Spark's shuffle may have rows of its own kind.
+      withoutSource =
+          row instanceof UnsafeRow
+              ? UnsafeRows.withoutLastField(schema)
+              : UnsafeRows.copier(schema);
     }
     writer.write(withoutSource.apply(row));
   }
