@@ -7,8 +7,9 @@ import platform
 import re
 import statistics
 import subprocess
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 from importlib.metadata import version
 from pathlib import Path
 
@@ -17,9 +18,36 @@ from integration.bench.rounds import Comparison
 
 Results = Mapping[str, Comparison]
 
-_HEAD = ("key", "what", "ours", "theirs", "ratio", "spread", "goal", "result")
 _START, _END = "<!-- Written by `make bench ARGS=--write`. -->\n", "<!-- End of the figures. -->"
-_SEPARATE = " had a separate run, on this machine:\n"
+_JAVA, _PYTHON = "QuestDB's Java client", "QuestDB's Python client"
+_TASKS = {
+    "A batch write, until its rows are visible": {
+        "database_vs_java": f"{_JAVA} in Spark",
+        "database_vs_released": f"{_PYTHON} in Spark",
+        "database_vs_jdbc": "Spark's JDBC sink",
+    },
+    "A stream from 32 tasks, until its rows are visible": {
+        "kafka_shape_vs_java": f"{_JAVA} in Spark"
+    },
+    "A stream with `exactly_once`": {"once_vs_keys": "a stream with keys of its own"},
+    "Catching up after an outage": {"catch_up_vs_batch": "one batch write of those rows"},
+    "A micro-batch of 100 rows": {"small_batch_vs_noop": "a sink that discards them"},
+    "A micro-batch of 2,000 rows from 200 tasks": {
+        "many_tasks_vs_noop": "a sink that discards them"
+    },
+    "Replacing a day of a million rows": {"replace_vs_append": "appending them"},
+    "Sending a stream with `store`": {"store_vs_ack": "a stream with `ack`"},
+    "Sending JSON messages": {"json_vs_from_json": "Spark's `from_json`"},
+    "Reading a table in one task": {
+        "read_vs_released": f"{_PYTHON} in Spark",
+        "read_vs_jdbc": "Spark's JDBC source",
+    },
+    "`GROUP BY` over ten million rows": {"group_vs_query": "the same query in QuestDB"},
+    "Sending an Arrow table with `Sender.write`": {"arrow_vs_released": _PYTHON},
+    "Single rows with `Sender.row`": {"row_database_vs_released": _PYTHON},
+    "Waiting for the acknowledgement of 50 rows": {"ack_vs_released": _PYTHON},
+}
+"""What the page for users shows, and the alternatives of each."""
 _HEADLINES = {
     "A batch write into a database, timed until its rows are visible, runs at": {
         "database_vs_java": "a Spark sink that uses QuestDB's Java client",
@@ -46,7 +74,9 @@ class Row:
 
 def _figure(key: str, values: list[float]) -> str:
     median, unit = statistics.median(values), BARS[key].unit
-    return f"{median:.1f} {unit}" if unit in ("ms", CPU) else f"{median / 1e6:.3g} {unit}"
+    if unit == "M rows/s":
+        return f"{float(f'{median:.2g}'):,.0f} rows/s"
+    return f"{median:,.1f} {unit}" if unit in ("ms", CPU) else f"{median / 1e6:.3g} {unit}"
 
 
 def rows_of(results: Results) -> dict[str, Row]:
@@ -63,47 +93,49 @@ def rows_of(results: Results) -> dict[str, Row]:
     }
 
 
-def merge(written: str, new: Mapping[str, Row], new_setting: str) -> tuple[dict[str, Row], str]:
-    """Returns the rows and the settings of a page's figures, with the ``new`` rows in place of theirs."""
-    rows = {}
-    for line in re.findall(r"^\| `.*", written, re.MULTILINE):
-        key, _, ours, theirs, ratio, spread, _, result = map(str.strip, line.split("|")[1:-1])
-        low, high = map(float, spread.split(" to "))
-        rows[key.strip("`")] = Row(ours, theirs, float(ratio), (low, high), result == "met")
-    runs = []
-    unnamed = [key for key in rows if key in BARS and key not in new]
-    # The last paragraphs are the later runs, which name their keys. The first one measured all others.
-    for paragraph in reversed(written.rpartition("|\n")[2].strip().split("\n\n")):
-        named, _, setting_of_run = paragraph.rpartition(_SEPARATE)
-        keys = [key for key in unnamed if not named or f"`{key}`" in named]
-        unnamed = [key for key in unnamed if key not in keys]
-        if keys:
-            runs.insert(0, (keys, setting_of_run))
-    (_, first), *later = [*runs, (list(new), new_setting)]
-    notes = (", ".join(f"`{key}`" for key in keys) + _SEPARATE + text for keys, text in later)
-    rows.update(new)
-    return {key: rows[key] for key in BARS if key in rows}, "\n\n".join([first, *notes])
+def _markdown(head: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
+    """Returns a table whose columns also line up in a terminal."""
+    widths = [max(map(len, column)) for column in zip(head, *rows, strict=True)]
+    return "\n".join(
+        "| " + " | ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)) + " |"
+        for row in (head, ["-" * width for width in widths], *rows)
+    )
 
 
-def table(shown: Mapping[str, Row]) -> str:
-    """Returns a Markdown table whose columns also line up in a terminal."""
+def table(shown: Mapping[str, Row], figures: bool = True) -> str:
+    """Returns each key's ratio and goal, and with ``figures`` also what the ratio is made of."""
+    sides = slice(None if figures else 0)
+    head = ("key", "what", *("ours", "theirs")[sides], "ratio", "spread", "goal", "result")
     rows = [
         (
-            f"`{key}`",
-            BARS[key].what,
-            row.ours,
-            row.theirs,
-            f"{row.value:.2f}",
-            "{:.2f} to {:.2f}".format(*row.spread),
-            str(BARS[key]),
-            "met" if row.met else "missed",
+            *(f"`{key}`", BARS[key].what, *(row.ours, row.theirs)[sides]),
+            *(f"{row.value:.2f}", "{:.2f} to {:.2f}".format(*row.spread)),
+            *(str(BARS[key]), "met" if row.met else "missed"),
         )
         for key, row in shown.items()
     ]
-    widths = [max(map(len, column)) for column in zip(_HEAD, *rows, strict=True)]
-    return "\n".join(
-        "| " + " | ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)) + " |"
-        for row in (_HEAD, ["-" * width for width in widths], *rows)
+    return _markdown(head, rows)
+
+
+def _gain(rows: Mapping[str, Row], key: str) -> float:
+    return 1 / rows[key].value if BARS[key].at_most else rows[key].value
+
+
+def for_users(rows: Mapping[str, Row]) -> str:
+    """Returns one figure for each task, beside that of its fastest alternative, and what a million rows cost."""
+    lines = []
+    for task, rivals in _TASKS.items():
+        key = min(rivals, key=partial(_gain, rows))
+        row, gain = rows[key], _gain(rows, key)
+        verdict = f"{gain:.1f} times as fast" if gain > 1 else f"**{1 / gain:.1f} times as slow**"
+        if row.spread[0] <= 1 <= row.spread[1] or "1.0 times" in verdict:
+            verdict = "about as fast"
+        lines.append((task, row.ours, rivals[key], row.theirs, verdict))
+    cost = rows["spark_cpu_vs_server"]
+    head = ("task", "questdb-sf", "compared with", "its figure", "questdb-sf is")
+    return (
+        f"{_markdown(head, lines)}\n\nA million rows of the stream from 32 tasks take"
+        f" {cost.ours.split()[0]} seconds of CPU time in Spark, and {cost.theirs.split()[0]} in the server."
     )
 
 
@@ -136,7 +168,7 @@ def headlines(rows: Mapping[str, Row]) -> str:
     lines = []
     for what, rivals in _HEADLINES.items():
         key = min((key for key in rivals if key in rows), key=lambda key: rows[key].value)
-        rate = float(rows[key].ours.split()[0])
+        rate = float(rows[key].ours.split()[0].replace(",", "")) / 1e6
         lines.append(
             f"- {what} {rate:.1f} million rows a second. That is {_compared(rows[key], rivals[key])}, "
             "which was the fastest alternative measured."

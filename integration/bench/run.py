@@ -1,4 +1,4 @@
-"""Measures writes and reads beside the floor, QuestDB's clients and JDBC. docs/performance.md has the method.
+"""Measures writes and reads beside the floor, QuestDB's clients and JDBC. docs/internals/benchmarks.md has the method.
 
 Prints a table, then one JSON line with each ratio. The picture, every round's figures and the profiles go to
 build/bench. A wrong count of rows fails the run; a missed bar does not, since it depends on the machine.
@@ -94,7 +94,7 @@ def arguments(given: list[str]) -> tuple[argparse.Namespace, list[str]]:
     parser.add_argument(
         "--write",
         action="store_true",
-        help="put the figures into the README and docs/performance.md; with --only, just those",
+        help="put the figures into the README and the manual; needs a whole run on a real server",
     )
     parser.add_argument(
         "--jmh",
@@ -107,8 +107,8 @@ def arguments(given: list[str]) -> tuple[argparse.Namespace, list[str]]:
     chosen.jmh = chosen.jmh or bool(rest)
     if chosen.jmh and (chosen.only or chosen.profile or chosen.write):
         parser.error(f"--only, --profile and --write do not apply to JMH {' '.join(rest)}")
-    if chosen.write and chosen.quick:
-        parser.error("--write needs a measurement: leave out --quick")
+    if chosen.write and (chosen.quick or chosen.only or servers.scriptable()):
+        parser.error("--write needs a whole run with SERVER=real: leave out --quick and --only")
     jdbc = [key for key in chosen.only or BARS if key.endswith("_vs_jdbc")]
     if servers.kind() == "image" and not chosen.jmh and jdbc:
         parser.error(
@@ -119,7 +119,7 @@ def arguments(given: list[str]) -> tuple[argparse.Namespace, list[str]]:
         jar = os.environ.get(variable)
         if jar and not Path(jar).is_file():
             parser.error(f"{variable} names no file: {jar}")
-        if not jar and set(keys) & set(chosen.only or ()):
+        if not jar and (chosen.write or set(keys) & set(chosen.only or ())):
             parser.error(f"set {variable} to {what}")
         left_out += [] if jar else keys
     chosen.only = chosen.only or [key for key in BARS if key not in left_out]
@@ -138,13 +138,13 @@ def measure(rig: Rig, wanted: Collection[str]) -> dict[str, Comparison]:
 
 
 def write(results: report.Results, setting: str, repository: Path = REPOSITORY) -> None:
-    """Puts the results into the pages and their picture. The figures of other keys stay."""
-    page, readme = repository / "docs/performance.md", repository / "README.md"
-    rows, settings = report.merge(report.parts(page)[1], report.rows_of(results), setting)
-    image = "![The ratios of the table below, with their spreads](images/bench.svg)"
-    report.rewrite(page, f"{image}\n\n{report.table(rows)}\n\n{settings}")
-    report.rewrite(readme, report.headlines(rows))
-    picture.draw(rows, repository / "docs/images/bench.svg")
+    """Puts the results of a whole run into the pages and their picture."""
+    rows, docs = report.rows_of(results), repository / "docs"
+    image = "![The ratios of the table below, with their spreads](../images/bench.svg)"
+    report.rewrite(docs / "performance.md", f"{report.for_users(rows)}\n\n{setting}")
+    report.rewrite(docs / "internals/benchmarks.md", f"{image}\n\n{report.table(rows, False)}")
+    report.rewrite(repository / "README.md", report.headlines(rows))
+    picture.draw(rows, docs / "images/bench.svg")
 
 
 def main() -> None:

@@ -1,7 +1,6 @@
 """The parts of the benchmark that decide what it reports. No test here measures a time."""
 
 import shutil
-from collections.abc import Iterable
 from pathlib import Path
 
 import pytest
@@ -83,30 +82,23 @@ def test_the_readme_names_the_fastest_rival_and_no_difference_within_the_spread(
     assert "about as fast as Spark's JDBC source" in read
 
 
-def test_writing_some_keys_keeps_the_other_figures_and_names_each_run(tmp_path: Path) -> None:
-    (tmp_path / "docs/images").mkdir(parents=True)
-    page, readme = (tmp_path / name for name in ("docs/performance.md", "README.md"))
-    for copy in (page, readme):
-        shutil.copy(REPOSITORY / copy.relative_to(tmp_path), copy)
-
-    def write(keys: Iterable[str], ratio: float, setting: str) -> tuple[list[str], list[str]]:
-        run.write(dict.fromkeys(keys, Comparison([ratio], [1])), setting, tmp_path)
-        _, table, *settings = report.parts(page)[1].strip().split("\n\n")
-        return [line.split("|")[5].strip() for line in table.splitlines()[2:]], settings
-
-    *others, second_last, last = BARS
-    assert write(BARS, 2, "A.\nA.") == (["2.00"] * len(BARS), ["A.\nA."])
-    headlines = readme.read_bytes()
-    write([second_last, last], 3, "B.")
-    ratios, (first, second, third) = write([last], 4, "C.")
-    assert ratios == ["2.00"] * len(others) + ["3.00", "4.00"]
-    assert first == "A.\nA."
-    assert (second_last in second, last in second, second[-2:]) == (True, False, "B.")
-    assert (second_last in third, last in third, third[-2:]) == (False, True, "C.")
-    assert readme.read_bytes() == headlines
-    drawn = (tmp_path / "docs/images/bench.svg").read_text(encoding="utf-8")
-    assert (drawn.count("2.00  (goal"), drawn.count("4.00  (goal")) == (len(others), 1)
-    assert write(BARS, 5, "D.")[1] == ["D."]
+def test_users_get_plain_names_and_see_where_we_are_slower(tmp_path: Path) -> None:
+    shutil.copytree(REPOSITORY / "docs", tmp_path / "docs")
+    shutil.copy(REPOSITORY / "README.md", tmp_path)
+    results = dict.fromkeys(BARS, Comparison([3e6], [1e6]))
+    results["database_vs_jdbc"] = Comparison([3e6], [2e6])
+    results["ack_vs_released"] = Comparison([8], [2])
+    run.write(results, "SETTING", tmp_path)
+    users, contributors = (
+        report.parts(tmp_path / "docs" / name)[1]
+        for name in ("performance.md", "internals/benchmarks.md")
+    )
+    cells = [[cell.strip() for cell in line.split("|")[2:-1]] for line in users.splitlines()]
+    write = ["3,000,000 rows/s", "Spark's JDBC sink", "2,000,000 rows/s", "1.5 times as fast"]
+    assert cells[2] == write
+    assert ["8.0 ms", "QuestDB's Python client", "2.0 ms", "**4.0 times as slow**"] in cells
+    assert "SETTING" in users
+    assert [key for key in BARS if key in users or key not in contributors] == []
 
 
 def test_each_bar_has_one_case() -> None:
@@ -129,7 +121,7 @@ def test_arguments_of_jmh_select_it() -> None:
     assert not run.arguments(["--long"])[0].jmh
 
 
-@pytest.mark.parametrize("given", ["--only speed", "--quik", "--write --quick", "--jmh --profile"])
+@pytest.mark.parametrize("given", ["--only speed", "--quik", "--write --quick", "--write --only join_bytes", "--jmh --profile"])
 def test_options_that_make_no_sense_are_refused(given: str) -> None:
     with pytest.raises(SystemExit):
         run.arguments(given.split())
