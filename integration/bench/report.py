@@ -122,7 +122,7 @@ def _gain(rows: Mapping[str, Row], key: str) -> float:
 
 
 def for_users(rows: Mapping[str, Row]) -> str:
-    """Returns one figure for each task, beside that of its fastest alternative, and what a million rows cost."""
+    """Returns one figure for each task, beside that of its closest alternative, and what a million rows cost."""
     lines = []
     for task, rivals in _TASKS.items():
         key = min(rivals, key=partial(_gain, rows))
@@ -164,14 +164,14 @@ def _compared(row: Row, rival: str) -> str:
 
 
 def headlines(rows: Mapping[str, Row]) -> str:
-    """Returns what the README repeats: a write into a database and a scan, each against its fastest rival."""
+    """Returns what the README repeats: a write into a database and a scan, each against its closest rival."""
     lines = []
     for what, rivals in _HEADLINES.items():
         key = min((key for key in rivals if key in rows), key=lambda key: rows[key].value)
         rate = float(rows[key].ours.split()[0].replace(",", "")) / 1e6
         lines.append(
             f"- {what} {rate:.1f} million rows a second. That is {_compared(rows[key], rivals[key])}, "
-            "which was the fastest alternative measured."
+            "which came closest of the alternatives measured."
         )
     return "\n".join(lines)
 

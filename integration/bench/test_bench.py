@@ -73,7 +73,7 @@ def test_a_rate_must_reach_its_bar_and_a_time_must_stay_below(tmp_path: Path) ->
     assert (tmp_path / "bench.svg").read_text().count("missed") == 12
 
 
-def test_the_readme_names_the_fastest_rival_and_no_difference_within_the_spread() -> None:
+def test_the_readme_names_the_closest_rival_and_no_difference_within_the_spread() -> None:
     results = dict.fromkeys(BARS, Comparison([3e6], [1e6]))
     results["database_vs_released"] = Comparison([2e6], [1e6])
     results["read_vs_jdbc"] = Comparison([0.8e6, 0.9e6, 1.2e6, 1.3e6, 1.4e6], [1e6] * 5)
