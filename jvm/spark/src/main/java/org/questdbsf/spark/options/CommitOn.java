@@ -15,9 +15,9 @@ public enum CommitOn {
   DURABLE(
       "a task commits when the server has acknowledged all its rows as durable; until then they are"
           + " buffered in memory, and recovery relies on Spark's checkpoint",
-      "an outage or the loss of a QuestDB host, and a lost task, executor or driver (Spark resends"
-          + " them)",
-      "the loss of the server's object store");
+      "an outage or a power cut of QuestDB, the loss of its host if they are replicated, and a lost"
+          + " task, executor or driver (Spark resends them)",
+      "the loss of the server's object store, or with request_durable_ack=local of its disk");
 
   private final String meaning;
   private final String survives;
