@@ -9,7 +9,7 @@ from questdb_sf import cli, dead_letters, slot_commands
 from questdb_sf.spark import failure, on_error, on_event
 from tests.harness.ports import free_port
 from tests.harness.relay import Relay
-from tests.harness.spark import end_writes, time_zone
+from tests.harness.spark import Feed, end_writes, time_zone, write_stream
 from tests.harness.waiting import eventually
 from tests.spark.feeds import LAYOUTS, MS, SHAPES, S, at
 
@@ -182,6 +182,25 @@ def test_rows_of_one_message_warn_only_if_their_keys_are_equal(spark, options, t
     assert "replace" not in write(spark, distinct, TRADE, options | {"dedup_keys": "pair,p"})
     told = write(spark, [trades(1, 2, 1, 1, 3)], TRADE, options)  # only the table has the keys
     assert "lacks 2 of this batch's 5 rows. Add a column with the path #" in told
+
+
+def test_equal_keys_warn_in_a_stream_that_began_in_an_outage(
+    spark, server, table, options, tmp_path
+):
+    write(spark, [trades(1)], TRADE, options | SPLIT | {"dedup_keys": "pair,p"})
+    feed = Feed(tmp_path / "in", "value STRING")
+    with Relay(server) as relay, warnings_of(spark) as warnings:
+        options |= SPLIT | in_outage(relay.addr, tmp_path)
+        options |= {"json_schema": TRADE, "timestamp": TRADE.split()[0]}
+        query = write_stream(feed.stream(spark), tmp_path / "checkpoint", options)
+        feed.add([{"value": trades(2)}])
+        query.processAllAvailable()
+        relay.open()
+        server.await_count(table, 2)
+        feed.add([{"value": trades(3, 4, 3)}])
+        query.processAllAvailable()
+        query.stop()
+    assert any("lacks 1 of this batch's 3 rows" in warning for warning in warnings)
 
 
 def test_an_absent_field_warns_once_after_many_rows_or_batches(spark, options):

@@ -2,6 +2,7 @@ package org.questdbsf.spark.json;
 
 import java.time.ZoneId;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -47,7 +48,10 @@ public final class MessageRows {
   private List<Object[]> rows = List.of();
   private InternalRow rest;
   private long count;
-  private RepeatedKeys repeats; // null if no rows of a message can replace each other
+  private LaneSettings settings; // null unless keys are watched
+  private List<String> tableKeys; // those for which the next field was made
+  private RepeatedKeys repeated; // null if no rows of a message can replace each other
+  private long repeats;
 
   /**
    * Prepares the readers.
@@ -82,14 +86,40 @@ public final class MessageRows {
             EngineContext.shared().clock().now());
   }
 
-  /** Makes {@link #compareKeys} count, if the table has keys and none of them is the position. */
-  public MessageRows watchingKeys(LaneSettings settings) {
+  /** Prepares for {@link #compareKeys}. */
+  public MessageRows watchingKeys(LaneSettings ofTask) {
+    settings = ofTask;
+    return this;
+  }
+
+  /**
+   * Counts the rows of the last message that replace each other.
+   *
+   * @param refused their positions, or null
+   * @param seen the keys of the last row's table, which the driver may not know; or empty
+   */
+  public void compareKeys(List<Integer> refused, List<String> seen) {
+    List<String> keys = seen.isEmpty() || !hasOneTable() ? settings.keys() : seen;
+    if (!keys.equals(tableKeys)) {
+      tableKeys = keys;
+      repeated = repeatedKeys();
+    }
+    if (repeated != null) {
+      repeats += repeated.count(rows, refused == null ? Set.of() : Set.copyOf(refused));
+    }
+  }
+
+  private boolean hasOneTable() {
+    int name = settings.plan().tableOrdinal();
+    return name < 0
+        || rows.stream().allMatch(row -> Objects.deepEquals(row[name], rows.get(0)[name]));
+  }
+
+  /** Null unless the table has keys, and none of them is the position. */
+  private RepeatedKeys repeatedKeys() {
     SfOptions options = settings.options();
     Set<String> keys =
-        Stream.of(
-                settings.keys(),
-                options.list(SfOption.DEDUP_KEYS),
-                options.list(SfOption.UPDATE_KEYS))
+        Stream.of(tableKeys, options.list(SfOption.DEDUP_KEYS), options.list(SfOption.UPDATE_KEYS))
             .flatMap(List::stream)
             .map(Names::fold)
             .collect(Collectors.toSet());
@@ -109,16 +139,9 @@ public final class MessageRows {
     if (!keys.isEmpty()
         && IntStream.of(compared).allMatch(i -> layout.columns().get(i).path() != null)) {
       int[] places = IntStream.of(compared).map(i -> slots[i]).toArray();
-      repeats = new RepeatedKeys(places, cuts ? slots[time] : -1);
+      return new RepeatedKeys(places, cuts ? slots[time] : -1);
     }
-    return this;
-  }
-
-  /** Looks for rows of the last message that replace each other; {@code refused} may be null. */
-  public void compareKeys(List<Integer> refused) {
-    if (repeats != null && rows.size() > 1) {
-      repeats.add(rows, refused == null ? Set.of() : Set.copyOf(refused));
-    }
+    return null;
   }
 
   /** Whether a row's message is null, which is how Kafka marks a deleted key. */
@@ -200,7 +223,7 @@ public final class MessageRows {
 
   /** What the messages so far have shown. */
   public FieldWatch.Seen seen() {
-    return new FieldWatch.Seen(count, parser.sightings(), repeats == null ? 0 : repeats.count());
+    return new FieldWatch.Seen(count, parser.sightings(), repeats);
   }
 
   /** Prepares the dead letters of these rows. */

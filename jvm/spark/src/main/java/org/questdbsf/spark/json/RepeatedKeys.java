@@ -13,7 +13,6 @@ import java.util.Set;
 final class RepeatedKeys {
   private final int[] keys;
   private final int cutTime;
-  private long count;
 
   /**
    * Prepares to compare rows.
@@ -26,11 +25,8 @@ final class RepeatedKeys {
     this.cutTime = cutTime;
   }
 
-  long count() {
-    return count;
-  }
-
-  void add(List<Object[]> rows, Set<Integer> refused) {
+  int count(List<Object[]> rows, Set<Integer> refused) {
+    int count = 0;
     int[] table = new int[4 * Integer.highestOneBit(rows.size())]; // positions from 1
     for (int position = 0; position < rows.size(); position++) {
       if (refused.isEmpty() || !refused.contains(position)) {
@@ -43,6 +39,7 @@ final class RepeatedKeys {
         table[at] = position + 1;
       }
     }
+    return count;
   }
 
   private int hash(Object[] row) {

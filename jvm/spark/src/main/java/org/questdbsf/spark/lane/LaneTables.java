@@ -151,6 +151,13 @@ final class LaneTables {
     return binding;
   }
 
+  /** A table's deduplication keys when its binding was made; empty if it was not seen. */
+  List<String> keys(String table) {
+    Bound last = bound.get(table);
+    boolean seen = last != null && last.table != null && last.table.table() != null;
+    return seen ? last.table.table().dedupKeys() : List.of();
+  }
+
   /** The plan for a table as it was seen, or for one that was not if {@code seen} is null. */
   private RowPlan plan(String name, LaneSettings task, TableState seen) {
     boolean unknown = task.recorded().isUnknown(task.plan(), task.options());

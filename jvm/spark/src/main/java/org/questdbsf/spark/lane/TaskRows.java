@@ -3,6 +3,7 @@ package org.questdbsf.spark.lane;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
@@ -107,6 +108,11 @@ public final class TaskRows {
 
   public Lane lane() {
     return lane;
+  }
+
+  /** See {@link LaneTables#keys}. */
+  public List<String> keysOfLastTable() {
+    return lastBuffer == null ? List.of() : lane.tables().keys(lastBuffer.block.table());
   }
 
   /**

@@ -256,8 +256,8 @@ final class SfDataWriter implements DataWriter<InternalRow> {
           refused.add(position);
         }
       }
-      if (count > 0) {
-        messages.compareKeys(refused);
+      if (count > 1) {
+        messages.compareKeys(refused, rows == null ? List.of() : rows.keysOfLastTable());
       }
       part = refused == null || !messages.splits() ? null : new MessageLetters.Part(refused, count);
     }
