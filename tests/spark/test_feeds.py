@@ -85,6 +85,39 @@ def test_a_layout_gives_the_same_rows_in_a_write_and_a_replay(
     assert stored(server, table) == sorted(shape.rows * 2, key=str)
 
 
+QUOTES = "t TIMESTAMP, id STRING, bid INT, btc INT"
+
+
+@pytest.mark.parametrize(
+    ("btc", "eth", "fields"),
+    [
+        ({"bid": 9, "ask": 10}, {"bid": 3}, "btc $.BTC.ask"),
+        ([{"Bid": 9}], [{"bid": 3}], "btc $.BTC[0].bid"),
+        ([[9]], [[3]], "bid [0], btc $.BTC[0][0]"),
+    ],
+)
+def test_a_key_that_a_field_names_never_loses_its_row_in_silence(
+    spark, server, table, options, btc, eth, fields
+):
+    messages = [json.dumps({"meta": {"t": S}, "BTC": btc, "ETH": eth})]
+    options["json_fields"] = f"t $.meta.t, id [key], {fields}"
+    told = write(spark, messages, QUOTES, options | {"json_rows": "[each]"})
+    assert "the key 'BTC' looks like a row" in told
+    options["json_fields"] = options["json_fields"].partition(", btc")[0]
+    schema = QUOTES.partition(", btc")[0]
+    assert write(spark, messages, schema, options | {"json_rows": "[each]"}) == ""
+    assert [row[1:3] for row in stored(server, table)] == [["BTC", 9], ["ETH", 3]]
+
+
+def test_a_book_with_one_side_is_stored_as_its_refusal_says(spark, server, table, options):
+    messages = [json.dumps({"meta": {"t": S}, "bids": [[9, 1], [8, 2]]})]
+    options["json_fields"] = "t $.meta.t, id [key], bid [0], btc [1]"
+    assert "use [each]" in write(spark, messages, QUOTES, options | {"json_rows": "[bids|asks]"})
+    server.sql(f"DROP TABLE IF EXISTS {table}")
+    assert write(spark, messages, QUOTES, options | {"json_rows": "[each]"}) == ""
+    assert [row[1:] for row in stored(server, table)] == [["bids", 8, 2], ["bids", 9, 1]]
+
+
 def test_a_replay_of_a_split_object_sends_no_other_key(spark, server, table, options, tmp_path):
     message = json.dumps({"t": S, "a": 1, "b": "ground", "c": "-", "d": "ground"})
     options |= {"json_rows": "[each]", "json_fields": "t $.t, id [key], v @", "json_nulls": "-"}
@@ -191,7 +224,7 @@ def test_equal_keys_warn_in_a_stream_that_began_in_an_outage(
     feed = Feed(tmp_path / "in", "value STRING")
     with Relay(server) as relay, warnings_of(spark) as warnings:
         options |= SPLIT | in_outage(relay.addr, tmp_path)
-        options |= {"json_schema": TRADE, "timestamp": TRADE.split()[0]}
+        options |= {"json_schema": TRADE, "timestamp": TRADE.split(maxsplit=1)[0]}
         query = write_stream(feed.stream(spark), tmp_path / "checkpoint", options)
         feed.add([{"value": trades(2)}])
         query.processAllAvailable()

@@ -351,7 +351,11 @@ final class Place {
       } else {
         seen[at] = true;
         children[at].hits++;
-        children[at].read(in, token, into);
+        if (entries != null && isEntry(key.spelling.getValue()) && token.isStructStart()) {
+          readNamedEntry(ScalarReaders.json(in), children[at], into);
+        } else {
+          children[at].read(in, token, into);
+        }
       }
     }
     if (variants != null) {
@@ -368,6 +372,39 @@ final class Place {
     if (entries != null) {
       missListedKeys(entries);
     }
+  }
+
+  /** An object or array that a column reads gives no row, which must not hide one. */
+  private void readNamedEntry(String json, Place named, Object[] into) throws IOException {
+    again(json, copy -> named.read(copy, copy.currentToken(), into));
+    again(
+        json,
+        copy -> {
+          if (entry.resembles(copy)) {
+            entry.addLostRow(
+                ("the key '%s' looks like a row, but gives none because a path in json_fields names"
+                     + " it. Remove that field. If it is no row, list the keys of the rows, as in"
+                     + " [a|b]")
+                    .formatted(named.step().key()));
+          }
+        });
+  }
+
+  /** Whether the current value has anything that this place reads. */
+  private boolean resembles(JsonParser in) throws IOException {
+    if (in.hasToken(JsonToken.START_ARRAY)) {
+      return byIndex.length > 0
+          || (in.nextToken().isStructStart() ? resembles(in) : below.isEmpty());
+    }
+    for (String key = in.nextFieldName(); key != null; key = in.nextFieldName()) {
+      if (entry != null
+          || Stream.of(children).map(c -> c.step().key()).anyMatch(key::equalsIgnoreCase)) {
+        return true;
+      }
+      in.nextToken();
+      in.skipChildren();
+    }
+    return false;
   }
 
   private void readEntry(JsonParser in, String key, Set<String> entries) throws IOException {
@@ -398,7 +435,7 @@ final class Place {
     for (String key : listedKeys) {
       if (!entries.contains(key)) {
         entry.addLostRow(
-            "the key '%s' is missing in the message, so it has no rows%s"
+            "the key '%s' is missing in the message, so it has no rows%s. If the feed may omit it, use [each]"
                 .formatted(key, instead()));
       }
     }
