@@ -8,12 +8,13 @@ from typing import get_args, get_type_hints
 
 import pytest
 
-from questdb_sf import ConfigError, DeliveryError, ErrorCode, Micros, Sender
+from questdb_sf import ConfigError, DeliveryError, ErrorCode, Micros, QuestDBSfError, Sender
 from questdb_sf.sender._jvm import jvm
 from questdb_sf.sender._settings import config_of
 from questdb_sf.sender._tables import PartitionBy
 from questdb_sf.spark import SinkOptions
 from tests.harness.ports import free_port
+from tests.harness.relay import Relay
 from tests.harness.sending import START, ran
 from tests.harness.waiting import PATIENCE_SECONDS
 
@@ -103,6 +104,19 @@ def test_drain_raises_when_the_sender_gives_up():
         sender.drain()
     assert caught.value.code is ErrorCode.OUTAGE_BUDGET_EXHAUSTED
     assert "drain" in [entry.name for entry in caught.traceback]
+
+
+def test_a_sender_in_memory_says_that_dead_letters_need_a_directory(server, table):
+    server.sql(f"CREATE TABLE {table} (v SHORT, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL")
+    with (
+        pytest.raises(QuestDBSfError, match=r"TABLE_MISMATCH.* drop and a place.* sf_dir"),
+        Relay(server) as relay,
+        Sender(addr=relay.addr, initial_connect_retry="async") as sender,
+    ):
+        sender.row(table, columns={"v": 40001}, at=Micros(START))
+        sender.flush()
+        relay.open()
+        sender.drain()
 
 
 def test_ctrl_c_ends_drain_and_the_sender_goes_on():

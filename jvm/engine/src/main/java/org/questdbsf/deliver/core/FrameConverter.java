@@ -206,7 +206,11 @@ final class FrameConverter {
       String text =
           describe(replacement)
               + ". Nothing of this frame was sent. Change the table, or keep such rows as dead"
-              + " letters with on_schema_error=drop";
+              + " letters with on_schema_error=drop"
+              + (context.parts.keepsLetters()
+                  ? ""
+                  : " and a place for them, which is sf_dir for a Sender and dead_letter_dir in"
+                      + " Spark");
       throw new TerminalFailure(
           ErrorCode.TABLE_MISMATCH, error(replacement, Policy.HALT, rows, text), null);
     }

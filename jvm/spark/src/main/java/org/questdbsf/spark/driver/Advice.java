@@ -127,7 +127,11 @@ final class Advice {
         State.DROPPING,
         since,
         "%s%% of the latest rows were dropped, and are not in the table.%s"
-            .formatted(percent, lastReason == null ? "" : " The last reason was: " + lastReason),
+            .formatted(
+                percent,
+                lastReason == null
+                    ? ""
+                    : " The last reason was: " + lastReason.replaceFirst("\\.?$", ".")),
         "Fix the source or the table. Then send the dead letters with questdb-sf dlq replay %s."
             .formatted(
                 options.text(SfOption.DEAD_LETTER_DIR).map(DeadLetterDir::shown).orElse("DIR")));
