@@ -109,7 +109,7 @@ def test_drain_raises_when_the_sender_gives_up():
 def test_a_sender_in_memory_says_that_dead_letters_need_a_directory(server, table):
     server.sql(f"CREATE TABLE {table} (v SHORT, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL")
     with (
-        pytest.raises(QuestDBSfError, match=r"TABLE_MISMATCH.* drop and a place.* sf_dir"),
+        pytest.raises(QuestDBSfError, match=r"TABLE_MISMATCH.*=drop and a place.* sf_dir"),
         Relay(server) as relay,
         Sender(addr=relay.addr, initial_connect_retry="async") as sender,
     ):
