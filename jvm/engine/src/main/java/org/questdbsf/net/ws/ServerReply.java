@@ -3,7 +3,9 @@ package org.questdbsf.net.ws;
 import java.util.List;
 
 /** A message from the server (docs/internals/protocol.md, "Replies"). */
-public sealed interface ServerReply {
+// Without a list, the order of these in the class file would depend on the build tool.
+public sealed interface ServerReply
+    permits ServerReply.Ok, ServerReply.DurableAck, ServerReply.Nack {
 
   /**
    * All frames of this connection up to {@code sequence} are in the server's WAL: cumulative.
