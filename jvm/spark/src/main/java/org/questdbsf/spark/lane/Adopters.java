@@ -67,8 +67,9 @@ final class Adopters implements OrderKeeper.Adoption {
     for (Use use : newestFirst) {
       Entry entry = use.entry();
       boolean replaced = !kinds.add(entry.withoutSecrets);
-      boolean spare = replaced || kinds.size() > MOST_KEPT && !entry.adopter.seesFrames();
-      if (spare && entry.pools == 0 && entry.adopter.isAtRest()) {
+      // Its rest is asked first, because a scan that ends in between may have found frames.
+      boolean idle = entry.pools == 0 && entry.adopter.isAtRest();
+      if (idle && (replaced || kinds.size() > MOST_KEPT && !entry.adopter.seesFrames())) {
         all.values().remove(entry);
         unneeded.add(entry.adopter);
       }
