@@ -121,7 +121,10 @@ def test_arguments_of_jmh_select_it() -> None:
     assert not run.arguments(["--long"])[0].jmh
 
 
-@pytest.mark.parametrize("given", ["--only speed", "--quik", "--write --quick", "--write --only join_bytes", "--jmh --profile"])
+@pytest.mark.parametrize(
+    "given",
+    ["--only speed", "--quik", "--write --quick", "--write --only join_bytes", "--jmh --profile"],
+)
 def test_options_that_make_no_sense_are_refused(given: str) -> None:
     with pytest.raises(SystemExit):
         run.arguments(given.split())
