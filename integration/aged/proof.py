@@ -102,6 +102,7 @@ class Parts:
             "QDB_CAIRO_IDLE_CHECK_INTERVAL": "2000",
             "QDB_CAIRO_INACTIVE_WRITER_TTL": "5000",
             "QDB_CAIRO_WAL_INACTIVE_WRITER_TTL": "5000",
+            "QDB_CAIRO_INACTIVE_READER_TTL": "5000",
             "JAVA_TOOL_OPTIONS": f"-XX:ErrorFile={run.work}/crash.log -XX:-CreateCoredumpOnCrash",
         }
         self._server = run.server(settings)
