@@ -8,7 +8,7 @@ from decimal import Decimal
 import pytest
 from pyspark.errors import AnalysisException, UnsupportedOperationException
 
-from questdb_sf import DataError, Micros, Sender
+from questdb_sf import DataError, Micros, Sender, dead_letters
 from tests.harness.sending import START
 
 TS = f"timestamp_micros({START}) AS ts"
@@ -79,6 +79,18 @@ def test_the_sink_names_the_statement_that_widens_a_column(spark, server, table)
     server.sql(cure(caught.value))
     server.await_applied(table)
     writer(frame, server, table).save()
+    server.assert_rows(table, '"order by"', [[2**40]])
+
+
+def test_a_replay_names_the_statement_that_widens_a_column(spark, server, table, tmp_path):
+    create(server, table, "INT")
+    frame = spark.range(1).selectExpr(f"""'{{"ORDER BY": {2**40}}}' AS value""", TS)
+    options = {"json_column": "value", "json_schema": "`ORDER BY` LONG"}
+    options |= {"on_row_error": "dead_letter", "dead_letter_dir": str(tmp_path)}
+    writer(frame, server, table, **options).save()
+    server.sql(cure(dead_letters.replay(tmp_path, server.addr)[0].left[0]))
+    server.await_applied(table)
+    assert not dead_letters.replay(tmp_path, server.addr)[0].left
     server.assert_rows(table, '"order by"', [[2**40]])
 
 

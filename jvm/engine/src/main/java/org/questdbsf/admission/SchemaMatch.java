@@ -569,9 +569,14 @@ public final class SchemaMatch {
 
   /** As {@link #describe}, and names the statement that cures it, if there is one. */
   public static String withCure(String table, ConvertedFrame.Fault fault) {
-    return fault.error() instanceof TooWide wide && fault.column() != null
-        ? describe(fault) + "; to store it, run " + widening(table, fault.column(), wide)
-        : describe(fault);
+    return describe(fault) + cure(table, fault.column(), fault.error());
+  }
+
+  /** The end of a message that names the statement which cures a fault; empty if there is none. */
+  public static String cure(String table, String column, SfException fault) {
+    return fault instanceof TooWide wide && column != null
+        ? "; to store it, run " + widening(table, column, wide)
+        : "";
   }
 
   /** The statement after which a column takes the value. */

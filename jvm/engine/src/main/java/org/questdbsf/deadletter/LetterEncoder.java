@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import org.questdbsf.admission.ColumnRules;
 import org.questdbsf.admission.RecordedCast;
 import org.questdbsf.admission.RetentionFloor;
+import org.questdbsf.admission.SchemaMatch;
 import org.questdbsf.admission.TableRules;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.convert.ConversionRules;
@@ -80,7 +81,8 @@ final class LetterEncoder {
       try {
         put(letter, field, column, block);
       } catch (SfException e) {
-        throw SfException.at(e.code(), "column " + field, e.fault());
+        throw SfException.at(
+            e.code(), "column " + field, e.fault() + SchemaMatch.cure(name(), column, e));
       }
     }
     for (String key : facts.dedupKeys()) {
