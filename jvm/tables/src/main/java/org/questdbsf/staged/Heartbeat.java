@@ -24,10 +24,14 @@ final class Heartbeat {
   private static final Logger LOG = EscapingLogger.of(Heartbeat.class);
   static final long BEAT_MILLIS = 2_000;
 
-  private final CountDownLatch stopped = new CountDownLatch(1);
+  private volatile CountDownLatch stopped = new CountDownLatch(0);
 
+  /** Starts to beat, also after {@link #stop}. */
   void start(StagingSql db, String staging) {
-    Thread thread = new Thread(() -> run(db.once(), staging), "questdb-sf-heartbeat");
+    stop();
+    CountDownLatch end = new CountDownLatch(1);
+    stopped = end;
+    Thread thread = new Thread(() -> run(db.once(), staging, end), "questdb-sf-heartbeat");
     thread.setDaemon(true);
     thread.start();
   }
@@ -53,7 +57,7 @@ final class Heartbeat {
     return (Long) own.get(0).get(0);
   }
 
-  private void run(StagingSql db, String staging) {
+  private static void run(StagingSql db, String staging, CountDownLatch stopped) {
     try {
       while (!stopped.await(BEAT_MILLIS, TimeUnit.MILLISECONDS)) {
         try {
