@@ -64,6 +64,7 @@ def test_values_of_pythons_types():
     [
         (None, {"token": SECRET}, "MISSING", "addr"),
         (None, {"token": SECRET, "pasword": SECRET}, "UNKNOWN_KEY", "did you mean password"),
+        (None, {"on_row_error": "dead_letter"}, "UNKNOWN_KEY", "if it has sf_dir and on_error"),
         (None, {f"token={SECRET};addr": "h"}, "UNKNOWN_KEY", "keyword"),
         (None, {"token": SECRET + "\n"}, "INVALID_VALUE", "token"),
         (None, {"token": [SECRET]}, "INVALID_VALUE", "token is of type list"),

@@ -43,6 +43,12 @@ def _connect_string(name: str, text: str) -> str:
             ErrorCode.CONFIG_UNKNOWN_KEY,
             "a keyword is not the name of a key; `questdb-sf manual options` lists them.",
         )
+    if name in ("on_row_error", "dead_letter_dir"):  # the nearest key would do something else
+        raise ConfigError(
+            ErrorCode.CONFIG_UNKNOWN_KEY,
+            f"{name} is an option of the Spark sink. Sender keeps dead letters if it has sf_dir and on_error;"
+            " see `questdb-sf manual python`.",
+        )
     if found := _CONTROL.search(text):
         raise ConfigError(
             ErrorCode.CONFIG_INVALID_VALUE,
