@@ -147,6 +147,38 @@ def test_ctrl_c_ends_drain_and_the_sender_goes_on():
     assert out.split() == ["interrupted", "False"]
 
 
+@pytest.mark.parametrize("timeout", ["None", "3600"])
+def test_a_signal_handler_closes_a_sender_that_drains_in_an_outage(timeout):
+    out = ran(
+        f"""
+        import os, signal, sys, threading, time, traceback
+        from questdb_sf import Micros, QuestDBSfError, Sender
+
+        def calls():
+            frame = sys._current_frames()[threading.main_thread().ident]
+            return [entry.name for entry in traceback.extract_stack(frame)]
+
+        def terminate():
+            while calls()[-4:] != ["drain", "call", "run", "wait"]:  # past its flush
+                time.sleep(0.01)
+            os.kill(os.getpid(), signal.SIGTERM)
+
+        signal.signal(signal.SIGTERM, lambda *_: sender.close())
+        sender = Sender(
+            addr=sys.argv[1], initial_connect_retry="async", auto_flush=False, close_flush_timeout_millis=0
+        )
+        sender.row("t", columns={{"x": 1}}, at=Micros(1))
+        try:
+            threading.Thread(target=terminate).start()
+            sender.drain({timeout})
+        except QuestDBSfError as error:
+            print(error.code.name)
+        """,
+        f"127.0.0.1:{free_port()}",
+    )
+    assert out.split() == ["SENDER_CLOSED"]
+
+
 def test_ctrl_c_ends_drain_at_whichever_line_it_comes():
     out = ran(
         """

@@ -67,6 +67,7 @@ _CONF_VARIABLE = "QDB_CLIENT_CONF"
 # The engine keeps the definitions. These only spare write() from declaring a table again.
 _MOST_REQUESTED = 1024
 _FULL_PAUSE_SECONDS = 0.05
+_DRAIN_SLICE_SECONDS = 0.5
 
 TimeUnit = Literal["s", "ms", "us", "ns"]
 
@@ -396,13 +397,15 @@ class Sender:
         :raises ~questdb_sf.errors.QuestDBSfError: if the sender has failed or is closed
         """
         sender = self._sender  # another thread may close this one during the wait
-        if timeout is None:
-            newest = self._flush_when_there_is_room()
-            self._jvm.call(lambda: sender.awaitAcked(newest))
-            return True
-        newest = self.flush()
-        millis = max(0, math.ceil(timeout * 1_000))
-        return bool(self._jvm.call(lambda: sender.awaitAcked(newest, millis)))
+        newest = self._flush_when_there_is_room() if timeout is None else self.flush()
+        end = math.inf if timeout is None else time.monotonic() + timeout
+        while True:  # in slices, because close() in a signal handler waits for the interrupted call
+            left = end - time.monotonic()
+            millis = max(0, math.ceil(min(left, _DRAIN_SLICE_SECONDS) * 1_000))
+            if self._jvm.call(partial(sender.awaitAcked, newest, millis)):
+                return True
+            if left <= _DRAIN_SLICE_SECONDS:
+                return False
 
     def _flush_when_there_is_room(self) -> int:
         while True:
