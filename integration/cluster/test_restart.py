@@ -224,7 +224,7 @@ def test_what_goes_wrong_with_adopted_slots_reaches_a_handler(
             marked = [slots / name / ".failed" for name in gone]
             eventually("the slots are set aside", lambda: all(path.exists() for path in marked))
         eventually("the counters", lambda: counters(query).server_errors > 0)
-        heir.assert_count("u", 10)  # Slots are adopted before the first batch has run.
+        heir.await_count("u", 10)  # Slots are adopted before the first batch has run.
         dropped = counters(query).rows_dropped
         query.stop()
     for slot in left:
@@ -238,6 +238,7 @@ def test_what_goes_wrong_with_adopted_slots_reaches_a_handler(
         assert policy == "drop" or len(of(slot)) == 1, "told once"
     assert {error.category for error in of(str(damaged))} == {"SLOT_REFUSED"}
     assert dropped == (150 if policy == "drop" else 0)
+    heir.assert_count("u", 10)
 
 
 def test_slots_of_another_target_are_left_alone(
