@@ -533,8 +533,9 @@ public final class DriverLedger {
     if (!bySlot.isEmpty()) {
       LOG.warn(
           "Query {} ended with {} rows in slots, unacknowledged at the last report: {}. Running"
-              + " executors keep sending them. To send the rest, run it again with the same sf_dir"
-              + " and checkpoint or sender_id, or run questdb-sf slots drain.",
+              + " executors keep sending them, unless a slot has failed. To send the rest, run it"
+              + " again with the same sf_dir and checkpoint or sender_id, or run questdb-sf slots"
+              + " drain.",
           run.queryId(),
           undeliveredRows(),
           bySlot);
