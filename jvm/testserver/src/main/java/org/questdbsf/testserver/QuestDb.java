@@ -54,8 +54,7 @@ final class QuestDb implements AutoCloseable {
           Map.entry("QDB_WAL_APPLY_WORKER_COUNT", "1"),
           // An idle WalWriter holds about 15 descriptors.
           Map.entry("QDB_CAIRO_WAL_INACTIVE_WRITER_TTL", "10000"),
-          // Metadata that outlasts a table's log reopens it under the name that it had before a
-          // rename.
+          // Cached metadata that outlasts a renamed table's log reopens it under its old name.
           Map.entry("QDB_CAIRO_INACTIVE_READER_TTL", "10000"),
           Map.entry("QDB_CAIRO_IDLE_CHECK_INTERVAL", "5000"),
           // After a kill during ADD COLUMN, queries must wait until the table is repaired.
