@@ -19,6 +19,8 @@ import org.apache.spark.scheduler.SparkListenerTaskStart;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
+import org.questdbsf.spark.internals.Streams;
+import org.questdbsf.spark.plan.EnclosingBatch;
 import org.questdbsf.spark.report.FailureCause;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
@@ -92,6 +94,16 @@ public final class BatchJob {
   static long microBatch(SparkContext context) {
     String batch = context.getLocalProperty(MICRO_BATCH);
     return batch == null ? WriteSpec.NO_BATCH : Long.parseLong(batch);
+  }
+
+  /** The micro-batch in whose {@code foreachBatch} this thread runs. The JVM may lack a session. */
+  @Nullable
+  static EnclosingBatch enclosingBatch() {
+    if (!Streams.isOnThisThread()) {
+      return null;
+    }
+    long batch = microBatch(SparkSession.active().sparkContext());
+    return batch == WriteSpec.NO_BATCH ? null : new EnclosingBatch(Streams.current(), batch);
   }
 
   /** Reports success, after all tasks have committed. */

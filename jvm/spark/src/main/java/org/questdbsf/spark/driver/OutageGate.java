@@ -303,8 +303,13 @@ public final class OutageGate implements AutoCloseable {
     if (left <= 0) {
       throw new SfException(
           ErrorCode.OUTAGE_BUDGET_EXHAUSTED,
-          "no server for %s ms (reconnect_max_duration_millis), since %s, after %s attempts (%s)"
-              .formatted(budget, state.since(), state.attempts(), state.cause()));
+          "no server for %s ms (reconnect_max_duration_millis), since %s, after %s attempts (%s).%s"
+              .formatted(
+                  budget,
+                  state.since(),
+                  state.attempts(),
+                  state.cause(),
+                  run.settings().outageCure()));
     }
     return left;
   }

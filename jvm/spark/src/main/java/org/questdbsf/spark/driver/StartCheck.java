@@ -44,6 +44,7 @@ import org.questdbsf.spark.options.OptionErrors;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.EnclosingBatch;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.ImpliedOptions;
 import org.questdbsf.spark.plan.LaneSettings;
@@ -68,6 +69,7 @@ public final class StartCheck {
   private final StructType schema;
   private final boolean streaming;
   private final String queryId;
+  @Nullable private final EnclosingBatch enclosing;
   private final List<String> warnings = new ArrayList<>();
 
   private SfOptions options;
@@ -100,6 +102,7 @@ public final class StartCheck {
     this.schema = flat.schema();
     this.streaming = streaming;
     this.queryId = queryId;
+    this.enclosing = streaming ? null : BatchJob.enclosingBatch();
   }
 
   /**
@@ -148,7 +151,8 @@ public final class StartCheck {
         live == null ? List.of() : List.copyOf(live.dedupKeys()),
         null,
         recorded,
-        letters);
+        letters,
+        enclosing);
   }
 
   /**
@@ -200,7 +204,8 @@ public final class StartCheck {
   private void check(StreamPlan stream, Reach reach) throws InterruptedException {
     checkOptions(stream);
     letters = DeadLetterCheck.run(options, queryId, reach == Reach.CREATE);
-    config = SenderSettings.of(options, streaming, senderId(), TaskSlots.lanes(options));
+    boolean waitsForever = streaming || (enclosing != null && options.commitOn().onDisk());
+    config = SenderSettings.of(options, waitsForever, senderId(), TaskSlots.lanes(options));
     if (reach != Reach.NONE) {
       ClearCredentials.warn(config, EngineContext.shared().warnOnce());
       connect();

@@ -41,6 +41,7 @@ import org.questdbsf.staged.StagedWrite;
  * @param staged null unless {@code plan} names a staging table
  * @param recorded fits the plan to a table's recorded Spark types
  * @param letters null without {@code dead_letter_dir}
+ * @param enclosing null outside {@code foreachBatch}
  */
 public record LaneSettings(
     SfOptions options,
@@ -55,7 +56,8 @@ public record LaneSettings(
     List<String> keys,
     Staged staged,
     RecordedColumns recorded,
-    DeadLetterDir letters)
+    DeadLetterDir letters,
+    EnclosingBatch enclosing)
     implements Serializable {
 
   /** The oldest time that a table's TTL keeps, and its read-only partitions. */
@@ -85,7 +87,27 @@ public record LaneSettings(
     String place = letters == null ? "" : letters.uri(); // sessions may resolve a path differently
     // A slot records one zone for the times that it holds uncast.
     String zone = options.commitOn().onDisk() ? recorded.session().getId() : "";
-    return streaming + "|" + owner + "|" + options.identity() + place + onMissing + zone + plan;
+    // With equal options, a write in foreachBatch waits longer than another batch write.
+    String kind = streaming + "|" + config.reconnectMaxDurationMillis();
+    return kind + "|" + owner + "|" + options.identity() + place + onMissing + zone + plan;
+  }
+
+  /** The text from which {@code exactly_once} derives the high halves of this write's ids. */
+  public String idOwner() {
+    return enclosing == null ? queryId : EnclosingBatch.idOwner(enclosing.streamId(), options);
+  }
+
+  /** The micro-batch of a task with this epoch. Spark gives no epoch in {@code foreachBatch}. */
+  public long microBatch(long epoch) {
+    return enclosing == null ? epoch : enclosing.number();
+  }
+
+  /** What follows the last sentence of OUTAGE_BUDGET_EXHAUSTED; empty outside foreachBatch. */
+  public String outageCure() {
+    return enclosing == null
+        ? ""
+        : " To let a write in foreachBatch wait as long as a stream does, set"
+              + " reconnect_max_duration_millis=0.";
   }
 
   /**
@@ -122,7 +144,8 @@ public record LaneSettings(
         keys,
         new Staged(numbering, maxBytes),
         recorded,
-        letters);
+        letters,
+        enclosing);
   }
 
   /** Puts the user's table in place of a staging table in a name or a message. */

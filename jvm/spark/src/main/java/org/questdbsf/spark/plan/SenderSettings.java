@@ -51,12 +51,13 @@ public final class SenderSettings {
   /**
    * Settings of one lane.
    *
-   * @param streaming whether the outage budget is a stream's (none) or a batch write's
+   * @param waitsForever whether the outage budget is a stream's (none) or a batch write's
    * @param senderId family of the slots; not used in memory
    * @param lanes how many lanes share the budget
    * @throws SfException CONFIG_*: among others, segments that do not fit the budget
    */
-  public static SenderConfig of(SfOptions options, boolean streaming, String senderId, int lanes) {
+  public static SenderConfig of(
+      SfOptions options, boolean waitsForever, String senderId, int lanes) {
     Map<ConnectKey, Setting> keys = options.connectKeys();
     put(keys, ConnectKey.INITIAL_CONNECT_RETRY, "async");
     put(keys, ConnectKey.CLOSE_FLUSH_TIMEOUT_MILLIS, 0); // lanes are closed when drained
@@ -66,7 +67,7 @@ public final class SenderSettings {
           ConnectKey.REQUEST_DURABLE_ACK,
           options.commitOn() == CommitOn.DURABLE ? "on" : "off");
     }
-    if (!streaming && !options.isSet(SfOption.RECONNECT_MAX_DURATION_MILLIS)) {
+    if (!waitsForever && !options.isSet(SfOption.RECONNECT_MAX_DURATION_MILLIS)) {
       put(keys, ConnectKey.RECONNECT_MAX_DURATION_MILLIS, BATCH_OUTAGE_MILLIS);
     }
     boolean disk = options.commitOn().onDisk();

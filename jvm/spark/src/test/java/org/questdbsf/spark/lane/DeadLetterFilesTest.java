@@ -94,7 +94,8 @@ class DeadLetterFilesTest {
         List.of(),
         null,
         new RecordedColumns(ZoneOffset.UTC, null),
-        new DeadLetterDir(dir.toString(), new Configuration(), new Origin("q", -1, "a", "0")));
+        new DeadLetterDir(dir.toString(), new Configuration(), new Origin("q", -1, "a", "0")),
+        null);
   }
 
   private static void assertOwnersOnly(Path dir) throws Exception {

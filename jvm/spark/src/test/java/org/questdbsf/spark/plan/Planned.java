@@ -34,6 +34,7 @@ public final class Planned {
         List.of(),
         null,
         new RecordedColumns(ZoneOffset.UTC, null),
+        null,
         null);
   }
 

@@ -1,0 +1,17 @@
+package org.questdbsf.spark.plan;
+
+import java.io.Serializable;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
+
+/** The micro-batch whose {@code foreachBatch} makes a write. */
+public record EnclosingBatch(String streamId, long number) implements Serializable {
+
+  /**
+   * Stands for the query's id in the row ids of a write in {@code foreachBatch}. A checkpoint may
+   * be resumed by a later release, so this must never change.
+   */
+  public static String idOwner(String streamId, SfOptions options) {
+    return streamId + options.text(SfOption.SENDER_ID).map(name -> "/" + name).orElse("");
+  }
+}
