@@ -276,9 +276,11 @@ public enum SfOption {
       ConnectKey.SENDER_ID,
       of(STRING),
       null,
-      Where.SF_DIR,
-      "Prefix for slot names: letters, digits, _ and -. Default: spark- followed by the query ID."
-          + " Required for batch writes, except with commit_on=ack and drain_orphans=off."),
+      Where.SLOTS_OR_IDS,
+      "Prefix for slot names: letters, digits, _ and -. Default: spark- followed by the query ID. A"
+          + " batch write with sf_dir requires it, except in foreachBatch or with commit_on=ack and"
+          + " drain_orphans=off. In foreachBatch, it also tells apart the writes with exactly_once"
+          + " to one table."),
   TARGET_ID(ConnectKey.TARGET_ID, Where.SF_DIR),
   SF_DURABILITY(
       ConnectKey.SF_DURABILITY,
@@ -389,8 +391,8 @@ public enum SfOption {
       ConnectKey.RECONNECT_MAX_DURATION_MILLIS.type(),
       null,
       ConnectKey.RECONNECT_MAX_DURATION_MILLIS.doc()
-          + " Default: 0 for streams and the reads in them, 300000 for batch writes, and 30000 for"
-          + " other reads."),
+          + " Default: 0 for streams, their reads and commit_on=store in foreachBatch, 300000 for"
+          + " other batch writes, and 30000 for other reads."),
   DURABLE_ACK_KEEPALIVE_INTERVAL_MILLIS(ConnectKey.DURABLE_ACK_KEEPALIVE_INTERVAL_MILLIS),
   ERROR_INBOX_CAPACITY(ConnectKey.ERROR_INBOX_CAPACITY),
   MAX_SYMBOLS_PER_SLOT(
@@ -407,6 +409,7 @@ public enum SfOption {
     BATCH,
     STORE("commit_on=store"),
     SF_DIR("sf_dir"),
+    SLOTS_OR_IDS("sf_dir", "exactly_once=on"),
     CREATE_TABLE("create_table=on", "on_missing_table=create");
 
     private final List<String> settings;

@@ -167,7 +167,7 @@ public final class SfOptions implements Serializable {
     for (SfOption option : pasted) {
       boolean idle =
           switch (option) {
-            case SENDER_ID -> !dir;
+            case SENDER_ID -> !dir && !on(SfOption.EXACTLY_ONCE);
             case DRAIN_ORPHANS -> !dir && is(option, "off");
             case SF_DURABILITY -> !commitOn().onDisk() && (dir || is(option, "memory"));
             case SF_SYNC_INTERVAL_MILLIS -> !commitOn().onDisk() && dir;
@@ -347,7 +347,8 @@ public final class SfOptions implements Serializable {
             option ->
                 option == SfOption.SF_DIR
                     || option.where() == SfOption.Where.STORE
-                    || option.where() == SfOption.Where.SF_DIR);
+                    || option.where() == SfOption.Where.SF_DIR
+                    || option == SfOption.SENDER_ID);
     return copy;
   }
 
