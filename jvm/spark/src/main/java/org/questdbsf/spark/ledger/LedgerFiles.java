@@ -151,6 +151,17 @@ public final class LedgerFiles implements LedgerStorage {
     }
   }
 
+  /** For each remembered batch with row ids from {@code first} on, whether it used foreachBatch. */
+  public List<Boolean> usedForeachBatch(String query, long first) throws IOException {
+    return Optional.ofNullable(load(query).newest())
+        .map(Stored::attempts)
+        .orElse(List.of())
+        .stream()
+        .filter(attempt -> attempt.batch() >= first)
+        .map(attempt -> attempt.writes() != null)
+        .toList();
+  }
+
   /** What the ledger alone says against the arrival of a query's rows, without any server. */
   public Optional<String> doubt(String query) throws IOException {
     Stored stored = load(query).newest();

@@ -286,6 +286,14 @@ public final class LedgerKeeper implements LedgerInput {
     }
   }
 
+  /**
+   * The same for a write with row ids in {@code foreachBatch}. An option that is not set is empty.
+   */
+  public void attempted(long batch, String table, String senderId, @Nullable Long rows) {
+    tasks.run(() -> rowIds.addWrite(batch, new RowIdCheck.Write(table, senderId, rows)));
+    attempted(batch, null);
+  }
+
   @Override
   public void began(BatchStart start) {
     firstBatch.compareAndSet(Long.MAX_VALUE, start.batch());

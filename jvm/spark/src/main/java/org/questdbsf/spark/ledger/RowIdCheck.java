@@ -1,9 +1,15 @@
 package org.questdbsf.spark.ledger;
 
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import javax.annotation.Nullable;
@@ -16,18 +22,32 @@ final class RowIdCheck {
   /** By default, Spark keeps 100 batches that a checkpoint can be wound back to. */
   private static final int MAX_BATCHES = 128;
 
+  /** Bounds the ledger. The further writes of a batch are not compared. */
+  private static final int MAX_WRITES = 16;
+
   /**
    * The latest attempt at a batch.
    *
    * @param offsets see {@link LedgerStorage#offsetsChecksum}
    * @param rows known once all tasks have finished
+   * @param writes those of a {@code foreachBatch}; null for the streaming sink
    */
-  record Attempt(long batch, @Nullable Long offsets, @Nullable Long rows) {}
+  record Attempt(
+      long batch, @Nullable Long offsets, @Nullable Long rows, @Nullable List<Write> writes) {}
+
+  /** A write with row ids in {@code foreachBatch}. */
+  record Write(String table, String senderId, @Nullable Long rows) {
+    List<String> key() {
+      return List.of(table, senderId);
+    }
+  }
 
   private final LedgerStorage files;
   private final Consumer<String> warnings;
   private final NavigableMap<Long, Attempt> attempts = new TreeMap<>();
   private final NavigableMap<Long, Long> uncheckedRows = new TreeMap<>();
+  private final Map<Long, List<Write>> uncheckedWrites = new HashMap<>();
+  private final Set<String> repeatedTables = new HashSet<>();
   @Nullable private String formerLocation;
   private long lastOfEarlierRuns = -1;
   private long lastChecked = -1;
@@ -50,14 +70,20 @@ final class RowIdCheck {
     uncheckedRows.put(batch, rows);
     if (uncheckedRows.size() > MAX_BATCHES) {
       uncheckedRows.remove(uncheckedRows.higherKey(uncheckedRows.firstKey())); // keeps the retry
+      uncheckedWrites.keySet().retainAll(uncheckedRows.keySet());
     }
+  }
+
+  /** Takes a write at its start, and again with its rows. Add its batch next. */
+  void addWrite(long batch, Write write) {
+    uncheckedWrites.computeIfAbsent(batch, key -> new ArrayList<>()).add(write);
   }
 
   /** Compares the added batches with their earlier attempts. The ledger must have been read. */
   void checkBatches() throws IOException {
     while (!uncheckedRows.isEmpty()) {
       long batch = uncheckedRows.firstKey();
-      Attempt old = attempts.getOrDefault(batch, new Attempt(batch, null, null));
+      Attempt old = attempts.getOrDefault(batch, new Attempt(batch, null, null, null));
       Long offsets = batch == lastChecked ? old.offsets() : files.offsetsChecksum(batch);
       Long rows = uncheckedRows.remove(batch);
       if (differ(old.offsets(), offsets)) {
@@ -67,12 +93,39 @@ final class RowIdCheck {
       } else if (!attempts.containsKey(batch) && batch < lastOfEarlierRuns) {
         warn(batch, "offsets that the ledger cannot compare, after the checkpoint was wound back");
       }
-      attempts.put(batch, new Attempt(batch, offsets, rows == null ? old.rows() : rows));
+      attempts.put(
+          batch, new Attempt(batch, offsets, rows == null ? old.rows() : rows, checkWrites(old)));
       lastChecked = batch;
       if (attempts.size() > MAX_BATCHES) {
         attempts.pollFirstEntry();
       }
     }
+  }
+
+  /** Compares a batch's added writes with their earlier attempts, and returns all its writes. */
+  @Nullable
+  private List<Write> checkWrites(Attempt old) {
+    List<Write> added = uncheckedWrites.remove(old.batch());
+    if (added == null) {
+      return old.writes();
+    }
+    Map<List<String>, Write> known = new LinkedHashMap<>();
+    Objects.requireNonNullElse(old.writes(), List.<Write>of())
+        .forEach(write -> known.put(write.key(), write));
+    for (Write write : added) {
+      Write before = known.get(write.key());
+      // The earlier run may have failed before any write to the table but the first.
+      boolean isFirst = old.batch() == lastOfEarlierRuns && repeatedTables.add(write.table());
+      if (before != null && differ(before.rows(), write.rows())) {
+        warn(old.batch(), "%s rows instead of %s".formatted(write.rows(), before.rows()));
+      } else if (before == null
+          && isFirst
+          && known.values().stream().anyMatch(other -> other.table().equals(write.table()))) {
+        warn(old.batch(), "another sender_id in its first write to a table");
+      }
+      known.put(write.key(), before == null || write.rows() != null ? write : before);
+    }
+    return known.values().stream().limit(MAX_WRITES).toList();
   }
 
   private static boolean differ(@Nullable Long before, @Nullable Long now) {
