@@ -47,11 +47,11 @@ final class IdentifyingWriter extends ForwardingWriter {
   private long position = -1;
 
   IdentifyingWriter(
-      DataWriter<InternalRow> writer, LaneSettings settings, StructType frame, long batch) {
+      DataWriter<InternalRow> writer, LaneSettings settings, StructType frame, long epoch) {
     super(writer);
-    this.highHalf = highHalves(new FlatSchema(settings.options(), frame), settings.queryId());
+    this.highHalf = highHalves(new FlatSchema(settings.options(), frame), settings.idOwner());
     this.withId = UnsafeRows.copier(FlatSchema.withRowId(frame));
-    this.batch = batch;
+    this.batch = settings.microBatch(epoch);
   }
 
   /** Returns a function from a row of the frame to the high half of its id. */

@@ -406,6 +406,9 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     if (!settings.streaming() && settings.staged() == null && rows.partlyAcknowledged()) {
       where += " Some rows of this task are in the table already.";
     }
+    if (e.code() == ErrorCode.OUTAGE_BUDGET_EXHAUSTED) {
+      where += settings.outageCure();
+    }
     if (isAboutData(e)
         || e.code() == ErrorCode.TABLE_MISMATCH
         || e.code() == ErrorCode.OUTAGE_BUDGET_EXHAUSTED) {
