@@ -32,7 +32,7 @@ public final class DeadLetterFile implements AutoCloseable {
 
   DeadLetterFile(FileSystem files, Path dir, String name) throws IOException {
     this.files = files;
-    this.visible = new Path(dir, name.replaceAll("[^A-Za-z0-9._-]", "_"));
+    this.visible = new Path(dir, safe(name));
     this.hidden = new Path(dir, "." + visible.getName() + ".tmp");
     files.mkdirs(dir, OWNERS_DIRECTORY);
     short replication = files.getDefaultReplication(hidden);
@@ -49,6 +49,15 @@ public final class DeadLetterFile implements AutoCloseable {
     FileSystem files = dir.files();
     save(files, dir.path(), name + ".txt", reason.getBytes(StandardCharsets.UTF_8));
     return dir.location(save(files, dir.path(), name + ".qwp", frame));
+  }
+
+  /** Deletes a committed file, if this host can see it. */
+  public static void delete(DeadLetterDir dir, String name) throws IOException {
+    dir.files().delete(new Path(dir.path(), safe(name)), false);
+  }
+
+  private static String safe(String name) {
+    return name.replaceAll("[^A-Za-z0-9._-]", "_");
   }
 
   static Path save(FileSystem files, Path dir, String name, byte[] bytes) throws IOException {

@@ -44,7 +44,8 @@ public record Origin(String query, long enclosingBatch, String run, String write
     return Long.toHexString(id.getLeastSignificantBits());
   }
 
-  boolean inForeachBatch() {
+  /** Whether a stream's {@code foreachBatch} makes the write. */
+  public boolean inForeachBatch() {
     return enclosingBatch >= 0;
   }
 

@@ -88,23 +88,28 @@ public final class RepeatedLetters {
     if (saved.stream().map(SavedFile::run).distinct().count() < 2 && !hasRetries(saved)) {
       return;
     }
-    saved.removeIf(file -> !read(file));
-    Map<String, List<SavedFile>> copies = new HashMap<>(); // a file is listed once for each copy
-    for (SavedFile file : saved) {
-      file.hashes().forEach(row -> copies.computeIfAbsent(row, k -> new ArrayList<>()).add(file));
-    }
-    Map<String, Set<SavedFile>> keepers = new HashMap<>();
-    copies.forEach((row, files) -> keepers.put(row, keepers(files)));
-    int removed = 0;
-    for (SavedFile file : saved) {
-      List<String> rows = file.hashes();
-      BitSet kept = new BitSet();
-      for (int i = 0; i < rows.size(); i++) {
-        kept.set(i, keepers.get(rows.get(i)).contains(file));
+    Map<SavedFile, BitSet> keptOf = new HashMap<>();
+    try (HashSpill hashes = new HashSpill()) {
+      saved.removeIf(file -> !read(file, hashes));
+      saved.forEach(file -> keptOf.put(file, new BitSet()));
+      for (int slice = 0; slice < hashes.slices(); slice++) {
+        Map<String, Map<SavedFile, Long>> copies = new HashMap<>();
+        hashes.visit(
+            slice,
+            (file, index, row) ->
+                copies.computeIfAbsent(row, k -> new HashMap<>()).merge(file, 1L, Long::sum));
+        copies.values().forEach(counts -> counts.keySet().retainAll(keepers(counts)));
+        hashes.visit(
+            slice,
+            (file, index, row) -> keptOf.get(file).set(index, copies.get(row).containsKey(file)));
       }
-      if (kept.cardinality() < rows.size() && !mustStay(file)) {
+    }
+    long removed = 0;
+    for (SavedFile file : saved) {
+      BitSet kept = keptOf.get(file);
+      if (kept.cardinality() < file.letters() && !mustStay(file)) {
         file.keepOnly(kept);
-        removed += rows.size() - kept.cardinality();
+        removed += file.letters() - kept.cardinality();
       }
     }
     if (removed > 0) {
@@ -140,9 +145,9 @@ public final class RepeatedLetters {
         .anyMatch(task -> groups(task, SavedFile::attempt).size() > 1);
   }
 
-  private static boolean read(SavedFile file) {
+  private static boolean read(SavedFile file, HashSpill hashes) {
     try {
-      file.read();
+      hashes.add(file);
       return true;
     } catch (IOException | RuntimeException e) {
       LOG.warn("{} stays, and may repeat other letters: {}", file, DeadLetterDir.shown(e));
@@ -150,23 +155,24 @@ public final class RepeatedLetters {
     }
   }
 
-  /** Chooses the files that keep a row, among those that have it. */
-  private Set<SavedFile> keepers(List<SavedFile> copies) {
+  /** Chooses the files that keep a row, given how often each file has it. */
+  private Set<SavedFile> keepers(Map<SavedFile, Long> copies) {
     List<SavedFile> ofTasks = new ArrayList<>();
-    for (List<SavedFile> task : groups(copies, SavedFile::task)) {
-      ofTasks.addAll(best(groups(task, SavedFile::attempt)));
+    for (List<SavedFile> task : groups(copies.keySet(), SavedFile::task)) {
+      ofTasks.addAll(best(groups(task, SavedFile::attempt), copies));
     }
-    Set<SavedFile> keepers = new HashSet<>(best(groups(ofTasks, SavedFile::run)));
+    Set<SavedFile> keepers = new HashSet<>(best(groups(ofTasks, SavedFile::run), copies));
     if (origin.inForeachBatch()) { // its next write may add an equal row to this run's count
       ofTasks.stream().filter(this::isOfThisRun).forEach(keepers::add);
     }
     return keepers;
   }
 
-  private List<SavedFile> best(Collection<List<SavedFile>> groups) {
+  private List<SavedFile> best(Collection<List<SavedFile>> groups, Map<SavedFile, Long> copies) {
     return groups.stream()
         .max(
-            Comparator.<List<SavedFile>>comparingInt(List::size)
+            Comparator.<List<SavedFile>>comparingLong(
+                    group -> group.stream().mapToLong(copies::get).sum())
                 .thenComparing(group -> group.stream().anyMatch(this::mustStay))
                 .thenComparing(group -> isOfThisRun(group.get(0)))
                 .thenComparing(group -> group.get(0).name()))
@@ -174,7 +180,7 @@ public final class RepeatedLetters {
   }
 
   private static Collection<List<SavedFile>> groups(
-      List<SavedFile> files, Function<SavedFile, String> key) {
+      Collection<SavedFile> files, Function<SavedFile, String> key) {
     return files.stream().collect(Collectors.groupingBy(key)).values();
   }
 

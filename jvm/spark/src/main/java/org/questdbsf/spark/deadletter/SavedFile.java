@@ -4,18 +4,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
+import java.io.InputStreamReader;
 import java.util.BitSet;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
 import org.questdbsf.convert.ConvertedFrame;
@@ -26,11 +23,16 @@ final class SavedFile {
   static final String REPLAYED = ".replayed";
   private static final Pattern ROW = Pattern.compile("\"row\"\\s*:\\s*(\\{.*)}", Pattern.DOTALL);
 
+  /** Receives the hash that identifies a letter's row. */
+  @FunctionalInterface
+  interface Hashes {
+    void add(String hash) throws IOException;
+  }
+
   private final FileSystem files;
   private final Path path;
   private final Matcher name;
-  private final List<String> hashes = new ArrayList<>();
-  private Function<BitSet, byte[]> encoder;
+  private int letters;
   private boolean corrected;
 
   private SavedFile(FileSystem files, Path path, Matcher name) {
@@ -89,64 +91,88 @@ final class SavedFile {
     return corrected || name().endsWith(REPLAYED);
   }
 
-  /** Identifies each letter's row, in order. Call {@link #read} first. */
-  List<String> hashes() {
-    return hashes;
+  /** The number of letters. Call {@link #read} first. */
+  int letters() {
+    return letters;
   }
 
-  /** Reads the letters, or throws if any is not as the sink writes them. */
-  void read() throws IOException {
-    byte[] bytes = bytes(path);
+  /** Reads the letters in order, or throws if any is not as the sink writes them. */
+  void read(Hashes hashes) throws IOException {
     if (isFrame()) {
-      readFrame(bytes);
+      readFrame(hashes);
     } else {
-      readRows(UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString().lines().toList());
+      readRows(hashes);
     }
   }
 
-  private void readFrame(byte[] bytes) throws IOException {
-    StoredFrame frame =
-        StoredFrame.of(bytes, 0, bytes.length, id -> null)
-            .orElseThrow(() -> new IOException("it is not a frame of this sink"));
-    encoder = ConvertedFrame.unconverted(frame)::original;
-    for (int row = 0; row < frame.rows(); row++) {
+  private StoredFrame frame() throws IOException {
+    byte[] bytes = bytes(path);
+    return StoredFrame.of(bytes, 0, bytes.length, id -> null)
+        .orElseThrow(() -> new IOException("it is not a frame of this sink"));
+  }
+
+  private void readFrame(Hashes hashes) throws IOException {
+    StoredFrame frame = frame();
+    ConvertedFrame rows = ConvertedFrame.unconverted(frame);
+    for (; letters < frame.rows(); letters++) {
       BitSet one = new BitSet();
-      one.set(row);
-      hashes.add(RowHash.of(encoder.apply(one)));
+      one.set(letters);
+      hashes.add(RowHash.of(rows.original(one)));
     }
   }
 
-  private void readRows(List<String> lines) throws IOException {
+  private BufferedReader lines() throws IOException {
+    return new BufferedReader(new InputStreamReader(files.open(path), UTF_8.newDecoder()));
+  }
+
+  private void readRows(Hashes hashes) throws IOException {
     ObjectMapper json = new ObjectMapper();
-    for (String line : lines) {
-      Matcher row = ROW.matcher(line);
-      if (!row.find()) {
-        throw new IOException("a line has no row");
+    try (BufferedReader lines = lines()) {
+      for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+        Matcher row = ROW.matcher(line);
+        if (!row.find()) {
+          throw new IOException("a line has no row");
+        }
+        JsonNode head = json.readTree(line.substring(0, row.start(1)) + "null}");
+        String hash = RowHash.of(head.path("table").textValue(), row.group(1));
+        String recorded = head.path("row_hash").asText(hash);
+        corrected |= !recorded.equals(hash);
+        hashes.add(recorded);
+        letters++;
       }
-      JsonNode head = json.readTree(line.substring(0, row.start(1)) + "null}");
-      String hash = RowHash.of(head.path("table").textValue(), row.group(1));
-      String recorded = head.path("row_hash").asText(hash);
-      corrected |= !recorded.equals(hash);
-      hashes.add(recorded);
     }
-    encoder =
-        kept ->
-            kept.stream()
-                .mapToObj(n -> lines.get(n) + "\n")
-                .collect(Collectors.joining())
-                .getBytes(UTF_8);
+  }
+
+  private void copyRows(BitSet kept, String newName) throws IOException {
+    try (BufferedReader lines = lines();
+        DeadLetterFile copy = new DeadLetterFile(files, path.getParent(), newName)) {
+      int index = 0;
+      for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+        if (kept.get(index++)) {
+          copy.write((line + "\n").getBytes(UTF_8));
+        }
+      }
+      if (index != letters) {
+        copy.discard();
+        throw new IOException(this + " has changed meanwhile");
+      }
+      copy.commit();
+    }
   }
 
   /** Removes the other letters. The rest gets a new name, because HDFS replaces no file. */
-  void keepOnly(BitSet letters) throws IOException {
+  void keepOnly(BitSet kept) throws IOException {
     Path dir = path.getParent();
     Path reason = new Path(dir, name.group("stem") + ".txt");
-    if (!letters.isEmpty()) {
+    if (!kept.isEmpty()) {
       String stem = name.group("stem") + "_" + Origin.newToken();
       if (isFrame()) {
         DeadLetterFile.save(files, dir, stem + ".txt", bytes(reason));
+        byte[] rest = ConvertedFrame.unconverted(frame()).original(kept);
+        DeadLetterFile.save(files, dir, stem + name.group("type"), rest);
+      } else {
+        copyRows(kept, stem + name.group("type"));
       }
-      DeadLetterFile.save(files, dir, stem + name.group("type"), encoder.apply(letters));
     }
     delete();
     if (isFrame()) {

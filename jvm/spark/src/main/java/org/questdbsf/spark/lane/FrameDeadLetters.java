@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BinaryOperator;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.annotation.Nullable;
 import org.questdbsf.config.ConfigPreset;
@@ -52,16 +53,23 @@ final class FrameDeadLetters {
    * What is needed of a run.
    *
    * @param limit its {@code max_dead_letter_rows}
+   * @param soft see {@link LetterLimit}
    * @param unlimited whether it drops unfit rows by {@code on_schema_error}, which has no limit
    */
   private record Run(
-      long number, String queryId, @Nullable DeadLetterDir letters, long limit, boolean unlimited) {
+      long number,
+      String queryId,
+      @Nullable DeadLetterDir letters,
+      long limit,
+      boolean soft,
+      boolean unlimited) {
     Run(LaneSettings settings) {
       this(
           settings.run(),
           settings.queryId(),
           settings.letters(),
-          settings.options().number(SfOption.MAX_DEAD_LETTER_ROWS).orElseThrow(),
+          LetterLimit.valueIn(settings),
+          LetterLimit.isSoft(settings),
           !settings.options().is(SfOption.ON_ROW_ERROR, "dead_letter") && dropsUnfit(settings));
     }
 
@@ -92,7 +100,7 @@ final class FrameDeadLetters {
 
   /** The sink of a lane; null if its frames are in memory and have no place to go. */
   @Nullable
-  DeadLetterSink ofLane(LaneSettings settings, FrameRows rows) {
+  DeadLetterSink ofLane(LaneSettings settings, FrameRows rows, Consumer<String> warnings) {
     boolean stored = settings.options().commitOn().onDisk();
     if (!stored && settings.letters() == null) {
       return null;
@@ -103,13 +111,13 @@ final class FrameDeadLetters {
         (slot, fsn, frame, error) -> {
           Optional<TaskRef> task =
               own.counts(error) ? rows.find(fsn).map(range -> range.task()) : Optional.empty();
-          if (task.isPresent() && !RowDeadLetters.admits(task.get(), error.rows(), own.limit())) {
-            throw new DeadLetterSink.Full(RowDeadLetters.tooMany(own.limit(), "task"));
+          if (task.isPresent()) {
+            LetterLimit.of(settings, task.get()).drop(task.get(), error, warnings);
           }
           try {
             return files.store(slot, fsn, frame, error);
-          } catch (IOException | RuntimeException e) { // the retry counts these rows again
-            task.ifPresent(of -> RowDeadLetters.admits(of, -error.rows(), own.limit()));
+          } catch (IOException | RuntimeException e) {
+            task.ifPresent(of -> LetterLimit.of(settings, of).undoDrop(error));
             throw e;
           }
         });
@@ -134,7 +142,8 @@ final class FrameDeadLetters {
    * <p>Such a slot holds the rows of any number of unknown tasks, so a count above {@code
    * max_dead_letter_rows} alone does not halt the slot. The unfit rows must also be most of the
    * slot's rows, or most of one burst so far (see {@link SlotRows}). The second test stops a large
-   * task that fits nothing at the limit, long before half of the slot has become dead letters.
+   * task that fits nothing at the limit, long before half of the slot has become dead letters. A
+   * soft limit omits that test, because a task's bad rows may come first.
    *
    * <p>A slot that the limit has halted gets no more letters until the limit is raised, because
    * otherwise every retry and every restart would drop as many rows again.
@@ -167,10 +176,11 @@ final class FrameDeadLetters {
         return files.store(slot, fsn, frame, error);
       }
       Drops drops = dropped.get(slot).plus(fsn, error.rows());
-      String tooMany = RowDeadLetters.tooMany(run.limit(), "slot");
+      String tooMany = LetterLimit.tooMany(run.limit(), "slot");
       if (drops.total > Math.max(run.limit(), drops.slot.total() / 2)) {
         throw new Full(tooMany + ", and they are most of its rows");
-      } else if (drops.ofBurst > Math.max(run.limit(), drops.slot.between(drops.burst, fsn) / 2)) {
+      } else if (!run.soft()
+          && drops.ofBurst > Math.max(run.limit(), drops.slot.between(drops.burst, fsn) / 2)) {
         throw new Full(
             tooMany + ", and they are most of frames %s to %s".formatted(drops.burst, fsn));
       } else if (haltedAt(slot) >= run.limit()) {
@@ -188,7 +198,7 @@ final class FrameDeadLetters {
         return 0;
       }
       String error = SlotDirectory.error(directory, engine.disk());
-      return error.contains(HALTED_BY_COUNT) ? 0 : RowDeadLetters.exceededLimit(error);
+      return error.contains(HALTED_BY_COUNT) ? 0 : LetterLimit.exceededIn(error);
     }
 
     /** Forgets the count of a slot that the adopter has released, because names are reused. */

@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import javax.annotation.Nullable;
 import org.questdbsf.admission.Receipts;
@@ -87,7 +88,11 @@ final class LaneOpener {
 
   /** What follows the lanes of one pool. */
   record Listeners(
-      ErrorListener errors, SuspendedTables suspended, Receipts receipts, Drainer.Orders orders) {}
+      ErrorListener errors,
+      SuspendedTables suspended,
+      Receipts receipts,
+      Drainer.Orders orders,
+      Consumer<String> warnings) {}
 
   private final Shared shared;
   private final LaneSettings settings;
@@ -246,7 +251,7 @@ final class LaneOpener {
     SenderBuilder builder =
         Sender.builder(config).context(engine).admission(check).budget(budget).outages(outages);
     builder.connections(shared.connections().of(settings));
-    DeadLetterSink sink = shared.deadLetters().ofLane(settings, frameRows);
+    DeadLetterSink sink = shared.deadLetters().ofLane(settings, frameRows, listeners.warnings());
     if (sink != null) {
       builder.deadLetters(sink);
     }

@@ -89,7 +89,7 @@ final class MeteredPool {
     this.order = hasSlots ? shared.orders().of(settings, settings.senderId()) : null;
     var listeners =
         new LaneOpener.Listeners(
-            errors, suspended, receipts, slot -> order.orderOf(slot, warnings));
+            errors, suspended, receipts, slot -> order.orderOf(slot, warnings), warnings);
     this.opener = new LaneOpener(shared, settings, config, budget, listeners);
     int maxLanes = TaskSlots.lanes(settings.options());
     this.slots = new SlotWatch(shared.engine(), settings, adopter, shared.anyAdopterSends());

@@ -4,13 +4,9 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.ZoneId;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.WeakHashMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import javax.annotation.Nullable;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.types.StructField;
@@ -18,11 +14,10 @@ import org.apache.spark.sql.types.StructType;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.runtime.Clock;
-import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.runtime.PerContext;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.deadletter.DeadLetterFile;
 import org.questdbsf.spark.deadletter.RowHash;
@@ -37,6 +32,7 @@ import org.questdbsf.spark.plan.SparkType;
 import org.questdbsf.spark.report.Json;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.TaskRef;
+import org.slf4j.Logger;
 
 /**
  * Writes a task's unencodable rows as self-contained JSON lines: time, table, column, code, reason,
@@ -52,12 +48,7 @@ import org.questdbsf.spark.report.TaskRef;
  * the others. If an object was split, {@code keys_digest} stands for the keys of the stored rows.
  */
 public final class RowDeadLetters {
-  /** An entry lasts while its task or one of its frames does. */
-  private static final PerContext<Map<TaskRef, Long>> DROPPED =
-      PerContext.of(() -> Collections.synchronizedMap(new WeakHashMap<>()));
-
-  private static final Pattern TOO_MANY =
-      Pattern.compile("more than max_dead_letter_rows=(\\d{1,10}) rows");
+  private static final Logger LOG = EscapingLogger.of(RowDeadLetters.class);
 
   private final DeadLetterDir dir;
   private final StructType schema;
@@ -65,14 +56,13 @@ public final class RowDeadLetters {
   private final SfOptions options;
   private final ZoneId session;
   private final Clock clock;
-  private final long maxRows;
+  private final LetterLimit limit;
   private final Map<String, ColumnType> targets = new HashMap<>();
   private MessageLetters messages;
   private DeadLetterFile file;
   private String committedPath;
   private long rows;
   private int source; // the partition that the rows come from
-  private long rowsBeforeSource;
   private SfException first;
 
   /**
@@ -90,7 +80,7 @@ public final class RowDeadLetters {
     this.task = task;
     this.source = task.partition();
     this.options = settings.options();
-    this.maxRows = options.number(SfOption.MAX_DEAD_LETTER_ROWS).orElseThrow();
+    this.limit = LetterLimit.of(settings, task);
   }
 
   /** Makes {@link #add} take rows of the frame, and save their JSON messages as they came. */
@@ -110,20 +100,17 @@ public final class RowDeadLetters {
    * Writes a row to the file.
    *
    * @param part given if some rows of the message are stored
-   * @throws SfException with the row's error, if it would exceed {@code max_dead_letter_rows};
+   * @throws SfException with the row's error, if it would exceed a hard {@link LetterLimit};
    *     DISK_FAILED
    */
   public void add(
       InternalRow row, long number, @Nullable MessageLetters.Part part, SfException reason) {
     int count = part == null ? 1 : part.positions().size();
-    if (rows - rowsBeforeSource + count > maxRows || !admits(task, count, maxRows)) {
-      throw new SfException(
-          reason.code(), tooMany(maxRows, "task") + "; last error: " + reason.detail(), reason);
-    }
+    limit.refuse(count, reason);
     byte[] line = line(row, number, part, reason).getBytes(StandardCharsets.UTF_8);
     try {
       if (file == null) {
-        file = new DeadLetterFile(dir, "rows-" + task.attempt() + ".jsonl");
+        file = new DeadLetterFile(dir, fileName(task.attempt()));
       }
       file.write(line);
     } catch (IOException | RuntimeException | LinkageError e) {
@@ -133,35 +120,27 @@ public final class RowDeadLetters {
     rows += count;
   }
 
-  /**
-   * Counts rows of a task that it or the send loop drops, and says whether they are within a limit.
-   */
-  static boolean admits(TaskRef task, long count, long limit) {
-    return DROPPED.in(EngineContext.shared()).merge(task, count, Long::sum) <= limit;
+  private static String fileName(String attempt) {
+    return "rows-" + attempt + ".jsonl";
+  }
+
+  /** Deletes the file of an attempt that has committed. Never throws: a copy loses nothing. */
+  public static void delete(DeadLetterDir dir, String attempt) {
+    try {
+      DeadLetterFile.delete(dir, fileName(attempt));
+    } catch (IOException | RuntimeException e) {
+      LOG.warn("Dead letters of a failed task remain in {}: {}", dir, DeadLetterDir.shown(e));
+    }
   }
 
   /** Says that the next rows are those of another task, which a shuffle has brought here. */
   public void beginSource(int partition) {
     source = partition;
-    rowsBeforeSource = rows;
   }
 
   /** Allows a task as many dropped rows again, because its frames hold the rows of one more. */
   public static void renewLimit(LaneSettings settings, TaskRef task) {
-    long limit = settings.options().number(SfOption.MAX_DEAD_LETTER_ROWS).orElseThrow();
-    admits(task, -limit, limit);
-  }
-
-  /** Halted slots keep this text in {@code .last_error}, where {@link #exceededLimit} reads it. */
-  static String tooMany(long limit, String owner) {
-    return "more than max_dead_letter_rows=%s rows of this %s cannot be written"
-        .formatted(limit, owner);
-  }
-
-  /** The limit that an error's text reports as exceeded; 0 for any other error. */
-  static long exceededLimit(String error) {
-    Matcher found = TOO_MANY.matcher(error);
-    return found.find() ? Long.parseLong(found.group(1)) : 0;
+    LetterLimit.of(settings, task).nextSource();
   }
 
   private SfException failed(String step, Throwable cause) {

@@ -9,7 +9,8 @@
  * Adopters}, {@code SlotWatch} (what else waits in {@code sf_dir}), {@code EmptySlots} and {@code
  * DiskId}. Reporting: {@code MeteredPool} with {@code PoolHistory} and {@code EventQueue}; {@link
  * org.questdbsf.spark.lane.Reporter} for the driver. Dead letters: {@link
- * org.questdbsf.spark.lane.RowDeadLetters} and {@code FrameDeadLetters}.
+ * org.questdbsf.spark.lane.RowDeadLetters} and {@code FrameDeadLetters}, within the {@link
+ * org.questdbsf.spark.lane.LetterLimit}.
  *
  * <p>The classes form no cycle: a lower one calls back through an interface of its own.
  *

@@ -15,6 +15,7 @@ import org.questdbsf.spark.deadletter.RepeatedLetters;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.json.FieldWatch;
+import org.questdbsf.spark.lane.LetterLimit;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
@@ -29,6 +30,7 @@ import org.slf4j.Logger;
  * @param tables those that it has written to, and whether their rows were old
  * @param fields null without {@code json_column}
  * @param sources how many tasks have made its rows; more than one after a shuffle by the sink
+ * @param tally null unless the limit of dead letters is soft
  */
 record SfCommitMessage(
     TaskReport report,
@@ -37,7 +39,8 @@ record SfCommitMessage(
     Map<String, Boolean> tables,
     FieldWatch.Seen fields,
     Collisions collisions,
-    int sources)
+    int sources,
+    LetterLimit.Tally tally)
     implements WriterCommitMessage {
   private static final Logger LOG = EscapingLogger.of(SfCommitMessage.class);
   private static final long LOOKUP_MILLIS = 2_000;
@@ -57,10 +60,16 @@ record SfCommitMessage(
         tables,
         fields,
         collisions,
-        sources);
+        sources,
+        null);
   }
 
-  /** Warns of the mistakes that a batch shows in its fields, keys and options. */
+  SfCommitMessage with(LetterLimit.Tally counted) {
+    return new SfCommitMessage(
+        report, taskId, retried, tables, fields, collisions, sources, counted);
+  }
+
+  /** Warns of the mistakes that a batch shows in its messages, fields, keys and options. */
   static void watchFields(QueryRegistry registry, WriteRun run, List<SfCommitMessage> messages) {
     List<FieldWatch.Seen> seen =
         messages.stream().map(SfCommitMessage::fields).filter(Objects::nonNull).toList();
@@ -70,6 +79,7 @@ record SfCommitMessage(
     }
     List<Collisions> collisions = messages.stream().map(SfCommitMessage::collisions).toList();
     warnings.addAll(MistakeWatch.of(run).add(run.settings(), collisions, seen, warnings));
+    BadMessages.warning(run.settings(), messages).ifPresent(warnings::add);
     warnings.forEach(warning -> registry.warn(run, run.options().target() + ": " + warning));
   }
 
@@ -98,9 +108,13 @@ record SfCommitMessage(
     }
   }
 
-  /** Leaves each dead letter of a batch once. Call it only when all its tasks have committed. */
+  /**
+   * Leaves each dead letter of a batch once, or fails a batch that has too many. Call it only when
+   * all its tasks have committed.
+   */
   static void removeRepeatedLetters(
       LaneSettings settings, long epoch, List<SfCommitMessage> messages) {
+    BadMessages.refuseIfMost(settings, messages);
     boolean anyRetried = messages.stream().anyMatch(SfCommitMessage::retried);
     boolean stored = settings.options().commitOn().onDisk();
     RepeatedLetters.remove(settings.letters(), stored, epoch, anyRetried);

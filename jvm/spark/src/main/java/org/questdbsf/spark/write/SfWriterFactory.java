@@ -22,10 +22,12 @@ import org.questdbsf.net.Server;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.sender.BuildInfo;
 import org.questdbsf.spark.lane.LanePools;
+import org.questdbsf.spark.lane.RowDeadLetters;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.BatchPlace;
+import org.questdbsf.spark.report.TaskRef;
 
 /** Creates each task's writer. Serialized to the executors. */
 final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFactory {
@@ -103,8 +105,10 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
         settings.options().on(SfOption.EXACTLY_ONCE)
             ? new IdentifyingWriter(timed, settings, schema, epochId)
             : withNullIds(timed, writer, written, taskId);
+    TaskRef task = RowDeadLetters.task(settings, epochId, partitionId, taskId);
+    DataWriter<InternalRow> counting = BadMessages.counting(identifying, settings, task);
     return results.collecting(
-        new GatheredWriter(identifying, writer, schema), writer::reportOfFailure);
+        new GatheredWriter(counting, writer, schema), writer::reportOfFailure);
   }
 
   private DataWriter<InternalRow> withNullIds(

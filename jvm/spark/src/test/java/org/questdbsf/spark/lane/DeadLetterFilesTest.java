@@ -73,7 +73,7 @@ class DeadLetterFilesTest {
             Category.WRITE_ERROR, Policy.DROP, 9, 0, 0, 0, "t", 1, "no", "h", Instant.EPOCH, null);
     String location =
         new FrameDeadLetters(new ManualClock())
-            .ofLane(settings(dir), new FrameRows())
+            .ofLane(settings(dir), new FrameRows(), warning -> {})
             .store("slot", 0, new byte[] {1}, error);
     assertTrue(Files.exists(Path.of(location)), location);
     assertOwnersOnly(dir);

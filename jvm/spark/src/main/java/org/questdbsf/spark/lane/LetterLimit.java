@@ -1,0 +1,199 @@
+package org.questdbsf.spark.lane;
+
+import java.io.Serializable;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.WeakHashMap;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.reject.DeadLetterSink;
+import org.questdbsf.reject.SenderError;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.PerContext;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.report.TaskRef;
+
+/**
+ * Applies {@code max_dead_letter_rows} to one attempt of a task. The task counts the rows that it
+ * cannot encode, and the send loop counts those that it drops from the task's frames. Thread-safe.
+ *
+ * <p>A hard limit counts rows, and fails the task at once. A stream's default is a soft limit,
+ * because the backlog of an outage can have any size. It counts messages, and fails only if most
+ * messages of both the task and its batch are bad. A running task cannot know that: its bad
+ * messages may come first, and a shuffle may give it all those of the batch. So the driver judges
+ * when the batch ends. Stored rows that are dropped later are judged by the part of their batch
+ * that this executor has written.
+ */
+public final class LetterLimit {
+  /** An entry lasts while its task or one of its frames does. */
+  private static final PerContext<Map<TaskRef, LetterLimit>> OF_TASKS =
+      PerContext.of(() -> Collections.synchronizedMap(new WeakHashMap<>()));
+
+  private static final Pattern TOO_MANY =
+      Pattern.compile("more than max_dead_letter_rows=(\\d{1,10}) rows");
+
+  /**
+   * A task's counts under a soft limit. Without {@code json_column}, each row is a message.
+   *
+   * @param code of the last error; null if there is none
+   */
+  public record Tally(
+      String attempt, long messages, long bad, boolean exceeded, ErrorCode code, String lastError)
+      implements Serializable {
+
+    /** Whether the task fails, given the tasks of its batch. */
+    public boolean failsAmong(List<Tally> batch) {
+      return exceeded
+          && 2 * bad > messages
+          && batch.stream().mapToLong(task -> 2 * task.bad - task.messages).sum() > 0;
+    }
+  }
+
+  private final long limit;
+  private final boolean soft;
+  private final String attempt;
+  private long sources = 1;
+  private long refused; // by the task
+  private long refusedBeforeSource;
+  private boolean sourceExceeded;
+  private long droppedRows; // by the send loop
+  private long messages;
+  private long rows;
+  private boolean ended;
+  private ErrorCode code;
+  private String lastError;
+
+  private LetterLimit(LaneSettings settings, TaskRef task) {
+    this.limit = valueIn(settings);
+    this.soft = isSoft(settings);
+    this.attempt = task.attempt();
+  }
+
+  /** The limit of a task. The first caller must pass the reference that the task's frames keep. */
+  public static LetterLimit of(LaneSettings settings, TaskRef task) {
+    return OF_TASKS
+        .in(EngineContext.shared())
+        .computeIfAbsent(task, key -> new LetterLimit(settings, key));
+  }
+
+  /** A write's {@code max_dead_letter_rows}. */
+  public static long valueIn(LaneSettings settings) {
+    return settings.options().number(SfOption.MAX_DEAD_LETTER_ROWS).orElseThrow();
+  }
+
+  /** Whether a write belongs to a stream, and keeps dead letters under the default limit. */
+  public static boolean isSoft(LaneSettings settings) {
+    return settings.options().is(SfOption.ON_ROW_ERROR, "dead_letter")
+        && !settings.options().isSet(SfOption.MAX_DEAD_LETTER_ROWS)
+        && (settings.streaming() || settings.letters().origin().inForeachBatch());
+  }
+
+  /** Starts the count again for the rows of another task, which a shuffle has brought here. */
+  synchronized void nextSource() {
+    sources++;
+    refusedBeforeSource = refused;
+  }
+
+  /** Counts a message with rows that the task refuses, and throws above a hard limit. */
+  synchronized void refuse(int badRows, SfException reason) {
+    refused += soft ? 1 : badRows;
+    sourceExceeded |= refused - refusedBeforeSource > limit;
+    code = reason.code();
+    lastError = reason.detail();
+    if (!soft && isExceeded()) {
+      throw new SfException(code, tooMany(limit, "task") + "; last error: " + lastError, reason);
+    }
+  }
+
+  /** Counts rows that the send loop is about to drop, and throws if the loop must halt instead. */
+  void drop(TaskRef task, SenderError error, Consumer<String> warnings) throws DeadLetterSink.Full {
+    boolean wasExceeded;
+    synchronized (this) {
+      wasExceeded = isExceeded();
+      droppedRows += error.rows();
+      code = ErrorCode.VALUE_INVALID;
+      lastError = error.message();
+      if (!isExceeded() || (soft && !ended)) {
+        return;
+      }
+    }
+    if (!soft) {
+      throw new DeadLetterSink.Full(tooMany(limit, "task"));
+    }
+    List<LetterLimit> batch = batchOf(task);
+    if (batch.stream().allMatch(LetterLimit::hasEnded)
+        && tally().failsAmong(batch.stream().map(LetterLimit::tally).toList())) {
+      throw new DeadLetterSink.Full(tooMany(limit, "task") + ", and they are most of its rows");
+    }
+    if (!wasExceeded) {
+      warnings.accept(warning(limit, error.message()));
+    }
+  }
+
+  /** Takes back a {@link #drop} whose letter was not saved, because the retry counts again. */
+  synchronized void undoDrop(SenderError error) {
+    droppedRows -= error.rows();
+  }
+
+  private static List<LetterLimit> batchOf(TaskRef task) {
+    Map<TaskRef, LetterLimit> all = OF_TASKS.in(EngineContext.shared());
+    synchronized (all) {
+      return all.keySet().stream()
+          .filter(other -> other.batch() == task.batch() && other.queryId().equals(task.queryId()))
+          .toList()
+          .stream()
+          .map(all::get)
+          .toList();
+    }
+  }
+
+  /** Records how many messages a task has had, and how many rows they have made. */
+  public synchronized Tally end(long allMessages, long allRows) {
+    messages = allMessages;
+    rows = allRows;
+    ended = true;
+    return tally();
+  }
+
+  private synchronized boolean hasEnded() {
+    return ended;
+  }
+
+  private synchronized Tally tally() {
+    return new Tally(attempt, messages, bad(), isExceeded(), code, lastError);
+  }
+
+  /** A frame does not tell its rows' messages, so dropped rows count by the average message. */
+  private long bad() {
+    return refused + (rows > messages ? droppedRows * messages / rows : droppedRows);
+  }
+
+  private boolean isExceeded() {
+    return sourceExceeded || bad() > limit * sources;
+  }
+
+  /** The warning for a task that has passed a soft limit. */
+  public static String warning(long limit, String lastError) {
+    return ("more than %s messages of a task went to dead_letter_dir. The stream goes on, unless"
+            + " most messages of a micro-batch are bad. To stop it at a fixed number, set"
+            + " max_dead_letter_rows. Last error: %s")
+        .formatted(limit, lastError);
+  }
+
+  /** Halted slots keep this text in {@code .last_error}, where {@link #exceededIn} reads it. */
+  public static String tooMany(long limit, String owner) {
+    return "more than max_dead_letter_rows=%s rows of this %s cannot be written"
+        .formatted(limit, owner);
+  }
+
+  /** The limit that an error's text reports as exceeded; 0 for any other error. */
+  static long exceededIn(String error) {
+    Matcher found = TOO_MANY.matcher(error);
+    return found.find() ? Long.parseLong(found.group(1)) : 0;
+  }
+}

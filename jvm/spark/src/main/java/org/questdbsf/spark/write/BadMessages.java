@@ -1,0 +1,79 @@
+package org.questdbsf.spark.write;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.sql.connector.write.DataWriter;
+import org.apache.spark.sql.connector.write.WriterCommitMessage;
+import org.questdbsf.error.SfException;
+import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.lane.LetterLimit;
+import org.questdbsf.spark.lane.LetterLimit.Tally;
+import org.questdbsf.spark.lane.RowDeadLetters;
+import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.report.TaskRef;
+
+/** Judges a micro-batch by its share of bad messages, under a soft {@link LetterLimit}. */
+final class BadMessages {
+  private BadMessages() {}
+
+  /** On an executor: returns a writer whose commit message has the task's tally. */
+  static DataWriter<InternalRow> counting(
+      DataWriter<InternalRow> next, LaneSettings settings, TaskRef task) {
+    if (!LetterLimit.isSoft(settings)) {
+      return next;
+    }
+    LetterLimit limit = LetterLimit.of(settings, task);
+    return new ForwardingWriter(next) {
+      private long messages;
+
+      @Override
+      public void write(InternalRow row) throws IOException {
+        messages++;
+        writer.write(row);
+      }
+
+      @Override
+      public WriterCommitMessage commit() throws IOException {
+        SfCommitMessage done = (SfCommitMessage) writer.commit();
+        return done.with(limit.end(messages, done.report().output().totalRows()));
+      }
+    };
+  }
+
+  /**
+   * On the driver: fails a batch that is mostly bad. The letters of the failing tasks are deleted,
+   * as those of an aborted task are, because a restart reads their messages again.
+   */
+  static void refuseIfMost(LaneSettings settings, List<SfCommitMessage> tasks) {
+    List<Tally> batch = tallies(tasks);
+    List<Tally> failing = batch.stream().filter(task -> task.failsAmong(batch)).toList();
+    if (failing.isEmpty()) {
+      return;
+    }
+    failing.forEach(task -> RowDeadLetters.delete(settings.letters(), task.attempt()));
+    String text =
+        ("%s, and most of its messages are bad (%s of %s). Correct the job, or raise"
+                + " max_dead_letter_rows to keep them all as dead letters; last error: %s")
+            .formatted(
+                LetterLimit.tooMany(LetterLimit.valueIn(settings), "micro-batch"),
+                batch.stream().mapToLong(Tally::bad).sum(),
+                batch.stream().mapToLong(Tally::messages).sum(),
+                failing.get(0).lastError());
+    throw SinkException.of(new SfException(failing.get(0).code(), text));
+  }
+
+  /** On the driver: one warning for a batch in which tasks have passed the limit. */
+  static Optional<String> warning(LaneSettings settings, List<SfCommitMessage> tasks) {
+    return tallies(tasks).stream()
+        .filter(Tally::exceeded)
+        .findFirst()
+        .map(task -> LetterLimit.warning(LetterLimit.valueIn(settings), task.lastError()));
+  }
+
+  private static List<Tally> tallies(List<SfCommitMessage> tasks) {
+    return tasks.stream().map(SfCommitMessage::tally).filter(Objects::nonNull).toList();
+  }
+}
