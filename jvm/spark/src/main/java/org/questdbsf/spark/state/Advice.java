@@ -202,6 +202,11 @@ public final class Advice {
         "Let another executor run on that host, or run questdb-sf slots drain there.");
   }
 
+  static String outageAtStart(Health health, WriteSpec write) {
+    return ", driver: health is %s. %s"
+        .formatted(health.text(), of(health, "", write, null).advice());
+  }
+
   static String endedWithRows(long rows, Map<String, Long> bySlot) {
     return " ended with %s rows in slots, unacknowledged at the last report: %s. Running executors keep sending them, unless a slot has failed. To send the rest, run it again with the same sf_dir and checkpoint or sender_id, or run questdb-sf slots drain."
         .formatted(rows, bySlot);

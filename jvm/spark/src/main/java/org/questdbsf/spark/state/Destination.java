@@ -108,7 +108,8 @@ final class Destination {
       return;
     }
     if (health.kind() != link.health.kind()
-        && (!health.isOk() || isRestWell(snapshot.executor()))) {
+        && (!health.isOk() || isRestWell(snapshot.executor()))
+        && query.isNews(newest, health)) {
       ExecutorId from = snapshot.executor();
       query.announceLanes(
           newest,
@@ -163,6 +164,7 @@ final class Destination {
     healthOnDriver = Health.OK;
     heldSince = null;
     if (recovered) {
+      query.outageEnded(newest);
       query.announceLanes(
           newest,
           null,

@@ -189,7 +189,15 @@ public final class DriverState {
     if (outage != null) {
       destination.healthAtStart =
           new Health(SenderState.Kind.RECONNECTING, now.instant(), outage, null, 0);
-      write.query.announceLanes(write, null, destination.healthAtStart.text(), null);
+      String text = destination.healthAtStart.text();
+      if (write.query.isNews(write, destination.healthAtStart)) {
+        boolean logs =
+            spec.kind() == WriteSpec.Kind.FOREACH_BATCH; // other writes log in their checks
+        write.query.announceLanes(
+            write, null, text, logs ? Advice.outageAtStart(destination.healthAtStart, spec) : null);
+      }
+    } else {
+      write.query.outageEnded(write);
     }
   }
 
@@ -425,6 +433,8 @@ public final class DriverState {
     }
     if (stream.spec.kind() == WriteSpec.Kind.SINK) {
       announceEnd(stream.newest, kind, stream.end.message(), null);
+    } else {
+      logWaitingRows(stream.spec.queryId(), stream.health.slots);
     }
   }
 
@@ -451,8 +461,8 @@ public final class DriverState {
     List<WaitingSlot> waiting = slots.of(List.of(write.destination.group));
     long rows = WaitingSlot.rows(waiting, WaitingSlot::isUndelivered);
     Map<String, Long> bySlot = WaitingSlot.byPlace(waiting, WaitingSlot::isUndelivered);
-    if (rows > 0) {
-      output.log(write.id(), Advice.endedWithRows(rows, bySlot));
+    if (write.spec.kind() != WriteSpec.Kind.FOREACH_BATCH) {
+      logWaitingRows(write.id(), waiting);
     }
     SfEvent end =
         event(
@@ -465,6 +475,15 @@ public final class DriverState {
       output.fire(end);
     }
     return end;
+  }
+
+  private void logWaitingRows(String queryId, List<WaitingSlot> waiting) {
+    long rows = WaitingSlot.rows(waiting, WaitingSlot::isUndelivered);
+    if (rows > 0) {
+      output.log(
+          queryId,
+          Advice.endedWithRows(rows, WaitingSlot.byPlace(waiting, WaitingSlot::isUndelivered)));
+    }
   }
 
   /** Warns in the log and as an event. */

@@ -12,14 +12,17 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.annotation.Nullable;
+import org.questdbsf.net.Endpoint;
 import org.questdbsf.runtime.LruMap;
 import org.questdbsf.spark.ledger.Findings;
 import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.FailureCause;
+import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Verdict;
+import org.questdbsf.status.SenderState;
 
 /** A query as its user knows it: a batch write, or a run of a stream with all its writes. */
 public final class QueryState {
@@ -65,6 +68,7 @@ public final class QueryState {
 
   private final DriverState driver;
   private final Map<SlotTable.Adoption, Set<String>> adoptions = new LruMap<>(MAX_ADOPTIONS);
+  private final Set<List<Endpoint>> announcedOutages = new HashSet<>();
   private Set<String> announcedOrphans = Set.of();
   @Nullable private Verdict.State announced;
   private boolean lanesWereAnnounced;
@@ -225,12 +229,26 @@ public final class QueryState {
     announceLanes(newest, null, verdict.health(), ": health is " + verdict.health() + advice);
   }
 
+  /** Notes a health to announce. The writes of a {@code foreachBatch} announce an outage once. */
+  boolean isNews(WriteState write, Health found) {
+    if (spec.kind() == WriteSpec.Kind.FOREACH_BATCH
+        && found.kind() == SenderState.Kind.RECONNECTING) {
+      return announcedOutages.add(write.login.endpoints());
+    }
+    outageEnded(write);
+    return true;
+  }
+
+  void outageEnded(WriteState write) {
+    announcedOutages.remove(write.login.endpoints());
+  }
+
   /** Announces the health of an executor, or of the driver's connection. */
   void announceLanes(
       WriteState write, @Nullable ExecutorId from, String text, @Nullable String logged) {
     lanesWereAnnounced = true;
     if (logged != null) {
-      driver.output.log(write.id(), logged);
+      driver.output.log(spec.queryId(), logged);
     }
     driver.emit(
         new SfEvent(
