@@ -78,17 +78,18 @@ def passes_watermark(job: Job, _: str) -> None:
 
 _EXACTLY_ONCE = (
     Cure(
-        "once in foreachBatch: a stream",
+        "once in an overwrite",
         "foreachBatch",
         CONFLICT,
-        [edits("replace foreachBatch with one such stream", "context", "stream")],
-        ONCE,
-        stored=ROW_IDS,
+        [NOT_ONCE],
+        ONCE | {"allow_truncate": "on", "partition_overwrite_mode": "dynamic"},
+        table=[],
         keyed=False,
+        mode="overwrite",
     ),
     Cure(
         "once in a batch: a key for a new table",
-        "batch foreachBatch",
+        "batch",
         CONFLICT,
         [NOT_ONCE, gives_key()],
         ONCE,
@@ -96,7 +97,7 @@ _EXACTLY_ONCE = (
     ),
     Cure(
         "once in a batch: a key for an old table",
-        "writeTo foreachBatch batch",
+        "batch",
         CONFLICT,
         [NOT_ONCE, gives_key()],
         ONCE,
@@ -125,32 +126,6 @@ _EXACTLY_ONCE = (
         {"ts": None},
         ROW_IDS | {"ts": ...},
         keyed=False,
-    ),
-    Cure(
-        "once with json",
-        STREAMS,
-        CONFLICT,
-        [NOT_ONCE, gives_key("topic,partition,offset")],
-        ONCE | JSON,
-        MESSAGES | OFFSETS,
-        STORED_OFFSETS | {"v": IDS},
-        table=["v LONG", "topic SYMBOL", '"partition" INT', '"offset" LONG'],
-        keyed=False,
-    ),
-    Cure(
-        "once with json_rows",
-        "store stream",
-        CONFLICT,
-        [
-            NOT_ONCE,
-            sets(r"path in (json_fields) is (#)", "n {}"),
-            gives_key("topic,partition,offset,n"),
-        ],
-        ONCE | JSON | {"json_rows": "$", "json_schema": "id LONG, n INT"},
-        OFFSETS | {"id": None, "value": "to_json(array(struct(id), named_struct('id', id + 1)))"},
-        STORED_OFFSETS | {"offset": [0, 0, 2, 2], "n": [0, 1, 0, 1]},
-        keyed=False,
-        shape=lambda rows: rows.where("offset % 2 = 0"),
     ),
     Cure(
         "once with keys",
@@ -209,22 +184,6 @@ _EXACTLY_ONCE = (
         ONCE,
         MAP,
         STORED_MAP | ROW_IDS,
-        keyed=False,
-    ),
-    Cure(
-        "once with a map of times",
-        "stream store",
-        CONFLICT,
-        [
-            converts(
-                r"with (\w+) and its options (\w+)=(\S+) and (\w+)=(\S+),",
-                "v",
-                '{}(v, map("{}", "{}", "{}", "{}"))',
-            )
-        ],
-        ONCE | {"unsupported": "json"},
-        {"v": "map('a', timestamp_micros(id))"},
-        ROW_IDS | {"v": [f'{{"a":"1970-01-01T05:30:00.00000{n}+05:30"}}' for n in IDS]},
         keyed=False,
     ),
 )
@@ -428,7 +387,7 @@ _MODES = (
     ),
     Cure(
         "store without a name",
-        "batch foreachBatch writeTo",
+        "batch",
         MISSING,
         [sets(r"for example (\w+)=(\w+)")],
         {**STORE, "sender_id": None},

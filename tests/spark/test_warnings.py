@@ -167,7 +167,7 @@ def test_foreach_batch_warns_once_and_of_keys_not_in_update_mode(
     finish(writer.start(checkpointLocation=str(tmp_path / "checkpoint")))
     assert len(warned()) == count
     assert "ntz_zone" in warned()[0]
-    assert "exactly_once" not in warned()[-1], "foreachBatch refuses it"
+    assert "exactly_once" not in warned()[-1]
 
 
 def test_a_renamed_field_is_named_and_then_stored(spark, server, table, options, warned, tmp_path):

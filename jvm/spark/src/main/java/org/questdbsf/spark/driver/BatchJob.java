@@ -3,6 +3,7 @@ package org.questdbsf.spark.driver;
 import java.io.UncheckedIOException;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -17,9 +18,11 @@ import org.apache.spark.scheduler.SparkListenerStageSubmitted;
 import org.apache.spark.scheduler.SparkListenerTaskEnd;
 import org.apache.spark.scheduler.SparkListenerTaskStart;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.streaming.StreamingQuery;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.internals.Streams;
+import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.EnclosingBatch;
 import org.questdbsf.spark.report.FailureCause;
 import org.questdbsf.spark.report.SfEvent;
@@ -39,9 +42,7 @@ import org.slf4j.Logger;
 public final class BatchJob {
   private static final Logger LOG = EscapingLogger.of(BatchJob.class);
 
-  /** Local properties that Spark sets on the thread of a {@code foreachBatch}. */
-  private static final String STREAM_ID = "sql.streaming.queryId";
-
+  /** A local property that Spark sets on the thread of a stream. */
   private static final String MICRO_BATCH = "streaming.sql.batchId";
 
   /** The job property that holds the id of the write. */
@@ -71,9 +72,9 @@ public final class BatchJob {
     this.queryId = run.queryId();
     this.began = registry.clock().nanoTime();
     this.run = run;
-    String microBatch = context.getLocalProperty(MICRO_BATCH);
-    this.streamId = microBatch == null ? null : context.getLocalProperty(STREAM_ID);
-    this.batch = microBatch == null ? -1 : Long.parseLong(microBatch);
+    EnclosingBatch enclosing = run.settings().enclosing();
+    this.streamId = enclosing == null ? null : enclosing.streamId();
+    this.batch = enclosing == null ? -1 : enclosing.number();
   }
 
   /** Begins tracking a write. Call it on the thread that will start the job. */
@@ -106,10 +107,30 @@ public final class BatchJob {
     return batch == WriteSpec.NO_BATCH ? null : new EnclosingBatch(Streams.current(), batch);
   }
 
+  /** Empty if the stream has moved on: a pool's thread keeps the batch in which it was created. */
+  static Optional<StreamingQuery> streamAt(@Nullable EnclosingBatch batch) {
+    return Optional.ofNullable(batch)
+        .flatMap(known -> Streams.find(SparkSession.active(), known.streamId()))
+        .filter(stream -> Streams.isAtBatch(stream, batch.number()));
+  }
+
+  /** Refuses a write with {@code exactly_once} whose ids another write may have. */
+  public void claimRowIds() {
+    try {
+      if (run.options().on(SfOption.EXACTLY_ONCE)) {
+        Optional.ofNullable(run.claims)
+            .orElseThrow(() -> SparkRules.unknownStream(run.options()))
+            .claim(run.stated);
+      }
+    } catch (RuntimeException e) {
+      throw failedBeforeJob(forSpark(e));
+    }
+  }
+
   /** Reports success, after all tasks have committed. */
   public void committed(List<TaskReport> reports) {
     run.commit(context, reports);
-    ended();
+    ended(false);
     context.removeSparkListener(listener);
     WriteSummary summary = summary();
     LOG.info("{} wrote {}.", this, summary.describe());
@@ -120,7 +141,7 @@ public final class BatchJob {
   /** Reports the job's failure once Spark has given the reason. Never throws. */
   public void aborted(List<TaskReport> reports) {
     run.commit(context, reports);
-    ended();
+    ended(true);
     WriteSummary summary = summary();
     if (staged != null) {
       listener.awaitTasks();
@@ -192,7 +213,7 @@ public final class BatchJob {
   }
 
   private <E extends Exception> E failedBeforeJob(E error) {
-    ended();
+    ended(true);
     failed(FailureCause.of(error.toString()), summary());
     return error;
   }
@@ -221,7 +242,11 @@ public final class BatchJob {
     return notes.isEmpty() ? "" : separator + String.join(" ", notes);
   }
 
-  private void ended() {
+  private void ended(boolean failed) {
+    if (run.claims != null) {
+      run.claims.writeEnds(failed);
+    }
+    run.among(null, null); // the driver remembers the run, and must not keep the plans
     run.closeGate();
     context.setLocalProperty(WRITE_ID, null);
   }

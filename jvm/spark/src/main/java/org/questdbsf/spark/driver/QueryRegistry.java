@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -21,6 +22,7 @@ import org.apache.spark.scheduler.SparkListenerExecutorRemoved;
 import org.apache.spark.scheduler.SparkListenerTaskEnd;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.read.streaming.ReportsSinkMetrics;
+import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.streaming.StreamingQueryListener;
 import org.questdbsf.error.SfException;
 import org.questdbsf.runtime.Clock;
@@ -30,6 +32,7 @@ import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.ui.QueryStatus;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.EnclosingBatch;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.spark.report.FailureCause;
@@ -63,6 +66,7 @@ public final class QueryRegistry implements AutoCloseable {
   private final Clock clock;
   private final HandlerList handlers;
   private final AtomicLong runNumbers = new AtomicLong();
+  private final Map<UUID, RowIdClaims> claimsByRun = new ConcurrentHashMap<>();
   private final Listener listener = new Listener();
   private final Set<SparkContext> listening =
       Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
@@ -114,6 +118,27 @@ public final class QueryRegistry implements AutoCloseable {
   /** Returns a number above that of every earlier run. Executors tell restarts apart by it. */
   public long nextRunNumber() {
     return runNumbers.incrementAndGet();
+  }
+
+  /** Notes that this thread begins a batch write. Returns null unless its micro-batch is known. */
+  @Nullable
+  public RowIdClaims batchWriteBegins(SparkContext context) {
+    EnclosingBatch batch = BatchJob.enclosingBatch();
+    StreamingQuery stream = BatchJob.streamAt(batch).orElse(null);
+    if (stream == null) {
+      return null;
+    }
+    listenToExecutors(context);
+    RowIdClaims claims =
+        claimsByRun.merge(
+            stream.runId(),
+            new RowIdClaims(batch.number()),
+            (known, next) -> known.batch < next.batch ? next : known);
+    if (claims.batch != batch.number()) {
+      return null;
+    }
+    claims.writeBegins();
+    return claims;
   }
 
   /** Registers a write, and follows its stream if it has one. Call this on the write's thread. */
@@ -264,6 +289,7 @@ public final class QueryRegistry implements AutoCloseable {
             .filter(watch -> watch.ended && !watch.isOf(id, start.runId()))
             .ifPresent(watch -> loop.post(state -> state.streamRestarted(watch.query)));
       } else if (event instanceof StreamingQueryListener.QueryTerminatedEvent end) {
+        claimsByRun.remove(end.runId());
         watchOf(end.id().toString(), end.runId())
             .filter(watch -> !watch.ended)
             .ifPresent(watch -> watch.end(FailureCause.trace(end.json())));
@@ -289,6 +315,7 @@ public final class QueryRegistry implements AutoCloseable {
         Thread.currentThread().interrupt();
       }
       watches.forEach(watch -> watch.ended = true);
+      claimsByRun.clear();
     }
   }
 

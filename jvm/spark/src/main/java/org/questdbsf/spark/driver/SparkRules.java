@@ -2,6 +2,7 @@ package org.questdbsf.spark.driver;
 
 import java.util.List;
 import java.util.Optional;
+import javax.annotation.Nullable;
 import org.apache.spark.SparkConf;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.admission.TableCompatibility;
@@ -20,6 +21,7 @@ import org.questdbsf.spark.options.OptionErrors;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.EnclosingBatch;
 
 /** Refuses unsupported uses of Spark, each with a message that says what to do. */
 public final class SparkRules {
@@ -67,21 +69,39 @@ public final class SparkRules {
             + APPEND_INSTEAD);
   }
 
-  /** Refuses {@code exactly_once} in a batch write. An atomic append is no cure within a stream. */
-  static void checkBatch(SfOptions options) {
-    if (!options.on(SfOption.EXACTLY_ONCE)) {
-      return;
+  /** Refuses {@code exactly_once} in a batch write whose micro-batch is not known. */
+  static void checkBatch(SfOptions options, @Nullable EnclosingBatch enclosing) {
+    if (options.on(SfOption.EXACTLY_ONCE) && BatchJob.streamAt(enclosing).isEmpty()) {
+      throw unknownStream(options);
     }
-    boolean inStream = Streams.isOnThisThread();
-    throw OptionRules.conflict(
-        "exactly_once=on needs writeStream.format(\"questdb-sf\"): a batch write, also in"
-            + " foreachBatch, does not know which earlier write it repeats. If the rows have a key,"
-            + " remove exactly_once. "
+    // Spark has planned the sort before the checks could take this option from the table.
+    if (options.on(SfOption.EXACTLY_ONCE) && !options.isSet(SfOption.TIMESTAMP)) {
+      throw OptionRules.missing(
+          "exactly_once=on needs timestamp; set it to the designated timestamp column.");
+    }
+  }
+
+  /** An atomic append is no cure within a stream. */
+  static SfException unknownStream(SfOptions options) {
+    return OptionRules.conflict(
+        "exactly_once=on needs a stream's current micro-batch, and Spark names none for this write."
+            + " In foreachBatch, write on the function's own thread; through Spark Connect, use"
+            + " writeStream.format(\"questdb-sf\") instead. If the rows have a key, remove"
+            + " exactly_once. "
             + Cures.giveKey(options)
-            + (inStream
-                ? " Otherwise replace foreachBatch with one such stream for each table."
+            + (Streams.isOnThisThread()
+                ? ""
                 : " Otherwise, outside a stream, replace exactly_once with atomic=on, and repeat"
                     + " only a write that has failed."));
+  }
+
+  /** Refuses {@code exactly_once} in an overwrite, a CREATE or a REPLACE within a stream. */
+  public static void checkReplacement(SfOptions options) {
+    if (options.on(SfOption.EXACTLY_ONCE) && Streams.isOnThisThread()) {
+      throw OptionRules.conflict(
+          "exactly_once=on applies only to an append, but this statement creates or overwrites %s. An overwrite can be repeated as it is, so remove exactly_once. To create a table, append with format(\"questdb-sf\") and create_table=on."
+              .formatted(options.target()));
+    }
   }
 
   /** Refuses options that do not fit the output mode. */
@@ -210,17 +230,19 @@ public final class SparkRules {
 
   /** The cure for rows without a key. Their table exists by the time that the user reads it. */
   private static String withoutKey(SfOptions options, TableDescription table) {
-    if (options.isSet(SfOption.JSON_COLUMN)) {
-      return "the key can be " + Cures.messageKey(options);
-    }
+    String orKey =
+        options.isSet(SfOption.JSON_COLUMN)
+            ? "the key can be " + Cures.messageKey(options) + ". Or "
+            : "";
     if (!options.isSet(SfOption.TABLE)) {
-      return "set exactly_once=on, and write to new tables";
+      return orKey + "set exactly_once=on, and write to new tables";
     }
     String time =
         Optional.ofNullable(table)
             .flatMap(TableDescription::designated)
             .orElseGet(() -> options.get(SfOption.TIMESTAMP));
-    return "stop the stream, set exactly_once=on, "
+    return orKey
+        + "stop the stream, set exactly_once=on, "
         + TableCompatibility.rowIdCure(options.get(SfOption.TABLE), time);
   }
 

@@ -132,6 +132,9 @@ public final class StartCheck {
 
   /** Runs the checks of a batch write, but creates nothing and logs nothing. */
   public void rehearse() throws InterruptedException {
+    if (enclosing != null) {
+      SparkRules.checkReplacement(options);
+    }
     check(SparkRules.impliedBy(options), Reach.READ);
   }
 
@@ -283,8 +286,9 @@ public final class StartCheck {
       refusals.check(() -> OptionRules.checkStream(options));
       refusals.check(() -> SparkRules.check(options, stream));
     } else {
-      refusals.check(() -> SparkRules.checkBatch(options));
-      refusals.check(() -> OptionRules.checkBatch(options));
+      refusals.check(() -> SparkRules.checkBatch(options, enclosing));
+      SfOptions named = enclosing == null ? options : options.with(SfOption.SENDER_ID, senderId());
+      refusals.check(() -> OptionRules.checkBatch(named));
     }
     SparkConf conf = SparkEnv.get() == null ? new SparkConf() : SparkEnv.get().conf();
     refusals.check(() -> SparkRules.checkDisks(options, conf));
@@ -311,7 +315,7 @@ public final class StartCheck {
   }
 
   private String senderId() {
-    return options.senderId(queryId);
+    return options.senderId(enclosing == null ? queryId : enclosing.streamId());
   }
 
   private OnMissingTable onMissing() {
@@ -339,7 +343,8 @@ public final class StartCheck {
   }
 
   private void log() {
-    if (connectFailure != null) {
+    // The state logs a stream's outage, but learns of a staged write only after its wait.
+    if (connectFailure != null && (enclosing == null || staged)) {
       LOG.warn(
           "No server was reached at the start: {}. The {} continues and {}. Try: questdb-sf check"
               + " {}",

@@ -21,6 +21,7 @@ import org.questdbsf.check.ServerProbe;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.ui.QueryStatus;
@@ -31,6 +32,7 @@ import org.questdbsf.spark.ledger.LedgerKeeper;
 import org.questdbsf.spark.ledger.Scheduler;
 import org.questdbsf.spark.ledger.ServerAudits;
 import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.report.FailureCause;
 import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.spark.state.Advice;
@@ -184,15 +186,23 @@ final class StreamWatch {
   }
 
   /** Call this on the stream's thread, before the tasks of a write. */
-  void batchBegins() {
+  void batchBegins(WriteRun run) {
     batchRan = true;
     takeProgress();
-    recordAttempt(null);
+    recordAttempt(run, null);
   }
 
   /** Call this on the stream's thread, with the write's rows if all its tasks have finished. */
-  void recordAttempt(@Nullable Long rows) {
-    keeper().ifPresent(ledger -> ledger.attempted(BatchJob.microBatch(context), rows));
+  void recordAttempt(WriteRun run, @Nullable Long rows) {
+    long batch = BatchJob.microBatch(context);
+    SfOptions options = run.options();
+    if (keeper != null && run.stream != null) {
+      keeper.attempted(batch, rows);
+    } else if (keeper != null && options.on(SfOption.EXACTLY_ONCE)) {
+      String table = options.text(SfOption.TABLE).map(Names::fold).orElse("");
+      keeper.checkRowIds();
+      keeper.attempted(batch, table, options.text(SfOption.SENDER_ID).orElse(""), rows);
+    }
     lendThread();
   }
 

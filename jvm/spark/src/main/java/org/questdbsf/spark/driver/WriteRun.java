@@ -53,6 +53,8 @@ public final class WriteRun {
   @Nullable String enclosingStream;
 
   @Nullable StreamWatch watch;
+  @Nullable RowIdClaims claims;
+  RowIdClaims.Write stated;
 
   /** Set by the loop's thread when the write is registered. */
   volatile WriteState state;
@@ -86,6 +88,14 @@ public final class WriteRun {
   /** Replaces the settings that a stream had without a server, before its first micro-batch. */
   public void complete(LaneSettings checked) {
     settings = checked;
+  }
+
+  /**
+   * Takes the result of {@link QueryRegistry#batchWriteBegins}, and this write before its checks.
+   */
+  public void among(@Nullable RowIdClaims ofBatch, RowIdClaims.Write write) {
+    claims = ofBatch;
+    stated = write;
   }
 
   WriteSpec spec() {
@@ -123,7 +133,7 @@ public final class WriteRun {
   /** Call this before the tasks start. */
   public void batchBegins(SparkContext context) {
     if (watch != null) {
-      watch.batchBegins();
+      watch.batchBegins(this);
     }
     long batch = BatchJob.microBatch(context);
     post((driver, write) -> driver.batchBegan(write, batch));
@@ -165,7 +175,7 @@ public final class WriteRun {
     if (watch != null) {
       watch.lookout.tasksReported();
       long rows = reports.stream().mapToLong(task -> task.output().totalRows()).sum();
-      watch.recordAttempt(reports.size() == tasksOfBatch ? rows : null);
+      watch.recordAttempt(this, reports.size() == tasksOfBatch ? rows : null);
     }
   }
 

@@ -6,8 +6,9 @@
  * {@code SparkRules} (the checks), and {@code PlanPreview} and {@code SchemaCommand} (the same
  * without a write); {@link org.questdbsf.spark.driver.QueryRegistry} with its {@code DriverLoop}
  * (the way to the state); {@code WriteRun}, {@code BatchJob} and {@code OutageGate} (the events of
- * a write); {@code StreamWatch} with {@code SlotLookout} and {@code LastRows} (the events of a
- * stream); {@link org.questdbsf.spark.driver.SfDelivery} with its {@code VisibilityWait}; {@link
+ * a write); {@code RowIdClaims} (the writes of a {@code foreachBatch}); {@code StreamWatch} with
+ * {@code SlotLookout} and {@code LastRows} (the events of a stream); {@link
+ * org.questdbsf.spark.driver.SfDelivery} with its {@code VisibilityWait}; {@link
  * org.questdbsf.spark.driver.SfHandlers} (users' handlers); {@code SinkException} (errors as
  * Spark's callers see them). Python calls {@code QueryRegistry}, {@code PlanPreview}, {@code
  * VisibilityWait} and {@code SfHandlers} by name.

@@ -62,6 +62,17 @@ public final class Streams {
                             .orElse(null)));
   }
 
+  /** Whether this is known to be a stream's newest micro-batch. */
+  public static boolean isAtBatch(StreamingQuery stream, long batch) {
+    return Hook.STREAM
+        .attempt(
+            () -> {
+              Object plan = Scala.call(execution(stream), "lastExecution");
+              return plan != null && (Long) Scala.call(plan, "currentBatchId") == batch;
+            })
+        .orElse(false);
+  }
+
   /** The directory of a stream's checkpoint, also of a temporary one. */
   public static Optional<String> checkpoint(StreamingQuery stream) {
     return Hook.STREAM.attempt(

@@ -151,6 +151,9 @@ public final class SenderSettings {
   /** The requirements on a table for these rows. */
   public static TableSpec table(
       SfOptions options, RowPlan plan, String table, OnMissingTable onMissing) {
+    // A staging table has one more key. The driver has checked the keys of the user's table.
+    boolean staging =
+        plan.columns().stream().anyMatch(column -> column.ordinal() == RowPlan.ROW_NUMBER);
     TableSpec built =
         definition(options, plan, table, onMissing)
             .rules(rules(options))
@@ -159,7 +162,7 @@ public final class SenderSettings {
                 options.on(SfOption.REQUIRE_DEDUP) || options.isSet(SfOption.VERSION_COLUMN))
             .requireUpsert(options.isSet(SfOption.VERSION_COLUMN))
             .updateKeys(
-                options.on(SfOption.EXACTLY_ONCE) && plan.designated() != null
+                options.on(SfOption.EXACTLY_ONCE) && plan.designated() != null && !staging
                     ? List.of(plan.designated().name(), TableSpec.ROW_ID)
                     : options.list(SfOption.UPDATE_KEYS))
             .onMissing(onMissing)

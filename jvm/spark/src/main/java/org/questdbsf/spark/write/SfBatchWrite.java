@@ -56,6 +56,7 @@ final class SfBatchWrite implements BatchWrite {
     job = BatchJob.begin(session, registry, run, staged);
     QuestDbTab.show(session.sparkContext(), registry);
     job.awaitServer(session);
+    job.claimRowIds();
     if (staged != null) {
       job.stage();
     }

@@ -11,6 +11,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.spark.driver.QueryRegistry;
+import org.questdbsf.spark.driver.RowIdClaims;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.SparkRules;
 import org.questdbsf.spark.driver.StartCheck;
@@ -107,6 +108,10 @@ public final class SfWrite implements Write {
   }
 
   private WriteRun startBatch() {
+    final RowIdClaims claims = registry.batchWriteBegins(table.session().sparkContext());
+    if (replaced != null || staged != null) {
+      SparkRules.checkReplacement(table.options());
+    }
     StartCheck check = new StartCheck(table.options(), schema, false, queryId);
     if (replaced != null) {
       OptionRules.checkOverwrite(table.options());
@@ -118,6 +123,7 @@ public final class SfWrite implements Write {
       check.asOf(loadedAt);
     }
     WriteRun run = table.newRun(checked(check, registry.nextRunNumber(), false, true), null);
+    run.among(claims, new RowIdClaims.Write(table.options(), schema, plan));
     check.connectFailure().ifPresent(run::unreachableAtStart);
     return run;
   }
