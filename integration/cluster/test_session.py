@@ -110,7 +110,7 @@ CONNECT = """
 import json, sys, time
 from pyspark.sql import SparkSession
 from questdb_sf.errors import QuestDBSfError
-from questdb_sf.spark import SinkOptions, configure, counters, failure, history, on_error
+from questdb_sf.spark import SinkOptions, configure, counters, failure, history, on_error, parse_messages
 from tests.harness.spark import ROW, Feed, rows
 from pathlib import Path
 
@@ -145,6 +145,15 @@ try:
     query.awaitTermination(120)
 except Exception as error:
     told["failure"] = str(failure(error))
+texts = spark.range(2).selectExpr("id", "if(id = 0, to_json(struct(7 n)), '{') Value", "1 `a.b`")
+parsing = {"json_column": "value", "json_schema": "n INT"}
+parsed = parse_messages(texts, parsing).cache()
+told["parsed"] = parsed.drop("sf_error").collect()
+told["cached"] = parse_messages(texts, parsing).storageLevel.useMemory
+try:
+    parse_messages(texts, parsing | {"json_column": "text"})
+except QuestDBSfError as error:
+    told["parser"] = str(error)
 print(json.dumps(told))
 spark.stop()
 """
@@ -159,6 +168,9 @@ def test_connect_has_options_metrics_history_and_errors(
     assert told["on_error"].startswith("SPARK_UNSUPPORTED: ")
     assert "history(spark)" in told["on_error"]
     assert told["rows"] == told["history"] == 25
+    assert told["parsed"] == [[0, 7, None, 1], [1, None, "{", 1]]
+    assert told["parser"].startswith("CONFIG_INVALID_VALUE: ")
+    assert told["cached"]
     assert told["failure"].startswith("VALUE_INVALID: ")
 
 

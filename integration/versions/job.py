@@ -111,7 +111,7 @@ def conclude(spark: Any, task: dict[str, str], **more: Any) -> None:
     server = QuestDb()
     server.port = int(task["port"])
     problems = read(load(spark, server, table=task["batch"]), int(task["rows"]))
-    problems += use_catalog(spark, server) + keep_days(spark, server)
+    problems += use_catalog(spark, server) + keep_days(spark, server) + parse(spark)
     spark.stop()
     jar = hashlib.sha256(jar_path().read_bytes()).hexdigest()
     print(json.dumps({"spark": pyspark.__version__, "jar": jar, "problems": problems, **more}))
@@ -135,6 +135,17 @@ def read(frame: Any, rows: int) -> list[str]:
     if (counts := (frame.count(), filtered.count())) != (rows, len(kept)):
         problems.append(f"the counts are {counts}")
     return problems
+
+
+def parse(spark: Any) -> list[str]:
+    """Parses a good, a bad and a null message."""
+    from questdb_sf.spark import parse_messages
+
+    frame = spark.sql("""SELECT * FROM VALUES (1, '{"at": 1767225600}'), (2, '{}'), (3, NULL)""")
+    options = {"json_column": "COL2", "json_schema": "at TIMESTAMP", "timestamp": "at"}
+    parsed = parse_messages(frame, options).selectExpr("col1", "unix_seconds(at)", "sf_message")
+    found = sorted(map(tuple, parsed.collect()))
+    return [] if found == [(1, 1767225600, None), (2, None, "{}")] else [f"the parser gave {found}"]
 
 
 def use_catalog(spark: Any, server: QuestDb) -> list[str]:

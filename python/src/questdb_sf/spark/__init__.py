@@ -25,6 +25,7 @@ from questdb_sf.spark._events import (
 from questdb_sf.spark._failures import failure
 from questdb_sf.spark._history import History, history
 from questdb_sf.spark._options import SinkOptions
+from questdb_sf.spark._parse import parse_messages
 from questdb_sf.spark._plan import PlannedColumn, WritePlan, plan
 from questdb_sf.spark._repair import Repair
 from questdb_sf.spark._session import FORMAT, PLUGIN, configure, jar_path
@@ -51,6 +52,7 @@ __all__ = [
     "jar_path",
     "on_error",
     "on_event",
+    "parse_messages",
     "plan",
     "watch",
 ]

@@ -215,6 +215,13 @@ def _number(option: dict[str, Any], text: str) -> int:
     return number
 
 
+def as_texts(options: SinkOptions | Mapping[str, Any]) -> dict[str, str]:
+    """The options that are set, as text. A mapping is left for the JVM to check."""
+    if isinstance(options, SinkOptions):
+        return options.to_options()
+    return {name: _text(value) for name, value in options.items() if value is not None}
+
+
 def _text(value: Any) -> str:
     if isinstance(value, bool):
         return "on" if value else "off"
