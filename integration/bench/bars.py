@@ -42,6 +42,7 @@ BARS = {
         Bar("symbols_vs_floor", "Sending 75,000 symbols, against the floor", 0.7),
         Bar("wide_vs_floor", "Sending 300 columns, against the floor", 0.7),
         Bar("json_vs_from_json", "Sending JSON messages, against Spark's parser", 2),
+        Bar("parse_vs_from_json", "Parsing JSON in a DataFrame, against Spark's parser", 1),
         Bar("json_rows_vs_explode", "Sending arrays in JSON, against Spark's explode", 2),
         Bar("store_vs_ack", "A stream with store, against one with ack", 0.95),
         Bar("catch_up_vs_batch", "Catching up on 1,000 micro-batches, against one write", 0.7),

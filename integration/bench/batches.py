@@ -11,6 +11,7 @@ from integration.bench import jfr, source
 from integration.bench.rig import Rig
 from integration.bench.rounds import Comparison, Contender, Sample, check_rows, interleave, timed
 from integration.bench.source import Source
+from questdb_sf.spark import parse_messages
 
 _FLOOR = "org.questdbsf.bench.FloorSink"
 JAVA_CLIENT = "org.questdbsf.bench.PeerSink"
@@ -121,13 +122,34 @@ def wide(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     return _to_ack_server(rig, data, "wide", keys)
 
 
-def messages(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
-    """The same rows as JSON in a binary column, which the sink or a bare ``from_json`` parses."""
-    data, directory = rig.trades(rig.effort.rows // 4), str(rig.work / "messages")
-    typed = rig.spark.read.parquet(str(data.directory))
+def _as_messages(rig: Rig, data: Source, folder: str) -> tuple[Any, str, Any]:
+    """The rows as JSON in a binary column, their schema, and what a bare ``from_json`` makes of them."""
+    typed, directory = rig.spark.read.parquet(str(data.directory)), str(rig.work / folder)
     typed.selectExpr("binary(to_json(struct(*))) AS value").write.parquet(directory)
     frame, schema = rig.spark.read.parquet(directory), typed.schema.simpleString()
     parsed = frame.selectExpr(f"from_json(string(value), '{schema}') AS m").select("m.*")
+    return frame, schema, parsed
+
+
+def parser(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
+    """JSON messages, which ``parse_messages`` with its filter or a bare ``from_json`` parses for the floor."""
+    data = rig.trades(rig.effort.rows // 4)
+    frame, schema, lenient = _as_messages(rig, data, "parser")
+    options = {
+        "json_column": "value",
+        "json_schema": schema,
+        "timestamp": "ts",
+        "symbols": data.symbols,
+    }
+    strict = parse_messages(frame, options).where("sf_error IS NULL").select(*lenient.columns)
+    ours, other = (partial(_floor, rig, rows, data.rows) for rows in (strict, lenient))
+    return _compare(rig, ours, {"parse_vs_from_json": other}, keys, new_jvm=False)
+
+
+def messages(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
+    """The same rows as JSON, which the sink or a bare ``from_json`` parses."""
+    data = rig.trades(rig.effort.rows // 4)
+    frame, schema, parsed = _as_messages(rig, data, "messages")
     parsing = partial(_sink, json_column="value", json_schema=schema)
     sink = partial(_acknowledged, rig, "sink", parsing, frame, data)
     other = partial(_acknowledged, rig, "from_json", _sink, parsed, data)

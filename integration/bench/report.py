@@ -37,6 +37,7 @@ _TASKS = {
     },
     "Replacing a day of a million rows": {"replace_vs_append": "appending them"},
     "Sending a stream with `store`": {"store_vs_ack": "a stream with `ack`"},
+    "Parsing JSON in a DataFrame": {"parse_vs_from_json": "Spark's `from_json`"},
     "Sending JSON messages": {"json_vs_from_json": "Spark's `from_json`"},
     "Reading a table in one task": {
         "read_vs_released": f"{_PYTHON} in Spark",

@@ -41,6 +41,7 @@ CASES: dict[Case, tuple[str, ...]] = {
     batches.symbols: ("symbols_vs_floor",),
     batches.wide: ("wide_vs_floor",),
     batches.messages: ("json_vs_from_json",),
+    batches.parser: ("parse_vs_from_json",),
     batches.arrays: ("json_rows_vs_explode",),
     streams.store: ("store_vs_ack",),
     senders.arrow: ("arrow_vs_released",),
