@@ -22,11 +22,14 @@ arguments = parser.parse_args()
 spark = configure(SparkSession.builder, real_time=bool(arguments.real_time)).getOrCreate()
 spark.sparkContext.setLogLevel("WARN")  # at INFO, Spark logs every poll of an idle topic
 
+# Without a bound, the backlog of an outage comes as one batch. Real-Time Mode takes no bound.
+bound = {} if arguments.real_time else {"maxOffsetsPerTrigger": 1_000_000}
 messages = (
     spark.readStream.format("kafka")
     .option("kafka.bootstrap.servers", arguments.brokers)
     .option("subscribe", arguments.topic)
     .option("startingOffsets", "earliest")
+    .options(**bound)
     .load()
     .select("value", "topic", "partition", "offset")
 )
