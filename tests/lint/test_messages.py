@@ -27,6 +27,7 @@ OTHERS = {
     *("http_proxy", "https_proxy", "no_proxy", "unknown_ca", "handshake_failure", "decrypt_error"),
     *("questdb_sf_query", "questdb_sf_table", "questdb_sf_slot", "questdb_sf_code"),  # MDC
     *("unsafe_off", "dead_letter", "retriable_other", "nightly_load"),
+    *("parse_messages", "sf_error", "sf_message", "questdb_sf_functions", "ride_bars"),
     "keys_digest",  # of a dead letter
     *("sf_row_id", "to_json", "stale_keys", "once_lost", "once_twice"),
     *("query_id", "last_refresh_finish_timestamp", "refresh_base_table_txn"),
