@@ -160,10 +160,8 @@ def test_what_cannot_hold_is_refused_with_what_to_use(job, server, table):
     job.add(ROWS)
     for advice, frame, more in (
         ("current_timestamp", job.frame(), {"timestamp": None, "server_timestamp": "on"}),
-        ("from_json", job.frame("'{}' m"), {"json_column": "m", "json_schema": "a INT"}),
         ("remove exactly_once", job.frame(), {"dedup_keys": "v"}),
         ("use update_keys", job.frame(), {"mode": "update"}),
-        ("to_json", job.frame("map(1, v) m"), {"unsupported": "json"}),
         ("dedup_keys=sf_row_id", job.frame("'x' SF_ROW_ID"), {}),
     ):
         with pytest.raises(Exception, match=f"CONFIG_CONFLICT.*{advice}"):

@@ -13,12 +13,15 @@ import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.stream.IntStream;
+import org.questdbsf.admission.TableSpec;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.convert.SpelledNumbers;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
 import org.questdbsf.message.FieldFault;
+import org.questdbsf.message.MessageIds;
 import org.questdbsf.message.MessageLayout;
 import org.questdbsf.message.MessageParser;
 import org.questdbsf.message.MessageValues;
@@ -48,6 +51,8 @@ final class MessageFields implements MessageValues {
     int width = layout.columns().size();
     MessageParser parser = parser(layout, rules);
     byte[] message = bytes(given.remove(column));
+    UUID firstId =
+        given.remove(MessageIds.LETTER_KEY) instanceof String id ? UUID.fromString(id) : null;
     List<Object[]> parsed = parser.parse(message);
     List<Object[]> before = layout.equals(recorded) ? parsed : rowsIfAny(recorded, rules, message);
     List<Map<String, Object>> rows = new ArrayList<>();
@@ -72,6 +77,9 @@ final class MessageFields implements MessageValues {
                   .formatted(name));
         }
         row.put(name, value);
+      }
+      if (firstId != null) {
+        row.put(TableSpec.ROW_ID, MessageIds.ofRow(firstId, position));
       }
       rows.add(row);
     }

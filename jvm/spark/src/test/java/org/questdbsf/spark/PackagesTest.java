@@ -36,7 +36,8 @@ class PackagesTest {
       ui         driver internals.ui options report state
       write      deadletter driver encode internals json lane options plan read report state ui
       catalog    driver internals options plan read report write
-      repair     deadletter internals ledger options plan report write
+      repair     deadletter internals json ledger options plan report write
+      parse      driver encode internals json options plan
       top        catalog driver internals lane options read report write
       """;
 

@@ -33,6 +33,11 @@ public final class UnsafeRows {
     };
   }
 
+  /** Adds a word to a hash of {@link #hasher}. */
+  public static long mix(long word, long hash) {
+    return XXH64.hashLong(word, hash);
+  }
+
   /** Hashes the values of a column by that form. */
   public static ToLongFunction<Object> hasher(StructField column) {
     UnsafeProjection projection = UnsafeProjection.create(new StructType().add(column));

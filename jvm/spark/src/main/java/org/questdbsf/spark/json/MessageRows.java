@@ -4,6 +4,7 @@ import java.time.ZoneId;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -12,9 +13,11 @@ import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
+import org.apache.spark.unsafe.types.UTF8String;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.message.FieldFault;
+import org.questdbsf.message.MessageIds;
 import org.questdbsf.message.MessageLayout;
 import org.questdbsf.message.MessageParser;
 import org.questdbsf.message.PathStep;
@@ -52,6 +55,8 @@ public final class MessageRows {
   private List<String> tableKeys; // those for which the next field was made
   private RepeatedKeys repeated; // null if no rows of a message can replace each other
   private long repeats;
+  private int idColumn = -1; // unless the rows of a message derive their ids from the first
+  private UUID firstId;
 
   /**
    * Prepares the readers.
@@ -92,6 +97,11 @@ public final class MessageRows {
     return this;
   }
 
+  /** Takes a column of the flat schema as the id of each message's first row. */
+  public void deriveIds(int column) {
+    idColumn = splits() ? column : -1;
+  }
+
   /**
    * Counts the rows of the last message that replace each other.
    *
@@ -99,6 +109,9 @@ public final class MessageRows {
    * @param seen the keys of the last row's table, which the driver may not know; or empty
    */
   public void compareKeys(List<Integer> refused, List<String> seen) {
+    if (idColumn >= 0) {
+      return; // each row has a key of its own
+    }
     List<String> keys = seen.isEmpty() || !hasOneTable() ? settings.keys() : seen;
     if (!keys.equals(tableKeys)) {
       tableKeys = keys;
@@ -166,6 +179,9 @@ public final class MessageRows {
       throw fault(frame[ordinal].name(), "column '" + frame[ordinal].name() + "'", e.fault());
     }
     rest = others.length == 0 ? null : unparsed(row);
+    if (idColumn >= 0 && rows.size() > 1) {
+      firstId = UUID.fromString(rest.getUTF8String(idColumn).toString());
+    }
     count += rows.size();
     return rows.size();
   }
@@ -192,6 +208,9 @@ public final class MessageRows {
     }
     for (int other : others) {
       values[other] = rest.isNullAt(other) ? null : rest.get(other, columns[other].dataType());
+    }
+    if (idColumn >= 0 && position > 0) {
+      values[idColumn] = UTF8String.fromString(MessageIds.ofRow(firstId, position));
     }
     return new GenericInternalRow(values);
   }
@@ -228,8 +247,12 @@ public final class MessageRows {
 
   /** Prepares the dead letters of these rows. */
   public MessageLetters letters() {
-    StructType kept =
-        new StructType(IntStream.of(others).mapToObj(i -> columns[i]).toArray(StructField[]::new));
+    StructType kept = new StructType();
+    for (int i : others) {
+      kept =
+          kept.add(
+              i == idColumn ? MessageIds.LETTER_KEY : columns[i].name(), columns[i].dataType());
+    }
     return new MessageLetters(this, layout, frame[ordinal].name(), others, kept);
   }
 }

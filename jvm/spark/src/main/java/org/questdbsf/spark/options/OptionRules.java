@@ -181,14 +181,6 @@ public final class OptionRules {
               + " writeStream, and name it in timestamp. A repeated micro-batch keeps that time,"
               + " but a repair after a loss does not.");
     }
-    if (options.isSet(SfOption.JSON_COLUMN)) {
-      throw conflict(
-          ("exactly_once=on cannot be used with json_column: Spark sorts the rows before the sink"
-                  + " parses the messages. Remove exactly_once, and give the table a key that tells"
-                  + " all rows apart, such as %s. %s Spark's from_json is no substitute, because it"
-                  + " turns bad values into nulls.")
-              .formatted(Cures.messageKey(options), Cures.giveKey(options)));
-    }
     for (SfOption keys :
         List.of(SfOption.DEDUP_KEYS, SfOption.UPDATE_KEYS, SfOption.VERSION_COLUMN)) {
       if (options.isSet(keys)) {

@@ -17,6 +17,7 @@ import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.MapType;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.admission.TableSpec;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
@@ -34,6 +35,7 @@ import org.questdbsf.spark.options.SfOptions;
 /**
  * The column that {@code json_column} names, and the fields of {@code json_schema}.
  *
+ * @param frame with the column that {@code exactly_once} adds
  * @param ordinal the column's place in the frame
  * @param rows the path of {@code json_rows}, or null
  * @param paths of {@code json_fields}, by folded name
@@ -70,7 +72,14 @@ public record MessageColumn(
                         .formatted(name, Sql.abbreviate(String.join(", ", fields.fieldNames()))));
               }
             });
-    return new MessageColumn(frame, ordinal, fields, MessageOptions.rows(options), paths);
+    boolean addsIds = options.on(SfOption.EXACTLY_ONCE);
+    if (addsIds && names.contains(TableSpec.ROW_ID)) {
+      throw OptionRules.conflict(
+          "json_schema has a field sf_row_id, a column that exactly_once=on adds. Remove the field,"
+              + " or name it origin and set json_fields=\"origin sf_row_id\".");
+    }
+    StructType whole = addsIds ? FlatSchema.withRowId(frame) : frame;
+    return new MessageColumn(whole, ordinal, fields, MessageOptions.rows(options), paths);
   }
 
   /**

@@ -1,7 +1,9 @@
 package org.questdbsf.spark.repair;
 
+import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -9,6 +11,7 @@ import org.apache.spark.sql.SaveMode;
 import org.apache.spark.sql.functions;
 import org.apache.spark.sql.types.Metadata;
 import org.apache.spark.sql.types.MetadataBuilder;
+import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.error.ErrorCode;
@@ -49,6 +52,7 @@ final class IdRepair {
   private final SfOptions options;
   private final ServerTables server;
   private final String scratch = "questdb_sf_repair_" + UUID.randomUUID().toString().substring(24);
+  private String tableField; // null unless the messages have rows of other tables too
 
   /** Takes the options of a batch write to the table. */
   IdRepair(RepairIo io, LostBatches batches, SfOptions options) {
@@ -59,9 +63,18 @@ final class IdRepair {
     this.server = io.server();
   }
 
+  /**
+   * Takes the field by which messages name their tables. Spark cannot filter by it, so the scratch
+   * table gets the rows of all tables, with that field as a column.
+   */
+  IdRepair namedBy(String field) {
+    tableField = field;
+    return this;
+  }
+
   void run(Dataset<Row> given) {
     Dataset<Row> rows = given.select(functions.col("*"), nullIds());
-    io.write(rows.limit(0), SaveMode.Append, options); // checks the table, or creates it
+    checkOrCreateTable(rows);
     TableDescription table =
         server
             .describe(options.get(SfOption.TABLE))
@@ -74,6 +87,11 @@ final class IdRepair {
     server.execute("CREATE TABLE %s (LIKE %s)".formatted(scratch, Sql.identifier(table.name())));
     try {
       RecordedTypes.copy(server, table, scratch);
+      if (tableField != null) {
+        server.execute(
+            "ALTER TABLE %s ADD COLUMN %s VARCHAR".formatted(scratch, Sql.identifier(tableField)));
+        server.awaitApplied(scratch);
+      }
       io.write(
           rows,
           SaveMode.Overwrite,
@@ -87,11 +105,35 @@ final class IdRepair {
     }
   }
 
+  private void checkOrCreateTable(Dataset<Row> rows) {
+    if (tableField == null) {
+      io.write(rows.limit(0), SaveMode.Append, options);
+      return;
+    }
+    FlatSchema flat = new FlatSchema(options, rows.schema());
+    SfOptions parsed = flat.options();
+    for (SfOption option : SfOption.values()) {
+      parsed = option.name().startsWith("JSON_") ? parsed.without(option) : parsed;
+    }
+    StructField[] stored =
+        Stream.of(flat.schema().fields())
+            .filter(field -> !field.name().equalsIgnoreCase(tableField))
+            .toArray(StructField[]::new);
+    io.write(
+        rows.sparkSession().createDataFrame(List.<Row>of(), new StructType(stored)),
+        SaveMode.Append,
+        parsed);
+  }
+
+  static Column column(String name) {
+    return functions.col("`" + name.replace("`", "``") + "`");
+  }
+
   private Column nullIds() {
     Metadata metadata =
         new MetadataBuilder()
             .withMetadata(FlatSchema.withRowId(new StructType()).fields()[0].metadata())
-            .putString(NullIds.OF_STREAM, batches.queryId())
+            .putString(NullIds.OF_STREAM, batches.idOwner())
             .build();
     return functions.expr("CAST(NULL AS STRING)").as(TableSpec.ROW_ID, metadata);
   }
@@ -99,7 +141,11 @@ final class IdRepair {
   private void copyMissing(TableDescription table) {
     SfOptions copy = forCopy(table);
     Dataset<Row> wanted = io.read(copy.with(SfOption.TABLE, scratch));
-    Column time = functions.col("`" + table.designated().orElseThrow().replace("`", "``") + "`");
+    if (tableField != null) {
+      Column name = functions.lower(functions.lit(table.name()));
+      wanted = wanted.where(functions.lower(column(tableField)).equalTo(name)).drop(tableField);
+    }
+    Column time = column(table.designated().orElseThrow());
     Row span = wanted.agg(functions.min(time), functions.max(time)).first();
     if (span.isNullAt(0)) {
       return;

@@ -17,6 +17,9 @@ import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
 import org.questdbsf.spark.ledger.LedgerFiles;
 import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.EnclosingBatch;
 import org.questdbsf.spark.report.Json;
 
 /**
@@ -33,11 +36,13 @@ final class LostBatches {
   private final Path checkpoint;
   private final LedgerFiles ledger;
   private final String queryId;
+  private final String idOwner;
   private final long last;
   private final JsonNode start; // has the batch and the offsets, as an alarm's file does
   private final List<String> ends;
 
-  LostBatches(String checkpoint, String alarmFile, Configuration conf) throws IOException {
+  LostBatches(String checkpoint, String alarmFile, SfOptions options, Configuration conf)
+      throws IOException {
     this.conf = conf;
     this.checkpoint = new Path(checkpoint);
     this.files = this.checkpoint.getFileSystem(conf);
@@ -56,6 +61,22 @@ final class LostBatches {
     }
     this.start = widened(alarm);
     this.ends = text(below("offsets/" + last)).lines().skip(2).toList(); // a version and settings
+    this.idOwner = findIdOwner(options);
+  }
+
+  /** Only in {@code foreachBatch} do the ids depend on {@code sender_id}. */
+  private String findIdOwner(SfOptions options) throws IOException {
+    if (!options.on(SfOption.EXACTLY_ONCE) || !options.isSet(SfOption.SENDER_ID)) {
+      return queryId;
+    }
+    List<Boolean> inForeachBatch = ledger.usedForeachBatch(queryId, first());
+    if (inForeachBatch.contains(true) && inForeachBatch.contains(false)) {
+      throw OptionRules.unsupported(
+          "Cannot repair a stream that has changed between foreachBatch and the streaming sink"
+              + " since the loss, because its sender_id has changed the row ids. Compute the"
+              + " affected times anew, and replace them as `questdb-sf manual rerunning` shows.");
+    }
+    return inForeachBatch.contains(true) ? EnclosingBatch.idOwner(queryId, options) : queryId;
   }
 
   private JsonNode widened(JsonNode alarm) throws IOException {
@@ -97,8 +118,8 @@ final class LostBatches {
     return below("questdb-sf-repairs");
   }
 
-  String queryId() {
-    return queryId;
+  String idOwner() {
+    return idOwner;
   }
 
   long first() {

@@ -17,6 +17,9 @@ import org.questdbsf.admission.TableSpec;
  * <p>A time with all its rows is left alone. The rows of any other time take the ids of its
  * survivors, and new ids when those run out. A new id has the last micro-batch and a position from
  * 2^31 on, so the next repair counts it, and no dead letter of the stream has it.
+ *
+ * <p>With {@code json_column}, a high half stands for one position in equal messages. Such rows
+ * have one time, and are counted as the rows of a time are.
  */
 final class MissingRows {
   private static final String HIGH = "substr(sf_row_id, 1, 18)";

@@ -24,6 +24,7 @@ import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.ImpliedOptions;
+import org.questdbsf.spark.plan.SchemaCheck;
 
 /** The repair of one alarm. It removes no row, and may run any number of times. */
 public final class StreamRepair {
@@ -42,7 +43,7 @@ public final class StreamRepair {
     this.options = SfOptions.of(given);
     this.io = new RepairIo(session, new HashMap<>(given));
     try {
-      this.batches = new LostBatches(checkpoint, alarmFile, Sessions.hadoop(session));
+      this.batches = new LostBatches(checkpoint, alarmFile, options, Sessions.hadoop(session));
       if (batches.keepState()) {
         throw OptionRules.unsupported(
             "Cannot repair a stream that keeps state: without its earlier input, partial results"
@@ -69,6 +70,7 @@ public final class StreamRepair {
     requireSameTimes(rows);
     SfOptions batch = forBatch(rows);
     if (options.on(SfOption.EXACTLY_ONCE)) {
+      requireSameMessages(rows);
       writeByIds(rows, batch);
     } else {
       io.write(rows, SaveMode.Append, batch.with(SfOption.REQUIRE_DEDUP, "on"));
@@ -84,8 +86,12 @@ public final class StreamRepair {
       throw unusable(e);
     }
     Column target = column(rows, SfOption.TABLE_COLUMN).orElse(null);
-    if (target == null) {
+    if (!batch.isSet(SfOption.TABLE_COLUMN)) {
       new IdRepair(io, batches, batch).run(rows);
+      return;
+    }
+    if (target == null) {
+      writeToTablesOfMessages(rows, batch);
       return;
     }
     Column folded = functions.lower(target);
@@ -93,6 +99,17 @@ public final class StreamRepair {
     for (Row table : tables.collectAsList()) {
       SfOptions one = batch.without(SfOption.TABLE_COLUMN).with(SfOption.TABLE, table.getString(1));
       new IdRepair(io, batches, one).run(rows.where(folded.equalTo(table.get(0))).drop(target));
+    }
+  }
+
+  private void writeToTablesOfMessages(Dataset<Row> rows, SfOptions batch) {
+    FlatSchema flat = new FlatSchema(batch, rows.schema());
+    SchemaCheck.precheck(flat.options(), flat.schema()); // table_column may name no field either
+    String field = flat.options().get(SfOption.TABLE_COLUMN);
+    for (String table :
+        new MessageTables(batch, Sessions.zone()).in(rows, message(rows).orElseThrow())) {
+      SfOptions one = batch.without(SfOption.TABLE_COLUMN).with(SfOption.TABLE, table);
+      new IdRepair(io, batches, one).namedBy(field).run(rows);
     }
   }
 
@@ -119,17 +136,35 @@ public final class StreamRepair {
    * The time is part of every key, so a row with a new time would be stored beside its old copy.
    */
   private void requireSameTimes(Dataset<Row> rows) {
-    Column digest =
-        column(rows, SfOption.TIMESTAMP)
-            .map(time -> functions.max(functions.xxhash64(time)))
-            .orElse(null);
-    if (digest != null && !rows.agg(digest).first().equals(rows.agg(digest).first())) {
+    if (column(rows, SfOption.TIMESTAMP).filter(time -> varies(rows, time)).isPresent()) {
       throw OptionRules.unsupported(
           ("Cannot repair %s: the rows get other times whenever they are computed, as with"
                   + " current_timestamp(), so those that have survived would be doubled. Nothing"
                   + " was written. Find the missing rows by their other columns.")
               .formatted(options.target()));
     }
+  }
+
+  /** An id stands for the text of its message, so survivors are found only by that text. */
+  private void requireSameMessages(Dataset<Row> rows) {
+    if (message(rows).filter(text -> varies(rows, text)).isPresent()) {
+      throw OptionRules.unsupported(
+          ("Cannot repair %s: the messages differ whenever they are computed, so the rows that have"
+               + " survived would be doubled. Nothing was written. Find the missing rows by their"
+               + " columns.")
+              .formatted(options.target()));
+    }
+  }
+
+  private static boolean varies(Dataset<Row> rows, Column column) {
+    Column digest = functions.max(functions.xxhash64(column));
+    return !rows.agg(digest).first().equals(rows.agg(digest).first());
+  }
+
+  private Optional<Column> message(Dataset<Row> rows) {
+    return new FlatSchema(options, rows.schema())
+        .message()
+        .map(found -> IdRepair.column(found.column().name()));
   }
 
   /** A row that left its slot after the repair would be stored beside the repair's copy. */

@@ -3,7 +3,6 @@ package org.questdbsf.spark.write;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
-import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import org.apache.spark.sql.catalyst.InternalRow;
@@ -22,10 +21,12 @@ import org.questdbsf.spark.plan.LaneSettings;
  * Adds the column of {@code exactly_once} to rows that come in the {@link RowIdOrder}. Not
  * thread-safe.
  *
- * <p>The low half of the UUID is the micro-batch and the row's position among the rows of its time.
- * The high half is the query's id, which a checkpoint keeps, mixed with the time as Spark has it.
- * Times that differ in Spark may become equal when they are stored, and their rows then still have
- * different ids. A checkpoint may be resumed by a later release, so this must never change.
+ * <p>The low half of the UUID is the micro-batch and the row's position in its group of {@link
+ * IdColumns}. The high half is the query's id, which a checkpoint keeps, mixed with the group's
+ * number. Times that differ in Spark may become equal when they are stored, and their rows then
+ * still have different ids. A message gets the id of its first row, from which {@link
+ * org.questdbsf.message.MessageIds} derives the others. A checkpoint may be resumed by a later
+ * release, so this must never change.
  */
 final class IdentifyingWriter extends ForwardingWriter {
   private static final long MAX_NUMBER = 0xFFFF_FFFFL;
@@ -56,12 +57,10 @@ final class IdentifyingWriter extends ForwardingWriter {
 
   /** Returns a function from a row of the frame to the high half of its id. */
   static ToLongFunction<InternalRow> highHalves(FlatSchema flat, String queryId) {
-    int column = RowIdOrder.timeColumn(flat);
-    Function<InternalRow, Object> time = flat.reader(column);
-    ToLongFunction<Object> hash = UnsafeRows.hasher(flat.schema().fields()[column]);
+    ToLongFunction<InternalRow> group = new IdColumns(flat).groupNumbers();
     long query =
         UUID.nameUUIDFromBytes(queryId.getBytes(StandardCharsets.UTF_8)).getLeastSignificantBits();
-    return row -> query ^ numberOf(time.apply(row), hash);
+    return row -> query ^ group.applyAsLong(row);
   }
 
   @Override
@@ -79,16 +78,6 @@ final class IdentifyingWriter extends ForwardingWriter {
     putDigits(high, 0);
     putDigits(batch << Integer.SIZE | position, PLACES.length / 2);
     writer.write(withId.apply(joined.apply(row, id)));
-  }
-
-  /** A row without a time is refused, so its id does not matter. */
-  private static long numberOf(Object value, ToLongFunction<Object> hash) {
-    if (value == null) {
-      return Long.MIN_VALUE;
-    } else if (value instanceof Long || value instanceof Integer) {
-      return ((Number) value).longValue();
-    }
-    return hash.applyAsLong(value);
   }
 
   private void putDigits(long half, int first) {

@@ -68,7 +68,7 @@ public final class NullIds {
     this.values = new Object[fields.length];
     this.copy = new GenericInternalRow(values);
     this.lowHalf = taskId << Integer.SIZE;
-    if (fields[column].metadata().contains(OF_STREAM)) {
+    if (areOfStream(schema)) {
       this.highHalf =
           IdentifyingWriter.highHalves(
               new FlatSchema(settings.options(), schema),
@@ -81,6 +81,12 @@ public final class NullIds {
   /** Whether {@code sf_row_id} is one of these names. */
   public static boolean isAmong(Collection<String> names) {
     return names.stream().map(Names::fold).anyMatch(TableSpec.ROW_ID::equals);
+  }
+
+  /** Whether the rows are those of a repair; see {@link #OF_STREAM}. */
+  static boolean areOfStream(StructType schema) {
+    int at = position(schema);
+    return at >= 0 && schema.fields()[at].metadata().contains(OF_STREAM);
   }
 
   /** The position of the column, or -1. */

@@ -36,6 +36,7 @@ import org.questdbsf.spark.lane.RowDeadLetters;
 import org.questdbsf.spark.lane.TaskLanes;
 import org.questdbsf.spark.lane.TaskRows;
 import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.MetricValues;
@@ -115,6 +116,10 @@ final class SfDataWriter implements DataWriter<InternalRow> {
             ? null
             : new MessageRows(flat, settings.options(), settings.recorded().session())
                 .watchingKeys(settings);
+    if (messages != null
+        && (settings.options().on(SfOption.EXACTLY_ONCE) || NullIds.areOfStream(schema))) {
+      messages.deriveIds(NullIds.position(flat.schema()));
+    }
     this.flatten = messages == null ? flat.rows() : UnaryOperator.identity();
     this.staged = new StagedRows(flat.schema().fields().length);
     this.keys = new TaskKeys(settings, partition);
@@ -124,6 +129,10 @@ final class SfDataWriter implements DataWriter<InternalRow> {
       TaskCompletionListener release = ended -> lanes.release(false);
       context.addTaskCompletionListener(release);
     }
+  }
+
+  SfOptions options() {
+    return settings.options();
   }
 
   /** Passes the driver's lookup on to the lanes of this task; null if there is none. */

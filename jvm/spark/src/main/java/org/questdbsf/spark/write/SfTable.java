@@ -50,9 +50,6 @@ public final class SfTable implements ReportsSinkMetrics {
     this.options = options;
     FlatSchema flat = new FlatSchema(options, schema);
     SchemaCheck.precheck(flat.options(), flat.schema());
-    if (options.on(SfOption.EXACTLY_ONCE)) {
-      RowIdOrder.sortColumns(flat); // refuses a column that has no order
-    }
   }
 
   public String name() {

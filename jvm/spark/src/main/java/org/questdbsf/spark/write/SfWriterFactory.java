@@ -113,7 +113,9 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
 
   private DataWriter<InternalRow> withNullIds(
       DataWriter<InternalRow> writer, SfDataWriter innermost, StructType written, long taskId) {
-    boolean parses = settings.options().isSet(SfOption.JSON_COLUMN);
+    // A repair gives an id to the whole message, as its stream did.
+    boolean parses =
+        settings.options().isSet(SfOption.JSON_COLUMN) && !NullIds.areOfStream(written);
     StructType rows = parses ? new FlatSchema(settings.options(), written).schema() : written;
     if (NullIds.position(rows) < 0) {
       return writer;

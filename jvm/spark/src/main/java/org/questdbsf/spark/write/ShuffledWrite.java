@@ -53,8 +53,9 @@ public record ShuffledWrite(
   }
 
   /**
-   * Chooses the shuffle key. Rows with the same timestamp stay together and in order, so
-   * deduplication still keeps the last one.
+   * Chooses the shuffle key. Rows with the same timestamp stay together. Spark's own shuffle keeps
+   * the order of those from one task, so deduplication still keeps the last one. No column holds
+   * that order, so the writer cannot check it; {@code version_column} does not depend on it.
    */
   private static Expression keyOf(StructField[] fields, String timestamp) {
     List<String> names = Stream.of(fields).map(field -> Names.fold(field.name())).toList();
