@@ -8,7 +8,9 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -134,7 +136,11 @@ final class SavedFile {
           throw new IOException("a line has no row");
         }
         JsonNode head = json.readTree(line.substring(0, row.start(1)) + "null}");
-        String hash = RowHash.of(head.path("table").textValue(), row.group(1));
+        // The hash of a split message covers its refused positions.
+        List<Integer> positions = new ArrayList<>();
+        head.path("json").path("positions").forEach(at -> positions.add(at.intValue()));
+        String part = positions.isEmpty() ? "" : positions.toString();
+        String hash = RowHash.of(head.path("table").textValue(), row.group(1) + part);
         String recorded = head.path("row_hash").asText(hash);
         corrected |= !recorded.equals(hash);
         hashes.add(recorded);

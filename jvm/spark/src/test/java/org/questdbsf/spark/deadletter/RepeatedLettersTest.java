@@ -59,6 +59,24 @@ class RepeatedLettersTest {
   }
 
   @Test
+  void aBacklogIsComparedInSlices() throws IOException {
+    int many = HashSpill.SLICE_LETTERS / 2;
+    save("rows-q-1-0-a_0-1.jsonl", "abcdef" + "x".repeat(many));
+    save("rows-q-1-0-b_0-1.jsonl", "x".repeat(many) + "cdefgh");
+    assertEquals("abcdefgh" + "x".repeat(many), afterCommit(stream("b")));
+  }
+
+  @Test
+  void aPartOfAMessageIsNotTakenForCorrected() throws IOException {
+    String letter =
+        "{\"json\":{\"positions\":[1,3]},\"row_hash\":\"%s\",\"row\":{\"v\":\"x\"}}\n"
+            .formatted(RowHash.of(null, "{\"v\":\"x\"}[1, 3]"));
+    Files.writeString(dir.resolve("rows-q-1-0-a_0-1.jsonl"), letter);
+    Files.writeString(dir.resolve("rows-q-1-0-b_0-1.jsonl"), letter);
+    assertEquals("x", afterCommit(stream("b")));
+  }
+
+  @Test
   void filesOfEarlierReleasesCount() throws IOException {
     Files.writeString(
         dir.resolve("rows-q-1-0-7-1a2b308a01b.jsonl"), "{\"table\":\"t\",\"row\":{\"v\":\"x\"}}\n");
