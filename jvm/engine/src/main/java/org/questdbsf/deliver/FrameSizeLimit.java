@@ -22,6 +22,7 @@ final class FrameSizeLimit {
   private final int remembered;
   private final IntConsumer onChange;
   private final Map<Endpoint, Integer> advertised = new HashMap<>();
+  private int largestEver; // the loop only
   private volatile int smallest;
   private volatile int largest; // 0 until all hosts have advertised a cap
 
@@ -37,6 +38,7 @@ final class FrameSizeLimit {
     this.hosts = hosts;
     this.remembered = remembered < MIN_CAP ? 0 : remembered;
     this.smallest = this.remembered;
+    this.largestEver = this.remembered;
     this.onChange = onChange;
   }
 
@@ -46,6 +48,7 @@ final class FrameSizeLimit {
       return;
     }
     advertised.put(host, cap);
+    largestEver = Math.max(largestEver, cap);
     boolean allKnown = advertised.size() >= hosts;
     int assumed = allKnown || remembered == 0 ? Integer.MAX_VALUE : remembered;
     int min = Math.min(assumed, Collections.min(advertised.values()));
@@ -71,6 +74,11 @@ final class FrameSizeLimit {
   boolean fitsNoHost(long bytes) {
     int cap = largest;
     return cap != 0 && bytes > limit(cap);
+  }
+
+  /** Whether no known cap has ever allowed a frame of this size, so that it was stored unjudged. */
+  boolean neverFitted(int bytes) {
+    return bytes > Math.max(DEFAULT_LIMIT, largestEver);
   }
 
   private int limit(int cap) {

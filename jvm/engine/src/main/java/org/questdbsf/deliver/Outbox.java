@@ -29,6 +29,9 @@ public final class Outbox {
 
   private static final long SHORT_WAIT_MILLIS = 1000;
 
+  /** A first connection that takes longer counts as an outage. */
+  private static final long FIRST_ATTEMPT_TIMEOUT_MILLIS = 5000;
+
   private final SendLoopContext context;
   private final boolean onDisk;
   private final SegmentRing ring;
@@ -36,6 +39,7 @@ public final class Outbox {
   private final long deadlineMillis; // negative for no limit
   private final Supplier<String> stallDetail = this::describeState;
   private long waitedInVainFor = -1; // a head frame; one wait for each is enough
+  private boolean awaitedFirstAttempt;
   private volatile long appendingSince;
 
   Outbox(SendLoopContext context, boolean onDisk) {
@@ -135,8 +139,38 @@ public final class Outbox {
     return ring.maxFrameBytes();
   }
 
+  /**
+   * Whether a slot must take a large row unjudged, because no server has been reached that could
+   * tell its cap. Waits for the first attempt, so that a healthy server still refuses a row at
+   * once.
+   */
+  public boolean lacksCap() throws InterruptedException {
+    if (!onDisk || serverCap() > 0) {
+      return false;
+    }
+    var progress = context.progress();
+    if (!awaitedFirstAttempt) {
+      long millis =
+          Math.min(
+              FIRST_ATTEMPT_TIMEOUT_MILLIS, deadlineMillis < 0 ? Long.MAX_VALUE : deadlineMillis);
+      progress.await(
+          () -> progress.connectedOnce() || progress.state().attempts() > 0,
+          TimeUnit.MILLISECONDS.toNanos(millis));
+      awaitedFirstAttempt = true;
+    }
+    return !progress.connectedOnce() && serverCap() == 0;
+  }
+
+  /** Whether a segment holds a frame of one row, and the send loop would judge it by its size. */
+  public boolean takesUnjudged(long bytes) {
+    return bytes > FrameSizeLimit.DEFAULT_LIMIT && bytes <= segmentLimit();
+  }
+
   /** Whether a frame fits. If not, and no cap is known yet, waits for the first connection. */
   public boolean fits(long bytes) throws InterruptedException {
+    if (bytes > segmentLimit() && lacksCap()) {
+      return false;
+    }
     if (bytes > frameLimit() && serverCap() == 0) {
       await(context.progress()::connectedOnce, "a server to advertise its frame size limit");
     }

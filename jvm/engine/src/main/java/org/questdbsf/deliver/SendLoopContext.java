@@ -114,6 +114,7 @@ record SendLoopContext(
         progress,
         times,
         sizeLimit::limit,
+        sizeLimit::neverFitted,
         inbox::offer,
         inbox.logs(),
         engine.warnOnce(),

@@ -1,7 +1,9 @@
 package org.questdbsf.sender;
 
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
+import java.util.WeakHashMap;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.deliver.Outbox;
@@ -37,6 +39,9 @@ final class FramePublisher {
   private final PlainTables tables; // null if the caller supplied the admission check
   private final MessageEncoder encoder;
   private final RowSize rowSize = new RowSize();
+
+  /** Blocks with a large row that was accepted without a cap. A later cap does not revoke that. */
+  private final Set<TableBlock> unjudged = Collections.newSetFromMap(new WeakHashMap<>());
 
   private boolean retiring; // no frame may use the current dictionary any more
   private int publishedSymbols; // number of symbols in the current dictionary already published
@@ -93,6 +98,9 @@ final class FramePublisher {
       }
     }
     block.clear();
+    if (!unjudged.isEmpty()) {
+      unjudged.remove(block);
+    }
     return outbox.nextFsn() - 1;
   }
 
@@ -104,13 +112,15 @@ final class FramePublisher {
   }
 
   /**
-   * Refuses the open row if its exact size exceeds {@link Outbox#frameLimit}. {@link
-   * TableBlock#rowBytes} is only an upper bound.
+   * Refuses the open row if its exact size exceeds {@link Outbox#frameLimit}, unless the outbox
+   * {@linkplain Outbox#lacksCap lacks a cap}. {@link TableBlock#rowBytes} is only an upper bound.
    */
   void checkRow(TableBlock block) throws InterruptedException {
     if (block.rowBytes() > outbox.frameLimit()) {
       long bytes = rowSize.messageBytes(block, block.rows());
-      if (!outbox.fits(bytes)) {
+      if (outbox.takesUnjudged(bytes) && outbox.lacksCap()) {
+        unjudged.add(block);
+      } else if (!outbox.fits(bytes)) {
         throw tooLarge(block, block.rows(), "the row", bytes);
       }
     }
@@ -150,7 +160,14 @@ final class FramePublisher {
     if (to > from) {
       return to;
     }
-    if (!outbox.fits(rowSize.messageBytes(block, from))) {
+    long bytes = rowSize.messageBytes(block, from);
+    if (bytes > outbox.frameLimit()
+        && outbox.takesUnjudged(bytes)
+        && (unjudged.contains(block) || outbox.lacksCap())
+        && isolate(block, from)) {
+      return from + 1;
+    }
+    if (!outbox.fits(bytes)) {
       return largestFrame(block, from, rows);
     }
     // The row fits alone, but not with the symbols of other rows that have lower ids.
@@ -162,6 +179,21 @@ final class FramePublisher {
       block.moveTo(symbols.current());
     }
     return largestFrame(block, from, rows);
+  }
+
+  /**
+   * Prepares a frame for one unjudged row, and returns whether there can be one. Its symbols must
+   * fit the usual limit, because later frames need them even if the row is dropped.
+   */
+  private boolean isolate(TableBlock block, int row) throws InterruptedException {
+    int end = deltaEnd(block, row, row + 1);
+    if (!symbols.inEachFrame()) {
+      appendSymbols(end);
+    }
+    long bytes = size(block, row, row + 1);
+    return end <= QwpLimits.MAX_SYMBOLS
+        && overhead(block, row, row + 1) <= outbox.frameLimit()
+        && (bytes <= outbox.frameLimit() || outbox.takesUnjudged(bytes));
   }
 
   /** Publishes the symbols below {@code end} in frames without rows, as far as they fit. */
@@ -257,9 +289,11 @@ final class FramePublisher {
 
   private SfException tooLarge(TableBlock block, int row, String label, long bytes) {
     int cap = outbox.serverCap();
+    boolean bySegment = cap == 0 && bytes > outbox.segmentLimit();
+    int limit = bySegment ? outbox.segmentLimit() : outbox.frameLimit();
     String basis =
         cap == 0
-            ? "until a server advertises its cap"
+            ? (bySegment ? "(a segment)" : "until a server advertises its cap")
             : "(90 % of the server's cap of " + cap + ", within a segment)";
     String largest = RowSize.largestValue(block, row);
     return new SfException(
@@ -267,6 +301,6 @@ final class FramePublisher {
         ("%s for table '%s' takes %s bytes with its symbols, most of them in %s; the frame limit is"
                 + " %s %s. Make the value smaller, or raise sf_max_segment_bytes and the server's"
                 + " http.recv.buffer.size")
-            .formatted(label, block.table(), bytes, largest, outbox.frameLimit(), basis));
+            .formatted(label, block.table(), bytes, largest, limit, basis));
   }
 }

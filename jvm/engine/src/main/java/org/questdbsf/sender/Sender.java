@@ -289,7 +289,8 @@ public final class Sender implements AutoCloseable {
 
   /**
    * Refuses a block's open row if it fits no frame; call it before ending the row. The check is
-   * cheap, but a large row waits for the first connection, which may advertise a cap.
+   * cheap, but a large row waits for the first connection, which may advertise a cap. With {@code
+   * sf_dir} it waits for one attempt only, and is otherwise judged when it is sent.
    *
    * @throws SfException FRAME_TOO_LARGE, which names the largest column; BACKPRESSURE_TIMEOUT
    */

@@ -56,6 +56,7 @@ public final class DeliveryProgress {
     boolean tried = attempts > 0;
     if (tried || connectedOnce && degraded == null) {
       state = new SenderState(Kind.RECONNECTING, since, cause, host, attempts);
+      wakeWaiters();
     }
   }
 

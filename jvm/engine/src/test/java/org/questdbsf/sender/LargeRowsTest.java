@@ -15,6 +15,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.config.Policy;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -175,6 +177,62 @@ class LargeRowsTest {
       assertTrue(sender.drain(30_000));
       assertEquals(2 * LARGE.size(), sender.counters().rowsDropped());
       assertTrue(script.database.all("x").contains(10L));
+    }
+  }
+
+  /** Writes rows 0 to 3 while no upgrade succeeds. Rows 1 and 2 are large. */
+  private static Sender writeUnseen(
+      Recorder script, ScriptServer server, Path directory, String more) throws Exception {
+    script.upgrades = connection -> Upgrade.refuse(503);
+    String keys =
+        KEYS.replace("retry=on", "retry=async") + "sf_dir=" + directory + ";sf_min_free_bytes=0;";
+    Sender sender = Senders.builder(server.address(), keys + more).build();
+    int n = 0;
+    for (int text : List.of(10, 200_000, 400_000, 10)) {
+      row(sender, n++, text).atNow();
+    }
+    Row aboveSegment = row(sender, n, 1 << 20);
+    assertEquals(
+        ErrorCode.FRAME_TOO_LARGE, assertThrows(SfException.class, aboveSegment::atNow).code());
+    sender.cancelRow();
+    return sender;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aSlotTakesLargeRowsBeforeAServerIsSeen(boolean flushInOutage, @TempDir Path directory)
+      throws Exception {
+    Recorder script = Recorder.accepting();
+    try (ScriptServer server = new ScriptServer(script);
+        Sender sender = writeUnseen(script, server, directory, "")) {
+      if (flushInOutage) {
+        sender.flush();
+      }
+      script.upgrades = connection -> Upgrade.accept(CAP, "300000");
+      assertTrueEventually(() -> sender.frameBytes() == 270_000, "the cap");
+      assertTrue(sender.drain(30_000));
+      assertEquals(List.of(0L, 1L, 3L), script.database.all("wide"));
+      assertEquals(1, sender.counters().rowsDropped());
+    }
+  }
+
+  @Test
+  void aLargeRowThatMayNotBeDroppedStaysUntilTheCapIsRaised(@TempDir Path directory)
+      throws Exception {
+    Recorder script = Recorder.accepting();
+    try (ScriptServer server = new ScriptServer(script)) {
+      try (Sender sender = writeUnseen(script, server, directory, "on_server_error=halt;")) {
+        sender.flush();
+        script.upgrades = connection -> Upgrade.accept(CAP, "300000");
+        assertEquals(
+            ErrorCode.FRAME_TOO_LARGE,
+            assertThrows(SfException.class, () -> sender.drain(30_000)).code());
+      }
+      script.upgrades = connection -> Upgrade.accept(CAP, "500000");
+      try (Sender sender = open(server, directory, new CopyOnWriteArrayList<>())) {
+        assertTrue(sender.drain(30_000));
+        script.database.assertComplete("wide", 4);
+      }
     }
   }
 

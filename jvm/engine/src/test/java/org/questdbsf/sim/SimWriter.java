@@ -135,6 +135,7 @@ final class SimWriter implements AutoCloseable {
             new DeliveryProgress(name, in),
             new PublishTimestamps(in.nanoTime()),
             () -> 1 << 15,
+            bytes -> false,
             error -> {},
             true,
             in.engine.warnOnce(),

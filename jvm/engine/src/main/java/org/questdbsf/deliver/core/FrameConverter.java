@@ -20,6 +20,8 @@ import org.questdbsf.convert.ConvertedFrame;
 import org.questdbsf.deliver.core.Context.Frames;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.error.SfException;
+import org.questdbsf.qwp.MessageHeader;
 import org.questdbsf.qwp.frame.FramePeek;
 import org.questdbsf.qwp.frame.StoredFrame;
 import org.questdbsf.reject.Category;
@@ -80,11 +82,14 @@ final class FrameConverter {
   }
 
   /** Returns null if the frame is to be sent as it is. The bytes must outlive the result. */
-  Replacement convert(long fsn, byte[] bytes, int offset, int length) {
+  Replacement convert(long fsn, byte[] bytes, int offset, int length) throws Disconnect {
     expiry = Expiry.NONE;
     peek.read(bytes, offset, length);
     String table = peek.table();
     SchemaMatch match = table == null ? null : tables.match(table);
+    if (link.isTooLarge(length)) {
+      return withoutLargeRow(fsn, bytes, offset, length, match);
+    }
     if (match == null || peek.rows() == 0) {
       return null;
     }
@@ -140,6 +145,34 @@ final class FrameConverter {
         fsn, table, converted, messages, !converted.faults().isEmpty() && !drops(match));
   }
 
+  /**
+   * Refuses a row that was stored before any cap was known, and is too large.
+   *
+   * @throws Disconnect for any other large frame, which waits for a host with a higher cap
+   */
+  private Replacement withoutLargeRow(
+      long fsn, byte[] bytes, int offset, int length, SchemaMatch match) throws Disconnect {
+    StoredFrame frame =
+        StoredFrame.of(bytes, offset, length, context.parts.symbols().shipping()::utf8)
+            .orElse(null);
+    if (frame == null
+        || frame.rows() != 1
+        || link.isTooLarge((long) MessageHeader.SIZE + frame.dictionarySection().length)) {
+      throw Disconnect.of(Disconnect.Kind.CAP, link.describeTooLarge(length));
+    }
+    String fault =
+        "it takes %s bytes, and the server's cap is %s (http.recv.buffer.size)"
+            .formatted(length, link.cap());
+    ConvertedFrame refused =
+        ConvertedFrame.refusing(frame, null, new SfException(ErrorCode.FRAME_TOO_LARGE, fault));
+    return new Replacement(
+        fsn, frame.table(), refused, refused.messages(link.cap()), !drops(match));
+  }
+
+  private boolean isTooLarge(Replacement replacement) {
+    return link.isTooLarge(context.ring.frameLength(replacement.fsn));
+  }
+
   /** Whether a frame must wait until all earlier ones are acknowledged. */
   boolean goesAlone(Replacement replacement) {
     return replacement.halts || replacement.messages.size() > 1 || replacement.fsn == unsaved;
@@ -186,7 +219,7 @@ final class FrameConverter {
   }
 
   private boolean keepsLetters(SchemaMatch match) {
-    return match.rules().dropsRows() && context.parts.keepsLetters();
+    return match != null && match.rules().dropsRows() && context.parts.keepsLetters();
   }
 
   private boolean drops(SchemaMatch match) {
@@ -203,16 +236,21 @@ final class FrameConverter {
   void dropRefusedRows(Replacement replacement) throws TerminalFailure, Letters {
     BitSet rows = replacement.converted.refused();
     if (replacement.halts) {
+      boolean large = isTooLarge(replacement);
       String text =
           describe(replacement)
-              + ". Nothing of this frame was sent. Change the table, or keep such rows as dead"
+              + ". Nothing of this frame was sent. "
+              + (large ? "Raise that setting" : "Change the table")
+              + ", or keep such rows as dead"
               + " letters with on_schema_error=drop"
               + (context.parts.keepsLetters()
                   ? ""
                   : " and a place for them, which is sf_dir for a Sender and dead_letter_dir in"
                       + " Spark");
       throw new TerminalFailure(
-          ErrorCode.TABLE_MISMATCH, error(replacement, Policy.HALT, rows, text), null);
+          large ? ErrorCode.FRAME_TOO_LARGE : ErrorCode.TABLE_MISMATCH,
+          error(replacement, Policy.HALT, rows, text),
+          null);
     }
     rows.andNot(history.droppedRows(replacement.fsn));
     if (rows.isEmpty()) {
@@ -232,7 +270,8 @@ final class FrameConverter {
   }
 
   private Letters letter(Replacement replacement, BitSet rows, SenderError error) {
-    byte[] bytes = replacement.converted.original(rows);
+    byte[] original = replacement.converted.original(rows);
+    byte[] bytes = isTooLarge(replacement) ? asLetter(original) : original;
     SenderError whole =
         error.withMessage(describe(replacement, Integer.MAX_VALUE, SchemaMatch::describe));
     long fsn = replacement.fsn;

@@ -179,7 +179,7 @@ final class FrameTransmitter {
     if (fsn > context.head() && (altered || link.isTooLarge(length) || symbols.begins(fsn))) {
       return Hold.EARLIER_FRAMES;
     }
-    if (link.isTooLarge(length)) {
+    if (link.isTooLarge(length) && !context.parts.neverFitted().test(length)) {
       throw Disconnect.of(Disconnect.Kind.CAP, link.describeTooLarge(length));
     }
     Link.Buffer buffer = link.buffers().apply(length);

@@ -2,6 +2,7 @@ package org.questdbsf.deliver.core;
 
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import java.util.function.IntSupplier;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.SenderConfig;
@@ -25,6 +26,7 @@ import org.questdbsf.status.SenderCounters;
  * @param order the order of its frames among those of other slots, or null
  * @param keepsLetters whether dropped rows are written as dead letters
  * @param frameLimit the size that a converted message may have if the server tells no cap
+ * @param neverFitted whether a size is above every cap that was ever known
  * @param errorsAreLogged whether {@code errors} logs them, because the user has no handler
  * @param server what the process knows of the hosts
  * @param sharesPermits whether the sender is one of several with a budget of connections
@@ -43,6 +45,7 @@ public record MachineParts(
     DeliveryProgress progress,
     PublishTimestamps times,
     IntSupplier frameLimit,
+    IntPredicate neverFitted,
     Consumer<SenderError> errors,
     boolean errorsAreLogged,
     WarnOnce warnOnce,
