@@ -21,6 +21,7 @@ import org.questdbsf.convert.TimeText;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
+import org.questdbsf.message.FractionalTimes;
 import org.questdbsf.net.JsonString;
 import org.questdbsf.net.sql.JsonReader.Digits;
 import org.questdbsf.qwp.encode.ColumnBuffer;
@@ -31,8 +32,14 @@ import org.questdbsf.qwp.encode.ColumnBuffer;
  * edited the value. A missing kind is inferred from the value and the column's type.
  *
  * @param cast null unless the column has a recorded Spark type
+ * @param fractions null unless the column is the designated timestamp
  */
-record JsonValues(ColumnConverter converter, ColumnBuffer out, ZoneId zone, RecordedCast cast) {
+record JsonValues(
+    ColumnConverter converter,
+    ColumnBuffer out,
+    ZoneId zone,
+    RecordedCast cast,
+    FractionalTimes fractions) {
 
   private static final Pattern WHOLE = Pattern.compile("-?\\d+");
   private static final Pattern BASE64_OF_16_OR_32 = Pattern.compile(".{22}==|.{43}=");
@@ -81,9 +88,15 @@ record JsonValues(ColumnConverter converter, ColumnBuffer out, ZoneId zone, Reco
   private void putNumber(String text, String kind) {
     Number number = exact(text);
     boolean floating = column() == ValueKind.FLOAT || column() == ValueKind.DOUBLE;
-    if (kind.equals("FLOAT") && Float.toString(Float.parseFloat(text)).equals(text)) {
+    boolean isDouble =
+        kind.equals("DOUBLE") && Double.toString(Double.parseDouble(text)).equals(text);
+    if (fractions != null && (kind.equals("DOUBLE") || kind.equals("DECIMAL"))) {
+      converter.putTime(
+          isDouble ? fractions.of(Double.parseDouble(text)) : fractions.of(new BigDecimal(text)),
+          out);
+    } else if (kind.equals("FLOAT") && Float.toString(Float.parseFloat(text)).equals(text)) {
       converter.putFloat(Float.parseFloat(text), out);
-    } else if (kind.equals("DOUBLE") && Double.toString(Double.parseDouble(text)).equals(text)) {
+    } else if (isDouble) {
       converter.putDouble(Double.parseDouble(text), out);
     } else if (kind.equals("DECIMAL")) {
       converter.putDecimal(new BigDecimal(text), out);
@@ -135,6 +148,8 @@ record JsonValues(ColumnConverter converter, ColumnBuffer out, ZoneId zone, Reco
     Instant time = kind.equals("TIME") ? time(text) : null;
     if (time != null) {
       converter.putTime(time, out);
+    } else if (fractions != null && SpelledNumbers.isNotFinite(text)) {
+      throw invalid("value " + text + " is not a time; set one");
     } else if (cast != null) {
       converter.putTime(
           cast.ofInstant(ColumnConverter.instantOfText(text.getBytes(StandardCharsets.UTF_8))),

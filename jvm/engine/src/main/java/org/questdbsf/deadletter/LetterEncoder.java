@@ -15,6 +15,7 @@ import org.questdbsf.admission.TableRules;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.error.SfException;
+import org.questdbsf.message.FractionalTimes;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TableState;
 import org.questdbsf.qwp.QwpType;
@@ -131,7 +132,9 @@ final class LetterEncoder {
     ColumnBuffer out = isTime ? block.designated(type) : block.column(column, type);
     ColumnRules rules = table.column(column);
     RecordedCast cast = rules.cast(letter.session());
-    new JsonValues(converter, out, letter.zone(), cast).put(value, letter.types().get(field));
+    FractionalTimes fractions = isTime ? new FractionalTimes(field, letter.rules()) : null;
+    new JsonValues(converter, out, letter.zone(), cast, fractions)
+        .put(value, letter.types().get(field));
     if (rules.under(letter.rules()).holdsDays() && out.hasValue()) {
       rules.checkDay(out.microsAt(block.rows()));
     }

@@ -176,7 +176,8 @@ final class MessageTimes {
         "names its zone by a word that several zones may use; send an offset");
   }
 
-  private Instant instant(BigDecimal number) {
+  /** Reads a count that may have a fraction. */
+  Instant instant(BigDecimal number) {
     long nanos = unit == 0 ? unitOf(number.doubleValue()) : unit;
     BigDecimal seconds =
         number.multiply(BigDecimal.valueOf(nanos, 9)).add(BigDecimal.valueOf(origin));

@@ -10,8 +10,10 @@ import java.util.function.LongUnaryOperator;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.catalyst.expressions.SpecializedGetters;
 import org.apache.spark.sql.catalyst.util.GenericArrayData;
+import org.apache.spark.sql.types.DecimalType;
 import org.questdbsf.admission.RecordedCast;
 import org.questdbsf.convert.ColumnConverter;
+import org.questdbsf.message.FractionalTimes;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.encode.FieldWriters.FieldWriter;
 import org.questdbsf.spark.encode.FieldWriters.LongReader;
@@ -19,6 +21,7 @@ import org.questdbsf.spark.internals.NanosTimestamps;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
+import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.SparkType;
 
 /**
@@ -85,6 +88,15 @@ final class TimeWriters {
   /** Reads the designated timestamp in the unit of its column. */
   static LongReader designated(ColumnPlan column, ColumnConverter converter, SfOptions options) {
     SparkType kind = SparkType.of(column.source());
+    if (kind.isFractionalTime()) {
+      FractionalTimes times = new FractionalTimes(column.name(), SenderSettings.rules(options));
+      if (column.source() instanceof DecimalType type) {
+        return (row, i) ->
+            converter.time(
+                times.of(row.getDecimal(i, type.precision(), type.scale()).toJavaBigDecimal()));
+      }
+      return (row, i) -> converter.time(times.of(row.getDouble(i)));
+    }
     if (kind.isNanos() || column.cast() != null) {
       InstantReader reader =
           column.cast() == null ? instants(kind, options) : cast(kind, column.cast());

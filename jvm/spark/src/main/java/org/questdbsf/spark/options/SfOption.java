@@ -64,7 +64,7 @@ public enum SfOption {
       of(STRING),
       null,
       "Column to use as the designated timestamp: Timestamp, TimestampNTZ, Date, ISO text, or"
-          + " Long with timestamp_unit. It may be a field of a struct, such as window.start."
+          + " a number with timestamp_unit. It may be a field of a struct, such as window.start."
           + " Required for streams unless server_timestamp is on."
           + " Default for a batch write: the column that is"
           + " named like the table's designated timestamp."),
@@ -77,7 +77,7 @@ public enum SfOption {
   TIMESTAMP_UNIT(
       oneOf("s", "ms", "us", "ns"),
       "us",
-      "Unit of integer columns written as times. If it is not set, a number that looks like seconds"
+      "Unit of numbers written as times. If it is not set, an integer that looks like seconds"
           + " or milliseconds since 1970 is refused."),
   TIMESTAMP_UNITS(
       of(STRING),
@@ -147,8 +147,8 @@ public enum SfOption {
       "error",
       "How to handle columns that have no QuestDB type (struct, map, variant, interval, some"
           + " arrays). error: fail the query. skip: omit them. json: write them as JSON text."
-          + " flatten: write each field of a struct as a column, a.b as a_b, and fail for the other"
-          + " types."),
+          + " flatten: write each field of a struct as a column, a.b as a_b, and maps, variants and"
+          + " arrays of other values than numbers as JSON text."),
   NTZ_ZONE(
       of(STRING),
       "UTC",
@@ -362,8 +362,9 @@ public enum SfOption {
       ints(1, Integer.MAX_VALUE),
       "10000",
       "Maximum number of a task's rows that on_row_error may make dead letters before the task"
-          + " fails. A slot that is sent after its lane or process has ended halts above it only if"
-          + " its rows are mostly unfit."),
+          + " fails. If it is not set, a stream counts messages, and only warns unless most"
+          + " messages of the micro-batch are bad. A slot that is sent after its lane or process"
+          + " has ended halts above it only if its rows are mostly unfit."),
   MAX_FRAME_REJECTIONS(ConnectKey.MAX_FRAME_REJECTIONS),
   POISON_MIN_ESCALATION_WINDOW_MILLIS(ConnectKey.POISON_MIN_ESCALATION_WINDOW_MILLIS),
 

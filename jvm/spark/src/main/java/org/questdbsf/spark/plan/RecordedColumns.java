@@ -72,9 +72,12 @@ public record RecordedColumns(ZoneId session, String seen) implements Serializab
     return table.identity() + " " + table.columns().hashCode();
   }
 
-  /** Whether a recorded type applies to the column. Integers are stored as times without a cast. */
+  /** Whether a recorded type applies to the column. Numbers are stored as times without a cast. */
   private static boolean takesType(ColumnPlan column) {
-    return column.target().isText() || column.target().isTime() && !column.isNumberAsTime();
+    return column.target().isText()
+        || column.target().isTime()
+            && !column.isNumberAsTime()
+            && !SparkType.of(column.source()).isFractionalTime();
   }
 
   /**

@@ -204,7 +204,7 @@ public record RowPlan(
       ColumnType found =
           Optional.ofNullable(tableType)
               .flatMap(ColumnType::find)
-              .filter(type -> SparkType.of(source).fits(type.type()))
+              .filter(type -> ofTimes || SparkType.of(source).fits(type.type()))
               .orElse(target);
       return new ColumnPlan(
           ordinal,

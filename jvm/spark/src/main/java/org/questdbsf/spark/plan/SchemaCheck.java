@@ -178,9 +178,7 @@ public final class SchemaCheck {
     String window = "";
     for (ColumnMatch match : mismatches) {
       if (match.column().dataType() instanceof StructType struct && struct.fields().length > 0) {
-        flatten =
-            " To write the fields of a struct as columns, set unsupported=flatten, and convert any"
-                + " maps and lists of text with to_json.";
+        flatten = " To write the fields of a struct as columns, set unsupported=flatten.";
         boolean isWindow = List.of(struct.fieldNames()).equals(List.of("start", "end"));
         if (isWindow && (designated == null || designated.equals(match.column()))) {
           window =

@@ -176,6 +176,14 @@ public enum SparkType {
     return of(type) == UNKNOWN ? Optional.of(type) : Optional.empty();
   }
 
+  /**
+   * Whether it is a number with a fraction that can be the designated timestamp. A Float is too
+   * coarse.
+   */
+  public boolean isFractionalTime() {
+    return this == DOUBLE || this == DECIMAL;
+  }
+
   /** Whether its values have nanoseconds. */
   public boolean isNanos() {
     return this == TIMESTAMP_LTZ_NANOS || this == TIMESTAMP_NTZ_NANOS;

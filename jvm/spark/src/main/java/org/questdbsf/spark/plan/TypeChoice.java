@@ -68,10 +68,13 @@ final class TypeChoice {
   /** The type of the designated timestamp. */
   ColumnPlan designated(int ordinal, StructField field) {
     SparkType kind = SparkType.of(field.dataType());
-    if (!kind.fits(QwpType.TIMESTAMP) || kind == SparkType.BYTE || kind == SparkType.SHORT) {
+    if (!(kind.fits(QwpType.TIMESTAMP) || kind.isFractionalTime())
+        || kind == SparkType.BYTE
+        || kind == SparkType.SHORT) {
       throw wrongType(
           field,
-          "timestamp needs Timestamp, TimestampNTZ, Date, ISO text, or an Int or Long"
+          "timestamp needs Timestamp, TimestampNTZ, Date, ISO text, or an Int, Long, Double or"
+              + " Decimal"
               + (hasFraction(kind) ? "; " + toTime(field) : " with timestamp_unit"));
     }
     ColumnType requested = requested(ordinal, field);
@@ -85,7 +88,7 @@ final class TypeChoice {
     if (requested == null) {
       boolean nanos =
           kind.isNanos()
-              || kind == SparkType.LONG
+              || (kind == SparkType.LONG || kind.isFractionalTime())
                   && SenderSettings.rules(options).unitOf(field.name()).equals("ns");
       if (facts != null) {
         Optional<String> liveType = facts.designated().map(facts.columns()::get);
@@ -234,11 +237,8 @@ final class TypeChoice {
     if (!kind.targets().isEmpty()) {
       remedies.add("choose one of " + kind.targets() + " for it in column_types");
     }
-    if (kind.fitsJson() && unknown.isEmpty()) {
-      remedies.add(
-          needsToJson(kind)
-              ? "convert it with " + ConversionAdvice.toJson(field)
-              : "set unsupported=json for JSON text");
+    if (kind.fitsJson() && unknown.isEmpty() && !options.is(SfOption.UNSUPPORTED, "flatten")) {
+      remedies.add("set unsupported=json for JSON text");
     } else {
       boolean udt = unknown.isPresent() && unknown.get() instanceof UserDefinedType;
       remedies.add(udt ? "split it into columns with a UDF" : "cast it");
@@ -263,19 +263,11 @@ final class TypeChoice {
     return ConversionAdvice.toTime(field, SenderSettings.rules(options).unitOf(field.name()));
   }
 
-  /**
-   * Whether {@code unsupported=json} is no cure: it would undo {@code flatten}, or leave a column
-   * that {@code exactly_once} may be unable to sort. Spark cannot convert a field of a message.
-   */
-  private boolean needsToJson(SparkType kind) {
-    return (options.is(SfOption.UNSUPPORTED, "flatten") || options.on(SfOption.EXACTLY_ONCE))
-        && !options.isSet(SfOption.JSON_COLUMN)
-        && kind != SparkType.DAY_TIME_INTERVAL
-        && kind != SparkType.YEAR_MONTH_INTERVAL;
-  }
-
+  /** With {@code flatten}, JSON is only for the kinds that no column takes in another form. */
   private boolean writesJson(SparkType kind) {
-    return kind.fitsJson() && options.is(SfOption.UNSUPPORTED, "json");
+    return kind.fitsJson()
+        && (options.is(SfOption.UNSUPPORTED, "json")
+            || (options.is(SfOption.UNSUPPORTED, "flatten") && kind.targets().isEmpty()));
   }
 
   /** Returns the error for a column whose type does not fit its use. */

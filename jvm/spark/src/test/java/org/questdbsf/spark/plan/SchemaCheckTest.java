@@ -234,7 +234,7 @@ class SchemaCheckTest {
         set("timestamp_units", "b s"),
         "timestamp_units",
         "'b'");
-    refused(ErrorCode.TYPE_UNSUPPORTED, "a double", set("timestamp", "a"), "'a'", "timestamp");
+    refused(ErrorCode.TYPE_UNSUPPORTED, "a float", set("timestamp", "a"), "'a'", "timestamp");
     refused(ErrorCode.TYPE_UNSUPPORTED, "a int, b int", set("table_column", "b"), "'b'");
     refused(
         ErrorCode.TYPE_UNSUPPORTED,
