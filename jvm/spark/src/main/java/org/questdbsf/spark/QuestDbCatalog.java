@@ -24,6 +24,7 @@ import org.apache.spark.sql.connector.expressions.Transform;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.Stable;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.Sql;
@@ -31,13 +32,16 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.spark.catalog.CatalogOptions;
 import org.questdbsf.spark.catalog.CatalogTable;
 import org.questdbsf.spark.catalog.ColumnChanges;
+import org.questdbsf.spark.catalog.NewStreamTable;
 import org.questdbsf.spark.catalog.PendingTable;
 import org.questdbsf.spark.catalog.PipelineTables;
 import org.questdbsf.spark.catalog.SparkCache;
+import org.questdbsf.spark.catalog.StreamCreation;
 import org.questdbsf.spark.catalog.TableProperties;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.internals.Pipelines;
 import org.questdbsf.spark.internals.Redaction;
+import org.questdbsf.spark.internals.ToTable;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.read.ReadTable;
 import org.questdbsf.staged.TableCreation;
@@ -52,6 +56,9 @@ import org.questdbsf.staged.TableOverwrite;
 @Stable
 @SuppressWarnings("deprecation") // every Spark falls back to the methods that take a StructType
 public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamespaces {
+  /** The table that this thread's {@code toTable} has asked to create, and loads next. */
+  private static final ThreadLocal<Map.Entry<Identifier, Table>> DEFERRED = new ThreadLocal<>();
+
   private String name;
   private CatalogOptions options;
   private SparkCache cached;
@@ -83,18 +90,41 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
 
   @Override
   public boolean tableExists(Identifier table) {
-    return restored(table).isPresent();
+    if (ToTable.isCreating()) {
+      return false; // Spark asks again, and would fail the slower of two jobs that start at once
+    }
+    try {
+      return restored(table).isPresent();
+    } catch (RuntimeException e) {
+      if (e instanceof SinkException failure
+          && failure.error().code() == ErrorCode.CONNECT_FAILED
+          && ToTable.isCalling()) {
+        throw SinkException.of(cannotStart(failure.error()));
+      }
+      throw e;
+    }
+  }
+
+  private static SfException cannotStart(SfException outage) {
+    return new SfException(
+        outage.code(),
+        outage.detail()
+            + " toTable needs the table's definition, so it cannot start in an outage, even with"
+            + " commit_on=store. To start now, keep the checkpoint and the options, replace toTable"
+            + " with format(\"questdb-sf\") and start(), and add the catalog's options, table,"
+            + " timestamp and create_table=on. Columns of decimals or nanoseconds may need an"
+            + " option too; see `questdb-sf manual catalog`.",
+        outage.getCause());
   }
 
   @Override
   public Table loadTable(Identifier table) throws NoSuchTableException {
-    ReadTable read =
-        read(table)
-            .or(() -> isRestored(table) ? read(table) : Optional.empty())
-            .orElseThrow(() -> new NoSuchTableException(table));
-    cached.loaded(read.described().name(), table);
-    CatalogTable loaded = new CatalogTable(cached, table, options, read);
-    return Pipelines.isRunning() ? loaded.in(pipeline) : loaded;
+    Map.Entry<Identifier, Table> deferred = DEFERRED.get();
+    DEFERRED.remove();
+    if (deferred != null && deferred.getKey().equals(table) && ToTable.isCalling()) {
+      return deferred.getValue();
+    }
+    return lookUp(table).orElseThrow(() -> new NoSuchTableException(table));
   }
 
   /**
@@ -123,6 +153,17 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
   @Override
   public void invalidateTable(Identifier table) {
     cached.refresh(SparkSession.active(), table.name(), table);
+  }
+
+  private Optional<CatalogTable> lookUp(Identifier table) {
+    return read(table)
+        .or(() -> isRestored(table) ? read(table) : Optional.empty())
+        .map(
+            read -> {
+              cached.loaded(read.described().name(), table);
+              CatalogTable loaded = new CatalogTable(cached, table, options, read);
+              return Pipelines.isRunning() ? loaded.in(pipeline) : loaded;
+            });
   }
 
   private Optional<ReadTable> read(Identifier table) {
@@ -154,12 +195,25 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
   public Table createTable(
       Identifier table, StructType schema, Transform[] partitioning, Map<String, String> properties)
       throws TableAlreadyExistsException, NoSuchNamespaceException {
+    if (ToTable.isCreating()) {
+      requireNamespace(table.namespace());
+      return defer(
+          table, schema, raised(() -> TableProperties.options(schema, partitioning, properties)));
+    }
     stageCreate(table, schema, partitioning, properties).commitStagedChanges();
     TableDescription created = raised(() -> CatalogTable.require(options.server(), table.name()));
     if (partitioning.length > 0 && Pipelines.isDefining()) {
       RecordedTypes.recordPartitionColumn(options.server(), created);
     }
     return load(table, created);
+  }
+
+  private Table defer(Identifier table, StructType rows, Map<String, String> properties) {
+    StreamCreation creation = new StreamCreation(options, table.name(), properties);
+    Table sink = new NewStreamTable(cached, rows, creation, () -> lookUp(table));
+    ToTable.listenTo(SparkSession.active());
+    DEFERRED.set(Map.entry(table, sink));
+    return sink;
   }
 
   @Override

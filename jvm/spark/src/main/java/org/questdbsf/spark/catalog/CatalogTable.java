@@ -29,7 +29,6 @@ import org.questdbsf.spark.internals.StreamedReads;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.internals.WriteTarget;
-import org.questdbsf.spark.internals.WriteTarget.PlannedTable;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -53,7 +52,7 @@ public final class CatalogTable
         NamespaceRules.Named,
         CatalogWrite.Target {
   /** With ACCEPT_ANY_SCHEMA Spark adds no casts; see {@link Insertion}. */
-  private static final Set<TableCapability> CAPABILITIES =
+  static final Set<TableCapability> CAPABILITIES =
       Set.of(
           TableCapability.BATCH_READ,
           TableCapability.BATCH_WRITE,
@@ -327,7 +326,7 @@ public final class CatalogTable
   /** Spark finds a cached table by this. */
   @Override
   public boolean equals(Object other) {
-    return PlannedTable.unwrap(other) instanceof CatalogTable that
+    return NewStreamTable.unwrap(other) instanceof CatalogTable that
         && options == that.options
         && table.equals(that.table);
   }
@@ -345,8 +344,13 @@ public final class CatalogTable
 
   /** Describes a table that the catalog has just created or altered. */
   public static TableDescription require(ServerTables server, String table) {
-    String gone = "table '" + table + "' was dropped meanwhile; run the statement again.";
-    return server.describe(table).orElseThrow(() -> new SfException(ErrorCode.TABLE_MISSING, gone));
+    return server.describe(table).orElseThrow(() -> dropped(table));
+  }
+
+  static SfException dropped(String table) {
+    return new SfException(
+        ErrorCode.TABLE_MISSING,
+        "table '" + table + "' was dropped meanwhile; run the statement again.");
   }
 
   /** Refuses a view of any kind. */

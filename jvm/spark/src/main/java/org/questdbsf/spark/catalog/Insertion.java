@@ -49,11 +49,6 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
   /** A decimal of up to this many digits reads the same from the nearest double. */
   private static final int DOUBLE_DIGITS = 15;
 
-  /** The cure for any option that must be known when the table is created. */
-  static final String WITHOUT_TO_TABLE =
-      "replace toTable with format(\"questdb-sf\") and start(), and set addr, table, timestamp and"
-          + " create_table=on";
-
   /** Names the columns of a statement, by name or by position. */
   public StructType matched(StructType rows, Answer byName) {
     return isInOrder(rows) || isByName(byName) ? byName(rows) : byPosition(rows);
@@ -147,7 +142,7 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
 
   /** The sink's options: those of the write over the catalog's, completed from the table. */
   public SfOptions options(StructType rows, Map<String, String> ofWrite, boolean streaming) {
-    checkDefinition(CatalogOptions.lowerCase(ofWrite));
+    checkDefinition(rows, CatalogOptions.lowerCase(ofWrite));
     SfOptions options = catalog.forWrite(table.name(), ofWrite, streaming);
     StructType flat = new FlatSchema(options, rows).schema();
     String designated = table.designated().orElse("");
@@ -207,12 +202,10 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
     }
   }
 
-  /** Spark has created the table before the first write, so CREATE TABLE would come too late. */
   private String startOver() {
-    return ("A write does not alter a table, and toTable creates one without its options. If"
-            + " toTable has just created this one and it is empty, run DROP TABLE %s in"
-            + " QuestDB, %s.")
-        .formatted(Sql.identifier(table.name()), WITHOUT_TO_TABLE);
+    return ("A write does not alter a table. If nothing has written to this one, run DROP TABLE %s"
+                + " in QuestDB; toTable and saveAsTable then create it with the write's options.")
+        .formatted(Sql.identifier(table.name()));
   }
 
   static SfOptions byDefault(SfOptions options, SfOption option, String value) {
@@ -246,14 +239,18 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
   }
 
   /** A write may repeat the table's definition, as a job that first created it does. */
-  private void checkDefinition(Map<String, String> ofWrite) {
+  private void checkDefinition(StructType rows, Map<String, String> ofWrite) {
     SfOptions wanted = catalog.forNew(table.name(), ofWrite);
     List<String> differing = new ArrayList<>();
     List<String> steps = new ArrayList<>();
     if (ofWrite.containsKey(SfOption.DEDUP_KEYS.key())
         && !TableDefinition.hasKeys(table, wanted.list(SfOption.DEDUP_KEYS))) {
-      differing.add("dedup_keys " + table.dedupKeys());
-      steps.add(keysCure(wanted.list(SfOption.DEDUP_KEYS)));
+      // The option may name a key by its path, or by its name before cleaning.
+      List<String> keys = new FlatSchema(wanted, rows).options().list(SfOption.DEDUP_KEYS);
+      if (!TableDefinition.hasKeys(table, keys)) {
+        differing.add("dedup_keys " + table.dedupKeys());
+        steps.add(keysCure(keys));
+      }
     }
     if (ofWrite.containsKey(SfOption.PARTITION_BY.key())
         && !wanted.is(SfOption.PARTITION_BY, table.partitionBy())) {

@@ -24,7 +24,6 @@ import org.questdbsf.metadata.TableColumns;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
-import org.questdbsf.spark.options.OptionErrors;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -82,7 +81,7 @@ public final class TableDefinition {
       throw OptionRules.missing(
           "A new table for json_column needs timestamp; set it to the field that holds the time.");
     } else {
-      precheck(flat, rows == null); // before the rows are read
+      SchemaCheck.precheck(flat.options(), schema); // before the rows are read
       this.choice = new TimeChoice(flat, columns, rows, replaced, tried);
       this.options = choice.options();
     }
@@ -93,16 +92,9 @@ public final class TableDefinition {
     }
   }
 
-  /** The refusal names options, which a stream that calls toTable may well have set already. */
-  private static void precheck(FlatSchema flat, boolean startsEmpty) {
-    OptionErrors refusals = new OptionErrors();
-    refusals.check(() -> SchemaCheck.precheck(flat.options(), flat.schema()));
-    refusals.throwIfAny(
-        startsEmpty
-            ? " If toTable creates the table, the write's options do not apply: "
-                + Insertion.WITHOUT_TO_TABLE
-                + "."
-            : "");
+  /** The options, with the time that was chosen if the statement names none. */
+  SfOptions options() {
+    return options;
   }
 
   private static boolean namesTime(SfOptions options) {

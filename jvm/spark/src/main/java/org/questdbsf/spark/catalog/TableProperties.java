@@ -120,7 +120,7 @@ public final class TableProperties {
                                 String.join(".", transform.references()[0].fieldNames())));
   }
 
-  private static void agree(Map<String, String> options, String key, String value) {
+  static void agree(Map<String, String> options, String key, String value) {
     String other = options.put(key, value);
     if (other != null && !other.strip().equalsIgnoreCase(value)) {
       throw OptionRules.conflict(

@@ -1,9 +1,10 @@
 /**
  * What {@link org.questdbsf.spark.QuestDbCatalog} does on the driver. A {@code CatalogTable} is an
  * existing table that Spark reads or writes, and a {@code PendingTable} is one that a statement
- * creates or replaces. {@code TableDefinition} completes a CREATE with a {@code TimeChoice}, which
- * a {@code TimeTrial} may test, and {@code Insertion} matches the columns of an INSERT with those
- * of the table. {@code SparkCache} keeps Spark's cache up to date.
+ * creates or replaces. A {@code NewStreamTable} is the missing table of a {@code toTable}, which a
+ * {@code StreamCreation} creates. {@code TableDefinition} completes a CREATE with a {@code
+ * TimeChoice}, which a {@code TimeTrial} may test, and {@code Insertion} matches the columns of an
+ * INSERT with those of the table. {@code SparkCache} keeps Spark's cache up to date.
  */
 @org.questdbsf.Internal
 package org.questdbsf.spark.catalog;

@@ -77,6 +77,6 @@ public record WritePlan(
             info.options());
   }
 
-  private record Info(String queryId, StructType schema, CaseInsensitiveStringMap options)
+  record Info(String queryId, StructType schema, CaseInsensitiveStringMap options)
       implements LogicalWriteInfo {}
 }

@@ -1,0 +1,121 @@
+package org.questdbsf.spark.internals;
+
+import java.lang.reflect.Field;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.connector.write.LogicalWriteInfo;
+import org.apache.spark.sql.streaming.OutputMode;
+import org.apache.spark.sql.streaming.StreamingQuery;
+import org.apache.spark.sql.streaming.StreamingQueryListener;
+import org.apache.spark.sql.util.CaseInsensitiveStringMap;
+
+/**
+ * Tells the calls of {@code writeStream.toTable} from those of statements, and finds the options
+ * that {@code toTable} does not pass to a catalog. Spark calls {@code onQueryStarted} on the
+ * stream's thread while {@code toTable} waits, so a sink can learn its options before that call
+ * returns.
+ */
+public final class ToTable {
+  private ToTable() {}
+
+  /** A table that wants to know its write when the stream starts. */
+  public interface Sink extends WriteTarget {
+    /** Runs on the stream's thread, unless {@link Hook#STREAM} fails. Spark ignores errors here. */
+    void started(LogicalWriteInfo info, WritePlan plan, boolean completeMode);
+  }
+
+  /** Whether this thread is within {@code toTable}. */
+  public static boolean isCalling() {
+    return isWithin(".DataStreamWriter", "toTable");
+  }
+
+  /** Whether this thread runs the CREATE TABLE of a {@code toTable} that has found no table. */
+  public static boolean isCreating() {
+    return isCalling() && isWithin(".CreateTableExec", "run");
+  }
+
+  /** The classes have other packages in Spark 4. */
+  private static boolean isWithin(String type, String method) {
+    return StackWalker.getInstance()
+        .walk(
+            frames ->
+                frames.anyMatch(
+                    frame ->
+                        frame.getClassName().startsWith("org.apache.spark.sql.")
+                            && frame.getClassName().endsWith(type)
+                            && frame.getMethodName().equals(method)));
+  }
+
+  /** From now on, tells each {@link Sink} of this session when its stream starts. */
+  public static synchronized void listenTo(SparkSession session) {
+    if (Stream.of(session.streams().listListeners()).noneMatch(Listener.class::isInstance)) {
+      session.streams().addListener(new Listener(session));
+    }
+  }
+
+  private record Start(Sink sink, LogicalWriteInfo info, boolean completeMode) {
+    /** Returns null for a stream with another kind of sink. */
+    static Start of(StreamingQuery stream) throws ReflectiveOperationException {
+      if (!(Scala.call(stream, "sink") instanceof Sink sink)) {
+        return null;
+      }
+      return new Start(
+          sink,
+          new WritePlan.Info(
+              stream.id().toString(), Streams.plan(stream).schema(), options(stream)),
+          OutputMode.Complete().equals(Scala.call(stream, "outputMode")));
+    }
+
+    void announce() {
+      WritePlan plan = PlanLookup.of(sink, info);
+      sink.started(plan.corrected(info), plan, completeMode);
+    }
+  }
+
+  /** {@link Streams#sink} would open the stream's sources before Spark has prepared its session. */
+  private static CaseInsensitiveStringMap options(StreamingQuery stream)
+      throws ReflectiveOperationException {
+    Field field =
+        Stream.<Class<?>>iterate(stream.getClass(), type -> type != null, Class::getSuperclass)
+            .flatMap(type -> Stream.of(type.getDeclaredFields()))
+            .filter(declared -> declared.getName().equals("extraOptions"))
+            .findFirst()
+            .orElseThrow(() -> new NoSuchFieldException("extraOptions"));
+    field.setAccessible(true);
+    Map<String, String> options = new HashMap<>();
+    for (Object pair : Scala.list(field.get(stream), Object.class)) {
+      List<Object> both = Scala.arguments(pair).toList();
+      options.put((String) both.get(0), (String) both.get(1));
+    }
+    return new CaseInsensitiveStringMap(options);
+  }
+
+  @SuppressWarnings("serial") // Spark 4 declares all listeners serializable
+  private static final class Listener extends StreamingQueryListener {
+    private final SparkSession session;
+
+    Listener(SparkSession session) {
+      this.session = session;
+    }
+
+    @Override
+    public void onQueryStarted(QueryStartedEvent event) {
+      Streams.find(session, event.id().toString())
+          .flatMap(stream -> Hook.STREAM.attempt(() -> Start.of(stream)))
+          .ifPresent(
+              start -> {
+                SparkSession.setActiveSession(session); // the new thread may have none yet
+                start.announce();
+              });
+    }
+
+    @Override
+    public void onQueryProgress(QueryProgressEvent event) {}
+
+    @Override
+    public void onQueryTerminated(QueryTerminatedEvent event) {}
+  }
+}
