@@ -186,15 +186,23 @@ public final class CatalogTable
       StructType rows = insertion().matched(info.schema(), plan.byName(), replaces);
       return VersionOrder.of(write, sink(rows, info.options(), false), info, rows, plan);
     }
-    if (options.has(SfOption.EXACTLY_ONCE, info.options())
-        && options.forWrite(table.name(), info.options(), false).on(SfOption.EXACTLY_ONCE)) {
-      StructType rows = insertion().byName(info.schema());
-      return RowIdOrder.of(write, sink(rows, info.options(), true), info, rows, plan);
+    if (isExactlyOnce(info)) {
+      boolean streaming = info.queryId().equals(Streams.current(session));
+      StructType rows =
+          streaming
+              ? insertion().byName(info.schema())
+              : insertion().matched(info.schema(), plan.byName(), true);
+      return RowIdOrder.of(write, sink(rows, info.options(), streaming), info, rows, plan);
     }
     return replaces
         ? write
         : ShuffledWrite.ifItReadsItsTable(
             write, session, info, readsIn(plan), table.designated().orElse(null));
+  }
+
+  private boolean isExactlyOnce(LogicalWriteInfo info) {
+    return options.has(SfOption.EXACTLY_ONCE, info.options())
+        && options.forWrite(table.name(), info.options(), false).on(SfOption.EXACTLY_ONCE);
   }
 
   @Override
@@ -225,7 +233,9 @@ public final class CatalogTable
       LogicalWriteInfo info, WritePlan plan, Replaced replaced, boolean streaming) {
     changeable(table);
     if (!streaming) {
-      StructType rows = insertion().matched(info.schema(), plan.byName(), replaced != null);
+      StructType rows =
+          insertion()
+              .matched(info.schema(), plan.byName(), replaced != null || isExactlyOnce(info));
       return new SfWrite(
               sink(rows, info.options(), false),
               info.queryId(),

@@ -54,12 +54,10 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
     return isInOrder(rows) || isByName(byName) ? byName(rows) : byPosition(rows);
   }
 
-  /**
-   * A statement that replaces rows may omit a last column {@code sf_row_id}, which the sink fills.
-   */
-  StructType matched(StructType rows, Answer byName, boolean replaces) {
+  /** A statement may omit a last column {@code sf_row_id} if the sink fills that column. */
+  StructType matched(StructType rows, Answer byName, boolean fillsIds) {
     int last = columns.length() - 1;
-    if (replaces
+    if (fillsIds
         && rows.length() == last
         && folded(columns).indexOf(TableSpec.ROW_ID) == last
         && !NullIds.isAmong(folded(rows))
@@ -204,7 +202,7 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
 
   private String startOver() {
     return ("A write does not alter a table. If nothing has written to this one, run DROP TABLE %s"
-                + " in QuestDB; toTable and saveAsTable then create it with the write's options.")
+            + " in QuestDB; toTable and saveAsTable then create it with the write's options.")
         .formatted(Sql.identifier(table.name()));
   }
 
