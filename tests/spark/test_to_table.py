@@ -19,6 +19,7 @@ TS = f"{TIME} AS ts"
 MESSAGE = f"to_json(named_struct('ts', {TIME}, 'id', id, 'value', id / 2)) AS value"
 JSON = {"json_column": "value", "json_schema": "ts TIMESTAMP, id LONG NOT NULL, value DOUBLE"}
 KEYS = {"dedup_keys": "id"}
+NANOS = 1_767_225_600_123_456_789
 HIDDEN = "_server_timestamp"
 
 
@@ -179,6 +180,11 @@ def test_in_an_outage_the_format_continues_the_checkpoint(spark, start_server, t
     options = {"commit_on": "store", "sf_dir": str(tmp_path / "slots"), "sf_min_free_bytes": "1m"}
     options |= {"exactly_once": "on", "reconnect_max_backoff_millis": "200"}
     options |= {"reconnect_max_duration_millis": "0"}
+    options |= {"columns": [TS, "id", "19.99 AS price", f"{NANOS} AS seen"]}
+    server.sql(
+        "CREATE TABLE t (ts TIMESTAMP, id LONG, price DOUBLE, seen TIMESTAMP_NS, sf_row_id UUID)"
+        " TIMESTAMP(ts) PARTITION BY DAY WAL DEDUP UPSERT KEYS(ts, sf_row_id)"
+    )
     first = job.start(**options)
     finish(first)
     await_visible(first, PATIENCE_SECONDS)
@@ -190,6 +196,7 @@ def test_in_an_outage_the_format_continues_the_checkpoint(spark, start_server, t
         job.start(**options)
 
     writer = job.writer(**options).format("questdb-sf").trigger(processingTime="0 seconds")
+    writer.options(decimals_double="price", timestamp_units="seen ns")
     query = writer.start(addr=server.addr, table="t", timestamp="ts", create_table="on")
     query.processAllAvailable()
     server.start()
@@ -200,4 +207,5 @@ def test_in_an_outage_the_format_continues_the_checkpoint(spark, start_server, t
     last = job.start(**options)
     finish(last)
     await_visible(last, PATIENCE_SECONDS)
-    server.assert_rows("t", "id", [[0], [1], [1], [2], [3]])
+    seen = "2026-01-01T00:00:00.123456789Z"
+    server.assert_rows("t", "id, price, seen", [[n, 19.99, seen] for n in (0, 1, 1, 2, 3)])

@@ -3,7 +3,6 @@ package org.questdbsf.spark.catalog;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
@@ -16,7 +15,6 @@ import org.questdbsf.spark.driver.StreamRehearsal;
 import org.questdbsf.spark.internals.StreamPlan;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.write.SfTable;
 
 /**
  * Creates the table of a first {@code toTable} from the stream's options.
@@ -42,9 +40,6 @@ public record StreamCreation(CatalogOptions catalog, String name, Map<String, St
       }
     }
     StreamRehearsal.run(options, info, stream);
-    if (options.on(SfOption.EXACTLY_ONCE)) { // the sink refuses columns that it cannot sort
-      var unused = new SfTable(SparkSession.active(), columns, options);
-    }
     create(definition);
   }
 
