@@ -7,6 +7,7 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from pyspark.sql.types import StructType
 
 from questdb_sf.spark import await_visible
 from tests.harness.spark import Feed, assert_refused, finish
@@ -145,6 +146,20 @@ def test_an_empty_table_stays_until_its_owner_drops_it(job, spark, server):
     server.sql(re.search(r"DROP TABLE \S+", str(caught.value))[0])
     finish(job.start(**KEYS))
     server.assert_count("t", 2)
+
+
+def test_other_creations_are_not_left_to_a_stream(job, spark, server):
+    catalog = spark._jsparkSession.sessionState().catalogManager().catalog(job.catalog)
+    identifier = spark._jvm.org.apache.spark.sql.connector.catalog.Identifier
+    no_namespace = spark.sparkContext._gateway.new_array(spark._jvm.String, 0)
+    creations = {
+        "a": lambda name: spark.catalog.createTable(name, schema=StructType().add("id", "long")),
+        "b": lambda name: spark.sql(f"CREATE TABLE IDENTIFIER('{name}') (id LONG) USING parquet"),
+    }
+    for table, create in creations.items():
+        assert not catalog.tableExists(identifier.of(no_namespace, table))  # as toTable asks
+        create(f"{job.catalog}.{table}")
+        assert server.sql(f"SELECT id FROM {table}") == []
 
 
 def test_jobs_that_start_at_once_share_the_table(job, spark, server):

@@ -38,6 +38,7 @@ import org.questdbsf.spark.catalog.PipelineTables;
 import org.questdbsf.spark.catalog.SparkCache;
 import org.questdbsf.spark.catalog.StreamCreation;
 import org.questdbsf.spark.catalog.TableProperties;
+import org.questdbsf.spark.catalog.ToTableCalls;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.internals.Pipelines;
 import org.questdbsf.spark.internals.Redaction;
@@ -56,9 +57,7 @@ import org.questdbsf.staged.TableOverwrite;
 @Stable
 @SuppressWarnings("deprecation") // every Spark falls back to the methods that take a StructType
 public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamespaces {
-  /** The table that this thread's {@code toTable} has asked to create, and loads next. */
-  private static final ThreadLocal<Map.Entry<Identifier, Table>> DEFERRED = new ThreadLocal<>();
-
+  private final ToTableCalls toTable = new ToTableCalls();
   private String name;
   private CatalogOptions options;
   private SparkCache cached;
@@ -90,15 +89,17 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
 
   @Override
   public boolean tableExists(Identifier table) {
-    if (ToTable.isCreating()) {
+    if (toTable.isCreating(table)) {
       return false; // Spark asks again, and would fail the slower of two jobs that start at once
     }
     try {
-      return restored(table).isPresent();
+      boolean exists = restored(table).isPresent();
+      toTable.answered(table, exists);
+      return exists;
     } catch (RuntimeException e) {
       if (e instanceof SinkException failure
           && failure.error().code() == ErrorCode.CONNECT_FAILED
-          && ToTable.isCalling()) {
+          && ToTable.isOutsideStatement()) {
         throw SinkException.of(cannotStart(failure.error()));
       }
       throw e;
@@ -109,22 +110,20 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
     return new SfException(
         outage.code(),
         outage.detail()
-            + " toTable needs the table's definition, so it cannot start in an outage, even with"
-            + " commit_on=store. To start now, keep the checkpoint and the options, replace toTable"
-            + " with format(\"questdb-sf\") and start(), and add the catalog's options, table,"
-            + " timestamp and create_table=on. Columns of decimals or nanoseconds may need an"
-            + " option too; see `questdb-sf manual catalog`.",
+            + " A stream with toTable needs the table's definition, so it cannot start in an"
+            + " outage, even with commit_on=store. To start now, keep the checkpoint and the"
+            + " options, replace toTable with format(\"questdb-sf\") and start(), and add the"
+            + " catalog's options, table, timestamp and create_table=on. Columns of decimals or"
+            + " nanoseconds may need an option too; see `questdb-sf manual catalog`.",
         outage.getCause());
   }
 
   @Override
   public Table loadTable(Identifier table) throws NoSuchTableException {
-    Map.Entry<Identifier, Table> deferred = DEFERRED.get();
-    DEFERRED.remove();
-    if (deferred != null && deferred.getKey().equals(table) && ToTable.isCalling()) {
-      return deferred.getValue();
-    }
-    return lookUp(table).orElseThrow(() -> new NoSuchTableException(table));
+    return toTable
+        .load(table)
+        .or(() -> lookUp(table))
+        .orElseThrow(() -> new NoSuchTableException(table));
   }
 
   /**
@@ -195,10 +194,9 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
   public Table createTable(
       Identifier table, StructType schema, Transform[] partitioning, Map<String, String> properties)
       throws TableAlreadyExistsException, NoSuchNamespaceException {
-    if (ToTable.isCreating()) {
+    if (toTable.isCreating(table)) {
       requireNamespace(table.namespace());
-      return defer(
-          table, schema, raised(() -> TableProperties.options(schema, partitioning, properties)));
+      return defer(table, schema, partitioning, properties);
     }
     stageCreate(table, schema, partitioning, properties).commitStagedChanges();
     TableDescription created = raised(() -> CatalogTable.require(options.server(), table.name()));
@@ -208,11 +206,18 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
     return load(table, created);
   }
 
-  private Table defer(Identifier table, StructType rows, Map<String, String> properties) {
-    StreamCreation creation = new StreamCreation(options, table.name(), properties);
-    Table sink = new NewStreamTable(cached, rows, creation, () -> lookUp(table));
+  private Table defer(
+      Identifier table,
+      StructType schema,
+      Transform[] partitioning,
+      Map<String, String> properties) {
+    Map<String, String> stated =
+        raised(() -> TableProperties.options(schema, partitioning, properties));
+    StreamCreation creation = new StreamCreation(options, table.name(), stated);
+    Table sink = new NewStreamTable(cached, schema, creation, () -> lookUp(table));
     ToTable.listenTo(SparkSession.active());
-    DEFERRED.set(Map.entry(table, sink));
+    toTable.defer(
+        table, sink, pending(table, schema, partitioning, properties, null)::commitStagedChanges);
     return sink;
   }
 

@@ -130,7 +130,7 @@ public final class PlanLookup {
                         || Trees.exists(whole, part -> part instanceof UserDefinedExpression));
   }
 
-  private static QueryExecution running(SparkSession session) {
+  static QueryExecution running(SparkSession session) {
     String id = session.sparkContext().getLocalProperty(SQLExecution.EXECUTION_ID_KEY());
     return id == null ? null : SQLExecution.getQueryExecution(Long.parseLong(id));
   }

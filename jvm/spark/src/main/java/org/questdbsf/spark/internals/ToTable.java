@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.catalyst.QueryPlanningTracker;
+import org.apache.spark.sql.catalyst.plans.logical.CreateTable;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
+import org.apache.spark.sql.execution.QueryExecution;
 import org.apache.spark.sql.streaming.OutputMode;
 import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.streaming.StreamingQueryListener;
@@ -27,26 +30,29 @@ public final class ToTable {
     void started(LogicalWriteInfo info, WritePlan plan, boolean completeMode);
   }
 
-  /** Whether this thread is within {@code toTable}. */
-  public static boolean isCalling() {
-    return isWithin(".DataStreamWriter", "toTable");
+  /** Whether this thread is known to neither plan nor run a statement. */
+  public static boolean isOutsideStatement() {
+    return Hook.STATEMENT
+        .attempt(
+            () ->
+                QueryPlanningTracker.get().isEmpty()
+                    && PlanLookup.running(SparkSession.active()) == null)
+        .orElse(false);
   }
 
-  /** Whether this thread runs the CREATE TABLE of a {@code toTable} that has found no table. */
-  public static boolean isCreating() {
-    return isCalling() && isWithin(".CreateTableExec", "run");
-  }
-
-  /** The classes have other packages in Spark 4. */
-  private static boolean isWithin(String type, String method) {
-    return StackWalker.getInstance()
-        .walk(
-            frames ->
-                frames.anyMatch(
-                    frame ->
-                        frame.getClassName().startsWith("org.apache.spark.sql.")
-                            && frame.getClassName().endsWith(type)
-                            && frame.getMethodName().equals(method)));
+  /** Whether this thread is known to run a CREATE TABLE such as {@code toTable} builds. */
+  public static boolean isCreateWithoutSql() {
+    return Hook.STATEMENT
+        .attempt(
+            () -> {
+              QueryExecution running = PlanLookup.running(SparkSession.active());
+              return running != null
+                  && running.logical() instanceof CreateTable create
+                  && !create.ignoreIfExists()
+                  && create.origin().sqlText().isEmpty()
+                  && PlanLookup.isSql() == Answer.NO;
+            })
+        .orElse(false);
   }
 
   /** From now on, tells each {@link Sink} of this session when its stream starts. */
