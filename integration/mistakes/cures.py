@@ -48,10 +48,6 @@ WIDEN = runs(r"run (ALTER .*? TYPE \w+)")
 UPDATE = edits(r'se outputMode\("(update)"\)', "mode")
 APPEND = edits(r'has a watermark, use outputMode\("(\w+)"\)', "mode")
 UPDATE_KEYS = sets(r"(?:with|use|needs) (update_keys)", "id")
-NO_TO_TABLE = edits(
-    r'replace toTable with format\("questdb-sf"\).*create_table=on', "context", "stream"
-)
-START_OVER = [runs(r"it is empty, run (DROP TABLE \S+)"), NO_TO_TABLE]
 TO_TIME = r"convert it with (\S+\(.*? AS \S+\))"
 NO_UNIT = removes(r"needs no (timestamp_unit)")
 NO_SLOTS = removes(r"Remove (.*?) from this write")
@@ -155,15 +151,6 @@ _EXACTLY_ONCE = (
         ONCE,
         stored=ROW_IDS,
         table=[],
-        keyed=False,
-    ),
-    Cure(
-        "once into toTable's table",
-        "toTable",
-        MISMATCH,
-        ADD_ROW_ID,
-        ONCE,
-        stored=ROW_IDS,
         keyed=False,
     ),
     Cure(
@@ -396,7 +383,6 @@ _MODES = (
 )
 
 _TABLES = (
-    Cure("toTable with keys: a new table", "toTable", MISMATCH, START_OVER),
     Cure(
         "toTable with keys: an old table",
         "toTable writeTo",
@@ -406,28 +392,7 @@ _TABLES = (
         table=[],
         keyed=False,
     ),
-    Cure(
-        "toTable with a number as time",
-        "toTable",
-        MISMATCH,
-        START_OVER,
-        ONCE | {"timestamp_unit": "us"},
-        {"ts": MICROS},
-        ROW_IDS,
-        keyed=False,
-    ),
-    Cure(
-        "toTable with json",
-        "toTable",
-        MISMATCH,
-        START_OVER,
-        JSON | {"update_keys": "id"},
-        MESSAGES,
-        {"v": IDS},
-        keyed=False,
-        mode="update",
-    ),
-    Cure("toTable with a map", "toTable", TYPE, [SET, NO_TO_TABLE], columns=MAP, stored=STORED_MAP),
+    Cure("toTable with a map", "toTable", TYPE, [SET], columns=MAP, stored=STORED_MAP),
     Cure(
         "a new column",
         ALL,
