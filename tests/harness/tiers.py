@@ -107,6 +107,8 @@ OLDEST_SPARK_SAMPLE = (
     "tests/spark/test_json.py::test_each_damaged_message_gives_its_right_row_or_one_letter",
     # The calls of toTable, and the field that has a stream's options.
     "tests/spark/test_to_table.py::test_the_table_exists_when_the_call_returns",
+    # The functions of a catalog.
+    "tests/spark/test_parse.py::test_a_plan_parses_once_and_shows_no_secret",
     # Types and their conversions, written and read.
     "tests/spark/test_types.py::test_conversions",
     "tests/spark/test_kinds.py::test_a_batch_takes_the_types_of_the_table",

@@ -26,7 +26,7 @@ import org.questdbsf.spark.options.SfOptions;
  * Python names this class and relies on these arguments.
  */
 public final class ParserCatalog implements FunctionCatalog {
-  private static final Identifier FUNCTION = Identifier.of(new String[0], ParseFunction.NAME);
+  private final Identifier parser = Identifier.of(new String[0], ParseFunction.NAME);
 
   private String name;
 
@@ -42,12 +42,12 @@ public final class ParserCatalog implements FunctionCatalog {
 
   @Override
   public Identifier[] listFunctions(String[] namespace) {
-    return namespace.length == 0 ? new Identifier[] {FUNCTION} : new Identifier[0];
+    return namespace.length == 0 ? new Identifier[] {parser} : new Identifier[0];
   }
 
   @Override
   public UnboundFunction loadFunction(Identifier function) throws NoSuchFunctionException {
-    if (!function.equals(FUNCTION)) {
+    if (!function.equals(parser)) {
       throw new NoSuchFunctionException(function);
     }
     return new Unbound();
