@@ -1,21 +1,10 @@
 package org.questdbsf.spark.plan;
 
-import java.util.Locale;
 import org.apache.spark.sql.types.StructField;
 
 /** Names the functions of Spark that convert a refused column without changing its values. */
-public final class ConversionAdvice {
-  private static final String MICROS_FORMAT = "yyyy-MM-dd'T'HH:mm:ss.SSSSSS";
-
+final class ConversionAdvice {
   private ConversionAdvice() {}
-
-  /** By default, {@code to_json} cuts times to milliseconds. */
-  public static String toJson(StructField field) {
-    return field.dataType().sql().toUpperCase(Locale.ROOT).contains("TIMESTAMP")
-        ? "to_json and its options timestampFormat=%sXXX and timestampNTZFormat=%1$s"
-            .formatted(MICROS_FORMAT)
-        : "to_json";
-  }
 
   /**
    * For a time that is a number with a fraction. A plain cast would take any unit for seconds, and
