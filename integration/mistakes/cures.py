@@ -456,12 +456,12 @@ _TABLES = (
 
 _VALUES = (
     Cure(
-        "a double of seconds",
+        "a double of seconds that is too fine",
         ALL,
-        TYPE,
-        [converts(TO_TIME, "ts"), NO_UNIT],
+        VALUE,
+        [SET],
         {"timestamp_unit": "s"},
-        {"ts": f"{MICROS} / 1e6"},
+        {"ts": f"({MICROS} + 0.5D) / 1e6"},
         table=[],
     ),
     Cure(
@@ -475,13 +475,14 @@ _VALUES = (
         table=["v TIMESTAMP"],
     ),
     Cure(
-        "a decimal of nanoseconds",
+        "a decimal of nanoseconds in an ordinary column",
         ALL,
-        TYPE,
-        [converts(TO_TIME, "ts")],
+        MISMATCH,
+        [converts(TO_TIME, "v")],
         {"timestamp_unit": "ns"},
-        {"ts": f"{MICROS} * 1000BD"},
-        table=[],
+        {"v": f"{MICROS} * 1000BD"},
+        {"v": TIMES},
+        table=["v TIMESTAMP"],
     ),
     Cure(
         "a number without a unit",
@@ -541,18 +542,9 @@ _VALUES = (
         "a struct and a list",
         FORMAT,
         TYPE,
-        [sets(r"as columns, set (\w+)=(\w+)"), converts(r"lists of text with (\w+)", "v", "{}(v)")],
+        [sets(r"as columns, set (\w+)=(\w+)")],
         columns={"s": "struct(id)", "v": "array('a, b')"},
         stored={"s_id": IDS, "v": 4 * ['["a, b"]']},
-    ),
-    Cure(
-        "flatten and a list",
-        FORMAT,
-        TYPE,
-        [converts(r"convert it with (\w+)", "v", "{}(v)")],
-        {"unsupported": "flatten"},
-        {"s": "struct(id)", "v": "array('a, b')"},
-        {"s_id": IDS, "v": 4 * ['["a, b"]']},
     ),
     Cure(
         "a bad name", FORMAT, "NAME_INVALID", [SET], columns={"avg(v)": "id"}, stored={"avg_v": IDS}

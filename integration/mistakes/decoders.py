@@ -85,7 +85,7 @@ def follow_recipe(name: str, context: str, spark: Any, server: QuestDb, work: Pa
         shape=lambda rows: page["decoded"](rows.withColumn("value", value), page[name](definition)),
     )
     job = prepared(recipe, context, spark, server, work)
-    job.feed.add({"id": number} for number in (0, _DAMAGED, _EMPTY, _TOMBSTONE))
+    job.feed.add({"id": number} for number in range(_TOMBSTONE + 1))
     verify(recipe, job)
     files = (job.work / "letters").glob("*.jsonl")
     rows = [json.loads(line)["row"] for file in files for line in file.read_text().splitlines()]
