@@ -75,6 +75,7 @@ SHAPES = {
         {"exactly_once": "on", "timestamp_unit": "s"},
     ),
     "json without a time column": ([MESSAGE], JSON | KEYS),
+    "json exactly once": ([MESSAGE], JSON | {"exactly_once": "on"}),
     "json from Kafka, with versions": (
         [MESSAGE, f"{TIME} AS timestamp", "id AS offset"],
         JSON | KEYS | {"version_column": "offset"},
