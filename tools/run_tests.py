@@ -40,6 +40,7 @@ WITH_SPARK = (
     "integration/sink",
     "integration/ui",
     "integration/mistakes",
+    "integration/combinations",
 )
 """The slow folders that use Spark. They take longest, so they start first and the workers finish together."""
 LONG_PROOFS = ("integration/clusters", "integration/conformance", "integration/container")

@@ -43,6 +43,7 @@ SAMPLES = {
     # A run fails unless the engine rejects an OK, which takes a few drops.
     "drops": Sample("--rounds 12 --seed 1", "rows"),
     "fit": Sample("--cases 30 --seed 1", "ways"),
+    "combinations": Sample("--jobs 4 --seed 1", "jobs"),
     "reads": Sample(
         "--spark 3.5 --parts parquet,tpch,tpcds,sql_tests,names --queries q42,inner-join,version"
         " --cases 20 --seed 1",

@@ -1,0 +1,1 @@
+"""``make combinations``: the usual job, in every pair of its forms."""
