@@ -52,6 +52,7 @@ def test_every_block_is_run() -> None:
         "README.md": 2,
         "docs/writing.md": 2,
         "docs/catalog.md": 1,
+        "docs/job.md": 2,  # test_examples.py and `make clusters`
         "docs/testing.md": 2,
         "docs/kafka.md": 5,  # `make clusters` runs the commands of these three pages.
         "docs/cloud.md": 3,

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import json
 import os
 import runpy
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 
+from questdb_sf import dead_letters
 from tests.harness.pages import ANY_BLOCK, MISTAKE, Reader, block
 from tests.harness.server import ServerProcess
 
@@ -161,6 +164,51 @@ def test_dead_letters_are_replayed(
     rows = server.sql("SELECT id, client, ts FROM requests ORDER BY id")
     assert [row[:2] for row in rows] == [[n, f"10.0.0.{n + 1}"] for n in range(100)]
     assert rows[10][2] == "2026-01-01T00:00:10.000000Z", "repaired, with its own time"
+
+
+@pytest.mark.spark
+def test_the_whole_job_repeats_a_batch_and_continues(spark, server, monkeypatch, tmp_path):
+    places = {name: tmp_path / name for name in ("incoming", "from-files")}
+    incoming, state = places.values()
+    words = block(REPO / "docs/job.md", "--files").split()[1:]
+    monkeypatch.setattr(sys, "argv", [str(places.get(word, word)) for word in words])
+    incoming.mkdir()
+    start, future = 1_767_225_600, 9_000_000_000
+
+    def ride(at, fare):
+        return json.dumps({"at": at, "city": "Lyon", "fare": fare})
+
+    first = [(start + 5, 3), (start + 5, 3), (start + 9, 8), (start + 60, 2), (future, 1)]
+    late = [(start + 1, 4), (start + 2, None), (start + 59, 5)]
+    bad = [ride(start, "1,5"), ride(None, 99), ride(start, "Infinity"), "{", "{"]
+    (incoming / "1").write_text("\n".join([*(ride(*one) for one in first), *bad]))
+    example("whole_job.py", spark, server, monkeypatch)
+    for table in ("rides", "ride_bars"):
+        commits = state / "checkpoints" / table / "commits"
+        last = max(file.name for file in commits.glob("[0-9]"))
+        for file in commits.glob(f"*{last}*"):
+            file.unlink()
+    (incoming / "2").write_text("\n".join(ride(*one) for one in late))
+    example("whole_job.py", spark, server, monkeypatch)
+
+    for table in ("rides", "ride_bars"):
+        server.await_applied(table)
+    rides = server.sql('SELECT "at"::LONG / 1000000, fare FROM rides')
+    assert [*map(tuple, rides)] == sorted(first + late)
+    bars = "SELECT ts::LONG / 1000000, city, open, high, low, close, rides FROM ride_bars"
+    assert server.sql(bars) == [[start, "Lyon", 4, 8, 3, 5, 5], [start + 60, "Lyon", 2, 2, 2, 2, 1]]
+    letters = [
+        one for file in dead_letters.find(state / "letters") for one in dead_letters.show(file)
+    ]
+    assert sorted(letter["row"]["value"] for letter in letters) == sorted(bad)
+
+
+@pytest.mark.spark
+def test_foreach_batch_fills_two_tables(spark, server, monkeypatch):
+    example("foreach_batch.py", spark, server, monkeypatch)
+    server.assert_count("boiler_readings", 600)
+    alerts = server.sql("SELECT kind, count() FROM boiler_alerts ORDER BY kind")
+    assert alerts == [["cold", 30], ["hot", 60]]
 
 
 @pytest.fixture

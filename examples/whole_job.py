@@ -1,0 +1,90 @@
+"""A whole job: JSON from Kafka or files is stored once, with bad messages kept and bars in a second table.
+
+A message looks like {"at": "2026-01-01T08:00:00+01:00", "city": "Lyon", "fare": 12.5}.
+`questdb-sf manual job` explains this job.
+"""
+
+import argparse
+import os
+
+from pyspark.sql import SparkSession
+from pyspark.sql import functions as sf
+
+from questdb_sf.spark import configure, parse_messages
+
+parser = argparse.ArgumentParser(description=__doc__)
+source = parser.add_mutually_exclusive_group(required=True)
+source.add_argument("--brokers", help="Kafka's address, such as localhost:9092")
+source.add_argument("--files", help="a directory of files with one message in each line")
+parser.add_argument("--topic", default="rides")
+parser.add_argument("--addr", default=os.environ.get("QUESTDB_ADDR", "localhost:9000"))
+parser.add_argument("--state", required=True, help="a directory for checkpoints and dead letters")
+parser.add_argument("--once", action="store_true", help="stop after the messages that are there")
+arguments = parser.parse_args()
+
+# The checkpoint of the bars keeps this number, and Spark's default of 200 makes small batches slow.
+builder = SparkSession.builder.config("spark.sql.shuffle.partitions", 2)
+spark = configure(builder).getOrCreate()
+
+# The sink and the parser get the same options, so they accept the same messages.
+rides = {
+    "table": "rides",
+    "json_column": "value",
+    "json_schema": "at TIMESTAMP NOT NULL, city STRING, fare DOUBLE",
+    "timestamp": "at",
+    "symbols": "city",
+    "on_row_error": "dead_letter",
+    "dead_letter_dir": f"{arguments.state}/letters",
+}
+
+# Both sources have a bound, or the backlog of an outage would come as one batch.
+if arguments.brokers:
+    messages = (
+        spark.readStream.format("kafka")
+        .option("kafka.bootstrap.servers", arguments.brokers)
+        .options(subscribe=arguments.topic, startingOffsets="earliest")
+        .option("maxOffsetsPerTrigger", 1_000_000)
+        .load()
+        .select("value", "topic", "partition", "offset")
+    )
+    rides |= {"dedup_keys": "topic,partition,offset", "symbols": "city,topic"}
+else:
+    messages = spark.readStream.option("maxFilesPerTrigger", 10).text(arguments.files)
+    rides |= {"exactly_once": "on"}  # a line has no key, so the sink gives each row an id
+
+bars = (
+    parse_messages(messages, rides)
+    .where("sf_error IS NULL AND fare IS NOT NULL")
+    # One time in the future would move the watermark there, and stop all bars.
+    .where("at < current_timestamp() + INTERVAL 1 HOUR")
+    .withWatermark("at", "1 day")
+    .groupBy(sf.window("at", "1 minute"), "city")
+    .agg(
+        sf.min_by("fare", sf.struct("at", "fare")).alias("open"),
+        sf.max("fare").alias("high"),
+        sf.min("fare").alias("low"),
+        sf.max_by("fare", sf.struct("at", "fare")).alias("close"),
+        sf.count("*").alias("rides"),
+    )
+    .selectExpr("window.start AS ts", "city", "open", "high", "low", "close", "rides")
+)
+ride_bars = {"table": "ride_bars", "timestamp": "ts", "symbols": "city", "update_keys": "city"}
+
+
+def start(rows, mode, options):
+    writer = (
+        rows.writeStream.format("questdb-sf")
+        .queryName(options["table"])
+        .outputMode(mode)
+        .options(addr=arguments.addr, create_table="on", **options)
+        .option("checkpointLocation", f"{arguments.state}/checkpoints/{options['table']}")
+    )
+    return (writer.trigger(availableNow=True) if arguments.once else writer).start()
+
+
+queries = [start(messages, "append", rides), start(bars, "update", ride_bars)]
+if arguments.once:
+    for query in queries:
+        query.awaitTermination()
+else:
+    spark.streams.awaitAnyTermination()  # the job fails if either stream does
