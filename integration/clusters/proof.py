@@ -13,12 +13,14 @@ from integration.clusters import kubernetes, machine, software
 from integration.clusters.cloud import Cloud
 from integration.clusters.messages import Mismatches
 from integration.clusters.scenarios import Kafka, Kubernetes, Platform, Yarn
+from integration.clusters.whole_job import WholeJob
 from integration.proofs.runner import Run
 from tests.harness import servers
 from tests.harness.reports import say
 
 PLATFORMS: dict[str, type[Platform]] = {
     "kafka": Kafka,
+    "job": WholeJob,
     "yarn": Yarn,
     "kubernetes": Kubernetes,
     "cloud": Cloud,

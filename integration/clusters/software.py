@@ -6,6 +6,7 @@ Each function downloads at its first call only, so a run calls them once before 
 from __future__ import annotations
 
 import hashlib
+import os
 import shutil
 import subprocess
 import sys
@@ -17,8 +18,14 @@ import pyspark
 from tests.harness.server import REPOSITORY
 
 HOME = REPOSITORY / "build/clusters"
-SPARK_HOME = Path(pyspark.__file__).parent
-KAFKA_SOURCE = f"org.apache.spark:spark-sql-kafka-0-10_2.13:{pyspark.__version__}"
+OTHER_SPARK = os.environ.get("CLUSTERS_SPARK_HOME")
+"""The home of a Spark that runs the jobs in place of this Python's."""
+SPARK_HOME = Path(OTHER_SPARK).absolute() if OTHER_SPARK else Path(pyspark.__file__).parent
+_VERSIONS = next(SPARK_HOME.glob("jars/spark-sql_*.jar")).stem.partition("_")[2]
+KAFKA_SOURCE = (
+    os.environ.get("CLUSTERS_KAFKA_SOURCE")
+    or f"org.apache.spark:spark-sql-kafka-0-10_{_VERSIONS.replace('-', ':', 1)}"
+)
 _HADOOP_PARTS = (
     *("common", "hdfs", "hdfs-client", "yarn-client"),
     *("yarn-server-resourcemanager", "yarn-server-nodemanager"),

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import json
 import os
+import re
 import subprocess
 import time
 from collections.abc import Callable, Iterator, Mapping
@@ -26,7 +27,11 @@ def command(page: str, *words: str, without: str = "\0") -> str:
     """Returns the only block of a page of the manual that has all the words."""
     blocks = ANY_BLOCK.findall((REPOSITORY / "docs" / page).read_text(encoding="utf-8"))
     (found,) = [t for _, t in blocks if all(word in t for word in words) and without not in t]
-    return str(found)
+    return (
+        re.sub(r"org.apache.spark:spark-sql-kafka[\w.:-]+", software.KAFKA_SOURCE, found)
+        if software.OTHER_SPARK
+        else str(found)
+    )
 
 
 class Stream:
@@ -46,11 +51,13 @@ class Stream:
             "SPARK_SUBMIT_OPTS": " ".join(QUICK_JVM),
             "PATH": f"{software.user_environment()}/bin:{software.SPARK_HOME}/bin:{os.environ['PATH']}",
         }
+        self.checkpoints: tuple[str, ...] = ("checkpoint",)
         self._files = files
         self._job: subprocess.Popen[bytes] | None = None
         for name, target in {
             "examples": REPOSITORY / "examples",
             "from_kafka.py": REPOSITORY / "examples/from_kafka.py",
+            "whole_job.py": REPOSITORY / "examples/whole_job.py",
             "build": REPOSITORY / "build",
             "env.tar.gz": software.user_environment() / "environment.tar.gz",
         }.items():
@@ -126,15 +133,15 @@ class Stream:
         self.await_job(f"{rides} rows are visible", lambda: self.server.count(TABLE) >= rides)
 
     def await_commit(self) -> None:
-        """Waits until Spark's checkpoint says that every message is done with."""
+        """Waits until each checkpoint says that every message is done with."""
 
-        def committed() -> bool:
-            batches = list(map(int, self._files("checkpoint/commits")))
-            offsets = self._files("checkpoint/offsets").get(str(max(batches, default=-1)))
+        def committed(checkpoint: str) -> bool:
+            batches = list(map(int, self._files(f"{checkpoint}/commits")))
+            offsets = self._files(f"{checkpoint}/offsets").get(str(max(batches, default=-1)))
             ends = json.loads(offsets.splitlines()[-1])["rides"].values() if offsets else ()
             return sum(ends) == self.topic.size
 
-        self.await_job("all offsets are committed", committed)
+        self.await_job("all offsets are committed", lambda: all(map(committed, self.checkpoints)))
 
     @contextlib.contextmanager
     def frames_in_flight(self) -> Iterator[None]:
