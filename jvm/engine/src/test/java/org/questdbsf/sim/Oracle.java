@@ -106,6 +106,13 @@ final class Oracle {
     tables.add(table);
   }
 
+  /** Checks the cause that a writer gives for a new connection. Slow SQL justifies no timeout. */
+  void dials(String writer, String state) {
+    if (state.contains("ack_timeout_millis") && !history.has(Verb.STALL, Verb.BUSY)) {
+      fail(Failure.STUCK, writer + " has given up a connection that answers: " + state);
+    }
+  }
+
   void opened(ModelConnection connection, int writer) {
     newestConnections.put(writer, connection);
   }

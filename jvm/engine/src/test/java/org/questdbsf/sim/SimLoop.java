@@ -211,6 +211,7 @@ final class SimLoop {
 
   private void begin(Action.Awaited action) {
     if (action instanceof Action.Dial dial) {
+      world.oracle.dials(parts.name(), parts.progress().state().toString());
       time.after(4 * world.latency, () -> finish(dial, awaited == dial ? dial(dial.host()) : null));
     } else if (action instanceof Action.Admit admit) {
       process.submit(
