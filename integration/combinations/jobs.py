@@ -130,4 +130,6 @@ def generate(seed: int, count: int, refusals: Sequence[Refusal]) -> list[Job]:
         for pairs, triples in missing.values():
             pairs.difference_update(new_pairs)
             triples.difference_update(new_triples)
-    return jobs + [min((job for job in candidates if met[job] == [one]), key=tasks) for one in refusals]
+    return jobs + [
+        min((job for job in candidates if met[job] == [one]), key=tasks) for one in refusals
+    ]

@@ -184,7 +184,12 @@ def _results(job: Job, given: Sequence[Batch]) -> Iterator[Row]:
         for group in set(map(_group, trades)):
             yield dict(zip(("target", "ts", "pair"), group, strict=True)) | {
                 name: combine(row[name] for row in groups[group])
-                for name, combine in {"id": sum, "amount": min, "price": max, "version": max}.items()
+                for name, combine in {
+                    "id": sum,
+                    "amount": min,
+                    "price": max,
+                    "version": max,
+                }.items()
             }
 
 

@@ -53,7 +53,11 @@ def _frame(spark: Any, job: Job, source: Path) -> Any:
 
 def _options(job: Job, work: Path) -> dict[str, str]:
     by_choice = {
-        Choice.STORE: {"commit_on": "store", "sf_dir": str(work / "sf"), "sf_min_free_bytes": "64m"},
+        Choice.STORE: {
+            "commit_on": "store",
+            "sf_dir": str(work / "sf"),
+            "sf_min_free_bytes": "64m",
+        },
         Choice.VERSIONS: {"version_column": "version"},
         Choice.EXACTLY_ONCE: {"exactly_once": "on"},
         Choice.JSON_COLUMN: _JSON,

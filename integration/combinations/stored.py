@@ -71,7 +71,11 @@ def letter_lines(folder: Path) -> list[Row]:
 def framed_letters(folder: Path) -> list[Row]:
     """The decoder shows the lowest LONG as null, and the input has no other null."""
     return [
-        {name: model.NULL_LONG if row[name] is None else row[name] for name in row if name in _COLUMNS}
+        {
+            name: model.NULL_LONG if row[name] is None else row[name]
+            for name in row
+            if name in _COLUMNS
+        }
         | {"ts": datetime.fromtimestamp(row[DESIGNATED] / 1e6, timezone.utc), "target": table.name}
         for file in folder.glob("*.qwp")
         for table in decode(file.read_bytes()).tables

@@ -83,8 +83,8 @@ class OptionFields:
     """String column that names each row's table. It is not written."""
 
     timestamp: str | None = None
-    """Column to use as the designated timestamp: Timestamp, TimestampNTZ, Date, ISO text, or
-    Long with timestamp_unit. It may be a field of a struct, such as window.start. Required for
+    """Column to use as the designated timestamp: Timestamp, TimestampNTZ, Date, ISO text, or a
+    number with timestamp_unit. It may be a field of a struct, such as window.start. Required for
     streams unless server_timestamp is on. Default for a batch write: the column that is named
     like the table's designated timestamp.
     """
@@ -96,8 +96,8 @@ class OptionFields:
     """
 
     timestamp_unit: Literal["s", "ms", "us", "ns"] | None = None
-    """Unit of integer columns written as times. If it is not set, a number that looks like
-    seconds or milliseconds since 1970 is refused. Default: us.
+    """Unit of numbers written as times. If it is not set, an integer that looks like seconds or
+    milliseconds since 1970 is refused. Default: us.
     """
 
     timestamp_units: str | None = None
@@ -182,8 +182,8 @@ class OptionFields:
     unsupported: Literal["error", "skip", "json", "flatten"] | None = None
     """How to handle columns that have no QuestDB type (struct, map, variant, interval, some
     arrays). error: fail the query. skip: omit them. json: write them as JSON text. flatten:
-    write each field of a struct as a column, a.b as a_b, and fail for the other types. Default:
-    error.
+    write each field of a struct as a column, a.b as a_b, and maps, variants and arrays of other
+    values than numbers as JSON text. Default: error.
     """
 
     ntz_zone: str | None = None
@@ -321,7 +321,9 @@ class OptionFields:
 
     sender_id: str | None = None
     """Prefix for slot names: letters, digits, _ and -. Default: spark- followed by the query ID.
-    Required for batch writes, except with commit_on=ack and drain_orphans=off. Only with sf_dir.
+    A batch write with sf_dir requires it, except in foreachBatch or with commit_on=ack and
+    drain_orphans=off. In foreachBatch, it also tells apart the writes with exactly_once to one
+    table. Only with sf_dir or exactly_once.
     """
 
     target_id: str | None = None
@@ -438,8 +440,9 @@ class OptionFields:
 
     max_dead_letter_rows: int | None = None
     """Maximum number of a task's rows that on_row_error may make dead letters before the task
-    fails. A slot that is sent after its lane or process has ended halts above it only if its
-    rows are mostly unfit. Default: 10000.
+    fails. If it is not set, a stream counts messages, and only warns unless most messages of the
+    micro-batch are bad. A slot that is sent after its lane or process has ended halts above it
+    only if its rows are mostly unfit. Default: 10000.
     """
 
     max_frame_rejections: int | None = None
@@ -487,8 +490,8 @@ class OptionFields:
 
     reconnect_max_duration_millis: int | None = None
     """How long to retry during an outage or a transient refusal before failing. 0 means no
-    limit. Default: 0 for streams and the reads in them, 300000 for batch writes, and 30000 for
-    other reads.
+    limit. Default: 0 for streams, their reads and commit_on=store in foreachBatch, 300000 for
+    other batch writes, and 30000 for other reads.
     """
 
     durable_ack_keepalive_interval_millis: int | None = None

@@ -107,7 +107,7 @@ public record LaneSettings(
     return enclosing == null
         ? ""
         : " To let a write in foreachBatch wait as long as a stream does, set"
-              + " reconnect_max_duration_millis=0.";
+            + " reconnect_max_duration_millis=0.";
   }
 
   /**
