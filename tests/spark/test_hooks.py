@@ -164,3 +164,11 @@ def test_keys_that_are_not_the_grouping_get_a_warning(
     warnings = [event.message for event in events if event.kind == "warning"]
     assert len(warnings) == bool(words), warnings
     assert all(words in warning and warning in spark_log() for warning in warnings)
+
+
+def test_the_table_column_keeps_groups_apart(spark, server, table, tmp_path, spark_log):
+    frame = counts(spark, tmp_path).selectExpr("window", "n", f"'{table}_' || three AS target")
+    options = {"timestamp": "window.start", "update_keys": "n", "table_column": "target"}
+    options |= {"addr": server.addr, "create_table": "on"}
+    finish(write_stream(frame, tmp_path / "checkpoint", options, "update", availableNow=True))
+    assert "differ only in [two] " in spark_log()

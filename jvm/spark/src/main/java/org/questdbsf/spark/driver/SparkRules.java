@@ -249,17 +249,21 @@ public final class SparkRules {
   /**
    * The warning for update mode whose keys are not the query's grouping.
    *
-   * @param keys the timestamp and the other keys, by their names in the frame
+   * @param keys the timestamp, the other keys and any table column, by their names in the frame
    */
-  static Optional<String> keysWarning(Grouping grouping, List<String> keys) {
+  static Optional<String> keysWarning(SfOptions options, Grouping grouping, List<String> keys) {
     List<String> changing = keys.stream().filter(grouping::changes).toList();
     List<String> missing = grouping.missingFrom(keys);
     if (changing.isEmpty() && missing.isEmpty()) {
       return Optional.empty();
     }
+    String named =
+        options.isSet(SfOption.TABLE_COLUMN)
+            ? "timestamp, update_keys and table_column"
+            : "timestamp and update_keys";
     return Optional.of(
-        "timestamp and update_keys are %s, but the query groups by %s."
-                .formatted(keys, grouping.groups())
+        "%s are %s, but the query groups by %s."
+                .formatted(named, keys, grouping.groups())
             + (missing.isEmpty()
                 ? ""
                 : " Groups that differ only in " + missing + " replace each other.")

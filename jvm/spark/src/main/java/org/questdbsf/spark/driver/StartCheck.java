@@ -177,14 +177,16 @@ public final class StartCheck {
     flat.renamed().forEach((path, name) -> paths.put(Names.fold(name), path));
     List<String> columns = Stream.of(schema.fieldNames()).map(Names::fold).toList();
     List<String> keys =
-        Stream.concat(
-                options.text(SfOption.TIMESTAMP).stream(),
-                options.list(SfOption.UPDATE_KEYS).stream())
+        Stream.of(
+                options.text(SfOption.TIMESTAMP).stream().toList(),
+                options.list(SfOption.UPDATE_KEYS),
+                options.text(SfOption.TABLE_COLUMN).stream().toList()) // keeps groups apart too
+            .flatMap(List::stream)
             .filter(key -> columns.contains(Names.fold(key))) // not the table's name for its time
             .map(key -> paths.getOrDefault(Names.fold(key), key))
             .distinct()
             .toList();
-    return stream.grouping().flatMap(grouping -> SparkRules.keysWarning(grouping, keys));
+    return stream.grouping().flatMap(grouping -> SparkRules.keysWarning(options, grouping, keys));
   }
 
   /** How each column fits a table, also after a check has failed. */
