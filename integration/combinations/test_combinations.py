@@ -46,11 +46,19 @@ def closed(relay: Relay) -> Iterator[None]:
     relay.open()
 
 
+@pytest.fixture
+def session(spark: Any) -> Iterator[Any]:
+    """Has settings of its own. It is active, because Spark's ``toTable`` takes its catalog from the active one."""
+    made = spark.newSession()
+    spark._jvm.SparkSession.setActiveSession(made._jsparkSession)
+    yield made
+    spark._jvm.SparkSession.setActiveSession(spark._jsparkSession)
+
+
 @pytest.mark.spark
-def test_a_sample_is_exact_and_damage_shows(spark: Any, server: QuestDb, tmp_path: Path) -> None:
+def test_a_sample_is_exact_and_damage_shows(session: Any, server: QuestDb, tmp_path: Path) -> None:
     with Relay(server) as relay:
         relay.open()
-        session = spark.newSession()
         for key, value in settings(relay.addr).items():
             session.conf.set(key, value)
         refusals = [one for one in listed_refusals() if Choice.VERSIONS not in one.pair]

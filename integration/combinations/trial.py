@@ -74,7 +74,7 @@ class Trial:
             step(self)
         except Exception as error:
             self.refused_unlisted = _is_refusal(error)
-            self.problems.append(f"{step.__name__}: {short(str(failure(error) or repr(error)))}")
+            self.problems.append(f"{step.__name__}: {short(str(failure(error) or error))}")
             self.stop()
 
     def begin(self) -> None:
