@@ -13,6 +13,9 @@ import java.util.Set;
 /**
  * The system calls that Java does not offer. Loads JNA when first used, which is when the first
  * slot is opened. Constants are those of Linux on x86-64 and aarch64, and of macOS.
+ *
+ * <p>{@code open} and {@code fcntl} are variadic, and must get only their fixed arguments. On
+ * Apple's ARM a further argument belongs on the stack, but a mapped method passes it in a register.
  */
 public final class LibC {
   private static final int O_RDONLY = 0;

@@ -1,5 +1,6 @@
 package org.questdbsf.slot.log;
 
+import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import org.questdbsf.runtime.Clock;
 
@@ -10,6 +11,10 @@ import org.questdbsf.runtime.Clock;
  *
  * <p>The producer writes; the consumer reads what the ring has published. Neither the base nor the
  * link changes once the segment's first frame is published.
+ *
+ * <p>Other processes and the kernel's write-back read a mapping without the ring's release store.
+ * The fences give those readers the order that the slot format promises, and are no instruction on
+ * x86.
  */
 public class Segment {
   private static final int SMALLEST_PAGE_BYTES = 4096;
@@ -63,6 +68,7 @@ public class Segment {
   public final void begin(long firstFsn, int flags, Clock clock) {
     baseFsn = firstFsn;
     bytes.put(0, SegmentFormat.header(firstFsn, flags, clock.epochMillis() * 1000));
+    VarHandle.storeStoreFence(); // before the manifest names this segment
   }
 
   /**
@@ -77,6 +83,7 @@ public class Segment {
   /** Writes one frame. The payload goes first, so a header never exists without its payload. */
   final void write(int at, byte[] header, byte[] payload, int off, int len) {
     bytes.put(at + SegmentFormat.FRAME_HEADER_BYTES, payload, off, len);
+    VarHandle.storeStoreFence();
     bytes.put(at, header, 0, SegmentFormat.FRAME_HEADER_BYTES);
   }
 
