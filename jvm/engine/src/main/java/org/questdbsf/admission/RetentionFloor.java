@@ -25,9 +25,11 @@ public final class RetentionFloor {
   /** A table whose newest row has this age counts as current. */
   private static final long CURRENT_MICROS = 600 * MICROS;
 
+  /** One value, so that no reader pairs an old amount with a new unit. */
+  private record Ttl(int amount, ChronoUnit unit) {}
+
   private final AtomicLong newest = new AtomicLong(NONE);
-  private volatile int amount;
-  private volatile ChronoUnit unit = ChronoUnit.HOURS;
+  private volatile Ttl current = new Ttl(0, ChronoUnit.HOURS);
 
   /**
    * Updates the floor from the result of a table check.
@@ -37,8 +39,7 @@ public final class RetentionFloor {
    * @param newestMicros newest row of the table, or {@link #NONE}
    */
   void update(int value, String unitName, long newestMicros) {
-    unit = ChronoUnit.valueOf(unitName.toUpperCase(Locale.ROOT) + "S");
-    amount = value;
+    current = new Ttl(value, ChronoUnit.valueOf(unitName.toUpperCase(Locale.ROOT) + "S"));
     observe(newestMicros);
   }
 
@@ -70,18 +71,20 @@ public final class RetentionFloor {
 
   /** Whether the table has a TTL at all. */
   public boolean isSet() {
-    return amount > 0;
+    return current.amount > 0;
   }
 
   /** Rows before this time are discarded by the server; {@link #NONE} if none are. */
   public long micros(long nowMicros) {
     long last = newest.get();
-    if (amount == 0 || last == NONE) {
+    Ttl ttl = current;
+    if (ttl.amount == 0 || last == NONE) {
       return NONE;
     }
     long from = Math.min(nowMicros, last);
     long seconds = Math.floorDiv(from, MICROS);
-    ZonedDateTime floor = Instant.ofEpochSecond(seconds).atZone(ZoneOffset.UTC).minus(amount, unit);
+    ZonedDateTime floor =
+        Instant.ofEpochSecond(seconds).atZone(ZoneOffset.UTC).minus(ttl.amount, ttl.unit);
     return floor.toEpochSecond() * MICROS + Math.floorMod(from, MICROS);
   }
 
@@ -113,6 +116,7 @@ public final class RetentionFloor {
   /** Returns the TTL in readable form, or "none". */
   @Override
   public String toString() {
-    return amount == 0 ? "none" : amount + " " + unit.name();
+    Ttl ttl = current;
+    return ttl.amount == 0 ? "none" : ttl.amount + " " + ttl.unit.name();
   }
 }

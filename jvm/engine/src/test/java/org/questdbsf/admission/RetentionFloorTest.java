@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class RetentionFloorTest {
@@ -55,6 +56,26 @@ class RetentionFloorTest {
     assertEquals(micros(Instant.parse("2013-01-01T09:00:00Z")), floor.micros(micros(NOW)));
     floor.forget();
     assertEquals(RetentionFloor.NONE, floor.micros(micros(NOW)));
+  }
+
+  @Test
+  void aReaderNeverMixesTwoTtls() {
+    long now = micros(NOW);
+    long expected = floor(2, "DAY", NOW);
+    RetentionFloor floor = new RetentionFloor();
+    floor.update(2, "DAY", now);
+    var changes =
+        CompletableFuture.runAsync(
+            () -> {
+              for (int i = 0; i < 500_000; i++) {
+                floor.update(48, "HOUR", now);
+                floor.update(2, "DAY", now);
+              }
+            });
+    while (!changes.isDone()) {
+      assertEquals(expected, floor.micros(now));
+    }
+    changes.join();
   }
 
   @Test
