@@ -49,7 +49,7 @@ audit: build ## check the bundled libraries for known vulnerabilities; exits 3 i
 
 ##@ Proofs; ARGS=--help lists the options of each
 
-proofs: build ## run a short sample of every long proof, as root; SERVER=real; ARGS="fit reads" selects proofs
+proofs: build ## run a short sample of every long proof but platforms, as root; SERVER=real; ARGS="fit reads" selects proofs
 	@$(PROVE)
 
 selftest: build ## inject faults into copies of the engine and check that tests fail; ARGS="--list", "--fault CRC"
@@ -121,6 +121,9 @@ ui: build ## watch the tab in Spark's UI in Chromium, through outages and failur
 	@tools/setup.sh browser spark 3.5 wheel 3.5
 	@$(PROVE)
 
+platforms: build ## run on Windows under Wine, on ARM under QEMU, and with Spark's internals failing; SERVER=real; ARGS="--only arm"
+	@$(PROVE)
+
 ##@ Speed
 
 bench: setup ## measure speed against the floor, the released client and JDBC; SERVER=real; ARGS="--only KEY --profile", "--jmh"
@@ -169,4 +172,4 @@ distclean: clean docker-stop ## also remove .venv and build/, and stop the engin
 	rm -rf .venv build
 
 help: ## list the targets
-	@sed -n 's/^##@ \(.*\)/\1/p; s/^\([a-z-]*\):.*## /  \1\t/p' Makefile | expand -t 17
+	@awk '/^##@ /{print substr($$0, 5)} /^[a-z-]+:.*## /{name = $$1; sub(/:.*/, "", name); sub(/.*## /, ""); printf "  %-15s%s\n", name, $$0}' Makefile

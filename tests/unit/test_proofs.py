@@ -27,11 +27,13 @@ NOT_PROOFS = {
     *("test", "test-slow", "test-all", "lint", "proofs", "audit", "release"),
     *("docs", "screenshots", "reference", "format"),
 }
+WITHOUT_SAMPLE = {"platforms"}
+"""Emulation has no short run."""
 
 
 def test_every_proof_of_the_makefile_has_a_sample():
     targets = re.findall(r"^(\w[\w-]*):(?!=)", (REPOSITORY / "Makefile").read_text(), re.MULTILINE)
-    assert set(targets) - NOT_PROOFS == set(SAMPLES), (
+    assert set(targets) - NOT_PROOFS - WITHOUT_SAMPLE == set(SAMPLES), (
         "give a new proof a sample in integration/proofs/samples.py; add any other target to NOT_PROOFS"
     )
 

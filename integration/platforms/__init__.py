@@ -1,0 +1,1 @@
+"""``make platforms``: the product on Windows, on ARM, and on a Spark whose internals differ."""
