@@ -56,6 +56,8 @@ OTHERS = {
     *("descriptor_growth", "heap_bytes", "heap_growth"),  # of make soak
     *("silent_losses", "false_alarms", "doubled_without_cause"),  # of make kills
     "false_green",  # of make simulate
+    *("framed_letters_twice", "refused_unlisted"),  # of make combinations
+    *("windows_passed", "arm_passed", "internals_fatal", "internals_silent"),  # of make platforms
     "predicates_differing",  # of make conformance
     *("flush_200_tables_vs_released", "requests_batch_200_tables"),  # of make far
     *("requests_small_write", "requests_small_read", "requests_insert"),
