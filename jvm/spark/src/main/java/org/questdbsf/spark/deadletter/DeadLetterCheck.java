@@ -1,5 +1,6 @@
 package org.questdbsf.spark.deadletter;
 
+import java.io.File;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.HashSet;
@@ -35,6 +36,11 @@ import org.questdbsf.spark.options.SfOptions;
  * persistent.
  */
 public final class DeadLetterCheck {
+  /** What to do about a directory on disks that may be removed. */
+  public static final String DISK_CURE =
+      "Use a shared file system, such as hdfs:// or s3a://; or, if the directory outlives the"
+          + " executors, set dead_letter_dir_is_persistent=on.";
+
   /**
    * The good directories of each running stream, whose foreachBatch starts a write for each
    * micro-batch.
@@ -91,13 +97,11 @@ public final class DeadLetterCheck {
   /** Refuses a directory on disks that Spark may remove. */
   static void checkDisk(DeadLetterDir dir, SfOptions options, SparkConf conf) {
     Optional<String> why = whyDisksGo(conf);
-    if (dir.isLocal() && why.isPresent() && !isVouchedFor(dir, options)) {
+    if (why.isPresent() && goesWithDisk(dir, options)) {
       throw OptionRules.conflict(
           ("dead_letter_dir %s with %s is refused: it is on each executor's own disk, which Spark"
-                  + " may remove with the only copy of those rows. Use a shared file system, such"
-                  + " as hdfs:// or s3a://; or, if the directory outlives the executors, set"
-                  + " dead_letter_dir_is_persistent=on.")
-              .formatted(dir, why.get()));
+                  + " may remove with the only copy of those rows. %s")
+              .formatted(dir, why.get(), DISK_CURE));
     }
   }
 
@@ -111,10 +115,16 @@ public final class DeadLetterCheck {
         master.startsWith("k8s") ? "Kubernetes" : master.startsWith("yarn") ? "YARN" : null);
   }
 
+  /** Whether the directory is local, and no option confirms that it outlives the executors. */
+  public static boolean goesWithDisk(DeadLetterDir dir, SfOptions options) {
+    return dir.isLocal() && !isVouchedFor(dir, options);
+  }
+
   private static boolean isVouchedFor(DeadLetterDir dir, SfOptions options) {
     return options.on(SfOption.DEAD_LETTER_DIR_IS_PERSISTENT)
         || (options.on(SfOption.SF_DIR_IS_PERSISTENT)
-            && java.nio.file.Path.of(dir.path().toUri().getPath())
+            && new File(dir.path().toUri().getPath())
+                .toPath()
                 .startsWith(options.get(SfOption.SF_DIR)));
   }
 

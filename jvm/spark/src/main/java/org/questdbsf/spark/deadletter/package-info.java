@@ -6,7 +6,8 @@
  * get) with {@link org.questdbsf.spark.deadletter.Origin} (names the files), {@link
  * org.questdbsf.spark.deadletter.DeadLetterFile} (writes one); {@link
  * org.questdbsf.spark.deadletter.RepeatedLetters} (removes the copies that a repetition leaves)
- * with {@code SavedFile} and {@link org.questdbsf.spark.deadletter.RowHash}.
+ * with {@code SavedFile} and {@link org.questdbsf.spark.deadletter.RowHash}. {@link
+ * org.questdbsf.spark.deadletter.ManagedPlatform} says where disks may vanish.
  *
  * <p>Must not depend on: lanes, plans and the driver's state.
  */

@@ -124,6 +124,7 @@ public final class WriteRun {
     WriteSpec spec = spec();
     String message = this + ": " + options().commitOn().describe();
     post((driver, write) -> driver.writeChecked(write, spec, message, outageAtStart));
+    DiskWarnings.warn(registry, this);
   }
 
   public boolean hasBegun() {
