@@ -217,11 +217,23 @@ public final class SlotLock implements AutoCloseable {
         DiskIo.Lock second = inner) {
       if (clearsPid) { // or the slot would look held for as long as this process runs
         clearsPid = false;
-        io.rewrite(pidFile(innerFile), new byte[0]);
+        clearPid();
       }
       while (!created.isEmpty()) {
         deleteUnlessShared(created.pop());
       }
+    }
+  }
+
+  /** A full copy-on-write disk, as on macOS, may refuse even to empty a file. */
+  private void clearPid() throws IOException {
+    try {
+      io.rewrite(pidFile(innerFile), new byte[0]);
+    } catch (DiskFullException e) {
+      LOG.warn(
+          "{} is released, but may look held until this process ends: {}",
+          innerFile,
+          e.getMessage());
     }
   }
 

@@ -27,6 +27,7 @@ import org.questdbsf.fixture.FaultyDiskIo;
 import org.questdbsf.fixture.SlotFixture;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.io.LibC;
+import org.questdbsf.slot.io.Platform;
 
 class SlotLockTest {
   private final SlotFixture fix = new SlotFixture();
@@ -51,6 +52,25 @@ class SlotLockTest {
     } finally {
       LibC.closeDescriptor(copy, file);
     }
+  }
+
+  @Test
+  void aFullDiskOfAMacDoesNotFailTheRelease() throws Exception {
+    FaultyDiskIo io =
+        new FaultyDiskIo() {
+          @Override
+          public Platform platform() {
+            return Platform.named("Mac OS X");
+          }
+        };
+    io.copyOnWrite(true);
+    Files.createDirectory(fix.slot("s"));
+    try (SlotLock lock = SlotLock.acquire(fix.sfDir, "s", io)) {
+      lock.writePid();
+      io.refuseAllocations(1, 1);
+    }
+    assertEquals(1, io.allocations());
+    SlotLock.acquire(fix.sfDir, "s", io).close();
   }
 
   private static int descriptorOf(Path file) throws IOException {
