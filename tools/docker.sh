@@ -19,6 +19,7 @@ REAL_IMAGE=questdb-sf/questdb:real
 LABEL=questdb-sf-made-from
 STATE=build/docker
 TEST_JAR=jvm/testserver/build/libs/questdb-sf-testserver-$VERSION-all.jar
+NATIVE=io/questdb/bin/linux-$(uname -m | tr _ -)
 mkdir -p "$STATE"
 
 install() { # PACKAGE...
@@ -46,9 +47,10 @@ up() {
   local need=()
   answers && return 0
   [ -z "${DOCKER_HOST:-}" ] || die "no Docker engine answers at DOCKER_HOST=$DOCKER_HOST: start it, or unset DOCKER_HOST"
+  ! is_macos || die "no Docker engine answers: start one, such as Docker Desktop"
   command -v dockerd >/dev/null || need+=(docker.io)
   command -v ip >/dev/null || need+=(iproute2)
-  install "${need[@]}"
+  install ${need[@]+"${need[@]}"}
   answers && return 0
   [ "$(id -u)" = 0 ] || die "cannot reach a Docker engine, and only root can start one: start it, or join the docker group"
   if ! engine >/dev/null; then
@@ -78,12 +80,12 @@ make_jre() { # JDK DIRECTORY
 copy_libraries() { # ROOT JAR TEMP-DIRECTORY
   local root=$1 jar=$2 native=$3 file
   mkdir "$native"
-  (cd "$native" && jar xf "$jar" io/questdb/bin/linux-x86-64)
+  (cd "$native" && jar xf "$jar" "$NATIVE")
   {
     LD_LIBRARY_PATH="$root/opt/jre/lib:$root/opt/jre/lib/server" ldd "$root/opt/jre/bin/java" \
       "$root"/opt/jre/lib/server/libjvm.so "$root"/opt/jre/lib/lib*.so \
-      "$native"/io/questdb/bin/linux-x86-64/*.so 2>/dev/null || true
-  } | awk '/=> \//{print $3} /^\t\/lib64/{print $1}' | grep -vF "$root" | sort -u |
+      "$native/$NATIVE"/*.so 2>/dev/null || true
+  } | awk '/=> \//{print $3} /^\t\/lib/{print $1}' | grep -vF "$root" | sort -u |
     while read -r file; do
       mkdir -p "$root$(dirname "$file")"
       cp -L "$file" "$root$file"
@@ -96,8 +98,11 @@ copy_libraries() { # ROOT JAR TEMP-DIRECTORY
 # Builds an image from scratch with a JRE, a jar and busybox. Its entry point runs Java with the given arguments.
 build_image() { # NAME JAR JDK JAVA-ARGUMENTS-AS-JSON
   local name=$1 jar=$2 jdk=$3 arguments=$4 stamp root applet id
-  [ "$(uname -m)" = x86_64 ] || die "the image can only be built on x86_64: set QUESTDB_IMAGE to another image"
-  stamp=$(cat "$jar" "$0" | sha256sum | cut -c1-64)
+  case $(uname -sm) in
+    "Linux x86_64" | "Linux aarch64") ;;
+    *) die "the image takes this machine's Java, so it needs Linux on x86_64 or aarch64: set QUESTDB_IMAGE to another image" ;;
+  esac
+  stamp=$(cat "$jar" "$0" | checksum sha256)
   if [ "$(docker image inspect -f "{{index .Config.Labels \"$LABEL\"}}" "$name" 2>/dev/null)" = "$stamp" ]; then
     return 0
   fi
@@ -110,13 +115,13 @@ build_image() { # NAME JAR JDK JAVA-ARGUMENTS-AS-JSON
   chmod 1777 "$root/tmp"
   make_jre "$jdk" "$root/opt/jre"
   cp "$jar" "$root/opt/server.jar"
-  copy_libraries "$root" "$(readlink -f "$jar")" "$work/native"
+  copy_libraries "$root" "$(real_path "$jar")" "$work/native"
   cp /bin/busybox "$root/bin/busybox"
   for applet in sh cat dd df ls rm; do ln -s busybox "$root/bin/$applet"; done
   echo 'root:x:0:0:root:/root:/bin/sh' >"$root/etc/passwd"
   echo 'hosts: files dns' >"$root/etc/nsswitch.conf"
   # Tag last, so that an interrupted build leaves no tagged image.
-  id=$(tar -C "$root" -c . | docker import \
+  id=$(tar -C "$root" -cf - . | docker import \
     -c "LABEL $LABEL=$stamp" \
     -c 'ENV PATH=/bin:/opt/jre/bin QDB_TELEMETRY_ENABLED=false' -c 'EXPOSE 9000' -c 'VOLUME /var/lib/questdb' \
     -c "ENTRYPOINT [\"/opt/jre/bin/java\",\"-Xmx1g\",$arguments]" \
@@ -134,7 +139,7 @@ test_image() {
 real_image() {
   local jdk=${QUESTDB_JAVA:-$JAVA_HOME}
   [ -f "${QUESTDB_JAR:-}" ] || die "SERVER=real needs QUESTDB_JAR, the path of a questdb.jar that speaks QWP, or QUESTDB_IMAGE"
-  [ -d "$jdk" ] || jdk=$(dirname "$(dirname "$(readlink -f "$(command -v "$jdk")")")")
+  [ -d "$jdk" ] || jdk=$(dirname "$(dirname "$(real_path "$(command -v "$jdk")")")")
   [ -x "$jdk/bin/jlink" ] || die "no $jdk/bin/jlink: set QUESTDB_JAVA to a whole JDK, or QUESTDB_IMAGE to an image"
   build_image "$REAL_IMAGE" "$QUESTDB_JAR" "$jdk" \
     '"--enable-native-access=ALL-UNNAMED","--add-exports=java.base/jdk.internal.vm=ALL-UNNAMED","-cp","/opt/server.jar","io.questdb.ServerMain","-d","/var/lib/questdb"'
@@ -161,10 +166,10 @@ ready() {
 }
 
 down() {
-  local pid
+  local pid id
   if answers; then
-    docker ps -aq --filter "label=questdb-sf-tests=$REPO" | xargs -r docker rm -fv >/dev/null
-    docker volume ls -q --filter "label=questdb-sf-tests=$REPO" | xargs -r docker volume rm >/dev/null
+    docker ps -aq --filter "label=questdb-sf-tests=$REPO" | while read -r id; do docker rm -fv "$id"; done >/dev/null
+    docker volume ls -q --filter "label=questdb-sf-tests=$REPO" | while read -r id; do docker volume rm "$id"; done >/dev/null
   fi
   if pid=$(engine); then
     [ -z "$(docker ps -q 2>/dev/null)" ] || die "not stopping the engine, because other containers are running: see \`docker ps\`"

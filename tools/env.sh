@@ -5,11 +5,39 @@ export REPO
 say() { printf '%s\n' "$*" >&2; }
 die() { say "error: $*"; exit 1; }
 
-# Prints the home of a JDK of at least 17: JAVA_HOME, the one on the path, or the lowest one installed.
+is_macos() { [[ $OSTYPE == darwin* ]]; }
+
+# Prints the path of a file without links, or nothing if there is no such file.
+real_path() {
+  local path=$1 link
+  [ -e "$path" ] || return 0
+  while link=$(readlink "$path"); do
+    [[ $link == /* ]] || link=$(dirname "$path")/$link
+    path=$link
+  done
+  printf '%s/%s\n' "$(CDPATH='' cd -P "$(dirname "$path")" && pwd)" "${path##*/}"
+}
+
+# Prints the checksum of its input, with GNU's programs or those of macOS.
+checksum() { # md5|sha1|sha256
+  if command -v "$1sum" >/dev/null; then
+    "$1sum"
+  elif [ "$1" = md5 ]; then
+    md5 -q
+  else
+    shasum -a "${1#sha}"
+  fi | cut -d' ' -f1
+}
+
+# Prints the home of a JDK of at least 17: JAVA_HOME, the one on the path, or another that is installed.
 find_jdk() {
   local home version
-  for home in "${JAVA_HOME:-}" "$(readlink -f "$(command -v javac || true)" | sed 's,/bin/javac$,,')" \
-    $(ls -d /usr/lib/jvm/*17* /usr/lib/jvm/*2[0-9]* 2>/dev/null); do
+  for home in "${JAVA_HOME:-}" "$(real_path "$(command -v javac || true)" | sed 's,/bin/javac$,,')" \
+    $(ls -d /usr/lib/jvm/*17* /usr/lib/jvm/*2[0-9]* 2>/dev/null) \
+    "$(/usr/libexec/java_home -v 17+ 2>/dev/null || true)" \
+    {/opt/homebrew,/usr/local}/opt/openjdk{@17,@21,}/libexec/openjdk.jdk/Contents/Home; do
+    # Apple's /usr/bin/java only starts the Java of JAVA_HOME, so it would start itself.
+    if is_macos && [ "$home" = /usr ]; then continue; fi
     [ -n "$home" ] && [ -x "$home/bin/javac" ] || continue
     version=$("$home/bin/javac" -version 2>&1 | sed -n 's/^javac \([0-9]*\).*/\1/p')
     [ "${version:-0}" -ge 17 ] && { printf '%s' "$home"; return 0; }

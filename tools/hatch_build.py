@@ -25,7 +25,10 @@ class Hook(BuildHookInterface):  # type: ignore[type-arg]
 
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
         """Adds the files. Exits with one sentence if there can be no jars."""
-        self._work = tempfile.TemporaryDirectory(prefix="questdb-sf-build-")
+        # Windows cannot delete a file that a virus scanner or an exiting Gradle still has open.
+        self._work = tempfile.TemporaryDirectory(
+            prefix="questdb-sf-build-", ignore_cleanup_errors=True
+        )
         from_source = runpy.run_path(str(REPO / "tools/jars/from_source.py"))
         prebuilt = bool(os.environ.get("QUESTDB_SF_PREBUILT")) or (REPO / "PKG-INFO").is_file()
         if prebuilt:

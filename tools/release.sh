@@ -34,7 +34,7 @@ check_sources() {
     wrong "pyproject.toml sets its own version: set it only in gradle.properties"
   if grep -qxF "## [$version] - Unreleased" CHANGELOG.md; then
     todo "replace Unreleased in CHANGELOG.md with the date"
-  elif ! grep -qE "^## \[${version//./\\.}\] - [0-9]{4}-[0-9]{2}-[0-9]{2}$" CHANGELOG.md; then
+  elif ! grep -qE "^## \[${version//./[.]}\] - [0-9]{4}-[0-9]{2}-[0-9]{2}$" CHANGELOG.md; then
     wrong "CHANGELOG.md has no section '## [$version] - YYYY-MM-DD' or '## [$version] - Unreleased'"
   fi
   [ -d "tests/compat/baselines/${version//./_}" ] && [ -f "tests/compat/java/${version//./_}.txt" ] ||
@@ -54,7 +54,11 @@ build() { # DIRECTORY UMASK TIME_ZONE
   ln -s "$REPO/.venv" "$1/.venv"
   (umask "$2" && TZ=$3 GRADLE_OPTS=-Dorg.gradle.daemon=false "$1/tools/build.sh" >/dev/null) || die "the build in $1 failed"
   # Skip Maven's repository metadata, which contains timestamps.
-  (cd "$1/build" && find m2 dist -type f ! -name 'maven-metadata*' -print0 | sort -z | xargs -0 sha256sum) >"$1.sha256"
+  (cd "$1/build" && find m2 dist -type f ! -name 'maven-metadata*' | sort |
+    while read -r file; do
+      sum=$(checksum sha256 <"$file")
+      echo "$sum  $file"
+    done) >"$1.sha256"
 }
 
 # Checks Maven Central's requirements, and that this version's wheel and sdist exist.
@@ -85,8 +89,8 @@ central_bundle() { # DIRECTORY
       file=$work/central/$target/questdb-sf-$module-$version$file
       cp "$1/build/m2/$target/$(basename "$file")" "$file"
       act gpg --batch --yes --armor --detach-sign "$file"
-      md5sum <"$file" | cut -d' ' -f1 >"$file.md5"
-      sha1sum <"$file" | cut -d' ' -f1 >"$file.sha1"
+      checksum md5 <"$file" >"$file.md5"
+      checksum sha1 <"$file" >"$file.sha1"
     done
   done
   jar --create --no-manifest --file "$work/central-$version.zip" -C "$work/central" org
@@ -109,7 +113,7 @@ mkdir -p "$work"
 build "$work/first" 022 UTC
 build "$work/second" 077 Asia/Tokyo
 if different=$(diff "$work/first.sha256" "$work/second.sha256"); then
-  say "release: $(wc -l <"$work/first.sha256") files are identical in both builds"
+  say "release: $(grep -c . "$work/first.sha256") files are identical in both builds"
 else
   wrong "these files differ between two builds of the same commit: $(awk '/^</ {print $3}' <<<"$different" | xargs)"
 fi

@@ -17,7 +17,8 @@ cd "$REPO"
 
 apt_updated=
 apt_install() {
-  local root=()
+  local root=(env)
+  ! is_macos || die "install the equivalents of these Debian packages, for example with Homebrew: $*"
   command -v apt-get >/dev/null || die "apt-get not found: install the equivalents of these Debian packages: $*"
   if [ "$(id -u)" != 0 ]; then
     command -v sudo >/dev/null || die "neither root nor sudo: install $* and run this again"
@@ -33,10 +34,12 @@ apt_install() {
 
 # Prints the path of a Python with venv support. Tries PYTHON, then 3.11 or later (for Spark 4.3), then 3.10.
 find_python() {
-  local p least
+  local p least names="python3 python3.13 python3.12 python3.11 python3.10"
+  # Homebrew's python3 is the newest, for which the pinned packages may have no wheels.
+  ! is_macos || names="${names#python3 } python3"
   [ -z "${PYTHON:-}" ] || { command -v "$PYTHON"; return; }
   for least in 11 10; do
-    for p in python3 python3.13 python3.12 python3.11 python3.10; do
+    for p in $names; do
       "$p" -c "import sys, venv, ensurepip; sys.exit(sys.version_info < (3, $least))" 2>/dev/null || continue
       command -v "$p"
       return 0
@@ -77,7 +80,7 @@ system() {
 }
 
 # fresh DIR STAMP: succeeds if DIR was built from the same inputs, Python version and checkout path.
-stamp_of() { printf '%s\n' "$REPO" "$("$(find_python)" -V)" "$@" | sha256sum | cut -c1-64; }
+stamp_of() { printf '%s\n' "$REPO" "$("$(find_python)" -V)" "$@" | checksum sha256; }
 fresh() { [ -x "$1/bin/python" ] && [ "$(cat "$1/.made-from" 2>/dev/null)" = "$2" ]; }
 
 empty_venv() { # DIR VENV-OPTIONS...

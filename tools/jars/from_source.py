@@ -106,7 +106,7 @@ def build(work: Path) -> list[Path]:
         jdk,
         REPO / "jvm/spark/src/main/java/org/questdbsf/spark",
     )
-    packer = [f"{jdk}/bin/java", *_QUICK, "-cp", os.pathsep.join(libraries["packer"].values())]
+    packer = [str(jdk / "bin/java"), *_QUICK, "-cp", os.pathsep.join(libraries["packer"].values())]
     for name in NAMES:
         modules = SETTINGS[f"{name}.modules"].split()
         if "spark" in modules:
@@ -131,7 +131,7 @@ def _jdk() -> Path:
     for java in filter(None, (shutil.which("java", path=folder) for folder in folders)):
         asked = [java, "-XshowSettings:properties", "-version"]
         said = subprocess.run(asked, capture_output=True, check=False).stderr
-        found = dict(re.findall(r"(java\.[\w.]+) = (.*\S)", os.fsdecode(said)))
+        found = dict(re.findall(r"(java\.[\w.]+) = (.*\S)", _decoded(said)))
         version = found.get("java.specification.version", "").removeprefix("1.")
         if not version.isdigit():
             problems.append(f"{java} does not run")
@@ -143,6 +143,11 @@ def _jdk() -> Path:
             return Path(found["java.home"])
     problem = problems[0] if problems else "there is no java in JAVA_HOME or on the path"
     raise _needs(f"a JDK {least} or later, and {problem}: install one and set JAVA_HOME to it")
+
+
+def _decoded(output: bytes) -> str:
+    """On Windows, Java prints names in the system's code page, which is seldom UTF-8."""
+    return output.decode("mbcs", "replace") if os.name == "nt" else os.fsdecode(output)
 
 
 def _run(what: str, command: Sequence[str | Path], jdk: Path, folder: Path) -> None:
@@ -252,7 +257,7 @@ def _compile(sources: str, target: Path, class_path: Sequence[str | Path], jdk: 
 def _javac(jdk: Path, target: Path, class_path: Sequence[str | Path]) -> list[str]:
     options = [*(f"-J{option}" for option in _QUICK), "-g", "-proc:none", "-encoding", "UTF-8"]
     options += ["-cp", os.pathsep.join(map(str, class_path)), "-d", str(target)]
-    return [f"{jdk}/bin/javac", *options]
+    return [str(jdk / "bin/javac"), *options]
 
 
 def _classes(module: str, source_set: str = "main") -> Path:
@@ -289,7 +294,7 @@ def _test(work: Path) -> int:
             "log4j2.configurationFile": REPO / "tools/gradle/log4j2-test.properties",
             "questdbsf.testserver.noConsole": "true",
         }
-        command = [f"{jdk}/bin/java", f"@{REPO}/tools/gradle/test-jvm.options"]
+        command = [str(jdk / "bin/java"), f"@{REPO}/tools/gradle/test-jvm.options"]
         command += [f"-D{name}={value}" for name, value in properties.items()]
         command += [
             "-cp",
