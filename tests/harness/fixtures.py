@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gc
 import itertools
+import resource
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack
 from functools import partial
@@ -26,6 +27,8 @@ APPLICABLE = {
 """The servers on which tests with each marker can run."""
 NEEDS_SERVER = {"shared_server", "new_server"}
 """Fixtures that start a server."""
+MIN_OPEN_FILES = 1024
+"""The default of Linux. That of macOS is 256."""
 
 if TYPE_CHECKING:
     from tests.harness.driver import Driver
@@ -37,8 +40,11 @@ _SPARK = pytest.StashKey[Any]()
 
 
 def pytest_configure() -> None:
-    """Java programs that tests start take their options from the environment."""
+    """Java programs that tests start take their options from the environment, and inherit the limits."""
     class_archives.use_in_children()
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    if 0 <= soft < MIN_OPEN_FILES <= hard:
+        resource.setrlimit(resource.RLIMIT_NOFILE, (MIN_OPEN_FILES, hard))
 
 
 @pytest.hookimpl(tryfirst=True)

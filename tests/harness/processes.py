@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import IO, Any
 
-from tests.harness.reports import REPOSITORY
+from tests.harness.reports import REPOSITORY, signal_group
 from tests.harness.waiting import eventually
 
 END_SECONDS = 60
@@ -47,11 +47,7 @@ class Group:
         """Returns whether any process was there to get it."""
         if self._ended:  # Another group may have its id by now.
             return False
-        try:
-            os.killpg(self.leader.pid, number)
-        except ProcessLookupError:
-            return False
-        return True
+        return signal_group(self.leader.pid, number)
 
     def kill(self) -> None:
         """Sends SIGKILL, so no hooks run and nothing is flushed."""

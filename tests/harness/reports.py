@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import platform
 import signal
 import subprocess
 import sys
@@ -116,10 +117,23 @@ _RUNNING: set[subprocess.Popen[str]] = set()
 """The processes that :func:`run` is waiting for."""
 
 
+def signal_group(group: int, number: int) -> bool:
+    """Signals a process group. Returns whether any process was there to get the signal."""
+    try:
+        os.killpg(group, number)
+    except ProcessLookupError:
+        return False
+    except PermissionError:
+        if platform.system() != "Darwin":
+            raise
+        return False  # This is how macOS answers for a group of zombies.
+    return True
+
+
 def end_all() -> None:
     """Kills every process that :func:`run` is waiting for, including its children."""
     for process in list(_RUNNING):
-        os.killpg(process.pid, signal.SIGKILL)
+        signal_group(process.pid, signal.SIGKILL)
 
 
 def run(
@@ -154,7 +168,7 @@ def run(
     def end() -> None:
         nonlocal killed
         killed = True
-        os.killpg(process.pid, signal.SIGKILL)
+        signal_group(process.pid, signal.SIGKILL)
 
     timer = threading.Timer(limit_seconds, end)
     timer.daemon = True

@@ -24,6 +24,8 @@ from tests.harness.database import QuestDb
 from tests.harness.ports import free_port
 
 REPOSITORY = Path(__file__).resolve().parents[2]
+CAN_FILL_DISK = hasattr(resource, "prlimit")
+"""Only Linux lets a process limit the files of another."""
 
 SMALL_FILES = {
     # QuestDB preallocates one page per file: by default 16 MiB for each column of each partition.
@@ -186,7 +188,8 @@ class ServerProcess(QuestDb, ABC):
 
     def free_disk(self) -> None:
         """Undoes :meth:`fill_disk`."""
-        self._limit_files(resource.getrlimit(resource.RLIMIT_FSIZE)[0])
+        if CAN_FILL_DISK:
+            self._limit_files(resource.getrlimit(resource.RLIMIT_FSIZE)[0])
 
     def _limit_files(self, size: int) -> None:
         _, hard = resource.prlimit(self._running().pid, resource.RLIMIT_FSIZE)

@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
+import fcntl
+import os
 import struct
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from pathlib import Path
 
 import google_crc32c
 
 SEGMENT_BYTES = 4096
 OUR_GENERATION = 1 << 40
+BOOT_ID = Path("/proc/sys/kernel/random/boot_id")
+LOCKS = Path("/proc/locks")
 
 
 def message(number: int) -> bytes:
@@ -89,6 +94,8 @@ def make_slot(
     slot.mkdir(parents=True)
     (root / ".questdb-sf").touch()
     (slot / ".lock").touch()
+    if not LOCKS.exists():
+        (slot / ".lock.pid").touch()  # Only an empty pid file then shows that the slot is free.
     for n, (base, count) in enumerate(segments):
         (slot / f"sf-{n:016x}.sfa").write_bytes(segment(base, count))
     if acked is not None:
@@ -116,8 +123,21 @@ def make_delta_slot(
 
 
 def boot() -> int:
-    """Returns the host's current boot id as a witness stores it."""
-    return int(google_crc32c.value(Path("/proc/sys/kernel/random/boot_id").read_bytes().strip()))
+    """Returns the host's current boot id as a witness stores it; 0 if the system has none."""
+    return int(google_crc32c.value(BOOT_ID.read_bytes().strip())) if BOOT_ID.exists() else 0
+
+
+@contextmanager
+def locked(slot: Path) -> Iterator[None]:
+    """Holds a slot's lock. Where the kernel lists no locks, the pid file must name the holder."""
+    unlisted = not LOCKS.exists()
+    with (slot / ".lock").open() as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if unlisted:
+            (slot / ".lock.pid").write_text(f"{os.getpid()}\n")
+        yield
+        if unlisted:
+            (slot / ".lock.pid").write_text("")
 
 
 def damage(slot: Path, segment_number: int, frame: int) -> None:

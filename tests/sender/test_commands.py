@@ -18,7 +18,7 @@ from questdb_sf import cli, dead_letters, slot_commands
 from tests.harness.imitation import Imitation
 from tests.harness.ports import free_port
 from tests.harness.server import ServerProcess
-from tests.harness.slotfiles import damage, make_delta_slot, make_slot, message
+from tests.harness.slotfiles import damage, locked, make_delta_slot, make_slot, message
 
 ROW = {
     "at": "2026-01-01T00:00:00Z",
@@ -227,8 +227,7 @@ def test_doctor_says_why_frames_wait(tmp_path: Path, capsys: pytest.CaptureFixtu
         f"noted_at={now.isoformat().replace('+00:00', 'Z')}\nsince=2026-01-01T10:00:00.5Z\nstate=RECONNECTING\n"
         f"waiting_since={(now - timedelta(hours=2, minutes=5)).isoformat().replace('+00:00', 'Z')}\n"
     )
-    with (slot / ".lock").open() as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
+    with locked(slot):
         assert run("doctor", tmp_path) == 1
         said = capsys.readouterr().out
         assert (

@@ -10,6 +10,9 @@ from typing import Any
 import pytest
 
 from questdb_sf import cli, doctor, slots
+from tests.harness.slotfiles import BOOT_ID
+
+needs_boot_id = pytest.mark.skipif(not BOOT_ID.exists(), reason="no /proc, so no id of the boot")
 
 
 def readable(slot: Path) -> list[int]:

@@ -9,7 +9,7 @@ import requests
 
 from tests.harness.fixtures import NewServer
 from tests.harness.real import JarServer
-from tests.harness.server import NotApplicable
+from tests.harness.server import CAN_FILL_DISK, NotApplicable
 from tests.harness.servers import new_server
 
 
@@ -59,7 +59,8 @@ def test_a_reused_jvm_has_a_new_root_and_port(start_server: NewServer, tmp_path:
     first = start_server("--token", "secret")
     first.sql("CREATE TABLE t (x INT)")
     jvm = first._running()
-    first.fill_disk()
+    if CAN_FILL_DISK:
+        first.fill_disk()
     first.stop()
     second = start_server(root=tmp_path / "second")
     assert second._running() is jvm

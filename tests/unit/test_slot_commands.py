@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import errno
-import fcntl
 import io
 import json
 import os
@@ -15,7 +14,7 @@ import google_crc32c
 import pytest
 
 from questdb_sf import doctor, slot_commands, slots
-from tests.harness.slotfiles import damage, make_slot
+from tests.harness.slotfiles import damage, locked, make_slot
 from tests.unit.slot_tools import (
     answer,
     findings,
@@ -175,8 +174,7 @@ def test_doctor_survives_a_damaged_outage_note(
 ) -> None:
     slot = make_slot(tmp_path, (0, 3))
     (slot / ".outage").write_text("host=qdb:9000\nsince=2026-1\nwaiting_since=x\n")
-    with (slot / ".lock").open() as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
+    with locked(slot):
         assert run("doctor", tmp_path) == 1
     assert "qdb:9000" in capsys.readouterr().out
 

@@ -20,7 +20,7 @@ from tests.harness.slotfiles import (
     symbol_message,
     witness_file,
 )
-from tests.unit.slot_tools import answer, findings, missing, numbers, readable, run
+from tests.unit.slot_tools import answer, findings, missing, needs_boot_id, numbers, readable, run
 
 RECORDED = Path(__file__).parents[2] / "jvm/engine/src/test/resources/slots"
 TRIMMED = ((3, 3), (6, 2))
@@ -120,6 +120,7 @@ def test_frames_without_tables_and_a_single_empty_segment_are_clean(tmp_path):
     assert (state(emptied), missing(emptied)) == ((slots.CLEAN, -1, -1), [])
 
 
+@needs_boot_id
 def test_after_a_power_cut_the_witness_outranks_the_manifest(tmp_path):
     slot = make_delta_slot(tmp_path, *TRIMMED, acked=3)
     (slot / MANIFEST).write_bytes(record_pair(b"SFM1", (OUR_GENERATION, 3, 8)))

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import fcntl
 import json
 import os
 import pickle
@@ -18,12 +17,13 @@ import pytest
 
 from questdb_sf import doctor, slot_commands, slots
 from questdb_sf.errors import ErrorCode, SetupError
-from tests.harness.slotfiles import FRAME_BYTES, damage, make_slot, message, segment
+from tests.harness.slotfiles import FRAME_BYTES, damage, locked, make_slot, message, segment
 from tests.unit.slot_tools import (
     answer,
     assert_doctor_advises_repair,
     findings,
     missing,
+    needs_boot_id,
     numbers,
     readable,
     refused_for,
@@ -193,8 +193,7 @@ def test_a_held_slot_is_not_changed(tmp_path: Path) -> None:
     slot = make_slot(tmp_path, (0, 3))
     (slot / ".failed").write_text("because\n")
     damage(slot, 0, 1)
-    with (slot / ".lock").open() as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
+    with locked(slot):
         assert slots.inspect(slot).verdict == slots.LIVE
         for change in ("quarantine", "clear-failed"):
             assert run("slots", change, slot) == 2
@@ -265,6 +264,7 @@ def test_a_slot_that_another_client_emptied_is_not_refused(tmp_path: Path, acked
 
 @pytest.mark.parametrize("watermark", [None, -1, 0, 3])
 @pytest.mark.parametrize("witness", [(-1, 0, 8, 8), (4, 3, 8, 8), (4, 5, 8, 8), (8, 9, 8, 8)])
+@needs_boot_id
 def test_a_slot_that_another_client_began_anew_is_sent_whole(
     tmp_path: Path, witness: tuple[int, int, int, int], watermark: int | None
 ) -> None:
@@ -326,6 +326,7 @@ def test_a_watermark_that_a_power_cut_left_behind_softens_no_promise(tmp_path: P
     assert (slots.inspect(forced).verdict, missing(forced)) == (slots.CLEAN, [(2, 8)])
 
 
+@needs_boot_id
 def test_what_a_torn_end_lacks_is_damage_unless_the_host_went_down(tmp_path: Path) -> None:
     slot = make_slot(tmp_path, (0, 3), acked=-1, witness=(-1, 0, 2, 0))
     damage(slot, 0, 2)

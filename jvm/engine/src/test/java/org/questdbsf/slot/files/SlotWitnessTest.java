@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.FaultyDiskIo;
@@ -82,6 +84,7 @@ class SlotWitnessTest extends WithFilledSlots {
 
   /** The process may be killed at any time: what it wrote is there as long as the host is up. */
   @Test
+  @EnabledOnOs(OS.LINUX) // needs the id of the boot
   void whatATornEndLacksIsDamageUnlessTheHostWentDown() throws Exception {
     Path forced = make("forced", FRAMES, -1);
     damageLastFrame(forced);
@@ -169,6 +172,7 @@ class SlotWitnessTest extends WithFilledSlots {
 
   /** The FSNs of the witness are those of other frames: none of the new ones goes by them. */
   @Test
+  @EnabledOnOs(OS.LINUX) // needs the id of the boot
   void aSlotThatAnotherClientRestartedIsSentWhole() throws Exception {
     byte[][] rewritten = new byte[FRAMES + 3][];
     for (int i = 0; i < rewritten.length; i++) {
@@ -243,6 +247,7 @@ class SlotWitnessTest extends WithFilledSlots {
   }
 
   @Test
+  @EnabledOnOs(OS.LINUX) // needs the id of the boot
   void aKilledOwnerLeavesAWitnessOfWhatItWrote() throws Exception {
     Slot slot = fix.open("s", 4096, Durability.MEMORY, DiskIo.PRODUCTION);
     for (int i = 0; i < 3; i++) {
