@@ -1,5 +1,5 @@
 # Not run on GitHub. actionlint finds nothing in it.
-# Each job calls targets of the Makefile only, so that it does what a developer does.
+# Each job but `install` calls targets of the Makefile only, so that it does what a developer does.
 name: test
 
 on:
@@ -75,3 +75,65 @@ jobs:
         with:
           python-version: "3.12"
       - run: make test-versions
+
+  # The README's install, then a write and a read. Windows has no make.
+  install:
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 20
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-latest, windows-latest, ubuntu-24.04-arm]
+    env:
+      SPARK_LOCAL_IP: 127.0.0.1
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: "17"
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.12"
+      - name: Install from source
+        run: python -m pip install ".[spark,sender]" pandas
+      - name: Write and read
+        shell: bash
+        run: |
+          questdb-sf server >server.log 2>&1 &
+          trap 'cat server.log' ERR
+          for _ in {1..30}; do questdb-sf check localhost:9000 && break; sleep 2; done
+          python examples/without_spark.py
+          python examples/sql_catalog.py | tee prices.txt
+          grep -F "ETH-USD 2701.25" prices.txt
+
+  # The scripts on Bash 3.2, and the slots on macOS's locks and file system.
+  macos:
+    runs-on: macos-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: "17"
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.12"
+      - run: make test
+
+  # Only real cores put the concurrent tests under ARM's memory order.
+  arm:
+    runs-on: ubuntu-24.04-arm
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: "17"
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.12"
+      - run: make test ARGS=junit
+      - run: make platforms ARGS="--only arm"
