@@ -1,5 +1,6 @@
 package org.questdbsf.spark.deadletter;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.ObjectInputStream;
 import java.io.Serializable;
@@ -70,14 +71,25 @@ public final class DeadLetterDir implements Serializable {
     Configuration conf = new Configuration();
     conf.setClassLoader(loader);
     settings.forEach(conf::set);
+    return fileSystem(path, conf);
+  }
+
+  /** The file system for the connector's own files at a path. */
+  public static FileSystem fileSystem(Path path, Configuration conf) throws IOException {
     FileSystem files = path.getFileSystem(conf);
     // Bypass Hadoop's checksum layer: it ignores hsync, and refuses a file that a user has edited.
-    return files instanceof LocalFileSystem local ? local.getRawFileSystem() : files;
+    return WindowsFileSystem.ifNeeded(
+        files instanceof LocalFileSystem local ? local.getRawFileSystem() : files);
+  }
+
+  /** A local path as the system writes it. On Windows, the URI has a slash before the drive. */
+  public static File localFile(Path path) {
+    return new File(path.toUri().getPath());
   }
 
   /** A file's whole URI; or its path, which programs can open, if the option is a local path. */
   String location(Path file) {
-    return givenAsPath && isLocal() ? file.toUri().getPath() : shown(file);
+    return givenAsPath && isLocal() ? localFile(file).getPath() : shown(file);
   }
 
   /** The text without the passwords of URIs. */

@@ -9,6 +9,8 @@
  * with {@code SavedFile} and {@link org.questdbsf.spark.deadletter.RowHash}. {@link
  * org.questdbsf.spark.deadletter.ManagedPlatform} says where disks may vanish.
  *
+ * <p>{@code WindowsFileSystem} writes local files without {@code winutils.exe}.
+ *
  * <p>Must not depend on: lanes, plans and the driver's state.
  */
 @org.questdbsf.Internal

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import java.io.File;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -25,7 +24,6 @@ import java.util.zip.CRC32C;
 import javax.annotation.Nullable;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FileSystem;
-import org.apache.hadoop.fs.LocalFileSystem;
 import org.apache.hadoop.fs.Path;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
@@ -55,14 +53,18 @@ public final class LedgerFiles implements LedgerStorage {
   public LedgerFiles(String checkpoint, Configuration conf) throws IOException {
     this.conf = conf;
     Path given = new Path(checkpoint);
-    FileSystem found = given.getFileSystem(conf);
-    this.files = found instanceof LocalFileSystem local ? local.getRawFileSystem() : found;
+    this.files = DeadLetterDir.fileSystem(given, conf);
     this.checkpoint = files.makeQualified(given);
     this.folder = new Path(this.checkpoint, "questdb-sf");
   }
 
   private String shown(Path path) {
-    return isLocal() ? path.toUri().getPath() : DeadLetterDir.shown(path);
+    return isLocal() ? DeadLetterDir.localFile(path).getPath() : DeadLetterDir.shown(path);
+  }
+
+  @Override
+  public String shown(String name) {
+    return shown(new Path(folder, name));
   }
 
   @Override
@@ -75,7 +77,7 @@ public final class LedgerFiles implements LedgerStorage {
   }
 
   private java.nio.file.Path local(String name) {
-    return new File(folder.toUri().getPath(), name).toPath();
+    return DeadLetterDir.localFile(folder).toPath().resolve(name);
   }
 
   private static String copy(long sequence) {
