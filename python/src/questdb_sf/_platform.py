@@ -5,11 +5,16 @@ from __future__ import annotations
 import contextlib
 import errno
 import os
+import re
+import subprocess
+import sys
 from pathlib import Path
 from typing import IO, Final
 
+WINDOWS: Final = os.name == "nt"
 NO_SLOTS: Final = "slots on disk (sf_dir) are not supported on Windows; use Linux or macOS"
 _PROC = Path("/proc")
+_LOCK_OFFSET = 1 << 30  # beyond the content, because on Windows a lock also keeps readers out
 
 
 def supports_slots() -> bool:
@@ -73,7 +78,19 @@ def holder(lock: Path, record: str | None) -> tuple[bool | None, int | None]:
 
 
 def try_lock(file: int | IO[bytes]) -> bool | None:
-    """Takes the exclusive flock of an open file. False if another process has it; None without flock."""
+    """Locks an open file until it is closed. False if another process has the lock; None without locks."""
+    if sys.platform == "win32":
+        import msvcrt
+
+        descriptor = file if isinstance(file, int) else file.fileno()
+        os.lseek(descriptor, _LOCK_OFFSET, os.SEEK_SET)
+        try:
+            msvcrt.locking(descriptor, msvcrt.LK_NBLCK, 1)
+        except OSError as error:
+            return None if error.errno == errno.EINVAL else False
+        finally:
+            os.lseek(descriptor, 0, os.SEEK_SET)
+        return True
     try:
         import fcntl
     except ImportError:
@@ -98,6 +115,20 @@ def full_sync(descriptor: int) -> None:
         except OSError as error:
             if error.errno not in (errno.ENOTSUP, errno.EINVAL, errno.ENOTTY):
                 raise
+
+
+def kill(process: subprocess.Popen[bytes]) -> None:
+    """Kills a JVM, and waits for its end. On Windows, the process may be a launcher whose child is the JVM."""
+    if WINDOWS and process.poll() is None:
+        tree = ["taskkill", "/f", "/t", "/pid", str(process.pid)]
+        subprocess.run(tree, capture_output=True, check=False)
+    process.kill()
+    process.wait()
+
+
+def from_uri_path(path: str) -> str:
+    """The path of a ``file:`` URI as the system takes it: on Windows, without the slash before a drive."""
+    return re.sub(r"^/+(?=[A-Za-z]:)", "", path) if WINDOWS else path
 
 
 def temporary_directories() -> set[Path]:

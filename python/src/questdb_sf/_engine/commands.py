@@ -18,6 +18,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+from questdb_sf import _platform
 from questdb_sf._engine import jar, locales
 from questdb_sf.errors import ConfigError, ErrorCode, SetupError
 
@@ -109,17 +110,17 @@ def repair(slot: Path, plan: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def send_frames(
-    slot: Path, server: str, messages: Sequence[bytes], tables: Mapping[str, bool], unit: str | None
+    server: str, messages: Sequence[bytes], tables: Mapping[str, bool], unit: str | None
 ) -> dict[str, Any]:
-    """Sends frames from a new slot, in which their FSNs count from 0. Returns the report of :func:`drain`.
+    """Sends frames through ``org.questdbsf.command.FramesCommand``, which describes the report.
 
     :param tables: for each table, whether its frames were written with ``record_types=off``
     """
-    command = [*_main_class("org.questdbsf.command.FramesCommand"), str(slot)]
+    command = _main_class("org.questdbsf.command.FramesCommand")
     lines = [json.dumps(sorted(tables)), json.dumps([name for name in tables if tables[name]])]
     lines += (base64.b64encode(message).decode() for message in messages)
     result = _run([*command, unit] if unit else command, server, lines=lines)
-    # The engine's other lines are about the temporary slot.
+    # The engine's other lines repeat the report.
     for line in result.stderr.splitlines():
         if "admission.ColumnRules" in line:
             print(line, file=sys.stderr)
@@ -128,7 +129,16 @@ def send_frames(
 
 def check(server: str, *tables: str) -> dict[str, Any]:
     """What ``org.questdbsf.command.CheckCommand`` reports of servers and tables."""
-    return _report(_run([*_main_class("org.questdbsf.command.CheckCommand"), *tables], server))
+    return _ask(str(jar.jar_path()), "org.questdbsf.command.CheckCommand", tables, server)
+
+
+def _ask(classes: str, program: str, arguments: Sequence[str], server: str) -> dict[str, Any]:
+    """Runs a program whose arguments are the user's text, which a command line of Windows would change."""
+    options = [_FAST_START, "-cp", classes]
+    if not _platform.WINDOWS:
+        return _report(_run([*options, program, *arguments], server))
+    command = [*options, "org.questdbsf.command.Launcher", program]
+    return _report(_run(command, server, lines=[json.dumps(arguments)]))
 
 
 def _main_class(name: str) -> list[str]:
@@ -141,8 +151,7 @@ def check_schema(server: str, table: str, schema: Path, options: Sequence[str]) 
 
     classes = os.pathsep.join([str(jar_path()), str(spark_jars() / "*")])
     program = "org.questdbsf.spark.driver.SchemaCommand"
-    command = [_FAST_START, "-cp", classes, program, table, str(schema), *options]
-    return _report(_run(command, server))
+    return _ask(classes, program, [table, str(schema), *options], server)
 
 
 def spark_jars() -> Path:
@@ -175,7 +184,7 @@ class RowReplay:
         """Sends a batch and waits for the server. Returns for each line why it was not sent, or None."""
         assert self._process.stdin is not None
         assert self._process.stdout is not None
-        with contextlib.suppress(BrokenPipeError):  # there is no answer then
+        with contextlib.suppress(OSError):  # a broken pipe, or EINVAL on Windows: no answer follows
             self._process.stdin.write("\n".join([*lines, "\n"]).encode())
             self._process.stdin.flush()
         answer = self._process.stdout.readline()

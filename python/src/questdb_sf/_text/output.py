@@ -9,6 +9,7 @@ import unicodedata
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Final, TextIO
 
+from questdb_sf import _platform
 from questdb_sf._text import shown
 
 _CODES: Final = {"good": "32", "warning": "33", "bad": "31", "faint": "2"}
@@ -19,6 +20,8 @@ _MAX_CELL: Final = 200
 
 def coloured(file: TextIO) -> bool:
     """Whether to use colours: the file is a terminal, and ``NO_COLOR`` is not set."""
+    if _platform.WINDOWS and not any(map(os.environ.get, ("WT_SESSION", "TERM", "TERM_PROGRAM"))):
+        return False  # the classic console prints the codes as text
     return file.isatty() and not os.environ.get("NO_COLOR") and os.environ.get("TERM") != "dumb"
 
 

@@ -1,7 +1,7 @@
 """Lists, shows and replays dead letters: the rows and frames in ``dead_letter_dir`` or ``sf_dir/.rejected``.
 
 A ``rows-….jsonl`` file holds rows that could not be encoded, one per line. A ``….qwp`` file holds a refused frame,
-with the server's message in ``….txt``. The engine replays both, frames from a temporary slot, and judges each value
+with the server's message in ``….txt``. The engine replays both, and judges each value
 against the live table. Sent files are renamed to ``….replayed``; unsent rows and frames stay.
 ``.sent`` records what was sent.
 Local directories and ``file:``, ``s3:`` and ``s3a:`` URIs work;
@@ -10,16 +10,16 @@ for others the error names the command that fetches the files.
 
 from __future__ import annotations
 
+import base64
 import json
 import os
 import re
-import tempfile
 import time
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime, timezone
 from pathlib import Path
-from typing import Any, Final, Literal
+from typing import Any, Final, Literal, NamedTuple
 
 from questdb_sf import frames, slots
 from questdb_sf._engine import commands
@@ -284,7 +284,6 @@ def _replay(
         elif missing := [name for name in letter.tables if name.lower() not in found]:
             outcomes.append(Replay(str(letter.file), 0, [_NO_TABLE.format(missing[0])]))
         elif (frame := _symbols.self_contained(letter.file.read_bytes())) is None:
-            # The engine would refuse the whole temporary slot for it.
             outcomes.append(Replay(str(letter.file), 0, [_LACKS_SYMBOLS]))
         else:
             ready.append((letter, frame))
@@ -298,9 +297,9 @@ def _replay(
 def _runs(
     ready: list[tuple[DeadLetter, bytes]],
 ) -> Iterator[tuple[list[tuple[DeadLetter, bytes]], dict[str, bool]]]:
-    """Splits the frames, in their order, wherever a table's ``record_types`` changes: a slot has one for each table.
+    """Splits the frames, in their order, wherever a table's ``record_types`` changes: a run has one for each table.
 
-    Yields the frames of a slot, and for each of their tables whether it was off.
+    Yields the frames of a run, and for each of their tables whether it was off.
     """
     run: list[tuple[DeadLetter, bytes]] = []
     tables: dict[str, bool] = {}
@@ -379,39 +378,45 @@ def _replay_frames(
     timestamp_unit: str | None,
     sent: _sent.Sent | None,
 ) -> list[Replay]:
-    """Drains the frames from a temporary slot. Rows that are refused again stay."""
+    """Sends the frames. Rows that are refused again stay."""
     drops = "".join(f"on_{category}_error=drop;" for category in _CATEGORIES)
-    root = ready[0][0].file.parent
-    beside = root if isinstance(root, Path) else None
-    with tempfile.TemporaryDirectory(prefix=".replay-", dir=beside) as scratch:
-        slot = Path(scratch, "replay")
-        server = target.replace("::", f"::{drops}", 1)
-        messages = [frame for _, frame in ready]
-        report = commands.send_frames(slot, server, messages, tables, timestamp_unit)
-        outcomes = []
-        for fsn, (letter, _) in enumerate(ready):
-            if fsn > report["acked_fsn"]:
-                why = str(report["error"] or "not acknowledged")
-                outcomes.append(Replay(str(letter.file), 0, [why]))
-            else:
-                refused = sorted(Path(scratch, _place.REJECTED).glob(f"replay-{fsn:016x}*.qwp"))
-                if sent and not refused:
-                    sent.record([_sent.Entry(letter.file.name)])
-                outcomes.append(_keep_refused(letter, [_dated(file)[1] for file in refused]))
-        return outcomes
+    server = target.replace("::", f"::{drops}", 1)
+    report = commands.send_frames(server, [frame for _, frame in ready], tables, timestamp_unit)
+    refused: list[list[_Part]] = [[] for _ in ready]
+    for part in report["refused"]:
+        reason = part["reason"].strip().partition(_REFUSED_AT)[0]
+        refused[part["fsn"]].append(_Part(base64.b64decode(part["frame"]), reason))
+    outcomes = []
+    for fsn, (letter, _) in enumerate(ready):
+        if fsn > report["acked_fsn"]:
+            why = str(report["error"] or "not acknowledged")
+            outcomes.append(Replay(str(letter.file), 0, [why]))
+        else:
+            if sent and not refused[fsn]:
+                sent.record([_sent.Entry(letter.file.name)])
+            outcomes.append(_keep_refused(letter, refused[fsn]))
+    return outcomes
 
 
-def _keep_refused(letter: DeadLetter, refused: list[DeadLetter]) -> Replay:
+class _Part(NamedTuple):
+    """The rows of a frame that were refused again."""
+
+    frame: bytes
+    reason: str
+
+
+def _keep_refused(letter: DeadLetter, refused: list[_Part]) -> Replay:
     """Replaces a frame with the parts of it that were refused again."""
-    sent = max(0, letter.rows - sum(part.rows for part in refused))
+    left = sum(table.rows for part in refused for table in frames.decode(part.frame).tables)
+    sent = max(0, letter.rows - left)
     if sent or not refused:
         first = f"{_REFUSED_AT}{_dated(letter.file)[0]:%Y-%m-%dT%H:%M:%S.%fZ}" if refused else ""
         # The first part takes the letter's name, last: a kill may repeat rows, but loses none.
         for n, part in enumerate(refused[1:], 1):
             name = letter.file.with_name(f"{letter.file.stem}-{time.time_ns():x}-{n}.qwp")
             _files.replace(name.with_suffix(".txt"), (part.reason + first).encode())
-            _files.replace(name, part.file.read_bytes())
-        _files.set_aside(letter.file, REPLAYED, refused[0].file.read_bytes() if refused else b"")
+            _files.replace(name, part.frame)
+        _files.set_aside(letter.file, REPLAYED, refused[0].frame if refused else b"")
         if refused:
             _files.replace(letter.file.with_suffix(".txt"), (refused[0].reason + first).encode())
     return Replay(str(letter.file), sent, [part.reason for part in refused])

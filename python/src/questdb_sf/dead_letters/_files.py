@@ -82,7 +82,10 @@ def exclusive(directory: File) -> Iterator[Callable[[], None]]:
             yield stack.enter_context(lease(directory))
             return
         with contextlib.suppress(OSError):
-            descriptor = os.open(directory, os.O_RDONLY)
+            if _platform.WINDOWS:  # which opens no directory
+                descriptor = os.open(directory / ".replay.lock", os.O_WRONLY | os.O_CREAT, 0o600)
+            else:
+                descriptor = os.open(directory, os.O_RDONLY)
             stack.callback(os.close, descriptor)
             if _platform.try_lock(descriptor) is False:
                 raise held(directory)

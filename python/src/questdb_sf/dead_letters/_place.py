@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Final
 from urllib.parse import unquote
 
+from questdb_sf import _platform
 from questdb_sf.dead_letters import _objects
 from questdb_sf.slots import SlotUnreadable
 
@@ -34,15 +35,22 @@ def of(directory: str | os.PathLike[str]) -> Path | _objects.ObjectPath:
         if uri["scheme"].lower() != "file":
             raise SlotUnreadable(f"{shown} is not a local directory; {how_to_fetch(shown)}")
         # Hadoop prints a path as it is, and other programs escape it.
-        root = Path(uri["path"]) if Path(uri["path"]).exists() else Path(unquote(uri["path"]))
+        path = _platform.from_uri_path(uri["path"])
+        root = Path(path) if Path(path).exists() else Path(unquote(path))
     return root / REJECTED if (root / REJECTED).is_dir() else root
 
 
 def how_to_fetch(uri: str) -> str:
     """Advises one copy for all fetches, because its journal knows what was sent."""
     program = "hdfs dfs" if uri.lower().startswith("hdfs:") else "hadoop fs"
-    files = shlex.quote(uri.rstrip("/") + "/*")
+    files = uri.rstrip("/") + "/*"
+    if _platform.WINDOWS:
+        steps = f'`mkdir dead-letters` and `{program} -get "{files}" dead-letters`'
+    else:
+        steps = (
+            f"`mkdir -p -m 700 dead-letters && {program} -get {shlex.quote(files)} dead-letters`"
+        )
     return (
-        f"fetch the letters with `mkdir -p -m 700 dead-letters && {program} -get {files} dead-letters`, "
+        f"fetch the letters with {steps}, "
         "and name that directory. Fetch into the same one each time, so that no letter is sent twice"
     )

@@ -12,6 +12,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.questdbsf.admission.SuspendedTables;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.config.ConfigPreset;
@@ -128,33 +129,17 @@ public final class DrainCommand {
     String unit = hasUnit ? words.get(3) : ConversionRules.UNSET;
     try {
       Path slot = UserText.path(words.get(1));
-      return new DrainCommand(slot, any, drops, unit, connectString, progress).run(null, result);
+      return new DrainCommand(slot, any, drops, unit, connectString, progress).run(result);
     } catch (IOException e) {
       progress.println("not drained: slot " + words.get(1) + " " + e.getMessage());
       return FAILED;
     }
   }
 
-  /** Creates a slot for the server of a configuration. */
-  @FunctionalInterface
-  interface SlotMaker {
-    void make(SenderConfig config) throws InterruptedException;
-  }
-
-  /** Drains a slot that does not exist yet. Returns the exit status. */
-  static int runOnNew(
-      Path slot, SlotMaker maker, String unit, String connectString, PrintStream result)
-      throws InterruptedException {
-    return new DrainCommand(slot, true, false, unit, connectString, System.err).run(maker, result);
-  }
-
-  private int run(SlotMaker maker, PrintStream result) throws InterruptedException {
+  private int run(PrintStream result) throws InterruptedException {
     SfException error = null;
     int status = DRAINED;
     try {
-      if (maker != null) {
-        maker.make(config());
-      }
       drain();
     } catch (SfException e) {
       error = e;
@@ -179,7 +164,7 @@ public final class DrainCommand {
     if (!Files.isDirectory(slot) || slot.getParent() == null) {
       throw new SfException(ErrorCode.DISK_FAILED, slot + " is not a directory; specify a slot.");
     }
-    SenderConfig config = config();
+    SenderConfig config = config(connectString, this::useSlot);
     String name = slot.getFileName().toString();
     SlotInfo info = SlotDirectory.inspect(slot.getParent(), name, context.disk());
     if (!info.hasSegments()) {
@@ -203,7 +188,7 @@ public final class DrainCommand {
             null,
             keeper,
             context,
-            this::amend,
+            stored -> amend(stored, rules),
             null,
             siblings);
     Drainer drainer = Drainer.open(orphan, setup, null);
@@ -220,12 +205,20 @@ public final class DrainCommand {
   }
 
   /** The unit applies where the slot records none. */
-  private TableSpec amend(TableSpec stored) {
+  static TableSpec amend(TableSpec stored, ConversionRules rules) {
     ConversionRules own = stored.rules().withoutOptions();
     return stored.with(own.withUnit(own.amendedBy(rules).unit()));
   }
 
-  private SenderConfig config() {
+  private void useSlot(Map<ConnectKey, String> keys) {
+    keys.put(ConnectKey.SF_DIR, slot.getParent().toString());
+    if (dropsRows) {
+      keys.put(ConnectKey.ON_SCHEMA_ERROR, "drop");
+    }
+  }
+
+  /** The user's settings, changed for a command that only sends existing frames. */
+  static SenderConfig config(String connectString, Consumer<Map<ConnectKey, String>> changes) {
     if (connectString == null || connectString.isBlank()) {
       throw new SfException(
           ErrorCode.CONFIG_MISSING,
@@ -233,15 +226,12 @@ public final class DrainCommand {
               .formatted(SenderConfig.ENVIRONMENT_VARIABLE));
     }
     Map<ConnectKey, String> keys = new EnumMap<>(ConnectString.parse(connectString));
-    keys.put(ConnectKey.SF_DIR, slot.getParent().toString());
     keys.remove(ConnectKey.SENDER_ID);
     keys.put(ConnectKey.DRAIN_ORPHANS, "off");
     keys.put(ConnectKey.INITIAL_CONNECT_RETRY, "async");
     keys.put(ConnectKey.CLOSE_FLUSH_TIMEOUT_MILLIS, "0");
-    if (dropsRows) {
-      keys.put(ConnectKey.ON_SCHEMA_ERROR, "drop");
-    }
     keys.putIfAbsent(ConnectKey.RECONNECT_MAX_DURATION_MILLIS, OUTAGE_MILLIS);
+    changes.accept(keys);
     return SenderConfig.of(keys, ConfigPreset.SINK);
   }
 

@@ -5,31 +5,48 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.Base64;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.stream.Collectors;
+import org.questdbsf.admission.SuspendedTables;
+import org.questdbsf.admission.TableCheck;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.admission.TableSpec.OnMissingTable;
+import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.convert.ConversionRules;
+import org.questdbsf.deliver.Delivery;
+import org.questdbsf.error.SfException;
+import org.questdbsf.net.JsonString;
 import org.questdbsf.net.sql.JsonReader;
 import org.questdbsf.net.sql.JsonReader.MalformedJsonException;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.reject.LocalDeadLetters;
+import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.UserText;
-import org.questdbsf.slot.dir.Slot;
 import org.questdbsf.slot.log.RingSettings;
 import org.questdbsf.slot.log.RingSettings.Durability;
 import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.slot.log.SegmentFormat;
 import org.questdbsf.slot.log.SegmentKeeper;
-import org.questdbsf.target.SlotTarget;
+import org.questdbsf.slot.log.SegmentRing;
 
 /**
- * Writes frames to a new slot and drains it, for {@code questdb-sf dlq replay}. The arguments are
- * the slot's path and, optionally, a timestamp unit. The first line of standard input is a JSON
- * array of the tables that the frames are checked against, and the second one of those whose frames
- * were written with {@code record_types=off}. Each other line is a frame in base64 that carries all
- * its symbols. The server, the answer and the exit status are those of {@link DrainCommand}.
+ * Sends frames for {@code questdb-sf dlq replay}, from memory, because Windows has no slots. The
+ * optional argument is a timestamp unit, and the server is that of {@link DrainCommand}.
+ *
+ * <p>The first line of standard input is a JSON array of the tables that the frames are checked
+ * against, and the second one of those whose frames were written with {@code record_types=off}.
+ * Each other line is a frame in base64 that carries all its symbols. FSNs count from 0.
+ *
+ * <p>The answer is a JSON object with {@code acked_fsn}, {@code error} and {@code refused}, which
+ * lists the dropped parts with {@code fsn}, {@code frame} and {@code reason}. The caller keeps each
+ * letter until it has the answer, so the parts need no file here.
  */
 public final class FramesCommand {
   /** Format 1, because each frame has a dictionary of its own. */
@@ -37,56 +54,103 @@ public final class FramesCommand {
 
   private static final int USUAL_SEGMENT_BYTES = 1 << 20;
 
-  private final Path directory;
-  private final List<TableSpec> tables;
-  private final List<byte[]> frames;
+  private record Part(long fsn, String base64) {}
 
-  private FramesCommand(Path directory, BufferedReader in)
+  private final EngineContext context = EngineContext.shared();
+  private final List<TableSpec> tables;
+  private final Queue<byte[]> frames = new ArrayDeque<>();
+  private final Map<Part, String> reasons = new LinkedHashMap<>();
+  private long acked = -1;
+
+  private FramesCommand(BufferedReader in, ConversionRules rules)
       throws IOException, MalformedJsonException {
-    this.directory = directory;
     List<?> names = (List<?>) JsonReader.read(in.readLine());
     List<?> withoutRecord = (List<?>) JsonReader.read(in.readLine());
     this.tables =
         names.stream()
             .map(name -> existing((String) name).ignoringRecord(withoutRecord.contains(name)))
+            .map(table -> DrainCommand.amend(table, rules))
             .toList();
-    this.frames = in.lines().map(Base64.getDecoder()::decode).toList();
+    in.lines().map(Base64.getDecoder()::decode).forEach(frames::add);
   }
 
-  /** Runs the command and exits the JVM with its status. */
+  /** Runs the command and exits the JVM. */
   public static void main(String[] args)
       throws IOException, InterruptedException, MalformedJsonException {
     var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-    var out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
-    Path slot = UserText.path(args[0]).toAbsolutePath();
-    String unit = args.length > 1 ? args[1] : ConversionRules.UNSET;
-    String server = UserText.variable(SenderConfig.ENVIRONMENT_VARIABLE);
-    System.exit(DrainCommand.runOnNew(slot, new FramesCommand(slot, in)::write, unit, server, out));
+    String unit = args.length > 0 ? args[0] : ConversionRules.UNSET;
+    var command = new FramesCommand(in, ConversionRules.STRICT.withUnit(unit));
+    String error = null;
+    try {
+      String server = UserText.variable(SenderConfig.ENVIRONMENT_VARIABLE);
+      command.send(DrainCommand.config(server, FramesCommand::useMemory));
+    } catch (SfException e) {
+      error = e.getMessage();
+    }
+    new PrintStream(System.out, true, StandardCharsets.UTF_8).println(command.answer(error));
+    System.exit(error == null ? DrainCommand.DRAINED : DrainCommand.FAILED);
   }
 
   private static TableSpec existing(String table) {
     return TableSpec.builder(table).onMissing(OnMissingTable.FAIL).build();
   }
 
-  private void write(SenderConfig config) throws InterruptedException {
+  private static void useMemory(Map<ConnectKey, String> keys) {
+    keys.remove(ConnectKey.SF_DIR);
+    keys.remove(ConnectKey.SF_DURABILITY);
+    keys.remove(ConnectKey.SF_SYNC_INTERVAL_MILLIS);
+  }
+
+  private void send(SenderConfig config) throws InterruptedException {
+    var check =
+        new TableCheck(new SqlOverHttp(config.connectSettings(), context), new SuspendedTables());
+    tables.forEach(table -> check.require(table.ignoringRecord(!config.recordTypes())));
+    var builder = new Delivery.Builder(config).name("replay").admission(check);
+    try (Delivery delivery = builder.deadLetters(this::keep).filledRing(ring(config)).start()) {
+      try {
+        delivery.awaitAcked(delivery.publishedFsn(), -1);
+      } finally {
+        acked = delivery.ackedFsn();
+      }
+    }
+  }
+
+  /** Moves the frames into a ring. */
+  private SegmentRing ring(SenderConfig config) throws InterruptedException {
     long largest = frames.stream().mapToLong(frame -> frame.length).max().orElse(0);
     long headers = SegmentFormat.HEADER_BYTES + SegmentFormat.FRAME_HEADER_BYTES;
     long segmentBytes = Math.max(USUAL_SEGMENT_BYTES, largest + headers);
-    var settings =
-        new RingSettings(segmentBytes, Durability.MEMORY, config.syncIntervalMillis(), 0, FORMAT);
-    EngineContext context = EngineContext.shared();
-    try (Slot slot =
-        Slot.open(
-            directory.getParent(),
-            directory.getFileName().toString(),
-            settings,
+    SegmentRing ring =
+        SegmentRing.memory(
+            new RingSettings(
+                segmentBytes, Durability.MEMORY, config.syncIntervalMillis(), 0, FORMAT),
             new SegmentBudget(segmentBytes * (frames.size() + 2)).open(segmentBytes),
-            SegmentKeeper.of(context),
-            context.disk())) {
-      slot.writeTarget(SlotTarget.of(config, tables, "questdb-sf dlq replay").toMap());
-      for (byte[] frame : frames) {
-        slot.ring().append(frame, 0, frame.length, config.appendDeadlineMillis(), () -> "");
-      }
+            SegmentKeeper.of(context));
+    for (byte[] frame = frames.poll(); frame != null; frame = frames.poll()) {
+      ring.append(frame, 0, frame.length, config.appendDeadlineMillis(), () -> "");
     }
+    ring.drainOnly();
+    return ring;
+  }
+
+  /** A part that is refused again after a reconnect is kept once. */
+  private synchronized String keep(String sender, long fsn, byte[] frame, SenderError error) {
+    var part = new Part(fsn, Base64.getEncoder().encodeToString(frame));
+    reasons.put(part, LocalDeadLetters.explanation(error));
+    return "the answer of " + sender;
+  }
+
+  private synchronized String answer(String error) {
+    String refused =
+        reasons.entrySet().stream()
+            .map(one -> json(one.getKey(), one.getValue()))
+            .collect(Collectors.joining(", "));
+    return "{\"acked_fsn\": %s, \"error\": %s, \"refused\": [%s]}"
+        .formatted(acked, error == null ? "null" : JsonString.quote(error), refused);
+  }
+
+  private static String json(Part part, String reason) {
+    return "{\"fsn\": %s, \"frame\": \"%s\", \"reason\": %s}"
+        .formatted(part.fsn(), part.base64(), JsonString.quote(reason));
   }
 }

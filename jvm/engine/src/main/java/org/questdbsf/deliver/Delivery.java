@@ -52,6 +52,12 @@ public final class Delivery implements AutoCloseable {
       return this;
     }
 
+    /** Sets an in-memory ring to send and close. Each of its frames must carry all its symbols. */
+    public Builder filledRing(SegmentRing ring) {
+      filledRing = ring;
+      return this;
+    }
+
     /** Opens the ring and starts sending. The default admission check admits everything. */
     public Delivery start() throws InterruptedException {
       Delivery delivery = open(admission == null ? AdmissionCheck.ADMIT_ALL : admission);

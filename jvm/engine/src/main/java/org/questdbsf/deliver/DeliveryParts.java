@@ -55,6 +55,7 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
   protected Slot slot;
   protected DeadLetterSink deadLetters;
   ConfigPreset policyDefaults;
+  SegmentRing filledRing; // null if not set
   private SegmentBudget budget;
   private SegmentKeeper keeper;
   private String name;
@@ -186,8 +187,7 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
     ClearCredentials.warn(config, context.warnOnce());
     SafeMaximum.warn(config, context.warnOnce());
     Slot slot = this.slot != null ? this.slot : openSlot();
-    SegmentRing ring =
-        slot == null ? SegmentRing.memory(config.ringSettings(), share(), keeper()) : slot.ring();
+    SegmentRing ring = slot == null ? memoryRing() : slot.ring();
     try {
       return assemble(slot, ring, check);
     } catch (Throwable e) {
@@ -198,6 +198,12 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
       }
       throw e;
     }
+  }
+
+  private SegmentRing memoryRing() {
+    return filledRing != null
+        ? filledRing
+        : SegmentRing.memory(config.ringSettings(), share(), keeper());
   }
 
   /** A frame cannot hold {@code record_types=off}, so its letter's reason tells the replay. */
@@ -220,7 +226,7 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
     }
     check.trackWatermark(ring::ackedFsn, ring::isReleasedForGood);
     plan.tables().forEach((table, lastFsn) -> check.expect(table, lastFsn, Long.MIN_VALUE));
-    SymbolEpochs symbols = plan.epochs(slot == null || slot.format() > 1);
+    SymbolEpochs symbols = plan.epochs(slot == null ? filledRing == null : slot.format() > 1);
     if (symbols.canContinue() && !symbols.inEachFrame()) {
       // The dictionary file may lack symbols of frames that are about to be deleted.
       ring.symbolsCover(plan.coveredFsn());

@@ -1,6 +1,7 @@
 package org.questdbsf.runtime;
 
 import java.io.BufferedInputStream;
+import java.io.File;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -29,6 +30,9 @@ public final class UserText {
     try {
       return Path.of(name);
     } catch (InvalidPathException e) {
+      if (File.separatorChar != '/') {
+        throw new IOException("has a name that Windows forbids (" + e.getReason() + ")", e);
+      }
       throw new IOException(
           name.indexOf(0) >= 0
               ? "has a NUL character in its name; remove it"

@@ -56,7 +56,7 @@ public final class OutageNote implements AutoCloseable {
         // Not java.io.tmpdir, which cluster managers change and the doctor cannot know.
         String directory = System.getenv().getOrDefault("TMPDIR", "");
         Path parent = Path.of(directory.isEmpty() ? "/tmp" : directory);
-        if (directory.isEmpty() && !Files.isDirectory(parent)) {
+        if (directory.isEmpty() && !(parent.isAbsolute() && Files.isDirectory(parent))) {
           parent = Path.of(System.getProperty("java.io.tmpdir")); // on Windows, TMP or TEMP
         }
         Path created = Files.createTempFile(parent, "questdb-sf-", ".outage");
