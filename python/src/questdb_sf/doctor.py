@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from questdb_sf import _platform, frames, slots
-from questdb_sf._engine import commands, jar
+from questdb_sf._engine import commands, hadoop, jar
 from questdb_sf._engine.jar import MIN_JAVA
 from questdb_sf._text import times
 from questdb_sf.errors import ErrorCode, SetupError
@@ -159,8 +159,31 @@ def outages() -> list[Finding]:
 
 
 def environment() -> list[Finding]:
-    """Checks that Java, pyspark and the jars are installed."""
-    return [_java(), _pyspark(), _jar("engine", jar.jar_path), _jar("sink", _sink_jar)]
+    """Checks that Java, pyspark and the jars are installed, and on Windows Hadoop's native files."""
+    found = [_java(), _pyspark(), _jar("engine", jar.jar_path), _jar("sink", _sink_jar)]
+    return [*found, _winutils()] if _platform.WINDOWS else found
+
+
+def _winutils() -> Finding:
+    if not (missing := hadoop.missing()):
+        return Finding(OK, hadoop.WINUTILS, f"is in {Path(os.environ['HADOOP_HOME'], 'bin')}")
+    what = (
+        f"cannot find {' and '.join(missing)}. On Windows, Spark itself needs winutils.exe and hadoop.dll for a "
+        "stream's checkpoint, and winutils.exe for spark.jars. Batch writes, reads, dead letters, Sender, the "
+        "commands and the pytest fixtures need neither"
+    )
+    todo = (
+        f"for streams, put both files, built for {_hadoop_release()}, into a folder such as C:\\hadoop\\bin, "
+        "set HADOOP_HOME to C:\\hadoop, and add C:\\hadoop\\bin to PATH"
+    )
+    return Finding(WARNING, hadoop.WINUTILS, what, todo)
+
+
+def _hadoop_release() -> str:
+    with suppress(SetupError):
+        for file in commands.spark_jars().glob("hadoop-client-api-*.jar"):
+            return f"Hadoop {file.stem.removeprefix('hadoop-client-api-')}"
+    return "the Hadoop of your Spark"
 
 
 def _java() -> Finding:
@@ -168,7 +191,9 @@ def _java() -> Finding:
         java = commands.java()
     except SetupError as error:
         return Finding(WARNING, "Java", "not found", error.message)
-    result = subprocess.run([java, "-version"], capture_output=True, text=True, check=False)
+    result = subprocess.run(
+        [java, "-version"], capture_output=True, text=True, errors="replace", check=False
+    )
     match = re.search(r'version "(\d+)(?:\.(\d+))?[^"]*"', result.stderr)
     version = match[0].split('"')[1] if match else "of an unknown version"
     major = int(match[1]) if match else 0

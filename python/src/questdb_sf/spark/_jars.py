@@ -8,6 +8,8 @@ import zipfile
 from collections.abc import Callable
 from pathlib import Path
 
+from questdb_sf import _platform
+
 _NAME = "questdb-sf-bundle"
 ENTRY = "org/questdbsf/spark/SfPlugin.class"
 
@@ -38,16 +40,21 @@ def for_executors(setting: Setting, submitted: str) -> str | None:
     return _find(setting("spark.driver.extraClassPath")) if has_executors else None
 
 
+def add_to_class_path(jar: Path) -> None:
+    """Spark's launcher appends this variable to the user's class path, whereas a setting would compete with it."""
+    present = filter(None, os.environ.get("SPARK_DIST_CLASSPATH", "").split(os.pathsep))
+    os.environ["SPARK_DIST_CLASSPATH"] = os.pathsep.join(dict.fromkeys([*present, str(jar)]))
+
+
 def _find(places: str) -> str | None:
     """The entry of a list or a class path that is the jar, by its name or by its content."""
     for entry in places.split(","):
-        is_uri = re.match(r"\s*[A-Za-z][\w+.-]*:/", entry)
+        is_uri = re.match(r"\s*[A-Za-z][\w+.-]+:/", entry)  # one letter is a drive
         for place in map(str.strip, [entry] if is_uri else entry.split(os.pathsep)):
             files = Path(place).parent.glob("*.jar") if place.endswith("*") else [place]
             for file in map(str, files):
-                if _NAME in Path(file).name or _has_connector(
-                    re.sub("^(file|local):/*/", "/", file)
-                ):
+                path = _platform.from_uri_path(re.sub("^(file|local):/*/", "/", file))
+                if _NAME in Path(file).name or _has_connector(path):
                     return file
     return None
 

@@ -136,7 +136,7 @@ class Repair:
             return json.loads(self._java.offsets(source))
 
     def _log(self, source: int) -> str:
-        return f"{_without_globs(self._checkpoint)}/sources/{source}"
+        return f"{_without_globs(self._checkpoint.replace(os.sep, '/'))}/sources/{source}"
 
 
 def _base(files: Iterable[str]) -> str:

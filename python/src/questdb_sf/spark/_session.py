@@ -12,7 +12,8 @@ from itertools import pairwise
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 
-from questdb_sf import __version__
+from questdb_sf import __version__, _platform
+from questdb_sf._engine import hadoop
 from questdb_sf._engine.jar import MIN_JAVA, mismatch, packaged
 from questdb_sf.errors import ErrorCode, SetupError, UseError
 from questdb_sf.spark import _jars
@@ -64,6 +65,9 @@ def configure(
     Call it before ``getOrCreate()``: a running session loads neither jars nor plugins. Settings from the builder,
     ``spark-submit`` and ``spark-defaults.conf`` are kept. If they bring the jar, no second one is added. The
     connector's extension is added to ``spark.sql.extensions``, after those that are there.
+
+    On Windows, a local Spark cannot load ``spark.jars`` without ``winutils.exe``. If that program is missing, the jar
+    goes into the variable ``SPARK_DIST_CLASSPATH`` instead. So name a cluster's master before this call.
 
     Afterwards PySpark prints an error of the sink as one sentence, even if it comes from a task or ends a query.
     ``spark.sql.pyspark.jvmStacktrace.enabled=true`` brings the Java stack traces back.
@@ -129,16 +133,23 @@ def _add_jar(builder: SparkSession.Builder, source: str, *, loaded: bool) -> Non
         submitted = str(SparkConf().get("spark.jars") or "") if loaded else ""
         if jar := _jars.for_executors(setting, submitted):
             _append(builder, "spark.jars", jar)
+    elif source == "wheel" and hadoop.WINUTILS in hadoop.missing() and _is_local(builder):
+        _jars.add_to_class_path(jar_path())  # a local Spark calls winutils.exe for spark.jars
     elif source == "wheel":
         _append(builder, "spark.jars", str(jar_path()))
     else:
         _append(builder, "spark.jars.packages", f"{_COORDINATES}:{__version__}")
 
 
+def _is_local(builder: SparkSession.Builder) -> bool:
+    masters = [*_submitted("--master"), _option(builder, "spark.master"), os.environ.get("MASTER")]
+    return bool(re.fullmatch(r"local(\[.*\])?", next(filter(None, masters), "local")))
+
+
 def _allow_real_time(builder: SparkSession.Builder) -> None:
     import pyspark
 
-    if _spark_version() < (4, 1):
+    if spark_version() < (4, 1):
         raise UseError(
             ErrorCode.SPARK_UNSUPPORTED,
             f"real_time=True needs Spark 4.1 or later, but pyspark {pyspark.__version__} is installed; upgrade it, or "
@@ -208,7 +219,7 @@ def check_spark() -> None:
             ErrorCode.PACKAGE_MISSING,
             "pyspark is not installed: pip install 'pyspark>=3.5,<5'",
         ) from error
-    if not _SPARK[0] <= _spark_version() < _SPARK[1]:
+    if not _SPARK[0] <= spark_version() < _SPARK[1]:
         raise UseError(
             ErrorCode.SPARK_UNSUPPORTED,
             f"pyspark {pyspark.__version__} is installed; this sink works with {_SPARK_RANGE}: "
@@ -216,7 +227,8 @@ def check_spark() -> None:
         )
 
 
-def _spark_version() -> tuple[int, ...]:
+def spark_version() -> tuple[int, ...]:
+    """The major and minor version of the installed PySpark."""
     import pyspark
 
     numbers = re.match(r"(\d+)\.(\d+)", pyspark.__version__)
@@ -262,10 +274,11 @@ def _check_java() -> None:
     java = shutil.which("java", path=str(Path(home) / "bin")) if home else shutil.which("java")
     where = f"in JAVA_HOME={home}" if home else "on the path, and JAVA_HOME is not set"
     if java is None:
+        example = f" (for example apt-get install openjdk-{MIN_JAVA}-jre-headless)"
         raise SetupError(
             ErrorCode.JAVA_MISSING,
-            f"cannot find java {where}; install Java {MIN_JAVA} or later (for example apt-get install "
-            f"openjdk-{MIN_JAVA}-jre-headless) and set JAVA_HOME",
+            f"cannot find java {where}; install Java {MIN_JAVA} or later"
+            f"{'' if _platform.WINDOWS else example} and set JAVA_HOME",
         )
     release = Path(java).resolve().parents[1] / "release"
     text = release.read_text(encoding="utf-8", errors="replace") if release.is_file() else ""
