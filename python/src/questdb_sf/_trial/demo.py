@@ -1,7 +1,8 @@
 """Streams rows from Spark into QuestDB, kills the server midway, and compares every row.
 
 Two streaming queries write the same files with ``commit_on=store``: one to a table with deduplication keys, one to a
-table without. The demo hands the files to Spark one by one, so the kill always meets unacknowledged rows.
+table without. The demo hands the files to Spark one by one, so the kill always meets unacknowledged rows. Windows
+has no slots, so there the queries use ``commit_on=ack``, and their micro-batch waits for the server.
 
 Progress goes to standard error, and standard output has one JSON line unless it is a terminal.
 """
@@ -20,6 +21,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Protocol
 
+from questdb_sf import _platform
 from questdb_sf._text.output import aligned
 from questdb_sf._trial import progress, session, signals
 from questdb_sf._trial.progress import say
@@ -183,13 +185,19 @@ class _Run:
             "symbols": ",".join(source.symbols),
             "create_table": "on",
             "partition_by": "MONTH",
-            "commit_on": "store",
-            "sf_dir": str(work / "slots"),
-            "sf_min_free_bytes": "64m",
-            "drain_on_stop_millis": "0",
         }
+        if _platform.supports_slots():
+            options |= {
+                "commit_on": "store",
+                "sf_dir": str(work / "slots"),
+                "sf_min_free_bytes": "64m",
+                "drain_on_stop_millis": "0",
+            }
+        else:
+            say("Windows has no slots, so the streams wait for the server (commit_on=ack)")
+        folder = "file:/" + work.as_posix().removeprefix("/")
         schema = ", ".join(f"`{name}` {kind}" for name, kind in source.columns.items())
-        stream = spark.readStream.schema(schema).csv(f"file:{work}/source")
+        stream = spark.readStream.schema(schema).csv(f"{folder}/source")
         for table, keys in (
             (self._keyed, {"dedup_keys": ",".join(source.keys)}),
             (self._plain, {}),
@@ -197,7 +205,7 @@ class _Run:
             self._queries.append(
                 stream.writeStream.format(FORMAT)
                 .options(table=table, **options, **keys)
-                .option("checkpointLocation", f"file:{work}/checkpoint-{table}")
+                .option("checkpointLocation", f"{folder}/checkpoint-{table}")
                 .trigger(processingTime="100 milliseconds")
                 .queryName(table)
                 .start()
@@ -207,20 +215,23 @@ class _Run:
         """Hands over the files, with the outage in their midst, and waits until all rows are acknowledged."""
         say(f"\n{'server':6}  {'written':>9}  {'acknowledged':>12}  {'waiting':>9}  reconnects")
         server, before = self._server, 0
+        down = range(_KILL_AT, _RESTART_AT) if server and _platform.supports_slots() else range(0)
         for index, (file, rows) in enumerate(files):
             if server and index == _KILL_AT:
                 self._await_delivery()
                 server.pause()
-            if server and index == _RESTART_AT:
-                say("starting the server again on the same directory")
-                server.start()
+            if server and down and index == _RESTART_AT:
+                _restart(server)
             file.rename(directory / file.name)
+            if server and not down and index == _KILL_AT:
+                self._kill(server, before, rows)
+                _restart(server)
             self._await_batch(index, rows)
-            if server and index == _KILL_AT:
+            if server and down and index == _KILL_AT:
                 self._kill(server, before, rows)
             if index == _FILES - 1:
                 self._await_delivery()
-            self._show("down" if server and _KILL_AT <= index < _RESTART_AT else "up", rows)
+            self._show("down" if index in down else "up", rows)
             before = rows
 
     def _await(self, what: str, done: Callable[[], object]) -> None:
@@ -319,6 +330,11 @@ class _Run:
             ]
         ).collect()
         return len(rows), self._source.compare(rows)
+
+
+def _restart(server: Server) -> None:
+    say("starting the server again on the same directory")
+    server.start()
 
 
 def _load(spark: Any, connect_string: str, **what: str) -> Any:

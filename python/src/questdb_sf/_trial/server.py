@@ -34,7 +34,8 @@ def command(*java_options: str) -> list[str]:
 def refusal(port: int, host: str = LOOPBACK) -> str | None:
     """Why nothing can listen on a port, or None."""
     with socket.socket() as probe:
-        probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        if not _platform.WINDOWS:  # where this option would take a port that is in use
+            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         try:
             probe.bind((host, port))
         except OSError as error:
@@ -75,9 +76,11 @@ class LocalServer:
         # A JVM that is killed does not delete its temporary files.
         own = [f"-Djava.io.tmpdir={directory / 'java-tmp'}", "-XX:-UsePerfData"]
         own += ["-XX:+DisableExplicitGC", f"-Dquestdbsf.testserver.pgPort={pg_port}"]
+        own += ["-Dquestdbsf.testserver.endsWithInput=true"] if _platform.WINDOWS else []
         self._command = [*command(*own, *java_options), "--root", str(directory)]
         self._command += ["--host", host, "--port", str(port), *arguments]
         self._process: subprocess.Popen[bytes] | None = None
+        self._held = contextlib.ExitStack()
 
     @property
     def addr(self) -> str:
@@ -100,7 +103,9 @@ class LocalServer:
 
     def _launch(self) -> None:
         (self.directory / "java-tmp").mkdir(parents=True, exist_ok=True)
-        with self.log.open("ab") as log:
+        self._held.close()
+        with contextlib.ExitStack() as files:
+            log = files.enter_context(self.log.open("ab"))
             # The JVM inherits the lock with the file, and holds it until it ends.
             if _platform.try_lock(log) is False:
                 raise ConfigError(
@@ -108,9 +113,11 @@ class LocalServer:
                     f"another server uses {self.directory}; choose another directory with --dir",
                 )
             log.truncate(0)
-            self._process = subprocess.Popen(
-                self._command, stdin=subprocess.DEVNULL, stdout=log, stderr=log
-            )
+            stdin = subprocess.PIPE if _platform.WINDOWS else subprocess.DEVNULL
+            self._process = subprocess.Popen(self._command, stdin=stdin, stdout=log, stderr=log)
+            if self._process.stdin:  # on Windows, where no process inherits a lock
+                files.enter_context(self._process.stdin)
+                self._held = files.pop_all()
 
     def _is_ready(self) -> bool:
         self.check()
@@ -144,14 +151,17 @@ class LocalServer:
         """Sends SIGKILL and waits for the end."""
         process, self._process = self._process, None
         if process is not None:
-            process.kill()
-            process.wait()
+            _platform.kill(process)
+        self._held.close()
 
     def stop(self) -> None:
         """Lets the server close its files, and waits for the end."""
         try:
             if self._process is not None:
-                self._process.terminate()
+                if self._process.stdin:  # on Windows, terminate() is a kill
+                    self._process.stdin.close()
+                else:
+                    self._process.terminate()
                 with contextlib.suppress(subprocess.TimeoutExpired):
                     self._process.wait(_STOP_SECONDS)
         finally:

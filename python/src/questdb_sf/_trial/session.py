@@ -10,8 +10,10 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from questdb_sf import _platform
 from questdb_sf._trial import signals
 from questdb_sf._trial.server import LOOPBACK
+from questdb_sf._trial.spark import file_settings
 from questdb_sf.errors import ErrorCode, SetupError
 from questdb_sf.spark import configure, failure
 from questdb_sf.spark._session import check_spark
@@ -34,7 +36,7 @@ def running(configured: Any, work: Path) -> Iterator[Any]:
     temporary = work / "spark"
     temporary.mkdir()
     os.environ.update(SPARK_LOCAL_IP=LOOPBACK, SPARK_LOCAL_DIRS=str(temporary))
-    java = [f'"-D{name}.tmpdir={temporary}"' for name in ("java.io", "jna")]
+    java = [f'"-D{name}.tmpdir={temporary.as_posix()}"' for name in ("java.io", "jna")]
     # The run is too short for the optimizing compiler to pay off.
     java += ["-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=256m", "-XX:-UsePerfData"]
     for name, value in (
@@ -42,6 +44,7 @@ def running(configured: Any, work: Path) -> Iterator[Any]:
         ("spark.ui.killEnabled", "false"),
         ("spark.ui.showConsoleProgress", "false"),
         ("spark.sql.session.timeZone", "UTC"),
+        *file_settings().items(),
     ):
         configured.config(name, value)
     logging.getLogger("py4j").setLevel(logging.CRITICAL)
@@ -52,8 +55,7 @@ def running(configured: Any, work: Path) -> Iterator[Any]:
             try:
                 gateway.shutdown()
             finally:
-                gateway.proc.kill()
-                gateway.proc.wait()
+                _platform.kill(gateway.proc)
 
 
 def _start(configured: Any, directory: Path, log: Path) -> Any:

@@ -1,5 +1,7 @@
 package org.questdbsf.testserver;
 
+import java.io.IOException;
+import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -80,7 +82,7 @@ public final class Main {
   }
 
   /** Starts the server and waits for a signal. Exits 2 for invalid options, 1 if startup fails. */
-  public static void main(String[] args) throws InterruptedException {
+  public static void main(String[] args) throws InterruptedException, IOException {
     if (List.of(args).contains("--help")) {
       System.out.print(HELP);
       return;
@@ -109,6 +111,10 @@ public final class Main {
         IntStream.range(0, main.options.ports().size()).mapToObj(server::port).toList();
     out.println(readyLine(server, ports));
     out.flush();
+    if (Boolean.getBoolean("questdbsf.testserver.endsWithInput")) { // Windows has no SIGTERM
+      System.in.transferTo(OutputStream.nullOutputStream());
+      System.exit(0);
+    }
     new CountDownLatch(1).await();
   }
 
