@@ -98,6 +98,7 @@ def advises_a_drain(slot: Path) -> bool:
 @pytest.mark.usefixtures("without_proc")
 def test_macos_tells_live_slots_from_abandoned_ones(tmp_path):
     slot = slotfiles.make_slot(tmp_path, (0, 2))
+    (slot / ".lock.pid").unlink(missing_ok=True)
     assert not advises_a_drain(slot), "nobody recorded a pid, so the holder is unknown"
     with slot_commands.held(slot):
         assert slots.lock_holder(slot) == (True, os.getpid())
