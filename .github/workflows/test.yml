@@ -76,10 +76,10 @@ jobs:
           python-version: "3.12"
       - run: make test-versions
 
-  # The README's install, then a write and a read. Windows has no make.
+  # The README's install, then what a developer does with the package. Windows has no make.
   install:
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 20
+    timeout-minutes: 30
     strategy:
       fail-fast: false
       matrix:
@@ -96,16 +96,9 @@ jobs:
         with:
           python-version: "3.12"
       - name: Install from source
-        run: python -m pip install ".[spark,sender]" pandas
-      - name: Write and read
-        shell: bash
-        run: |
-          questdb-sf server >server.log 2>&1 &
-          trap 'cat server.log' ERR
-          for _ in {1..30}; do questdb-sf check localhost:9000 && break; sleep 2; done
-          python examples/without_spark.py
-          python examples/sql_catalog.py | tee prices.txt
-          grep -F "ETH-USD 2701.25" prices.txt
+        run: python -m pip install ".[spark,sender]" pytest
+      - name: Use the installed package
+        run: python integration/platforms/laptop.py
 
   # The scripts on Bash 3.2, and the slots on macOS's locks and file system.
   macos:
