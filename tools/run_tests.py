@@ -56,7 +56,13 @@ INTEGRATION = (
     ),
 )
 FAST_WITH_SPARK = ("tests/compat", "tests/spark")
-"""The everyday folders that share one Spark session. The others run beside them."""
+"""The everyday folders that need a Spark session. The others run beside them."""
+OF_TABLES = [
+    path.relative_to(REPO).as_posix()
+    for path in sorted(REPO.glob("tests/spark/test_*.py"))
+    if re.search("catalog|table|types|read|scan|pushdown|overwrite|reruns|lengths", path.stem)
+]
+"""About a third of Spark's tests. A second session runs them on the core that JUnit leaves."""
 TWO_WORKERS = ("-n2", "--dist=loadfile", "--no-loadscope-reorder")
 
 Step = Callable[[Tally], None]
@@ -172,9 +178,13 @@ PARTS = {
     ),
     "lint": Part([lint, pytest("wording", "tests/lint")], ("venv",)),
     "junit": Part([junit("test", otherwise="test")], ("java",)),
-    # It takes the core that JUnit leaves idle while Spark's tests finish.
+    # It waits for JUnit, so that Gradle runs one build at a time.
     "java-lint": Part([gradle("lint apiCheck", otherwise="lint")], ("java",), after=("junit",)),
-    "pytest-4.3": Part([everyday("pytest-4.3", *FAST_WITH_SPARK)], ("jars",)),
+    "pytest-4.3": Part(
+        [everyday("pytest-4.3", *FAST_WITH_SPARK, *(f"--ignore={file}" for file in OF_TABLES))],
+        ("jars",),
+    ),
+    "pytest-tables": Part([everyday("pytest-tables", *OF_TABLES)], ("jars",), after=("junit",)),
     "pytest-python": Part(
         [
             everyday(
@@ -243,7 +253,7 @@ PARTS = {
 }
 """A part comes after those that it waits for."""
 TIERS = {
-    "fast": ("lint", "junit", "java-lint", "pytest-4.3", "pytest-python"),
+    "fast": ("lint", "junit", "java-lint", "pytest-4.3", "pytest-tables", "pytest-python"),
     "slow": ("junit-integration", "pytest-integration", "pytest-3.5", "samples"),
     "nightly": ("junit-nightly", "pytest-nightly", "nightly-3.5", "last-release"),
 }
