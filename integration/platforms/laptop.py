@@ -212,7 +212,7 @@ def batch(addr: str, work: Path) -> None:
     table.expect(range(5))
     if WINDOWS:
         with pytest.raises(Exception, match="not supported on Windows"):
-            writer.save(commit_on="store", sf_dir=str(work / "slots"))
+            writer.save(commit_on="store", sender_id="laptop", sf_dir=str(work / "slots"))
     spark.stop()
 
 
