@@ -130,6 +130,23 @@ def test_a_retry_keeps_its_ids(job, server):
     assert job.stored("u") == Counter((second, value << 30) for second, value in ROWS)
 
 
+def test_a_retry_leaves_each_dead_letter_once(job, tmp_path):
+    letters = tmp_path / "letters"
+    job.options |= {"on_row_error": "dead_letter", "dead_letter_dir": str(letters)}
+
+    def write(rows, number):
+        if number == 1:  # a run's first batch is searched for copies in any case
+            for name in ("a", "b", "a", "a"):
+                job.save(rows.selectExpr("if(v = 1, ts, null) ts", "v"), sender_id=name)
+
+    job.add()
+    job.run(write)
+    assert job.stored() == {(1, 1): 4, (2, 1): 4}
+    lines = [line for file in letters.glob("*.jsonl") for line in file.read_text().splitlines()]
+    ids = [json.loads(line)["row"]["sf_row_id"] for line in lines]
+    assert len(ids) == len(set(ids)) == 4
+
+
 @pytest.mark.filterwarnings("ignore:Spark session is not provided")
 def test_a_thread_must_know_the_current_batch(job):
     def write(rows, number):

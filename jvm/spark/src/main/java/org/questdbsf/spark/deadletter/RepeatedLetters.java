@@ -22,8 +22,8 @@ import org.questdbsf.spark.internals.Streams;
 import org.slf4j.Logger;
 
 /**
- * Removes the duplicate dead letters that a retried task or micro-batch has saved. Runs on the
- * driver, when all tasks of a write have committed.
+ * Removes the duplicate dead letters that a retried task, write or micro-batch has saved. Runs on
+ * the driver, when all tasks of a write have committed.
  *
  * <p>Rows are matched by value, because a retry may split the batch differently. They are also
  * counted, because a batch may hold equal rows. So for each distinct row, each task keeps the
@@ -42,16 +42,18 @@ public final class RepeatedLetters {
   private final DeadLetterDir dir;
   private final Origin origin;
   private final boolean framesMayFollow;
+  private final Set<String> retriedWrites;
 
   /**
    * Prepares the removal for one write.
    *
    * @param framesMayFollow whether committed rows may still be dropped, as with {@code store}
    */
-  RepeatedLetters(DeadLetterDir dir, boolean framesMayFollow) {
+  RepeatedLetters(DeadLetterDir dir, boolean framesMayFollow, Set<String> retriedWrites) {
     this.dir = dir;
     this.origin = dir.origin();
     this.framesMayFollow = framesMayFollow;
+    this.retriedWrites = retriedWrites;
   }
 
   /**
@@ -61,11 +63,14 @@ public final class RepeatedLetters {
    * @param stored whether the rows were committed to slots
    * @param epoch −1 for a batch write
    * @param retried whether a task was not at its first attempt
+   * @param retriedWrites the {@link Origin#write} of this write's earlier attempts in {@code
+   *     foreachBatch}
    */
-  public static void remove(DeadLetterDir dir, boolean stored, long epoch, boolean retried) {
+  public static void remove(
+      DeadLetterDir dir, boolean stored, long epoch, boolean retried, Set<String> retriedWrites) {
     try {
-      if (dir != null && (retried || mayRepeat(dir.origin()))) {
-        new RepeatedLetters(dir, stored).remove(epoch);
+      if (dir != null && (retried || !retriedWrites.isEmpty() || mayRepeat(dir.origin()))) {
+        new RepeatedLetters(dir, stored, retriedWrites).remove(epoch);
       }
     } catch (IOException | RuntimeException e) {
       LOG.warn("Repeated dead letters may remain in {}: {}", dir, DeadLetterDir.shown(e));
@@ -85,7 +90,7 @@ public final class RepeatedLetters {
 
   void remove(long epoch) throws IOException {
     List<SavedFile> saved = list(epoch);
-    if (saved.stream().map(SavedFile::run).distinct().count() < 2 && !hasRetries(saved)) {
+    if (saved.stream().map(this::runOf).distinct().count() < 2 && !hasRetries(saved)) {
       return;
     }
     Map<SavedFile, BitSet> keptOf = new HashMap<>();
@@ -161,7 +166,7 @@ public final class RepeatedLetters {
     for (List<SavedFile> task : groups(copies.keySet(), SavedFile::task)) {
       ofTasks.addAll(best(groups(task, SavedFile::attempt), copies));
     }
-    Set<SavedFile> keepers = new HashSet<>(best(groups(ofTasks, SavedFile::run), copies));
+    Set<SavedFile> keepers = new HashSet<>(best(groups(ofTasks, this::runOf), copies));
     if (origin.inForeachBatch()) { // its next write may add an equal row to this run's count
       ofTasks.stream().filter(this::isOfThisRun).forEach(keepers::add);
     }
@@ -190,11 +195,16 @@ public final class RepeatedLetters {
 
   /** Whether the file's attempt may still be saving letters. */
   private boolean mayGrow(SavedFile file) {
-    return isOfThisRun(file)
-        && (!file.write().equals(origin.write()) || (file.isFrame() && framesMayFollow));
+    boolean ended = file.write().equals(origin.write()) || retriedWrites.contains(file.write());
+    return file.run().equals(origin.run()) && (!ended || (file.isFrame() && framesMayFollow));
   }
 
   private boolean isOfThisRun(SavedFile file) {
-    return file.run().equals(origin.run());
+    return runOf(file).equals(origin.run());
+  }
+
+  /** A retried write counts as a run of its own, because the retry has the same rows. */
+  private String runOf(SavedFile file) {
+    return retriedWrites.contains(file.write()) ? file.run() + "_" + file.write() : file.run();
   }
 }

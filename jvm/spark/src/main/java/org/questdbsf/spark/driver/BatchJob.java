@@ -21,6 +21,7 @@ import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.streaming.StreamingQuery;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
+import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.EnclosingBatch;
@@ -114,14 +115,20 @@ public final class BatchJob {
         .filter(stream -> Streams.isAtBatch(stream, batch.number()));
   }
 
-  /** Refuses a write with {@code exactly_once} whose ids another write may have. */
-  public void claimRowIds() {
+  /**
+   * Refuses a write with {@code exactly_once} whose ids another write may have.
+   *
+   * @return the writes that this one retries, as the names of dead letters spell them
+   */
+  public Set<String> claimRowIds() {
+    if (!run.options().on(SfOption.EXACTLY_ONCE)) {
+      return Set.of();
+    }
+    DeadLetterDir letters = run.settings().letters();
     try {
-      if (run.options().on(SfOption.EXACTLY_ONCE)) {
-        Optional.ofNullable(run.claims)
-            .orElseThrow(() -> SparkRules.unknownStream(run.options()))
-            .claim(run.stated);
-      }
+      return Optional.ofNullable(run.claims)
+          .orElseThrow(() -> SparkRules.unknownStream(run.options()))
+          .claim(run.stated, letters == null ? null : letters.origin());
     } catch (RuntimeException e) {
       throw failedBeforeJob(forSpark(e));
     }

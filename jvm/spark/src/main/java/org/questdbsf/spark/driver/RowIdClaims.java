@@ -6,9 +6,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
+import javax.annotation.Nullable;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.spark.deadletter.Origin;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
@@ -67,7 +69,7 @@ public final class RowIdClaims {
     }
   }
 
-  private record Claim(Write write, int failuresBefore) {}
+  private record Claim(Write write, int failuresBefore, Set<String> attempts) {}
 
   final long batch;
   private final List<Claim> claims = new ArrayList<>();
@@ -90,9 +92,12 @@ public final class RowIdClaims {
   /**
    * Gives a write its ids, just before its tasks start. A write that fails earlier has used none.
    *
+   * @param letters null if the write has no directory for dead letters
+   * @return the {@link Origin#write} of each earlier attempt of this write
    * @throws org.questdbsf.error.SfException CONFIG_CONFLICT if another write may have those ids
    */
-  synchronized void claim(Write write) {
+  synchronized Set<String> claim(Write write, @Nullable Origin letters) {
+    Set<String> attempts = new HashSet<>();
     for (Claim earlier : claims) {
       if (!write.mayShareIdsWith(earlier.write)) {
         continue;
@@ -110,8 +115,14 @@ public final class RowIdClaims {
                     write.options.text(SfOption.SENDER_ID).orElse("write"),
                     claims.size() + 1));
       }
+      attempts.addAll(earlier.attempts);
+    }
+    Set<String> retried = Set.copyOf(attempts);
+    if (letters != null) {
+      attempts.add(letters.write());
     }
     claims.removeIf(earlier -> write.mayShareIdsWith(earlier.write));
-    claims.add(new Claim(write, failures));
+    claims.add(new Claim(write, failures, attempts));
+    return retried;
   }
 }

@@ -1,5 +1,6 @@
 package org.questdbsf.spark.write;
 
+import java.util.Set;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.write.BatchWrite;
 import org.apache.spark.sql.connector.write.DataWriterFactory;
@@ -31,6 +32,7 @@ final class SfBatchWrite implements BatchWrite {
   private final TaskResults results;
   private final Runnable afterCommit;
   private BatchJob job;
+  private Set<String> retriedWrites;
 
   SfBatchWrite(
       SparkSession session,
@@ -56,7 +58,7 @@ final class SfBatchWrite implements BatchWrite {
     job = BatchJob.begin(session, registry, run, staged);
     QuestDbTab.show(session.sparkContext(), registry);
     job.awaitServer(session);
-    job.claimRowIds();
+    retriedWrites = job.claimRowIds();
     if (staged != null) {
       job.stage();
     }
@@ -82,7 +84,8 @@ final class SfBatchWrite implements BatchWrite {
   public void commit(WriterCommitMessage[] tasks) {
     try (var scope = logContext().open()) {
       var messages = results.receiveAll(tasks.length);
-      SfCommitMessage.removeRepeatedLetters(run.settings(), SfWriterFactory.NO_EPOCH, messages);
+      SfCommitMessage.removeRepeatedLetters(
+          run.settings(), SfWriterFactory.NO_EPOCH, messages, retriedWrites);
       var reports = SfCommitMessage.reports(messages);
       SfCommitMessage.watchFields(registry, run, messages);
       SfCommitMessage.settle(run, messages);

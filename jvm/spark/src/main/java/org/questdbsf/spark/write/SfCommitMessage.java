@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.TaskContext;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
@@ -113,11 +114,14 @@ record SfCommitMessage(
    * all its tasks have committed.
    */
   static void removeRepeatedLetters(
-      LaneSettings settings, long epoch, List<SfCommitMessage> messages) {
+      LaneSettings settings,
+      long epoch,
+      List<SfCommitMessage> messages,
+      Set<String> retriedWrites) {
     BadMessages.refuseIfMost(settings, messages);
     boolean anyRetried = messages.stream().anyMatch(SfCommitMessage::retried);
     boolean stored = settings.options().commitOn().onDisk();
-    RepeatedLetters.remove(settings.letters(), stored, epoch, anyRetried);
+    RepeatedLetters.remove(settings.letters(), stored, epoch, anyRetried, retriedWrites);
   }
 
   /** What the tasks of a staged write have sent. Call it only when all have committed. */

@@ -1,6 +1,7 @@
 package org.questdbsf.spark.write;
 
 import java.util.List;
+import java.util.Set;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.connector.write.PhysicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
@@ -49,7 +50,7 @@ record SfStreamingWrite(
   @Override
   public void commit(long epochId, WriterCommitMessage[] tasks) {
     var messages = results.receiveAll(tasks.length);
-    SfCommitMessage.removeRepeatedLetters(run.settings(), epochId, messages);
+    SfCommitMessage.removeRepeatedLetters(run.settings(), epochId, messages, Set.of());
     SfCommitMessage.watchFields(QueryRegistry.shared(), run, messages);
     SfCommitMessage.settle(run, messages);
     NullIds.warn(run, results.nullIds());

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.hadoop.conf.Configuration;
@@ -28,9 +29,9 @@ class RepeatedLettersTest {
     return Files.writeString(dir.resolve(name), text);
   }
 
-  private String afterCommit(Origin origin) throws IOException {
+  private String afterCommit(Origin origin, String... retriedWrites) throws IOException {
     var letters = new DeadLetterDir(dir.toString(), new Configuration(), origin);
-    new RepeatedLetters(letters, false).remove(1);
+    new RepeatedLetters(letters, false, Set.of(retriedWrites)).remove(1);
     List<String> rows = new ArrayList<>();
     try (Stream<Path> files = Files.list(dir)) {
       for (Path file : files.toList()) {
@@ -94,6 +95,15 @@ class RepeatedLettersTest {
     save("rows-q-1-0-b_0-1.jsonl", "xyzn");
     assertEquals("?Znxyy", afterCommit(stream("b")));
     assertEquals(line('y'), Files.readString(rest));
+  }
+
+  @Test
+  void aRetriedWriteLosesOnlyItsCopies() throws IOException {
+    save("rows-q-1-0-a_1-1.jsonl", "w"); // another write
+    save("rows-q-1-0-a_2-2.jsonl", "xo");
+    save("rows-q-1-0-a_3-3.jsonl", "xy");
+    save("rows-q-1-1-a_4-4.jsonl", "wxy");
+    assertEquals("owwxy", afterCommit(new Origin("q", 1, "a", "4"), "2", "3"));
   }
 
   @Test
