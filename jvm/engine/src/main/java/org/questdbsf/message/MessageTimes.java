@@ -277,7 +277,7 @@ final class MessageTimes {
     if (unit == 0 && (seconds < TimeValues.PLAUSIBLE_FROM || seconds >= TimeValues.PLAUSIBLE_TO)) {
       throw invalid(
           ("value %s is not a time between 1973 and 2286 in any unit; give its unit in"
-                  + " timestamp_units, or its form in json_formats")
+                  + " timestamp_units, or for a JSON field its form in json_formats")
               .formatted(Escaping.value(number)));
     }
     if (seconds < YEAR_1 || seconds >= TimeValues.YEAR_10000) {

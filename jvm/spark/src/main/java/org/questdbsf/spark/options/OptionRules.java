@@ -43,8 +43,10 @@ public final class OptionRules {
     if (!options.isSet(SfOption.TIMESTAMP) && !options.on(SfOption.SERVER_TIMESTAMP)) {
       throw missing(
           "timestamp is not set; set it to the designated timestamp column. Without it, resent rows"
-              + " get a new timestamp and cannot be deduplicated. To accept that, set"
-              + " server_timestamp=on.");
+              + " get a new timestamp and cannot be deduplicated."
+              + (options.on(SfOption.EXACTLY_ONCE)
+                  ? ""
+                  : " To accept that, set server_timestamp=on."));
     }
   }
 
