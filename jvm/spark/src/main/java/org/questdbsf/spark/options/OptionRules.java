@@ -1,5 +1,6 @@
 package org.questdbsf.spark.options;
 
+import java.io.File;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.ZoneId;
@@ -196,6 +197,11 @@ public final class OptionRules {
 
   private static void slots(SfOptions options) {
     boolean dir = options.isSet(SfOption.SF_DIR);
+    if (dir && File.separatorChar != '/') {
+      throw new SfException(
+          ErrorCode.SLOT_FILESYSTEM,
+          "sf_dir: slots on disk are not supported on Windows; remove sf_dir and commit_on=store.");
+    }
     if (dir && !Path.of(options.get(SfOption.SF_DIR)).isAbsolute()) {
       throw invalid(
           "sf_dir=%s must be an absolute path: executors' working directories are temporary."

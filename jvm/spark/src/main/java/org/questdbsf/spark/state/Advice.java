@@ -156,6 +156,7 @@ public final class Advice {
                     .options()
                     .text(SfOption.DEAD_LETTER_DIR)
                     .map(DeadLetterDir::shown)
+                    .map(dir -> dir.contains(" ") || dir.contains("\\") ? '"' + dir + '"' : dir)
                     .orElse("DIR"),
                 config.tls() ? "CONNECT_STRING" : config.endpoints().get(0)));
   }
