@@ -172,3 +172,21 @@ def test_the_table_column_keeps_groups_apart(spark, server, table, tmp_path, spa
     options |= {"addr": server.addr, "create_table": "on"}
     finish(write_stream(frame, tmp_path / "checkpoint", options, "update", availableNow=True))
     assert "differ only in [two] " in spark_log()
+
+
+@pytest.mark.parametrize(
+    ("disabled", "health"),
+    [
+        (("plan", "queries", "walk", "bytes", "hadoop"), "ok"),
+        (("plan", "mode", "checkpoint"), "unknown whether rows were lost"),
+    ],
+    indirect=["disabled"],
+)
+def test_a_plain_stream_needs_no_extra(spark, server, table, tmp_path, disabled, health):
+    rows = feed(tmp_path / "feed", batches=1, size=6).stream(spark)
+    options = {"addr": server.addr, "table": table, "create_table": "on", "timestamp": "ts"}
+    frame = rows.selectExpr("ts", "concat('é', id) AS text")
+    query = write_stream(frame, tmp_path / "checkpoint", options, availableNow=True)
+    finish(query)
+    server.assert_rows(table, "text", [[f"é{i}"] for i in range(6)])
+    assert query.lastProgress["sink"]["metrics"]["health"].startswith(health)

@@ -133,6 +133,11 @@ final class FormatTable implements SupportsRead, WriteTarget, ReportsSinkMetrics
   }
 
   @Override
+  public SparkSession session() {
+    return session;
+  }
+
+  @Override
   public boolean isReadBy(WritePlan plan) {
     return sink().readsIn(plan).mayExist();
   }

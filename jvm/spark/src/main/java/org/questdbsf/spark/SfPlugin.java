@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import org.apache.spark.SparkContext;
+import org.apache.spark.SparkEnv;
 import org.apache.spark.api.plugin.DriverPlugin;
 import org.apache.spark.api.plugin.ExecutorPlugin;
 import org.apache.spark.api.plugin.PluginContext;
@@ -15,6 +16,7 @@ import org.apache.spark.api.plugin.SparkPlugin;
 import org.questdbsf.Stable;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.spark.driver.QueryRegistry;
+import org.questdbsf.spark.internals.Hook;
 import org.questdbsf.spark.internals.Redaction;
 import org.questdbsf.spark.lane.AfterStop;
 import org.questdbsf.spark.lane.LanePools;
@@ -65,8 +67,8 @@ public final class SfPlugin implements SparkPlugin {
   private static final class Driver implements DriverPlugin {
     @Override
     public Map<String, String> init(SparkContext context, PluginContext plugin) {
-      Redaction.extend(plugin.conf()); // before the event log records the settings
-      register(plugin.metricRegistry(), QueryRegistry.shared()::value);
+      Redaction.extend(SparkEnv.get().conf()); // before the event log records the settings
+      Hook.DISPLAY.run(() -> register(plugin.metricRegistry(), QueryRegistry.shared()::value));
       return Map.of();
     }
 
@@ -92,13 +94,13 @@ public final class SfPlugin implements SparkPlugin {
     public void init(PluginContext plugin, Map<String, String> extra) {
       // Skip this in local mode: the lanes call the driver directly, and the executor's metric
       // names would collide with the driver's.
-      local = "driver".equals(plugin.executorID());
+      local = "driver".equals(SparkEnv.get().executorId());
       if (!local) {
         Reporter reporter = LanePools.shared().reporter();
         reporter.connect(plugin::send);
         LanePools.shared().orders().connect(plugin::ask);
         ReadWait.sendThrough(read -> send(plugin, read));
-        register(plugin.metricRegistry(), reporter::value);
+        Hook.DISPLAY.run(() -> register(plugin.metricRegistry(), reporter::value));
       }
     }
 

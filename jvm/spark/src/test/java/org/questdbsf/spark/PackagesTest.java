@@ -23,7 +23,7 @@ class PackagesTest {
       options
       internals  options
       internals.ui internals
-      report
+      report     internals
       read       internals options report
       deadletter internals options
       plan       deadletter options
@@ -33,7 +33,7 @@ class PackagesTest {
       lane       deadletter encode json options plan report
       state      deadletter ledger options plan report
       driver     deadletter internals internals.ui ledger options plan report state
-      ui         driver internals.ui options report state
+      ui         driver internals internals.ui options report state
       write      deadletter driver encode internals json lane options plan read report state ui
       catalog    driver internals options plan read report write
       repair     deadletter internals json ledger options plan report write

@@ -152,6 +152,11 @@ public final class CatalogTable
   }
 
   @Override
+  public SparkSession session() {
+    return session;
+  }
+
+  @Override
   public boolean isReadBy(WritePlan plan) {
     return readsIn(plan).mayExist();
   }

@@ -107,6 +107,11 @@ public final class NewStreamTable implements ToTable.Sink, ReportsSinkMetrics {
   }
 
   @Override
+  public SparkSession session() {
+    return session;
+  }
+
+  @Override
   public boolean isReadBy(WritePlan plan) {
     return table != null && table.isReadBy(plan);
   }

@@ -8,6 +8,7 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.runtime.Threads;
+import org.questdbsf.spark.internals.HookWarnings;
 import org.questdbsf.spark.report.SfErrorEvent;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
@@ -86,7 +87,8 @@ final class DriverLoop implements DriverState.Output {
     SfErrorEvent error = event.error();
     if (event.kind() == SfEvent.Kind.DEAD_LETTER) {
       log(event.queryId(), " has dead letters: " + event.message());
-    } else if (event.kind() == SfEvent.Kind.WARNING) {
+    } else if (event.kind() == SfEvent.Kind.WARNING
+        && !HookWarnings.shared().isLogged(event.message())) {
       log(event.queryId(), ": " + event.message());
     }
     if (error == null) {

@@ -87,7 +87,7 @@ final class SlotLookout {
   private void run(@Nullable String jobGroup, @Nullable String pool) {
     context.setLocalProperty("spark.jobGroup.id", jobGroup);
     context.setLocalProperty("spark.scheduler.pool", pool);
-    boolean hasPlugin = context.conf().get("spark.plugins", "").contains(".SfPlugin");
+    boolean hasPlugin = context.getConf().get("spark.plugins", "").contains(".SfPlugin");
     Clock clock = registry.clock();
     Set<String> asked = new HashSet<>();
     long pause = 0;
@@ -101,7 +101,7 @@ final class SlotLookout {
         }
         boolean urgent = requested.getAndSet(false);
         if (urgent || clock.nanoTime() - lastTurn >= pause) {
-          Set<String> executors = Sessions.executors().keySet();
+          Set<String> executors = context.isLocal() ? Set.of() : Sessions.executors().keySet();
           asked.retainAll(executors);
           Visibility known = registry.loop.ask(state -> state.snapshot(query)).visibility();
           unfinished = !known.surveyed() || !asked.containsAll(executors);

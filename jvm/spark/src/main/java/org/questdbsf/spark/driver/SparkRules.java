@@ -2,6 +2,7 @@ package org.questdbsf.spark.driver;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import javax.annotation.Nullable;
 import org.apache.spark.SparkConf;
 import org.apache.spark.sql.SparkSession;
@@ -32,6 +33,9 @@ public final class SparkRules {
   private static final String APPEND_INSTEAD =
       " Or, if the query has a watermark, use outputMode(\"append\"), which writes each result when"
           + " it is final.";
+
+  /** The folder of a session's jars, for a Spark that does not tell the session's id. */
+  private static final Pattern OF_ANY_SESSION = Pattern.compile("/[-\\p{XDigit}]{36}/jars/");
 
   private SparkRules() {}
 
@@ -292,7 +296,9 @@ public final class SparkRules {
    */
   public static void checkJar(SparkSession session) {
     BuildInfo jar = BuildInfo.loaded();
-    if (Sessions.id(session).filter(id -> jar.place().contains("/" + id + "/")).isPresent()) {
+    if (Sessions.id(session)
+        .map(id -> jar.place().contains("/" + id + "/"))
+        .orElseGet(() -> OF_ANY_SESSION.matcher(jar.place()).find())) {
       throw OptionRules.unsupported(
           "The sink's jar was added with addArtifacts, so Spark may unload it while rows are on"
               + " their way. Start the Spark server with the jar instead: --packages"

@@ -86,7 +86,7 @@ final class StreamWatch {
     this.query =
         registry.loop.ask(
             state -> {
-              Findings found = keeper == null ? Findings.NONE : keeper.findings();
+              Findings found = keeper == null ? Findings.NO_LEDGER : keeper.findings();
               QueryState stream =
                   state.streamBegan(first.spec(), status.name(), keeper, found, this::show);
               first.state = state.writeBegan(stream, first.spec());

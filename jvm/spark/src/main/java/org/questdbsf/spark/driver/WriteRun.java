@@ -19,6 +19,7 @@ import org.questdbsf.net.ConnectionLimit;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.spark.internals.Accumulators;
+import org.questdbsf.spark.internals.HookWarnings;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
@@ -138,6 +139,11 @@ public final class WriteRun {
     }
     long batch = BatchJob.microBatch(context);
     post((driver, write) -> driver.batchBegan(write, batch));
+    announceHooks();
+  }
+
+  private void announceHooks() {
+    HookWarnings.shared().announce(warning -> registry.warn(this, warning));
   }
 
   /** Gives the batch whose tasks start now its place, if its order matters. */
@@ -173,6 +179,7 @@ public final class WriteRun {
             });
     tablesOfBatch.clear();
     Accumulators.showOfDriver(context, SfCustomMetrics.byClass(gains, false));
+    announceHooks();
     if (watch != null) {
       watch.lookout.tasksReported();
       long rows = reports.stream().mapToLong(task -> task.output().totalRows()).sum();
@@ -217,6 +224,7 @@ public final class WriteRun {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // Spark is stopping the stream
     }
+    announceHooks();
     return snapshot().metrics();
   }
 

@@ -3,7 +3,6 @@ package org.questdbsf.spark.encode;
 import org.apache.spark.sql.catalyst.expressions.SpecializedGetters;
 import org.apache.spark.sql.catalyst.expressions.UnsafeRow;
 import org.apache.spark.sql.types.DecimalType;
-import org.apache.spark.unsafe.Platform;
 import org.apache.spark.unsafe.types.UTF8String;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.convert.ValueKind;
@@ -11,6 +10,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.PackedColumns;
+import org.questdbsf.spark.internals.RowMemory;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SparkType;
@@ -115,6 +115,7 @@ public final class FieldWriters {
   /** Reads the bytes of a {@link UTF8String} in place, copying only those that are off the heap. */
   private static final class TextWriter implements FieldWriter {
     private final ColumnConverter converter;
+    private final boolean inPlace = RowMemory.isReadable();
     private byte[] scratch = new byte[0];
 
     TextWriter(ColumnConverter converter) {
@@ -124,16 +125,21 @@ public final class FieldWriters {
     @Override
     public void write(SpecializedGetters row, int ordinal, ColumnBuffer out) {
       UTF8String text = row.getUTF8String(ordinal);
-      int length = text.numBytes();
-      if (text.getBaseObject() instanceof byte[] bytes) {
+      if (!inPlace) {
+        byte[] copy = text.getBytes();
+        converter.putText(copy, 0, copy.length, out);
+        return;
+      }
+      int length = RowMemory.size(text);
+      if (RowMemory.base(text) instanceof byte[] bytes) {
         converter.putText(
-            bytes, (int) (text.getBaseOffset() - Platform.BYTE_ARRAY_OFFSET), length, out);
+            bytes, (int) (RowMemory.offset(text) - RowMemory.arrayOffset()), length, out);
         return;
       }
       if (scratch.length < length) {
         scratch = new byte[Math.max(length, 2 * scratch.length)];
       }
-      text.writeToMemory(scratch, Platform.BYTE_ARRAY_OFFSET);
+      RowMemory.copy(text, scratch);
       converter.putText(scratch, 0, length, out);
     }
   }

@@ -4,8 +4,8 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.UnsafeRow;
-import org.apache.spark.unsafe.Platform;
 import org.questdbsf.qwp.encode.PackedColumns;
+import org.questdbsf.spark.internals.RowMemory;
 
 /**
  * Copies of a few {@link UnsafeRow}s, which are packed as {@link PackedColumns} reads them. Spark
@@ -24,7 +24,7 @@ public final class StagedRows {
   private static final boolean SAME_ORDER = ByteOrder.nativeOrder() == ByteOrder.LITTLE_ENDIAN;
 
   private final int fields;
-  private final UnsafeRow view;
+  private final UnsafeRow view; // null if this Spark or processor allows no runs
   private final int[] starts = new int[MAX_ROWS + 1];
   private byte[] bytes = {};
   private int size;
@@ -34,34 +34,34 @@ public final class StagedRows {
   /** Takes no rows until {@link #restart}. */
   public StagedRows(int fields) {
     this.fields = fields;
-    this.view = new UnsafeRow(fields);
+    this.view = SAME_ORDER && RowMemory.isReadable() ? RowMemory.newRow(fields) : null;
   }
 
   /** Discards the rows and begins a run of at most {@code rows}. One row is not worth a run. */
   public void restart(int rows) {
     size = 0;
     largest = 0;
-    limit = SAME_ORDER && rows > 1 ? Math.min(rows, MAX_ROWS) : 0;
+    limit = view != null && rows > 1 ? Math.min(rows, MAX_ROWS) : 0;
   }
 
   /** Copies a row. Returns false if the row must be written by itself. */
   public boolean add(InternalRow row) {
     if (size >= limit
         || !(row instanceof UnsafeRow packed)
-        || packed.numFields() != fields
-        || packed.getSizeInBytes() > MAX_ROW_BYTES) {
+        || RowMemory.fields(packed) != fields
+        || RowMemory.size(packed) > MAX_ROW_BYTES) {
       return false;
     }
     int at = starts[size];
-    int length = packed.getSizeInBytes();
+    int length = RowMemory.size(packed);
     if (at + length + PackedColumns.SLACK > bytes.length) {
       bytes = Arrays.copyOf(bytes, 2 * (at + length + PackedColumns.SLACK));
     }
-    if (packed.getBaseObject() instanceof byte[] source) { // has fewer checks than the general copy
-      int from = (int) (packed.getBaseOffset() - Platform.BYTE_ARRAY_OFFSET);
+    if (RowMemory.base(packed) instanceof byte[] source) { // has fewer checks than the general copy
+      int from = (int) (RowMemory.offset(packed) - RowMemory.arrayOffset());
       System.arraycopy(source, from, bytes, at, length);
     } else {
-      packed.writeToMemory(bytes, Platform.BYTE_ARRAY_OFFSET + (long) at);
+      RowMemory.copy(packed, bytes, at);
     }
     starts[++size] = at + length;
     largest = Math.max(largest, length);
@@ -79,8 +79,8 @@ public final class StagedRows {
 
   /** Returns a view that is valid until the next call. */
   public InternalRow get(int row) {
-    view.pointTo(
-        bytes, Platform.BYTE_ARRAY_OFFSET + (long) starts[row], starts[row + 1] - starts[row]);
+    RowMemory.point(
+        view, bytes, RowMemory.arrayOffset() + starts[row], starts[row + 1] - starts[row]);
     return view;
   }
 

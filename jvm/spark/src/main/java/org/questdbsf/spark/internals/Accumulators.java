@@ -65,6 +65,16 @@ public final class Accumulators {
         });
   }
 
+  /** Sets the output that the page of a stage shows. */
+  public static void showOutput(TaskContext task, long rows, long bytes) {
+    Hook.DISPLAY.run(
+        () -> {
+          var output = task.taskMetrics().outputMetrics();
+          output.setRecordsWritten(rows);
+          output.setBytesWritten(bytes);
+        });
+  }
+
   private static String classOf(SQLMetric metric) {
     return metric.metricType().replace("v2Custom_", "");
   }

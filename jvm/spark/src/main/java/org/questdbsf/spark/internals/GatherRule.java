@@ -4,8 +4,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.expressions.Attribute;
@@ -49,30 +47,37 @@ public final class GatherRule extends Rule<LogicalPlan> {
   private static final int POSITION_BITS = 33;
 
   private final SparkSession session;
-  private final Map<List<String>, IntSupplier> choices =
+  private final Map<List<String>, Writers> choices =
       Collections.synchronizedMap(new LruMap<>(MAX_DESTINATIONS));
+
+  /** Chooses the shuffle for one destination. */
+  public interface Writers {
+    /** How many tasks should write the next batch, or 0 for no shuffle. */
+    int next();
+
+    /** Learns that the shuffle is in the plan. */
+    void planned(int writers);
+  }
 
   private GatherRule(SparkSession session) {
     this.session = session;
   }
 
   /**
-   * What tells how many tasks write to a destination of this thread's stream, or 0 for no shuffle.
+   * The choice for a destination of this thread's stream, or null. Call it within {@link
+   * Hook#GATHER}, because even loading this class may fail.
    *
    * @param first makes it if there is none yet; null to leave the session as it is
    */
-  public static Optional<IntSupplier> choice(String destination, Supplier<IntSupplier> first) {
+  public static Writers choice(String destination, Supplier<Writers> first)
+      throws ReflectiveOperationException {
     SparkSession session = SparkSession.active();
     String stream = Streams.current(session);
-    if (stream == null) {
-      return Optional.empty();
-    }
-    return Hook.GATHER
-        .attempt(() -> of(session, first != null))
-        .map(
-            rule ->
-                rule.choices.computeIfAbsent(
-                    List.of(stream, destination), key -> first == null ? null : first.get()));
+    GatherRule rule = stream == null ? null : of(session, first != null);
+    return rule == null
+        ? null
+        : rule.choices.computeIfAbsent(
+            List.of(stream, destination), key -> first == null ? null : first.get());
   }
 
   private static GatherRule of(SparkSession session, boolean add)
@@ -103,7 +108,7 @@ public final class GatherRule extends Rule<LogicalPlan> {
   private LogicalPlan gathered(LogicalPlan write) throws ReflectiveOperationException {
     String destination = destinationOf(write);
     String stream = destination == null ? null : Streams.current(session);
-    IntSupplier choice = stream == null ? null : choices.get(List.of(stream, destination));
+    Writers choice = stream == null ? null : choices.get(List.of(stream, destination));
     if (choice == null) {
       return null;
     }
@@ -112,7 +117,7 @@ public final class GatherRule extends Rule<LogicalPlan> {
     if (columns.stream().anyMatch(GatherRule::isSource)) {
       return null; // Spark repeats a rule until it changes nothing
     }
-    int writers = choice.getAsInt();
+    int writers = choice.next();
     if (writers == 0) {
       return null;
     }
@@ -122,13 +127,14 @@ public final class GatherRule extends Rule<LogicalPlan> {
         (NamedExpression) Trees.mapChildren(alias, zero -> new MonotonicallyIncreasingID());
     List<Object> withSource = new ArrayList<>(columns);
     withSource.add(source);
-    Object marked =
-        Project.class.getConstructors()[0].newInstance(Scala.sequence(withSource), rows);
+    Object marked = Scala.construct(Project.class, Scala.sequence(withSource), rows);
     Object keys = Scala.sequence(List.of(inTurn(source.toAttribute(), writers)));
     LogicalPlan shuffled =
         (LogicalPlan) Scala.call(RepartitionByExpression$.MODULE$, "apply", keys, marked, writers);
     LogicalPlan gathered = writers == 1 ? sorted(shuffled, source.toAttribute()) : shuffled;
-    return Trees.mapChildren(write, query -> gathered);
+    LogicalPlan changed = Trees.mapChildren(write, query -> gathered);
+    choice.planned(writers);
+    return changed;
   }
 
   /** The sort is parsed, because its constructors differ among Spark's versions. */

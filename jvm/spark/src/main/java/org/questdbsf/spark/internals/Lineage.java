@@ -55,13 +55,10 @@ final class Lineage {
 
   /** Also finds the scans whose rows the plan takes from Spark's cache. They are older than it. */
   static Optional<List<QuestDbRead>> withCached(
-      SparkSession session, LogicalPlan query, Hook.Use<Dataset<?>> rows) {
-    return of(query)
-        .flatMap(
-            reads ->
-                reads.isEmpty()
-                    ? Optional.of(reads)
-                    : Hook.LINEAGE.attempt(() -> withScans(session, rows, reads)));
+      SparkSession session, List<QuestDbRead> reads, Hook.Use<Dataset<?>> rows) {
+    return reads.isEmpty()
+        ? Optional.of(reads)
+        : Hook.LINEAGE.attempt(() -> withScans(session, rows, reads));
   }
 
   /** The reads of a plan whose scans are built; null if there may be others. */

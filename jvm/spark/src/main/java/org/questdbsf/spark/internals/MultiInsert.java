@@ -15,15 +15,25 @@ final class MultiInsert {
 
   static boolean is(LogicalPlan plan) {
     return plan instanceof Union
-        && Trees.children(plan).stream().anyMatch(insert -> PlanRule.targetOf(insert).isPresent());
+        && inserts(plan).stream().anyMatch(insert -> PlanRule.targetOf(insert).isPresent());
+  }
+
+  private static List<LogicalPlan> inserts(LogicalPlan union) {
+    return Scala.list(Scala.arguments(union).toList().get(0), LogicalPlan.class);
   }
 
   /** Moves each insert behind those that read its table, or refuses the statement. */
   static LogicalPlan ordered(LogicalPlan plan) {
-    if (!is(plan)) {
-      return plan;
-    }
-    List<LogicalPlan> left = Trees.children(plan);
+    return is(plan)
+        ? Hook.require(
+            "order the inserts of a multi-insert",
+            "Nothing was written. Run each insert as a statement of its own.",
+            () -> reordered(plan))
+        : plan;
+  }
+
+  private static LogicalPlan reordered(LogicalPlan plan) {
+    List<LogicalPlan> left = inserts(plan);
     return Trees.mapChildren(
         plan,
         any -> {
@@ -38,7 +48,7 @@ final class MultiInsert {
 
   /** Refuses the statement unless its order is right as it stands. */
   static void requireOrdered(LogicalPlan plan) {
-    List<LogicalPlan> inserts = is(plan) ? Trees.children(plan) : List.of();
+    List<LogicalPlan> inserts = is(plan) ? inserts(plan) : List.of();
     for (int i = 0; i < inserts.size(); i++) {
       if (isReadByAnother(0, inserts.subList(i, inserts.size()))) {
         throw refusal(inserts.get(i));

@@ -59,7 +59,7 @@ public final class OutdatedLengths {
   private static Optional<LogicalPlan> enclosingStream() {
     return Optional.ofNullable(Streams.current())
         .flatMap(id -> Streams.find(SparkSession.active(), id))
-        .flatMap(stream -> Hook.STREAM.attempt(() -> Streams.plan(stream)));
+        .flatMap(stream -> Hook.LENGTHS.attempt(() -> Streams.plan(stream)));
   }
 
   private Set<String> of(LogicalPlan query) {

@@ -12,7 +12,6 @@ import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.execution.QueryExecution;
 import org.apache.spark.sql.execution.SQLExecution;
 import org.apache.spark.sql.execution.SparkPlan;
-import org.apache.spark.sql.streaming.OutputMode;
 import org.apache.spark.sql.streaming.StreamingQuery;
 
 /** Finds the plan of the write that this thread runs, in a session without the extension. */
@@ -30,18 +29,20 @@ public final class PlanLookup {
     SparkSession session = SparkSession.active();
     Optional<WritePlan> found =
         info.queryId().equals(Streams.current())
-            ? Streams.find(session, info.queryId())
-                .flatMap(stream -> Hook.STREAM.attempt(() -> ofStream(session, stream)))
+            ? Streams.find(table.session(), info.queryId())
+                .map(stream -> ofStream(table.session(), stream))
             : Hook.STATEMENT.attempt(() -> ofStatement(session, table));
-    return found.orElse(WritePlan.unknown());
+    return found.orElse(WritePlan.unknown(StreamPlan.unknown()));
   }
 
-  private static WritePlan ofStream(SparkSession session, StreamingQuery stream)
-      throws ReflectiveOperationException {
-    LogicalPlan query = Streams.plan(stream);
-    OutputMode mode = (OutputMode) Scala.call(stream, "outputMode");
-    return WritePlan.of(
-        query, StreamPlan.of(query, mode, Streams.isRealTime(session, stream.id().toString())));
+  private static WritePlan ofStream(SparkSession session, StreamingQuery stream) {
+    StreamPlan known =
+        StreamPlan.of(
+            Streams.updateMode(stream), Streams.isRealTime(session, stream.id().toString()));
+    return Hook.WALK
+        .attempt(() -> Streams.plan(stream))
+        .map(query -> WritePlan.of(query, known.with(query)))
+        .orElseGet(() -> WritePlan.unknown(known));
   }
 
   private static WritePlan ofStatement(SparkSession session, WriteTarget table) {

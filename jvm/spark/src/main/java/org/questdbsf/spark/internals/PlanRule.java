@@ -11,6 +11,7 @@ import org.apache.spark.sql.catalyst.plans.logical.V2WriteCommand;
 import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.execution.datasources.v2.DataSourceV2Relation;
 import org.apache.spark.sql.execution.streaming.sources.WriteToMicroBatchDataSource;
+import org.apache.spark.sql.streaming.OutputMode;
 import org.questdbsf.spark.internals.WriteTarget.PlannedTable;
 
 /**
@@ -35,9 +36,9 @@ final class PlanRule {
               WritePlan.of(
                   batch.query(),
                   StreamPlan.of(
-                      batch.query(),
-                      batch.outputMode(),
-                      Streams.isRealTime(session, batch.queryId()))));
+                          Answer.of(OutputMode.Update().equals(batch.outputMode())),
+                          Streams.isRealTime(session, batch.queryId()))
+                      .with(batch.query())));
     }
     return MultiInsert.is(node) ? Trees.mapChildren(node, child -> apply(session, child)) : node;
   }

@@ -6,7 +6,6 @@ import java.util.regex.Pattern;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.internal.config.ConfigEntry;
-import org.apache.spark.sql.internal.SQLConf;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.spark.options.SfOption;
@@ -31,19 +30,27 @@ public final class Redaction {
   private static final String OF_SETTINGS = "spark.redaction.regex";
   private static final String OF_OPTIONS = "spark.sql.redaction.options.regex";
 
+  /** Wider than Apache Spark's default, because a vendor's may be wider too. */
+  private static final String WIDE_DEFAULT = "(?i)secret|passw|token|key|credential|auth|\\.sas\\b";
+
   private Redaction() {}
 
   /** Hides all spellings in the UI, in the event log, and in sessions that begin later. */
   public static void extend(SparkConf application) {
-    String byDefault = ConfigEntry.findEntry(OF_SETTINGS).defaultValueString();
-    application.set(OF_SETTINGS, extended(application.get(OF_SETTINGS, byDefault)));
+    String pattern =
+        application.contains(OF_SETTINGS)
+            ? application.get(OF_SETTINGS)
+            : Hook.REDACTION
+                .attempt(() -> ConfigEntry.findEntry(OF_SETTINGS).defaultValueString())
+                .orElse(WIDE_DEFAULT);
+    application.set(OF_SETTINGS, extended(pattern));
   }
 
   /** Hides the secrets among these options in the active session's plans and in its SET. */
   public static void ofOptions(Map<String, String> options) {
     if (options.entrySet().stream().anyMatch(e -> matches(e.getKey()) || matches(e.getValue()))) {
-      SQLConf session = SQLConf.get();
-      session.setConfString(OF_OPTIONS, extended(session.getConfString(OF_OPTIONS)));
+      SessionSettings.ofActiveSession()
+          .ifPresent(session -> session.set(OF_OPTIONS, extended(session.get(OF_OPTIONS))));
     }
   }
 

@@ -58,7 +58,7 @@ public final class RowSorter {
       return Comparator.nullsFirst(
           (Comparator<Object>) Scala.call(TypeUtils$.MODULE$, "getInterpretedOrdering", type));
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("Spark gives no order for " + type.sql(), e);
+      throw new LinkageError(e.toString(), e);
     }
   }
 

@@ -10,7 +10,7 @@ public abstract class Rules implements SparkSessionExtensionsProvider {
   @Override
   public final BoxedUnit apply(SparkSessionExtensions extensions) {
     if (JavaRelease.isSupported()) {
-      SessionRules.addTo(extensions);
+      Hook.EXTENSION.run(() -> SessionRules.addTo(extensions));
     }
     return BoxedUnit.UNIT;
   }

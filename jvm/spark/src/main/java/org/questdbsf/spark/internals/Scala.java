@@ -1,8 +1,11 @@
 package org.questdbsf.spark.internals;
 
+import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import scala.Product;
@@ -43,10 +46,36 @@ public final class Scala {
         try {
           return method.invoke(target, arguments);
         } catch (IllegalArgumentException e) {
-          throw new ReflectiveOperationException(method + " takes other types", e);
+          continue; // an overload with other types
         }
       }
     }
     throw new NoSuchMethodException(target.getClass().getName() + "." + name);
+  }
+
+  /** Whether an object has a public method that only some releases or classes have. */
+  static boolean has(Object target, String name) {
+    return Stream.of(target.getClass().getMethods()).anyMatch(one -> one.getName().equals(name));
+  }
+
+  /** Calls the public constructor that takes these arguments. A vendor may have added others. */
+  static <T> T construct(Class<T> type, Object... arguments) throws ReflectiveOperationException {
+    for (Constructor<?> constructor : type.getConstructors()) {
+      Class<?>[] types = constructor.getParameterTypes();
+      if (types.length == arguments.length
+          && IntStream.range(0, types.length).allMatch(i -> types[i].isInstance(arguments[i]))) {
+        return type.cast(constructor.newInstance(arguments));
+      }
+    }
+    throw new NoSuchMethodException(type.getName() + ".<init>");
+  }
+
+  /** Copies a map of Scala's whose keys and values are texts. */
+  static Map<String, String> texts(Object map) {
+    Map<String, String> copy = new HashMap<>();
+    for (Product pair : list(map, Product.class)) {
+      copy.put((String) pair.productElement(0), (String) pair.productElement(1));
+    }
+    return copy;
   }
 }

@@ -24,11 +24,13 @@ final class SessionRules {
 
   static void addTo(SparkSessionExtensions extensions) {
     if (EXTENDED.in(EngineContext.shared()).add(extensions)) {
+      // Spark builds the rules later, outside any hook, so the first is built here as a trial.
+      Guarded first = new Guarded(Hook.PLAN, SessionRules::refuseRowChanges);
+      extensions.injectResolutionRule(session -> first);
       extensions.injectResolutionRule(
-          session -> new Guarded(Hook.PLAN, SessionRules::refuseRowChanges));
-      extensions.injectResolutionRule(session -> new Guarded(Hook.PLAN, NamespaceRules::qualify));
+          session -> new Guarded(Hook.PLAN, plan -> NamespaceRules.qualify(plan)));
       extensions.injectPlanNormalizationRule(
-          session -> new Guarded(Hook.PLAN, NamespaceRules::uncache));
+          session -> new Guarded(Hook.PLAN, plan -> NamespaceRules.uncache(plan)));
       extensions.injectPostHocResolutionRule(
           session -> new Guarded(Hook.PLAN, plan -> MultiInsert.ordered(plan)));
       extensions.injectPlanNormalizationRule(

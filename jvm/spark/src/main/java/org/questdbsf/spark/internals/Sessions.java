@@ -4,6 +4,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.time.ZoneId;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TimeZone;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.hadoop.conf.Configuration;
@@ -13,7 +14,6 @@ import org.apache.spark.api.java.function.Function;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.InternalRow;
-import org.apache.spark.sql.catalyst.util.DateTimeUtils;
 import org.apache.spark.sql.execution.CacheManager;
 import org.apache.spark.sql.internal.SQLConf;
 import org.apache.spark.storage.BlockManagerId;
@@ -25,17 +25,39 @@ public final class Sessions {
 
   /** The time zone of the statement or task that this thread runs. */
   public static ZoneId zone() {
-    return DateTimeUtils.getZoneId(SQLConf.get().sessionLocalTimeZone());
+    return zoneOf(
+        SessionSettings.ofSpark("spark.sql.session.timeZone", TimeZone.getDefault().getID()));
+  }
+
+  /** As {@link #zone}, but Spark resolves a view in the zone in which the view was created. */
+  public static ZoneId zoneOfPlan() {
+    return Hook.ZONE
+        .attempt(() -> SQLConf.get().sessionLocalTimeZone())
+        .map(Sessions::zoneOf)
+        .orElseGet(Sessions::zone);
+  }
+
+  /** Spark also takes an offset whose hours or minutes have one digit. */
+  static ZoneId zoneOf(String id) {
+    return ZoneId.of(id.replaceAll("(?<=[+-])(?=\\d:)|(?<=:)(?=\\d$)", "0"), ZoneId.SHORT_IDS);
   }
 
   /** Whether the statement or task that this thread runs has adaptive execution. */
   public static boolean isAdaptive() {
-    return SQLConf.get().adaptiveExecutionEnabled();
+    return Boolean.parseBoolean(
+        SessionSettings.ofSpark("spark.sql.adaptive.enabled", "true").strip());
   }
 
-  /** Hadoop's settings, with those of the session. */
+  /** Hadoop's settings, with those of the session. A vendor may add credentials to its own copy. */
   public static Configuration hadoop(SparkSession session) {
-    return session.sessionState().newHadoopConf();
+    return Hook.HADOOP
+        .attempt(() -> session.sessionState().newHadoopConf())
+        .orElseGet(
+            () -> {
+              Configuration all = new Configuration(session.sparkContext().hadoopConfiguration());
+              Scala.texts(session.conf().getAll()).forEach(all::set);
+              return all;
+            });
   }
 
   /** The id that names the session's directory of artifacts. */
@@ -127,17 +149,26 @@ public final class Sessions {
       return result;
     } catch (InvocationTargetException e) {
       throw new IllegalStateException(e.getCause());
-    } catch (ReflectiveOperationException e) {
-      return jobs.get(); // Spark 3.5
+    } catch (ReflectiveOperationException | LinkageError e) {
+      return jobs.get(); // as in Spark 3.5; a job that lacks the jars reports that itself
     }
+  }
+
+  /** This executor's host as Spark knows it. */
+  public static Optional<String> host(SparkEnv env) {
+    return Hook.HOST.attempt(() -> env.blockManager().blockManagerId().host());
   }
 
   /** The hosts of the application's executors, by their ids; empty if Spark does not tell. */
   public static Map<String, String> executors() {
-    return Hook.DISPLAY
+    SparkEnv env = SparkEnv.get();
+    if (env == null) {
+      return Map.of(); // the application has stopped
+    }
+    return Hook.EXECUTORS
         .attempt(
             () -> {
-              Object all = Scala.call(SparkEnv.get().blockManager().master(), "getMemoryStatus");
+              Object all = Scala.call(env.blockManager().master(), "getMemoryStatus");
               return Scala.list(Scala.call(all, "keys"), BlockManagerId.class).stream()
                   .filter(one -> !one.isDriver() && one.port() > 0)
                   .collect(

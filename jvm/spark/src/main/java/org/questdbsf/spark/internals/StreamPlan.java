@@ -20,7 +20,6 @@ import org.apache.spark.sql.catalyst.plans.logical.Aggregate;
 import org.apache.spark.sql.catalyst.plans.logical.CTERelationDef;
 import org.apache.spark.sql.catalyst.plans.logical.CTERelationRef;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
-import org.apache.spark.sql.streaming.OutputMode;
 import org.questdbsf.qwp.Names;
 
 /**
@@ -53,10 +52,17 @@ public record StreamPlan(
     return new StreamPlan(Answer.UNKNOWN, Answer.UNKNOWN, Answer.UNKNOWN, Optional.empty());
   }
 
-  static StreamPlan of(LogicalPlan query, OutputMode mode, Answer realTime) {
-    if (!OutputMode.Update().equals(mode)) {
-      return new StreamPlan(Answer.NO, Answer.UNKNOWN, realTime, Optional.empty());
-    }
+  /** What is known without a look at the query. */
+  static StreamPlan of(Answer updateMode, Answer realTime) {
+    return new StreamPlan(updateMode, Answer.UNKNOWN, realTime, Optional.empty());
+  }
+
+  /** Adds what the query shows. An unknown mode does not matter if the query keeps no state. */
+  StreamPlan with(LogicalPlan query) {
+    return updateMode == Answer.NO ? this : Hook.WALK.attempt(() -> walk(query)).orElse(this);
+  }
+
+  private StreamPlan walk(LogicalPlan query) {
     List<LogicalPlan> streams = new ArrayList<>();
     Set<Long> streamingDefinitions = new HashSet<>(); // Spark 3.5.0 does not mark their uses
     boolean stateless = true;
@@ -76,7 +82,7 @@ public record StreamPlan(
               || (inputs == 1 && STATELESS.matcher(node.nodeName()).matches());
     }
     return new StreamPlan(
-        Answer.YES, stateless ? Answer.YES : Answer.UNKNOWN, realTime, Grouping.of(streams, query));
+        updateMode, stateless ? Answer.YES : Answer.UNKNOWN, realTime, Grouping.of(streams, query));
   }
 
   /**

@@ -1,10 +1,11 @@
 package org.questdbsf.spark.internals;
 
-import java.util.HashMap;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.streaming.OutputMode;
@@ -45,21 +46,30 @@ public final class Streams {
 
   /** The running streams by their ids, as they come and go; empty if Spark does not tell. */
   public static Optional<Map<?, ?>> active(SparkSession session) {
-    return Hook.STREAM.attempt(() -> session.sharedState().activeStreamingQueries());
+    return Hook.QUERIES.attempt(() -> session.sharedState().activeStreamingQueries());
   }
 
   /** Returns empty if the stream has ended, or if Spark does not tell. */
   public static Optional<StreamingQuery> find(SparkSession session, String id) {
-    return active(session)
-        .flatMap(
-            active ->
-                Hook.STREAM.attempt(
-                    () ->
-                        active.values().stream()
-                            .map(StreamingQuery.class::cast)
-                            .filter(stream -> stream.id().toString().equals(id))
-                            .findAny()
-                            .orElse(null)));
+    Optional<Collection<?>> all = active(session).map(Map::values);
+    return Hook.STREAM.attempt(
+        () -> {
+          for (Object one : all.orElseGet(() -> ofOwnAndDefault(session))) {
+            StreamingQuery stream = (StreamingQuery) one;
+            if (stream.id().toString().equals(id)) {
+              return all.isPresent() ? stream : (StreamingQuery) execution(stream);
+            }
+          }
+          return null;
+        });
+  }
+
+  /** Spark's public list has only the streams that one session has started. */
+  private static List<StreamingQuery> ofOwnAndDefault(SparkSession session) {
+    var byDefault = SparkSession.getDefaultSession();
+    return Stream.of(session, byDefault.isDefined() ? byDefault.get() : session)
+        .flatMap(one -> Stream.of(one.streams().active()))
+        .toList();
   }
 
   /** Whether this is known to be a stream's newest micro-batch. */
@@ -75,7 +85,7 @@ public final class Streams {
 
   /** The directory of a stream's checkpoint, also of a temporary one. */
   public static Optional<String> checkpoint(StreamingQuery stream) {
-    return Hook.STREAM.attempt(
+    return Hook.CHECKPOINT.attempt(
         () -> (String) Scala.call(execution(stream), "resolvedCheckpointRoot"));
   }
 
@@ -93,24 +103,24 @@ public final class Streams {
 
   /** Whether a stream is known to run in update mode, also one with {@code foreachBatch}. */
   public static boolean isInUpdateMode(SparkSession session, String id) {
-    return find(session, id)
-        .flatMap(stream -> Hook.STREAM.attempt(() -> Scala.call(execution(stream), "outputMode")))
-        .filter(OutputMode.Update()::equals)
-        .isPresent();
+    return find(session, id).map(Streams::updateMode).orElse(Answer.UNKNOWN) == Answer.YES;
+  }
+
+  static Answer updateMode(StreamingQuery stream) {
+    return Hook.MODE
+        .attempt(() -> (OutputMode) Scala.call(execution(stream), "outputMode"))
+        .map(mode -> Answer.of(OutputMode.Update().equals(mode)))
+        .orElse(Answer.UNKNOWN);
   }
 
   private static Optional<String> trigger(StreamingQuery stream) {
-    return Hook.STREAM.attempt(
+    return Hook.TRIGGER.attempt(
         () -> Scala.call(execution(stream), "trigger").getClass().getSimpleName());
   }
 
   /** The query that {@code start()} returns only wraps the one that runs. */
   private static Object execution(StreamingQuery stream) throws ReflectiveOperationException {
-    try {
-      return Scala.call(stream, "streamingQuery");
-    } catch (NoSuchMethodException e) {
-      return stream;
-    }
+    return Scala.has(stream, "streamingQuery") ? Scala.call(stream, "streamingQuery") : stream;
   }
 
   /** The rows and the options of a stream's write. */
@@ -124,12 +134,7 @@ public final class Streams {
     return Hook.STREAM.attempt(
         () -> {
           Object write = Scala.call(stream, "logicalPlan");
-          Map<String, String> options = new HashMap<>();
-          for (Object pair : Scala.list(Scala.call(write, "writeOptions"), Object.class)) {
-            List<Object> both = Scala.arguments(pair).toList();
-            options.put((String) both.get(0), (String) both.get(1));
-          }
-          return new Sink(plan(stream).schema(), options);
+          return new Sink(plan(stream).schema(), Scala.texts(Scala.call(write, "writeOptions")));
         });
   }
 

@@ -1,9 +1,6 @@
 package org.questdbsf.spark.internals;
 
 import java.lang.reflect.Field;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.QueryPlanningTracker;
@@ -91,12 +88,7 @@ public final class ToTable {
             .findFirst()
             .orElseThrow(() -> new NoSuchFieldException("extraOptions"));
     field.setAccessible(true);
-    Map<String, String> options = new HashMap<>();
-    for (Object pair : Scala.list(field.get(stream), Object.class)) {
-      List<Object> both = Scala.arguments(pair).toList();
-      options.put((String) both.get(0), (String) both.get(1));
-    }
-    return new CaseInsensitiveStringMap(options);
+    return new CaseInsensitiveStringMap(Scala.texts(field.get(stream)));
   }
 
   @SuppressWarnings("serial") // Spark 4 declares all listeners serializable

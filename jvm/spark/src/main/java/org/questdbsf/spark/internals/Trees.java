@@ -49,7 +49,7 @@ final class Trees {
     try {
       return Scala.list(Scala.call(node, "output"), Attribute.class);
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException(e);
+      throw new LinkageError(e.toString(), e);
     }
   }
 
@@ -96,10 +96,9 @@ final class Trees {
   static Expression apply(ScalarFunction<?> function, Expression argument) {
     try {
       Object arguments = Scala.call(new IsNull(argument), "children");
-      return (Expression)
-          ApplyFunctionExpression.class.getConstructors()[0].newInstance(function, arguments);
-    } catch (ReflectiveOperationException | IllegalArgumentException e) {
-      throw new IllegalStateException(e);
+      return Scala.construct(ApplyFunctionExpression.class, function, arguments);
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError(e.toString(), e);
     }
   }
 }

@@ -25,10 +25,13 @@ public final class UnsafeRows {
     if (schema.length() % Long.SIZE == 0) {
       return copier(schema); // its null bit takes a word of its own, which moves all values
     }
-    UnsafeRow view = new UnsafeRow(schema.length());
+    if (!RowMemory.isReadable()) {
+      return copier(schema);
+    }
+    UnsafeRow view = RowMemory.newRow(schema.length());
     return row -> {
       UnsafeRow whole = (UnsafeRow) row;
-      view.pointTo(whole.getBaseObject(), whole.getBaseOffset(), whole.getSizeInBytes());
+      RowMemory.point(view, RowMemory.base(whole), RowMemory.offset(whole), RowMemory.size(whole));
       return view;
     };
   }

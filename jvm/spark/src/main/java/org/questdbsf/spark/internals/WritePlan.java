@@ -30,9 +30,8 @@ public record WritePlan(
     StreamPlan stream,
     Set<String> outdatedLengths) {
 
-  static WritePlan unknown() {
-    return new WritePlan(
-        Answer.UNKNOWN, Optional.empty(), Optional::empty, StreamPlan.unknown(), Set.of());
+  static WritePlan unknown(StreamPlan stream) {
+    return new WritePlan(Answer.UNKNOWN, Optional.empty(), Optional::empty, stream, Set.of());
   }
 
   static WritePlan of(SparkSession session, V2WriteCommand command) {
@@ -42,17 +41,25 @@ public record WritePlan(
         () -> (Dataset<?>) Scala.call(session.emptyDataFrame(), "ofRows", session, query);
     return new WritePlan(
         Answer.of(command.isByName()),
-        Lineage.withCached(session, query, rows),
+        Hook.WALK
+            .attempt(() -> Lineage.of(query).orElse(null))
+            .flatMap(reads -> Lineage.withCached(session, reads, rows)),
         () -> Hook.ROWS.attempt(rows),
         StreamPlan.unknown(),
-        OutdatedLengths.in(query));
+        outdatedIn(query));
   }
 
   static WritePlan of(LogicalPlan query, StreamPlan stream) {
     // Real-Time Mode broadcasts each table, so its reads end before the first row is written.
     Optional<List<QuestDbRead>> reads =
-        stream.realTime() == Answer.YES ? Optional.of(List.of()) : Lineage.of(query);
-    return new WritePlan(Answer.YES, reads, Optional::empty, stream, OutdatedLengths.in(query));
+        stream.realTime() == Answer.YES
+            ? Optional.of(List.of())
+            : Hook.WALK.attempt(() -> Lineage.of(query).orElse(null));
+    return new WritePlan(Answer.YES, reads, Optional::empty, stream, outdatedIn(query));
+  }
+
+  private static Set<String> outdatedIn(LogicalPlan query) {
+    return Hook.LENGTHS.attempt(() -> OutdatedLengths.in(query)).orElse(Set.of());
   }
 
   /** What holds for a write that is either this one or the other. */

@@ -2,6 +2,7 @@ package org.questdbsf.spark.internals;
 
 import java.util.List;
 import java.util.Set;
+import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.catalog.SupportsWrite;
 import org.apache.spark.sql.connector.catalog.TableCapability;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
@@ -18,6 +19,11 @@ public interface WriteTarget extends SupportsWrite {
   default WriteBuilder newWriteBuilder(LogicalWriteInfo info) {
     WritePlan plan = PlanLookup.of(this, info);
     return newWriteBuilder(plan.corrected(info), plan);
+  }
+
+  /** The session that has asked for the table. A stream's thread has only a copy of it. */
+  default SparkSession session() {
+    return SparkSession.active();
   }
 
   /** Whether the rows of a write may come from this table. */

@@ -24,4 +24,14 @@ public record Findings(
     boolean audited) {
   public static final Findings NONE =
       new Findings(Verdict.OK, Set.of(), null, List.of(), Set.of(), false);
+
+  /** Of a stream that keeps no ledger. */
+  public static final Findings NO_LEDGER =
+      new Findings(
+          Verdict.unknown("whether rows were lost: the stream keeps no ledger"),
+          Set.of(),
+          null,
+          List.of(),
+          Set.of(),
+          false);
 }

@@ -73,7 +73,7 @@ public final class ParserCatalog implements FunctionCatalog {
           && arguments.fields()[1].dataType() instanceof StructType carrier
           && carrier.length() == 1) {
         return SinkException.raised(
-            () -> new ParseFunction(frame, options(carrier.fields()[0]), Sessions.zone()));
+            () -> new ParseFunction(frame, options(carrier.fields()[0]), Sessions.zoneOfPlan()));
       }
       throw new UnsupportedOperationException(description());
     }

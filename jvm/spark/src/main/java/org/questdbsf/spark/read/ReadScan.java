@@ -432,7 +432,7 @@ public final class ReadScan
       budget = ServerLimits.maxConnections(sql, host).orElse(ConnectionBudget.DEFAULT);
     }
     int atOnce = Math.max(1, (budget - 1) / 3);
-    boolean mayGrow = spark.conf().getBoolean("spark.dynamicAllocation.enabled", false);
+    boolean mayGrow = spark.getConf().getBoolean("spark.dynamicAllocation.enabled", false);
     return spark.defaultParallelism() > atOnce || mayGrow ? atOnce : Long.MAX_VALUE;
   }
 

@@ -297,7 +297,7 @@ final class ReadSchema {
 
   /** Warns, once in a process, if a DATE column would show other days in this session's zone. */
   void warnAboutDays(ReadColumn column) {
-    ZoneId zone = Sessions.zone();
+    ZoneId zone = Sessions.zoneOfPlan();
 
     if (column.is(QwpType.DATE)
         && !chosen.contains(column.name())

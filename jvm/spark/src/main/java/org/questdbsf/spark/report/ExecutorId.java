@@ -3,7 +3,9 @@ package org.questdbsf.spark.report;
 import java.io.Serializable;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.util.Optional;
 import org.apache.spark.SparkEnv;
+import org.questdbsf.spark.internals.Sessions;
 
 /**
  * Identifies an executor.
@@ -15,13 +17,25 @@ public record ExecutorId(String host, String id) implements Serializable, Compar
   /** Returns the id of the current executor. */
   public static ExecutorId here() {
     SparkEnv env = SparkEnv.get();
-    if (env != null) {
-      return new ExecutorId(env.blockManager().blockManagerId().host(), env.executorId());
+    if (env == null) {
+      return new ExecutorId(localHost(), "");
     }
+    String id = env.executorId();
+    return new ExecutorId(
+        Sessions.host(env)
+            .or(
+                () ->
+                    Optional.ofNullable(
+                        id.equals("driver") ? env.conf().get("spark.driver.host", null) : null))
+            .orElseGet(ExecutorId::localHost),
+        id);
+  }
+
+  private static String localHost() {
     try {
-      return new ExecutorId(InetAddress.getLocalHost().getHostName(), "");
+      return InetAddress.getLocalHost().getHostName();
     } catch (UnknownHostException e) {
-      return new ExecutorId("unknown", "");
+      return "unknown";
     }
   }
 

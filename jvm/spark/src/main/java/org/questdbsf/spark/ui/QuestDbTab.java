@@ -14,6 +14,7 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
 import org.questdbsf.runtime.Threads;
 import org.questdbsf.spark.driver.QueryRegistry;
+import org.questdbsf.spark.internals.Hook;
 import org.questdbsf.spark.internals.ui.SparkTab;
 import org.questdbsf.spark.state.QuerySnapshot;
 import org.slf4j.Logger;
@@ -35,21 +36,23 @@ public final class QuestDbTab {
   private QuestDbTab(SparkContext context, QueryRegistry registry) {
     this.application = new WeakReference<>(context);
     this.registry = registry;
-    this.attached =
-        SparkTab.attach(
-            context,
-            "questdb",
-            "QuestDB",
-            () ->
-                new TabPage(
-                        shown(), registry.events(), new Times(clock.now(), ZoneId.systemDefault()))
-                    .draw(),
-            List.of(
-                new SparkTab.Resource(
-                    "json",
-                    "application/json",
-                    () -> TabJson.of(shown(), registry.events(), clock.now())),
-                new SparkTab.Resource("script", "text/javascript", () -> TabPage.SCRIPT)));
+    this.attached = Hook.UI.attempt(() -> attach(context)).orElse(false);
+  }
+
+  private boolean attach(SparkContext context) throws ReflectiveOperationException {
+    return SparkTab.attach(
+        context,
+        "questdb",
+        "QuestDB",
+        () ->
+            new TabPage(shown(), registry.events(), new Times(clock.now(), ZoneId.systemDefault()))
+                .draw(),
+        List.of(
+            new SparkTab.Resource(
+                "json",
+                "application/json",
+                () -> TabJson.of(shown(), registry.events(), clock.now())),
+            new SparkTab.Resource("script", "text/javascript", () -> TabPage.SCRIPT)));
   }
 
   /** Call it when a write has begun. The application's first one attaches the tab. */

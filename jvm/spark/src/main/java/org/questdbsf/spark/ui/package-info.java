@@ -10,7 +10,7 @@
  *
  * <p>Threads: one samples while a write is active. Spark's own serve the pages.
  *
- * <p>Must not depend on: lanes, or Spark's internals other than through {@code internals.ui}.
+ * <p>Must not depend on: lanes, or Spark's internals other than through {@code internals}.
  */
 @org.questdbsf.Internal
 package org.questdbsf.spark.ui;

@@ -11,6 +11,7 @@ import org.apache.spark.sql.connector.write.DataWriter;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.SfException;
+import org.questdbsf.spark.internals.Hook;
 import org.questdbsf.spark.internals.RowSorter;
 import org.questdbsf.spark.internals.UnsafeRows;
 import org.questdbsf.spark.options.OptionRules;
@@ -53,7 +54,12 @@ final class OrderedWriter extends ForwardingWriter {
   /** Wraps the writer of a task with {@code exactly_once}. */
   static DataWriter<InternalRow> ifNeeded(
       DataWriter<InternalRow> writer, SfOptions options, StructType frame) {
-    return options.on(SfOption.EXACTLY_ONCE) ? new OrderedWriter(writer, options, frame) : writer;
+    return options.on(SfOption.EXACTLY_ONCE)
+        ? Hook.require(
+            "check the order of rows for exactly_once=on",
+            "Remove exactly_once, and give the table dedup_keys.",
+            () -> new OrderedWriter(writer, options, frame))
+        : writer;
   }
 
   /** Says that the next rows were sorted by another task, and so belong to other groups. */

@@ -28,6 +28,7 @@ import org.questdbsf.spark.driver.SparkRules;
 import org.questdbsf.spark.encode.RowFault;
 import org.questdbsf.spark.encode.StagedRows;
 import org.questdbsf.spark.internals.Accumulators;
+import org.questdbsf.spark.internals.HookWarnings;
 import org.questdbsf.spark.json.MessageLetters;
 import org.questdbsf.spark.json.MessageRows;
 import org.questdbsf.spark.lane.Lane;
@@ -449,6 +450,8 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     }
     committed = true;
     updateSparkMetrics();
+    HookWarnings.shared()
+        .announce(text -> lanes.enqueue(SfEvent.ofWarning(clock.now(), task.queryId(), text)));
     TaskReport report = lanes.report(output());
     lanes.release(true);
     return SfCommitMessage.of(
@@ -465,8 +468,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     if (context != null) {
       // Spark last asks for them before the commit.
       Accumulators.show(context, SfCustomMetrics.byClass(counts(), true));
-      context.taskMetrics().outputMetrics().setRecordsWritten(written);
-      context.taskMetrics().outputMetrics().setBytesWritten(bytes());
+      Accumulators.showOutput(context, written, bytes());
     }
   }
 

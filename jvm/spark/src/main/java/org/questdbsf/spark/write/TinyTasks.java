@@ -2,12 +2,12 @@ package org.questdbsf.spark.write;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.function.IntSupplier;
 import org.apache.spark.SparkContext;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.internals.GatherRule;
+import org.questdbsf.spark.internals.Hook;
 import org.questdbsf.spark.options.SfOption;
 import org.slf4j.Logger;
 
@@ -40,7 +40,10 @@ final class TinyTasks {
     Optional<Choice> choice =
         destination == null || !mayShuffle(context, run)
             ? Optional.empty()
-            : GatherRule.choice(destination, writers > 0 ? () -> new Choice(run) : null)
+            : Hook.GATHER
+                .attempt(
+                    () ->
+                        GatherRule.choice(destination, writers > 0 ? () -> new Choice(run) : null))
                 .map(Choice.class::cast);
     String target = run.options().target();
     if (choice.isPresent()) {
@@ -64,7 +67,7 @@ final class TinyTasks {
    * sets.
    */
   private static boolean mayShuffle(SparkContext context, WriteRun run) {
-    String manager = context.conf().get("spark.shuffle.manager", "sort");
+    String manager = context.getConf().get("spark.shuffle.manager", "sort");
     return !run.options().isSet(SfOption.LINGER_MILLIS)
         && ORDERLY_SHUFFLES.stream().anyMatch(manager::equalsIgnoreCase);
   }
@@ -74,7 +77,7 @@ final class TinyTasks {
   }
 
   /** Tells the rule how many tasks write a stream's next batch to one destination. Thread-safe. */
-  private static final class Choice implements IntSupplier {
+  private static final class Choice implements GatherRule.Writers {
     private final WriterCount count = new WriterCount();
     private final TaskOrder order;
     private final String stream;
@@ -96,9 +99,13 @@ final class TinyTasks {
     }
 
     @Override
-    public synchronized int getAsInt() {
-      int writers = count.next(order::matters);
-      if (writers > 0 && isFirst(List.of(stream, target))) {
+    public synchronized int next() {
+      return count.next(order::matters);
+    }
+
+    @Override
+    public synchronized void planned(int writers) {
+      if (isFirst(List.of(stream, target))) {
         LOG.warn(
             "{} tasks wrote only {} rows to {}, and each task is a transaction in QuestDB. While"
                 + " the batches are like this, the sink shuffles their rows to fewer tasks, now {}."
@@ -108,7 +115,6 @@ final class TinyTasks {
             target,
             writers);
       }
-      return writers;
     }
   }
 }

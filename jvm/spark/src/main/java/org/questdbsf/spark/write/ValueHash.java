@@ -12,9 +12,9 @@ import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.Decimal;
 import org.apache.spark.sql.types.MapType;
 import org.apache.spark.sql.types.StructType;
-import org.apache.spark.unsafe.Platform;
 import org.apache.spark.unsafe.types.UTF8String;
 import org.questdbsf.spark.encode.StagedRows;
+import org.questdbsf.spark.internals.RowMemory;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SparkType;
 
@@ -30,6 +30,7 @@ final class ValueHash {
   private final DataType[] types;
   private final SparkType[] kinds;
   private final int maxParts;
+  private final boolean inPlace = RowMemory.isReadable();
   private long[] starts = {};
 
   /** Reads at most {@code maxParts} elements of an array, and as many words of a text. */
@@ -74,11 +75,11 @@ final class ValueHash {
   void ofRun(StagedRows run, int count, long[] hashes) {
     starts = starts.length < count ? new long[count] : starts;
     for (int row = 0; row < count; row++) {
-      starts[row] = ((UnsafeRow) run.get(row)).getBaseOffset();
+      starts[row] = RowMemory.offset((UnsafeRow) run.get(row));
     }
     UnsafeRow first = (UnsafeRow) run.get(0);
-    byte[] bytes = (byte[]) first.getBaseObject();
-    int header = UnsafeRow.calculateBitSetWidthInBytes(first.numFields());
+    byte[] bytes = (byte[]) RowMemory.base(first);
+    int header = RowMemory.headerBytes(RowMemory.fields(first));
     for (int i = 0; i < ordinals.length; i++) {
       if (kinds[i] == SparkType.STRING || kinds[i] == SparkType.LONG || kinds[i] == SparkType.INT) {
         mixColumn(bytes, header, i, count, hashes);
@@ -100,13 +101,13 @@ final class ValueHash {
     SparkType kind = kinds[column];
     for (int row = 0; row < count; row++) {
       long start = starts[row];
-      long word = Platform.getLong(bytes, start + field);
-      if ((Platform.getLong(bytes, start + nulls) & (1L << at)) != 0) {
+      long word = RowMemory.longAt(bytes, start + field);
+      if ((RowMemory.longAt(bytes, start + nulls) & (1L << at)) != 0) {
         word = NULL;
       } else if (kind == SparkType.STRING) {
         word = ofPadded(bytes, start + (word >>> Integer.SIZE), (int) word);
       } else if (kind == SparkType.INT) {
-        word = Platform.getInt(bytes, start + field);
+        word = RowMemory.intAt(bytes, start + field);
       }
       hashes[row] = mix(hashes[row], word);
     }
@@ -117,14 +118,24 @@ final class ValueHash {
     if (length == 0 || length > 2 * Long.BYTES) {
       return ofBytes(bytes, offset, length);
     }
-    long head = Platform.getLong(bytes, offset);
+    long head = RowMemory.longAt(bytes, offset);
     return length <= Long.BYTES
         ? mix(length * ODD, head & (-1L >>> (Long.SIZE - Byte.SIZE * length)))
-        : mix(mix(length * ODD, head), Platform.getLong(bytes, offset + length - Long.BYTES));
+        : mix(mix(length * ODD, head), RowMemory.longAt(bytes, offset + length - Long.BYTES));
   }
 
   private long ofText(UTF8String text) {
-    return ofBytes(text.getBaseObject(), text.getBaseOffset(), text.numBytes());
+    return inPlace
+        ? ofBytes(RowMemory.base(text), RowMemory.offset(text), RowMemory.size(text))
+        : ofEachByte(text.getBytes());
+  }
+
+  private static long ofEachByte(byte[] bytes) {
+    long hash = bytes.length * ODD;
+    for (byte one : bytes) {
+      hash = mix(hash, one);
+    }
+    return hash;
   }
 
   private long ofBytes(Object base, long offset, int length) {
@@ -132,15 +143,15 @@ final class ValueHash {
     if (length < Long.BYTES) {
       long word = 0;
       for (int i = length - 1; i >= 0; i--) {
-        word = (word << Byte.SIZE) | (Platform.getByte(base, offset + i) & 0xFF);
+        word = (word << Byte.SIZE) | (RowMemory.byteAt(base, offset + i) & 0xFF);
       }
       return mix(hash, word);
     }
     int words = Math.min((length - 1) / Long.BYTES, maxParts);
     for (int i = 0; i < words; i++) {
-      hash = mix(hash, Platform.getLong(base, offset + (long) i * Long.BYTES));
+      hash = mix(hash, RowMemory.longAt(base, offset + (long) i * Long.BYTES));
     }
-    return mix(hash, Platform.getLong(base, offset + length - Long.BYTES));
+    return mix(hash, RowMemory.longAt(base, offset + length - Long.BYTES));
   }
 
   private long ofAny(SpecializedGetters holder, int at, DataType type) {
@@ -152,7 +163,7 @@ final class ValueHash {
     } else if (value instanceof UTF8String text) {
       return ofText(text);
     } else if (value instanceof byte[] bytes) {
-      return ofBytes(bytes, Platform.BYTE_ARRAY_OFFSET, bytes.length);
+      return inPlace ? ofBytes(bytes, RowMemory.arrayOffset(), bytes.length) : ofEachByte(bytes);
     } else if (value instanceof ArrayData elements && type instanceof ArrayType array) {
       return ofArray(elements, array.elementType());
     } else if (value instanceof MapData entries && type instanceof MapType map) {

@@ -35,34 +35,30 @@ public final class SparkTab extends SparkUITab {
   }
 
   /**
-   * Adds a tab. Never throws, and warns once if this Spark does not allow it.
+   * Adds a tab. Call it within {@link Hook#UI}, because even loading this class may fail.
    *
    * @param body the HTML inside Spark's frame, which is not escaped
-   * @return false also if the application has no UI
+   * @return false if the application has no UI
    */
   public static boolean attach(
       SparkContext context,
       String path,
       String title,
       Supplier<String> body,
-      List<Resource> resources) {
-    return Hook.UI
-        .attempt(
-            () -> {
-              if (context.ui().isEmpty()) {
-                return false;
-              }
-              SparkUI ui = context.ui().get();
-              SparkTab tab = new SparkTab(ui, path, title);
-              Method frame = frame(); // fails before anything is attached
-              serve(ui, "/" + path, "text/html", request -> tab.page(frame, request, body.get()));
-              for (Resource one : resources) {
-                serve(ui, "/" + path + "/" + one.path, one.contentType, request -> one.text.get());
-              }
-              ui.attachTab(tab);
-              return true;
-            })
-        .orElse(false);
+      List<Resource> resources)
+      throws ReflectiveOperationException {
+    if (context.ui().isEmpty()) {
+      return false;
+    }
+    SparkUI ui = context.ui().get();
+    SparkTab tab = new SparkTab(ui, path, title);
+    Method frame = frame(); // fails before anything is attached
+    serve(ui, "/" + path, "text/html", request -> tab.page(frame, request, body.get()));
+    for (Resource one : resources) {
+      serve(ui, "/" + path + "/" + one.path, one.contentType, request -> one.text.get());
+    }
+    ui.attachTab(tab);
+    return true;
   }
 
   @Override

@@ -1,0 +1,34 @@
+package org.questdbsf.spark.internals;
+
+import java.util.Objects;
+import java.util.Optional;
+import org.apache.spark.TaskContext;
+import org.apache.spark.sql.RuntimeConfig;
+import org.apache.spark.sql.SparkSession;
+
+/** The settings of the statement or task that this thread runs, by Spark's public interfaces. */
+final class SessionSettings {
+  private SessionSettings() {}
+
+  /** Spark gives a task the settings of its session as local properties. */
+  static String get(String key, String unset) {
+    TaskContext task = TaskContext.get();
+    return task != null
+        ? Objects.requireNonNullElse(task.getLocalProperty(key), unset)
+        : ofActiveSession().map(settings -> settings.get(key, unset)).orElse(unset);
+  }
+
+  /** As {@link #get}, for one of Spark's own settings, whose default a vendor may have changed. */
+  static String ofSpark(String key, String unset) {
+    return TaskContext.get() != null
+        ? get(key, unset)
+        : ofActiveSession().map(settings -> settings.get(key)).orElse(unset);
+  }
+
+  static Optional<RuntimeConfig> ofActiveSession() {
+    var session = SparkSession.getActiveSession();
+    return session.isEmpty() || session.get().sparkContext().isStopped()
+        ? Optional.empty()
+        : Optional.of(session.get().conf());
+  }
+}
