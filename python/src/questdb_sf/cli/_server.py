@@ -10,7 +10,7 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
-from questdb_sf import dead_letters, doctor
+from questdb_sf import _extras, dead_letters, doctor
 from questdb_sf._engine import commands
 from questdb_sf._text.output import print_findings, print_table, say, say_row
 from questdb_sf.errors import ConfigError, ErrorCode
@@ -83,6 +83,9 @@ def diagnose(options: argparse.Namespace) -> int:
         found += doctor.outages() or ([] if addr else [_NO_SERVER])
     if addr:
         found += doctor.server(addr)
+    # The probe takes seconds, which an operator with an outage should not wait for.
+    if sf_dir is None and all(one.level != doctor.ACTION for one in found):
+        found += _extras.findings()
     if options.json:
         body: dict[str, Any] = {} if diagnosis is None else diagnosis.to_json()
         print(json.dumps({**body, "findings": [asdict(one) for one in found]}))
