@@ -266,8 +266,7 @@ public final class SparkRules {
             ? "timestamp, update_keys and table_column"
             : "timestamp and update_keys";
     return Optional.of(
-        "%s are %s, but the query groups by %s."
-                .formatted(named, keys, grouping.groups())
+        "%s are %s, but the query groups by %s.".formatted(named, keys, grouping.groups())
             + (missing.isEmpty()
                 ? ""
                 : " Groups that differ only in " + missing + " replace each other.")

@@ -117,7 +117,7 @@ public enum Hook {
       boolean ofQuery = isOwn(cause) || (plansQuery() && isAboutQuery(cause));
       // Calls by reflection only look ahead or refresh a cache, so the statement itself goes on.
       if (isInterrupt(cause) || (ofQuery && !(e instanceof InvocationTargetException))) {
-        throw Hook.<RuntimeException>undeclared(cause);
+        Hook.<RuntimeException>raise(cause);
       } else if (!ofQuery) {
         HookWarnings.shared().failed(this, shown(cause));
       }
@@ -207,7 +207,7 @@ public enum Hook {
   }
 
   @SuppressWarnings("unchecked")
-  private static <E extends Throwable> E undeclared(Throwable error) throws E {
+  private static <E extends Throwable> void raise(Throwable error) throws E {
     throw (E) error;
   }
 }

@@ -45,8 +45,8 @@ public final class Scala {
       if (method.getName().equals(name) && method.getParameterCount() == arguments.length) {
         try {
           return method.invoke(target, arguments);
-        } catch (IllegalArgumentException e) {
-          continue; // an overload with other types
+        } catch (IllegalArgumentException ignored) {
+          // Another overload may take these types.
         }
       }
     }
