@@ -113,8 +113,7 @@ public final class GatherRule extends Rule<LogicalPlan> {
       return null;
     }
     LogicalPlan rows = Trees.children(write).get(0);
-    List<Attribute> columns = Trees.output(rows);
-    if (columns.stream().anyMatch(GatherRule::isSource)) {
+    if (List.of(rows.schema().fieldNames()).contains(SOURCE)) {
       return null; // Spark repeats a rule until it changes nothing
     }
     int writers = choice.next();
@@ -125,7 +124,7 @@ public final class GatherRule extends Rule<LogicalPlan> {
     Expression alias = CatalystSqlParser$.MODULE$.parseExpression("0 AS " + SOURCE);
     NamedExpression source =
         (NamedExpression) Trees.mapChildren(alias, zero -> new MonotonicallyIncreasingID());
-    List<Object> withSource = new ArrayList<>(columns);
+    List<Object> withSource = new ArrayList<>(Trees.output(rows));
     withSource.add(source);
     Object marked = Scala.construct(Project.class, Scala.sequence(withSource), rows);
     Object keys = Scala.sequence(List.of(inTurn(source.toAttribute(), writers)));
