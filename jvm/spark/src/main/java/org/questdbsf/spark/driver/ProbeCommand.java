@@ -41,23 +41,26 @@ public final class ProbeCommand {
             .master("local[1]")
             .config("spark.sql.extensions", "org.questdbsf.spark.QuestDbExtensions")
             .config("spark.sql.warehouse.dir", folder.resolve("warehouse").toUri().toString())
+            .config(
+                "spark.sql.streaming.checkpointLocation",
+                new org.apache.hadoop.fs.Path(folder.toUri()).toString())
             .config("spark.ui.port", "0")
             .getOrCreate();
     try {
-      System.out.println(report(session, folder));
+      System.out.println(report(session));
     } finally {
       session.stop();
     }
   }
 
-  private static ObjectNode report(SparkSession session, Path folder) {
+  private static ObjectNode report(SparkSession session) {
     ObjectNode report = JsonNodeFactory.instance.objectNode().put("spark", session.version());
     // Only a read from a server gives the pushdown any work.
     Set<Hook> tried = EnumSet.complementOf(EnumSet.of(Hook.PUSHDOWN));
     tryApplication(session);
     tryBatch(session);
     try {
-      tryStream(session, folder);
+      tryStream(session);
     } catch (Exception | LinkageError e) { // as on Windows without winutils.exe
       tried.removeAll(OF_STREAMS);
       report.put("stream_error", e.toString());
@@ -98,7 +101,7 @@ public final class ProbeCommand {
   }
 
   /** The second micro-batch is the first with the shuffle. */
-  private static void tryStream(SparkSession session, Path folder)
+  private static void tryStream(SparkSession session)
       throws StreamingQueryException, TimeoutException {
     StreamingQuery stream =
         session
@@ -109,9 +112,6 @@ public final class ProbeCommand {
             .selectExpr("value AS id")
             .writeStream()
             .format(ProbeSink.class.getName())
-            .option(
-                "checkpointLocation",
-                new org.apache.hadoop.fs.Path(folder.resolve("checkpoint").toUri()).toString())
             .start();
     boolean ended = false;
     while (!ended && stream.recentProgress().length < 2) {

@@ -100,12 +100,12 @@ public final class ProbeSink implements TableProvider, WriteTarget {
 
     @Override
     public DataWriterFactory createBatchWriterFactory(PhysicalWriteInfo info) {
-      return (partition, task) -> new Discarding();
+      return new Discarding();
     }
 
     @Override
     public StreamingDataWriterFactory createStreamingWriterFactory(PhysicalWriteInfo info) {
-      return (partition, task, batch) -> new Discarding();
+      return new Discarding();
     }
 
     @Override
@@ -149,7 +149,20 @@ public final class ProbeSink implements TableProvider, WriteTarget {
     public void planned(int writers) {}
   }
 
-  private static final class Discarding implements DataWriter<InternalRow> {
+  private static final class Discarding
+      implements DataWriterFactory, StreamingDataWriterFactory, DataWriter<InternalRow> {
+    private static final long serialVersionUID = 1L;
+
+    @Override
+    public DataWriter<InternalRow> createWriter(int partition, long task) {
+      return this;
+    }
+
+    @Override
+    public DataWriter<InternalRow> createWriter(int partition, long task, long batch) {
+      return this;
+    }
+
     @Override
     public void write(InternalRow row) {}
 
