@@ -74,6 +74,8 @@ class Outcome:
 class Rig:
     """One JVM with the rewritten jar, in which applications follow each other."""
 
+    _spark: Any = None
+
     def __init__(self, run: Run) -> None:
         self._work, self._server, self._numbers = run.work, run.server(), count()
         self.linked = self._rewrite()
@@ -83,7 +85,7 @@ class Rig:
             (run.work / f"feed/{batch}").write_text("\n".join(map(str, ids)))
         (run.work / "log4j2.properties").write_text(LOG_FORMAT.format(file=run.work / "spark.log"))
         class_archives.use_in_children()
-        self._spark: Any = None
+
         self.start(extended=False)
         run.callback(self.stop)
         self._log = run.enter_context((run.work / "spark.log").open(errors="replace"))
