@@ -26,6 +26,8 @@ LEFT_OUT = (
     "tests/spark/test_many_tasks.py::test_larger_batches_have_two_writers_with_equal_shares",
     # It expects exactly_once to refuse json_column and maps. Today's version checks its other refusals.
     "tests/spark/test_exactly_once.py::test_what_cannot_hold_is_refused_with_what_to_use",
+    # It expects the refusal of a DOUBLE as the time.
+    "tests/spark/test_input.py::test_wrong_queries[double as timestamp]",
 )
 """Each entry needs a reason: the test looks at internals, or expects a corrected wrong result or a lifted refusal."""
 

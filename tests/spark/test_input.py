@@ -48,7 +48,12 @@ WRONG_QUERIES: dict[str, tuple[dict[str, str | None], list[str], str, list[str]]
     "no timestamp": ({"timestamp": None}, [], "CONFIG_MISSING", ["server_timestamp=on"]),
     "a missing column": ({"symbols": "nam"}, [], "CONFIG_INVALID_VALUE", ["'nam'", "'name'"]),
     "a missing timestamp": ({"timestamp": "time"}, [], "CONFIG_INVALID_VALUE", ["'time'"]),
-    "double as timestamp": ({"timestamp": "value"}, [], "TYPE_UNSUPPORTED", ["'value'", "DOUBLE"]),
+    "float as timestamp": (
+        {"timestamp": "coarse"},
+        ["float(value) AS coarse"],
+        "TYPE_UNSUPPORTED",
+        ["'coarse'", "FLOAT"],
+    ),
     "a long table name": ({"table": "t" * 128}, [], "NAME_INVALID", ["128", "127"]),
     "a column name of 64 letters in 128 bytes": (
         {},
