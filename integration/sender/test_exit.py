@@ -160,3 +160,23 @@ def test_senders_wait_together_at_exit_until_ctrl_c() -> None:
         "never",
     )
     assert out.count("with 1 row in memory") == 3
+
+
+def test_no_call_is_the_first_to_wrap_a_parameter_of_an_unused_overload() -> None:
+    """JPype crashes if a second thread makes the same call while the first wraps such a class."""
+    source = """
+        from jpype import _jcustomizer
+        from questdb_sf.sender._jvm import jvm
+
+        def hints(name, original=_jcustomizer.getClassHints):
+            print(name)
+            return original(name)
+
+        jvm()
+        _jcustomizer.getClassHints = hints
+        left_open = Sender(conf)
+        """
+    conf = f"ws::addr=127.0.0.1:{free_port()};initial_connect_retry=async;"
+    wrapped = set(ran(PRELUDE + textwrap.dedent(source), conf, "never").split())
+    assert "org.questdbsf.sender.SenderBuilder" in wrapped
+    assert not wrapped & {"java.lang.ThreadGroup", "org.questdbsf.sender.SenderConfig"}
