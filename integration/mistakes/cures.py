@@ -167,7 +167,7 @@ _EXACTLY_ONCE = (
         "once with a map",
         "stream store",
         TYPE,
-        [converts(r"convert it with (\w+)", "v", "{}(v)")],
+        [SET],
         ONCE,
         MAP,
         STORED_MAP | ROW_IDS,
