@@ -19,7 +19,7 @@ from tests.harness.slotfiles import make_slot
 
 REPO = Path(__file__).resolve().parents[2]
 DOCS = REPO / "docs"
-WRITING = DOCS / "writing.md"
+INSTALLATION = DOCS / "installation.md"
 TABLE_LINE = re.compile(r"^\|.*\|$", re.MULTILINE)
 TRIPS = (
     "CREATE TABLE trips (ts TIMESTAMP, city SYMBOL, fare DOUBLE) TIMESTAMP(ts) PARTITION BY DAY WAL"
@@ -50,7 +50,7 @@ def test_every_block_is_run() -> None:
     """Each block runs either with its page or in a dedicated test."""
     on_its_own = {
         "README.md": 2,
-        "docs/writing.md": 2,
+        "docs/installation.md": 2,
         "docs/catalog.md": 1,
         "docs/job.md": 2,  # test_examples.py and `make clusters`
         "docs/testing.md": 2,
@@ -61,7 +61,7 @@ def test_every_block_is_run() -> None:
         "docs/internals/development.md": 1,
     }
     followed = {
-        "rerunning.md",
+        *("rerunning.md", "exactly-once.md"),
         *("README.md", "writing.md", "reading.md", "catalog.md", "types.md", "delivery.md"),
         *("monitoring.md", "python.md", "commands.md", "troubleshooting.md", "json.md"),
     }
@@ -129,8 +129,8 @@ def test_packages_and_scala_work_as_the_page_says(
     """`spark-shell` loads the jar from build/m2, past the user's Ivy cache, and runs the Scala block."""
     (tmp_path / "build").symlink_to(REPO / "build")
     reader.run(
-        ["bash", "-eu", "-c", block(WRITING, "spark-shell")],
-        typed=block(WRITING, "from_scala"),
+        ["bash", "-eu", "-c", block(INSTALLATION, "spark-shell")],
+        typed=block(INSTALLATION, "from_scala"),
         JDK_JAVA_OPTIONS=f"{os.environ['JDK_JAVA_OPTIONS']} -Duser.home={tmp_path}",
     )
     server.assert_rows("from_scala", "id", [[n] for n in range(5)])
@@ -141,13 +141,14 @@ def test_the_pages_with_spark(reader: Reader, server: ServerProcess) -> None:
         reader,
         {
             README: ["|    2|", "1000 rows"],
-            WRITING: ["| tea|     4.25|"],
+            DOCS / "writing.md": ["| tea|     4.25|"],
             DOCS / "reading.md": ["|  2|", "|   60|"],
             DOCS / "rerunning.md": ["sales: 1"],
             DOCS / "catalog.md": ["|2026-01-05 09:30:00|ETH-USD|2615.54|"],
             DOCS / "types.md": ["VALUE_INVALID", "|10.0.0.1|  100|"],
             DOCS / "json.md": ["|Lyon|12.50|"],
             DOCS / "delivery.md": ["|  4|"],
+            DOCS / "exactly-once.md": [],
             DOCS / "monitoring.md": ["acknowledged 10"],
         },
     )

@@ -89,7 +89,7 @@ public final class ReferencePages {
         These are the options of `format("questdb-sf")`. Each may also be a key of `connect_string`.
         An unknown option is an error. So is an option that is given two different values, or that your other options make useless.
         Case does not matter, and a name has at most 128 characters.
-        [Terms](delivery.md#terms) explains frame, lane, slot, segment and drain.
+        [Glossary](glossary.md) explains frame, lane, slot, segment and drain.
 
         | value | how to write it |
         |---|---|
@@ -260,7 +260,7 @@ public final class ReferencePages {
         A counter grows for as long as a query runs, and begins at 0 after a restart. With
         `foreachBatch` it covers all of the stream's writes, in total and by executor. A gauge
         shows the current value.
-        [Monitoring](monitoring.md) says where to read them, and [Terms](delivery.md#terms) explains
+        [Monitoring](monitoring.md) says where to read them, and [Glossary](glossary.md) explains
         frame, lane and slot. Besides these numbers there is `health`, which is `ok` or names the
         [worst problem](troubleshooting.md#rows-do-not-arrive) of the write, and `advice`.
         A trouble [outlasts its query](monitoring.md#how-long-a-trouble-shows).
@@ -302,7 +302,7 @@ public final class ReferencePages {
     page.append(
         """
         Each error begins with a code, then says what went wrong, where, and what to do. A code never
-        changes its meaning, and a message never holds a secret. [Terms](delivery.md#terms) explains
+        changes its meaning, and a message never holds a secret. [Glossary](glossary.md) explains
         frame, slot, segment and budget.
 
         Errors that the driver finds before a row is written are an `IllegalArgumentException`, or an
