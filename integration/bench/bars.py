@@ -54,6 +54,10 @@ BARS = {
         Bar("row_vs_released", "Single rows, against the Python client", 0.4),
         Bar("row_database_vs_released", "Single rows into a table, against the Python client", 0.4),
         Bar("row_varying_vs_fixed", "Single rows with varying fields, against fixed", 3, "ms"),
+        Bar(
+            "row_new_process_vs_released", "Rows of a new process, against the Python client", 0.35
+        ),
+        Bar("start_vs_last_release", "The time to the first flush, against 0.6.0", 0.6, "ms"),
         Bar("read_vs_jdbc", "A full scan, against JDBC", 8),
         Bar("read_vs_released", "A full scan, against the Python client", 1.5),
         Bar("ack_vs_released", "Acknowledging 50 rows, against the Python client", 4, "ms"),

@@ -46,6 +46,7 @@ _TASKS = {
     "`GROUP BY` over ten million rows": {"group_vs_query": "the same query in QuestDB"},
     "Sending an Arrow table with `Sender.write`": {"arrow_vs_released": _PYTHON},
     "Single rows with `Sender.row`": {"row_database_vs_released": _PYTHON},
+    "Single rows in a program that has just started": {"row_new_process_vs_released": _PYTHON},
     "Waiting for the acknowledgement of 50 rows": {"ack_vs_released": _PYTHON},
 }
 """What the page for users shows, and the alternatives of each."""

@@ -22,6 +22,7 @@ from integration.bench import (
     jfr,
     jmh,
     picture,
+    programs,
     reads,
     report,
     senders,
@@ -58,6 +59,8 @@ CASES: dict[Case, tuple[str, ...]] = {
     backlog.far: ("far_catch_up_vs_stream",),
     senders.rows_into_table: ("row_database_vs_released",),
     senders.acknowledgement: ("ack_vs_released",),
+    programs.start: ("start_vs_last_release",),
+    programs.rows: ("row_new_process_vs_released",),
     reads.read: ("read_vs_jdbc", "read_vs_released", "read_day_bytes"),
     reads.pushdown: ("group_vs_query", "join_bytes"),
 }

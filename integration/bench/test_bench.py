@@ -60,6 +60,7 @@ def test_a_rate_must_reach_its_bar_and_a_time_must_stay_below(tmp_path: Path) ->
         "batch_vs_released",
         "kafka_shape_vs_java",
         "arrow_vs_released",
+        "start_vs_last_release",
         "read_vs_jdbc",
         "small_batch_vs_noop",
         "many_tasks_vs_noop",
@@ -70,7 +71,7 @@ def test_a_rate_must_reach_its_bar_and_a_time_must_stay_below(tmp_path: Path) ->
         "join_bytes",
     ]
     picture.draw(shown, tmp_path / "bench.svg")
-    assert (tmp_path / "bench.svg").read_text().count("missed") == 12
+    assert (tmp_path / "bench.svg").read_text().count("missed") == 13
 
 
 def test_the_readme_names_the_closest_rival_and_no_difference_within_the_spread() -> None:

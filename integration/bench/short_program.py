@@ -1,0 +1,35 @@
+"""What ``programs`` measures: short_program.py PACKAGE ADDR TABLE FIRST_ROWS LAST_ROWS.
+
+Prints the seconds from the import to the first flush, then the seconds and the CPU seconds of the last rows.
+"""
+
+import sys
+import time
+from datetime import datetime, timedelta, timezone
+
+
+def main(package: str, addr: str, table: str, first_rows: int, last_rows: int) -> None:
+    """The rows are made first, so that Java's compilers get no pause."""
+    day = datetime(2024, 1, 1, tzinfo=timezone.utc)
+    rows = [
+        (
+            {"symbol": f"SYM-{n * 37 % 100}", "venue": f"venue-{n % 8}"},
+            {"price": n / 7, "amount": n / 3, "id": n, "account": n * 7919, "note": f"order {n}"},
+            day + timedelta(milliseconds=n),
+        )
+        for n in range(first_rows + last_rows)
+    ]
+    parts = rows[:1], rows[1:first_rows], rows[first_rows:]
+    clock, cpu = [time.perf_counter()], []
+    with __import__(package).Sender.from_conf(f"ws::addr={addr};") as sender:
+        for part in parts:
+            for symbols, columns, at in part:
+                sender.row(table, symbols=symbols, columns=columns, at=at)
+            sender.flush()
+            clock.append(time.perf_counter())
+            cpu.append(time.process_time())
+    print(clock[1] - clock[0], clock[3] - clock[2], cpu[2] - cpu[1])
+
+
+if __name__ == "__main__":
+    main(sys.argv[1], sys.argv[2], sys.argv[3], int(sys.argv[4]), int(sys.argv[5]))
