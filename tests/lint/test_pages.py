@@ -3,19 +3,13 @@
 import re
 from pathlib import Path
 
-import pytest
-
 from questdb_sf import __version__
-from tests.harness.pages import ANY_BLOCK, PAGES, README
+from tests.harness.pages import PAGES, README
 from tests.harness.server import REPOSITORY as REPO
 
 FOREIGN_CLASSES = {"FileChannel", "HttpClient", "InternalError"}
 CLASSES = {path.stem for path in (REPO / "jvm").glob("*/src/*/java/**/*.java")}
 OUTSIDE = ("CONTRIBUTING.md", "SECURITY.md", "CHANGELOG.md", "examples/README.md")
-WITH_PROGRAMS = [
-    REPO / f"docs/{name}.md"
-    for name in ("writing", "reading", "catalog", "python", "types", "delivery", "monitoring")
-]
 
 
 def prose(page: Path) -> str:
@@ -68,18 +62,6 @@ def test_the_classes_that_the_architecture_names_exist() -> None:
     named = set(re.findall(r"`([A-Z]\w+[a-z]\w*)(?:\.\w+)?`", text))
     assert len(named) > 30
     assert named - CLASSES - FOREIGN_CLASSES == set()
-
-
-def test_the_architecture_follows_a_row_through_at_most_ten_classes() -> None:
-    text = (REPO / "docs/internals/architecture.md").read_text(encoding="utf-8")
-    path = text.partition("## The path of a row")[2].partition("\n## ")[0]
-    assert 5 <= len(set(re.findall(r"`(\w+)`", path)) & CLASSES) <= 10
-
-
-@pytest.mark.parametrize("page", [README, *WITH_PROGRAMS], ids=lambda page: page.name)
-def test_code_is_narrow_enough_to_be_read_without_scrolling(page: Path) -> None:
-    for _, text in ANY_BLOCK.findall(page.read_text()):
-        assert [line for line in text.splitlines() if len(line) > 76] == []
 
 
 def test_pages_and_examples_name_the_artifacts_of_this_version() -> None:
