@@ -83,21 +83,23 @@ class OptionFields:
     """String column that names each row's table. It is not written."""
 
     timestamp: str | None = None
-    """Column to use as the designated timestamp: Timestamp, TimestampNTZ, Date, ISO text, or a
-    number with timestamp_unit. It may be a field of a struct, such as window.start. Required for
-    streams unless server_timestamp is on. Default for a batch write: the column that is named
-    like the table's designated timestamp.
+    """Column to use as the designated timestamp: Timestamp, TimestampNTZ, Date, ISO text, or an
+    Int, Long, Double or Decimal (see timestamp_unit). It may be a field of a struct, such as
+    window.start. Required for streams unless server_timestamp is on. Default for a batch write:
+    the column that is named like the table's designated timestamp.
     """
 
     server_timestamp: bool | None = None
     """Let the server assign the designated timestamp. Resent rows then cannot be deduplicated,
-    so it is refused with dedup_keys and update_keys. A batch write that has no timestamp column
-    gets the server's time with a warning, unless this is set to off. Default: off.
+    so it is refused with dedup_keys, update_keys, version_column and exactly_once. A batch write
+    that has no timestamp column gets the server's time with a warning, unless this is set to
+    off. Default: off.
     """
 
     timestamp_unit: Literal["s", "ms", "us", "ns"] | None = None
     """Unit of numbers written as times. If it is not set, an integer that looks like seconds or
-    milliseconds since 1970 is refused. Default: us.
+    milliseconds since 1970 is refused, and the size of a Double, a Decimal or a JSON number
+    decides its unit. Default: us.
     """
 
     timestamp_units: str | None = None
@@ -182,8 +184,8 @@ class OptionFields:
     unsupported: Literal["error", "skip", "json", "flatten"] | None = None
     """How to handle columns that have no QuestDB type (struct, map, variant, interval, some
     arrays). error: fail the query. skip: omit them. json: write them as JSON text. flatten:
-    write each field of a struct as a column, a.b as a_b, and maps, variants and arrays of other
-    values than numbers as JSON text. Default: error.
+    write each field of a struct as a column, a.b as a_b, and maps, variants and the arrays that
+    cannot be DOUBLE[] as JSON text. Default: error.
     """
 
     ntz_zone: str | None = None
@@ -271,8 +273,8 @@ class OptionFields:
     """
 
     atomic: bool | None = None
-    """Make an append store each row once, and all rows or none, through a staging table. Batch
-    writes only. Default: off.
+    """Make an append store each row once, and all rows or none, through a staging table. It is
+    refused with sf_dir and table_column. Batch writes only. Default: off.
     """
 
     atomic_max_bytes: int | str | None = None
@@ -282,13 +284,15 @@ class OptionFields:
 
     version_column: str | None = None
     """Of the rows of one batch that have the same keys, keep the one with the highest value in
-    this column. Spark shuffles and sorts the batch.
+    this column. Spark shuffles and sorts the batch. The table needs keys, and commit_on=store is
+    refused.
     """
 
     exactly_once: bool | None = None
     """Store each row of a stream in append mode once, although the rows have no key. The sink
     adds the column sf_row_id, which must be the table's key beside its designated timestamp.
-    Spark shuffles and sorts each micro-batch. Default: off.
+    Spark shuffles and sorts each micro-batch. It also works for appends in foreachBatch.
+    Default: off.
     """
 
     update_keys: str | Sequence[str] | None = None
@@ -321,9 +325,9 @@ class OptionFields:
 
     sender_id: str | None = None
     """Prefix for slot names: letters, digits, _ and -. Default: spark- followed by the query ID.
-    A batch write with sf_dir requires it, except in foreachBatch or with commit_on=ack and
-    drain_orphans=off. In foreachBatch, it also tells apart the writes with exactly_once to one
-    table. Only with sf_dir or exactly_once.
+    A batch write with sf_dir requires it, except in foreachBatch, or if drain_orphans is off and
+    commit_on is not store. In foreachBatch, it also tells apart the writes with exactly_once to
+    one table. Only with sf_dir or exactly_once.
     """
 
     target_id: str | None = None
@@ -341,8 +345,9 @@ class OptionFields:
     """Sync interval for sf_durability=periodic. Only with commit_on=store. Default: 5000."""
 
     sf_max_total_bytes: int | str | None = None
-    """Maximum size of unacknowledged data per executor JVM, across all lanes. Default: 128m, or
-    10g with commit_on=store.
+    """Maximum size of an executor's unacknowledged data. Writes share it if they have the same
+    servers, sf_dir and limit. Slots of stopped processes do not count. Default: 128m, or 10g
+    with commit_on=store.
     """
 
     sf_max_segment_bytes: int | str | None = None
@@ -420,7 +425,8 @@ class OptionFields:
     """What to do about each kind of refusal whose own option is not set, or is auto. halt or
     terminal: fail with the server's message. drop: save the frame as a dead letter and continue.
     retry or retriable: resend it with backoff while it may succeed. retriable_other: retry on
-    another server.
+    another server. Unless you set a policy, a refusal that is known to be permanent is not
+    retried.
     """
 
     on_row_error: Literal["fail", "dead_letter"] | None = None
@@ -519,7 +525,9 @@ class MetricFields:
     """One field a counter or gauge of the sink."""
 
     rows_written: int = 0
-    """Rows that tasks wrote, including Spark's retries. (rows)"""
+    """Rows that successful tasks wrote, whether or not they have arrived. In a stream with
+    linger_millis, tasks count as they go, so failed attempts count too. (rows)
+    """
 
     bytes_written: int = 0
     """Bytes of those rows as encoded. (bytes)"""
@@ -537,8 +545,8 @@ class MetricFields:
     """Total time that tasks waited for acknowledgements before committing. (milliseconds)"""
 
     driver_wait_millis: int = 0
-    """Total time that micro-batches waited on the driver through an outage, before their tasks
-    began. (milliseconds)
+    """Total time that micro-batches and batch writes waited on the driver through an outage,
+    before their tasks began. (milliseconds)
     """
 
     connection_wait_millis: int = 0
@@ -609,7 +617,7 @@ class MetricFields:
     """Bytes of frames that wait for acknowledgement. (bytes)"""
 
     oldest_unacked_millis: int = 0
-    """Age of the oldest unacknowledged frame, or of a micro-batch that waits on the driver.
+    """Age of the oldest unacknowledged frame, or of a batch that waits on the driver.
     (milliseconds)
     """
 
@@ -649,7 +657,7 @@ class MetricFields:
     """Median acknowledgement latency. (milliseconds)"""
 
     ack_latency_p99_millis: int = 0
-    """99th percentile of ack latency. (milliseconds)"""
+    """99th percentile of acknowledgement latency. (milliseconds)"""
 
     ack_latency_max_millis: int = 0
     """Maximum acknowledgement latency. (milliseconds)"""

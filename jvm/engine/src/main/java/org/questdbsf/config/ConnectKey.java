@@ -208,10 +208,11 @@ public enum ConnectKey {
   ON_SERVER_ERROR(
       policy(),
       is("auto"),
-      "What to do about each kind of refusal whose own option is not set, or is auto. halt or"
-          + " terminal: fail with the server's message. drop: save the frame as a dead letter and"
-          + " continue. retry or retriable: resend it with backoff while it may succeed."
-          + " retriable_other: retry on another server."),
+      "What to do about each kind of refusal whose own option is not set, or is auto."
+          + " halt or terminal: fail with the server's message. drop: save the frame as a dead"
+          + " letter and continue. retry or retriable: resend it with backoff while it may"
+          + " succeed. retriable_other: retry on another server. Unless you set a policy, a"
+          + " refusal that is known to be permanent is not retried."),
   ON_SCHEMA_ERROR(policy(), is("auto"), refusal("whose rows do not fit the table")),
   ON_PARSE_ERROR(policy(), is("auto"), refusal("that the server cannot parse")),
   ON_SECURITY_ERROR(policy(), is("auto"), refusal("that the user may not write")),

@@ -43,10 +43,11 @@ public enum ErrorCode {
       "Make the row smaller, raise `sf_max_segment_bytes`, or raise the server's receive buffer"
           + " (`http.recv.buffer.size`)."),
   LIMIT_EXCEEDED(
-      "The data exceeds a limit of the wire format: columns, rows, dimensions or name length. Or an"
-          + " SQL statement has more than 1 MiB, or the rows of a query became too wide for the"
-          + " server.",
-      "Select fewer columns, split the rows, shorten the statement, or set `max_batch_rows`."),
+      "A write has too many columns, rows or tables, or exceeds `atomic_max_bytes` or"
+          + " `max_buf_size`. Or an SQL statement has more than 1 MiB, or the rows of a query"
+          + " became too wide for the server.",
+      "The message names the limit. Select fewer columns, split the rows, shorten the"
+          + " statement, or set `max_batch_rows`."),
   MESSAGE_MALFORMED(
       "A QWP message or a dead letter is malformed.",
       "Only tools that decode frames and dead letters raise it. To inspect a slot, run `questdb-sf"
@@ -61,23 +62,25 @@ public enum ErrorCode {
       "Give the second sender its own `sender_id`, or stop the process that the message names."),
   SLOT_REFUSED(
       "The slot is damaged, or was written for a different server. Nothing was changed.",
-      "Run `questdb-sf slots show SLOT`, `slots extract SLOT FILE`, then `slots repair SLOT`; see"
-          + " `commands.md`."),
+      "Run `questdb-sf slots show SLOT`. For damage, run `slots extract SLOT FILE` and"
+          + " then `slots repair SLOT`. To send the rows to another server, run `slots drain"
+          + " --any-target SLOT`; see `commands.md`."),
   SLOT_NEWER_FORMAT(
       "A newer version or another client wrote the slot in an unknown format. Nothing was changed.",
       "Drain it with the program that wrote it, or use another `sender_id`."),
   SLOT_FILESYSTEM(
-      "`sf_dir` is on an unsupported file system, such as NFS, or the native locking library cannot"
-          + " be loaded.",
-      "Use a local disk. JNA needs a directory that allows execution: `-Djna.tmpdir=DIR`."),
+      "`sf_dir` is on Windows or on an unsupported file system, such as NFS, or the"
+          + " native locking library cannot be loaded.",
+      "Use a local disk, and on Windows remove `sf_dir` and `commit_on=store`. JNA needs"
+          + " a directory that allows execution: `-Djna.tmpdir=DIR`."),
   DISK_FULL(
       "There is no space for a new slot's directory, or for the files of a repair.",
       "Free disk space, or restore the server so that slots drain. Rows already in slots are"
           + " safe."),
   DISK_FAILED(
-      "Reading, writing or syncing a file failed.",
-      "Check the kernel log for disk errors. After a failed sync, a slot accepts no new frames, but"
-          + " its existing frames are still sent."),
+      "Reading, writing or syncing a file failed, or `dead_letter_dir` cannot be written.",
+      "Check the path and its permissions, and the kernel log for disk errors. After a"
+          + " failed sync, a slot accepts no new frames, but its existing frames are still sent."),
   BACKPRESSURE_TIMEOUT(
       "The budget (`sf_max_total_bytes`) stayed full for longer than `sf_append_deadline_millis`."
           + " Only the plain `Sender` raises it; a Spark task waits.",
@@ -89,7 +92,8 @@ public enum ErrorCode {
       "The message gives the cause per server: refused, timeout, unknown host, certificate, role,"
           + " or a host name that the server's `http.allowed.hosts` does not list."),
   AUTH_FAILED(
-      "Every server refused the login with 401 or 403.",
+      "The login was refused with 401 or 403. The sink tries every server first, and a"
+          + " `Sender` stops at the first refusal.",
       "Check `username` and `password`, or `token`, and the user's permissions."),
   DURABLE_ACK_UNAVAILABLE(
       "No server grants durable acknowledgements.",
@@ -104,7 +108,9 @@ public enum ErrorCode {
           + " server. To save such frames as dead letters, set `on_*_error=drop` and"
           + " `dead_letter_dir` (or `sf_dir` for a plain `Sender`)."),
   POISON_FRAME(
-      "The same frame was refused repeatedly, with a permanent error or while others succeeded.",
+      "The same frame was refused repeatedly, with a permanent error or while others"
+          + " succeeded. A `Sender` also raises it for a lasting error whose cause it does not"
+          + " know.",
       "See `SERVER_REJECTED`; the message includes the server's last error."),
   PROTOCOL_VIOLATION(
       "The server sent an invalid reply, or closed the connection with a protocol error.",
@@ -126,7 +132,8 @@ public enum ErrorCode {
       "Change the table or the option that the message names. An `ALTER TABLE` counts only once the"
           + " server has [applied it](troubleshooting.md#the-write-fails)."),
   TABLE_SUSPENDED(
-      "A table has acknowledged changes that the server does not apply, so a read would miss them.",
+      "A table has acknowledged changes that the server does not apply, so a read would"
+          + " miss them. A write that replaces rows is refused too.",
       "Fix the cause that `wal_tables()` shows, then run `ALTER TABLE ... RESUME WAL`. To read the"
           + " rows that are visible now, set `wait_for_wal=off`."),
 
@@ -144,17 +151,19 @@ public enum ErrorCode {
 
   // Lifecycle
   SENDER_CLOSED("The sender is closed.", "Open a new one."),
-  INTERNAL_FAULT("A bug in this library.", "Please report it with the full message."),
+  INTERNAL_FAULT("The connector has a bug.", "Please report it with the full message."),
   SPARK_UNSUPPORTED(
       "The sink does not support this Spark feature.", "The message says what to use instead."),
   VERSION_MISMATCH(
       "The library version differs between Python package and jar, or between driver and executor.",
       "The message names both versions and where they were loaded from; keep only one."),
   OUTCOME_UNKNOWN(
-      "The answer to an atomic append was lost, so the table has all its rows or none. Nothing was"
-          + " repeated.",
-      "Compare the table with the staging table that the message names. Drop that one, and run the"
-          + " job again only if the rows are missing."),
+      "The answer to an atomic append was lost, so the table has all its rows or none."
+          + " Nothing was repeated. A large first `saveAsTable` that met another writer's table"
+          + " may have added only a part of its rows.",
+      "Compare the table with the staging table that the message names. If only some rows"
+          + " are missing, copy them from there. Then drop the staging table, and run the job"
+          + " again only if all its rows are missing."),
   ROWS_NOT_VISIBLE(
       "`await_visible` could not confirm that the rows of a write can be queried.",
       "The message has the write's health and its cure. Rows that wait on disk are kept, and the"

@@ -88,6 +88,7 @@ public final class ReferencePages {
         """
         These are the options of `format("questdb-sf")`. Each may also be a key of `connect_string`.
         An unknown option is an error. So is an option that is given two different values, or that your other options make useless.
+        An option that merely [applies to no column](monitoring.md#mistakes-that-fail-no-write) draws a warning.
         Case does not matter, and a name has at most 128 characters.
         [Glossary](glossary.md) explains frame, lane, slot, segment and drain.
 
@@ -334,7 +335,7 @@ public final class ReferencePages {
         | `JAR_MISSING` | The package lacks a jar. | Install the package again. |
         | `PACKAGE_MISSING` | An optional Python package is needed. | Install the one that the message names. |
         | `USAGE` | The command's arguments are wrong. | See its `--help`. |
-        | `CANNOT_READ` | A file or directory cannot be read. | Check the path and its permissions. |
+        | `CANNOT_READ` | A file or directory cannot be read, or a process holds the slot that the command would change. | Check the path and its permissions, or stop the process that the message names. |
         | `SLOT_NOT_REPAIRABLE` | `slots repair` cannot handle this slot. | Save its rows with `slots extract`. |
         """);
     return page.toString();

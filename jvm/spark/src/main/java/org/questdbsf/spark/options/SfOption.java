@@ -63,22 +63,24 @@ public enum SfOption {
   TIMESTAMP(
       of(STRING),
       null,
-      "Column to use as the designated timestamp: Timestamp, TimestampNTZ, Date, ISO text, or"
-          + " a number with timestamp_unit. It may be a field of a struct, such as window.start."
-          + " Required for streams unless server_timestamp is on."
-          + " Default for a batch write: the column that is"
-          + " named like the table's designated timestamp."),
+      "Column to use as the designated timestamp: Timestamp, TimestampNTZ, Date, ISO"
+          + " text, or an Int, Long, Double or Decimal (see timestamp_unit). It may be a field"
+          + " of a struct, such as window.start. Required for streams unless server_timestamp is"
+          + " on. Default for a batch write: the column that is named like the table's"
+          + " designated timestamp."),
   SERVER_TIMESTAMP(
       bool(),
       "off",
-      "Let the server assign the designated timestamp. Resent rows then cannot be deduplicated, so"
-          + " it is refused with dedup_keys and update_keys. A batch write that has no timestamp"
-          + " column gets the server's time with a warning, unless this is set to off."),
+      "Let the server assign the designated timestamp. Resent rows then cannot be"
+          + " deduplicated, so it is refused with dedup_keys, update_keys, version_column and"
+          + " exactly_once. A batch write that has no timestamp column gets the server's time"
+          + " with a warning, unless this is set to off."),
   TIMESTAMP_UNIT(
       oneOf("s", "ms", "us", "ns"),
       "us",
-      "Unit of numbers written as times. If it is not set, an integer that looks like seconds"
-          + " or milliseconds since 1970 is refused."),
+      "Unit of numbers written as times. If it is not set, an integer that looks like"
+          + " seconds or milliseconds since 1970 is refused, and the size of a Double, a Decimal"
+          + " or a JSON number decides its unit."),
   TIMESTAMP_UNITS(
       of(STRING),
       null,
@@ -145,10 +147,10 @@ public enum SfOption {
   UNSUPPORTED(
       oneOf("error", "skip", "json", "flatten"),
       "error",
-      "How to handle columns that have no QuestDB type (struct, map, variant, interval, some"
-          + " arrays). error: fail the query. skip: omit them. json: write them as JSON text."
-          + " flatten: write each field of a struct as a column, a.b as a_b, and maps, variants and"
-          + " arrays of other values than numbers as JSON text."),
+      "How to handle columns that have no QuestDB type (struct, map, variant, interval,"
+          + " some arrays). error: fail the query. skip: omit them. json: write them as JSON"
+          + " text. flatten: write each field of a struct as a column, a.b as a_b, and maps,"
+          + " variants and the arrays that cannot be DOUBLE[] as JSON text."),
   NTZ_ZONE(
       of(STRING),
       "UTC",
@@ -224,7 +226,8 @@ public enum SfOption {
       bool(),
       "off",
       Where.BATCH,
-      "Make an append store each row once, and all rows or none, through a staging table."),
+      "Make an append store each row once, and all rows or none, through a staging table."
+          + " It is refused with sf_dir and table_column."),
   ATOMIC_MAX_BYTES(
       ValueType.size(1),
       "1g",
@@ -234,14 +237,16 @@ public enum SfOption {
   VERSION_COLUMN(
       of(STRING),
       null,
-      "Of the rows of one batch that have the same keys, keep the one with the highest value in"
-          + " this column. Spark shuffles and sorts the batch."),
+      "Of the rows of one batch that have the same keys, keep the one with the highest"
+          + " value in this column. Spark shuffles and sorts the batch. The table needs keys,"
+          + " and commit_on=store is refused."),
   EXACTLY_ONCE(
       bool(),
       "off",
-      "Store each row of a stream in append mode once, although the rows have no key. The sink"
-          + " adds the column sf_row_id, which must be the table's key beside its designated"
-          + " timestamp. Spark shuffles and sorts each micro-batch."),
+      "Store each row of a stream in append mode once, although the rows have no key. The"
+          + " sink adds the column sf_row_id, which must be the table's key beside its"
+          + " designated timestamp. Spark shuffles and sorts each micro-batch. It also works for"
+          + " appends in foreachBatch."),
   UPDATE_KEYS(
       of(LIST),
       null,
@@ -277,10 +282,10 @@ public enum SfOption {
       of(STRING),
       null,
       Where.SLOTS_OR_IDS,
-      "Prefix for slot names: letters, digits, _ and -. Default: spark- followed by the query ID. A"
-          + " batch write with sf_dir requires it, except in foreachBatch or with commit_on=ack and"
-          + " drain_orphans=off. In foreachBatch, it also tells apart the writes with exactly_once"
-          + " to one table."),
+      "Prefix for slot names: letters, digits, _ and -. Default: spark- followed by the"
+          + " query ID. A batch write with sf_dir requires it, except in foreachBatch, or if"
+          + " drain_orphans is off and commit_on is not store. In foreachBatch, it also tells"
+          + " apart the writes with exactly_once to one table."),
   TARGET_ID(ConnectKey.TARGET_ID, Where.SF_DIR),
   SF_DURABILITY(
       ConnectKey.SF_DURABILITY,
@@ -293,8 +298,9 @@ public enum SfOption {
   SF_SYNC_INTERVAL_MILLIS(ConnectKey.SF_SYNC_INTERVAL_MILLIS, Where.STORE),
   SF_MAX_TOTAL_BYTES(
       ConnectKey.SF_MAX_TOTAL_BYTES,
-      "Maximum size of unacknowledged data per executor JVM, across all lanes. Default: 128m, or"
-          + " 10g with commit_on=store."),
+      "Maximum size of an executor's unacknowledged data. Writes share it if they have"
+          + " the same servers, sf_dir and limit. Slots of stopped processes do not count."
+          + " Default: 128m, or 10g with commit_on=store."),
   SF_MAX_SEGMENT_BYTES(
       ConnectKey.SF_MAX_SEGMENT_BYTES,
       ConnectKey.SF_MAX_SEGMENT_BYTES.type(),

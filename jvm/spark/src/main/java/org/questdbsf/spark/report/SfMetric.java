@@ -9,7 +9,11 @@ import java.util.Optional;
  */
 public enum SfMetric {
   ROWS_WRITTEN(
-      "rows", Kind.COUNTER, "rows written", "Rows that tasks wrote, including Spark's retries."),
+      "rows",
+      Kind.COUNTER,
+      "rows written",
+      "Rows that successful tasks wrote, whether or not they have arrived. In a stream"
+          + " with linger_millis, tasks count as they go, so failed attempts count too."),
   BYTES_WRITTEN("bytes", Kind.COUNTER, "bytes written", "Bytes of those rows as encoded."),
   FRAMES_WRITTEN("frames", Kind.COUNTER, "frames written", "Frames that tasks wrote."),
   FRAMES_SENT("frames", Kind.COUNTER, "frames sent", "Frames sent for the first time."),
@@ -24,8 +28,8 @@ public enum SfMetric {
       "milliseconds",
       Kind.COUNTER,
       "time waiting on the driver for QuestDB",
-      "Total time that micro-batches waited on the driver through an outage, before their tasks"
-          + " began."),
+      "Total time that micro-batches and batch writes waited on the driver through an"
+          + " outage, before their tasks began."),
   CONNECTION_WAIT_MILLIS(
       "milliseconds",
       Kind.COUNTER,
@@ -95,7 +99,7 @@ public enum SfMetric {
   OLDEST_UNACKED_MILLIS(
       "milliseconds",
       Kind.GAUGE,
-      "Age of the oldest unacknowledged frame, or of a micro-batch that waits on the driver."),
+      "Age of the oldest unacknowledged frame, or of a batch that waits on the driver."),
   UNDELIVERED_ROWS(
       "rows",
       Kind.GAUGE,
@@ -126,7 +130,7 @@ public enum SfMetric {
       Kind.COUNTER,
       "Slots of stopped processes that could not be sent, and were marked .failed."),
   ACK_LATENCY_P50_MILLIS("milliseconds", Kind.GAUGE, "Median acknowledgement latency."),
-  ACK_LATENCY_P99_MILLIS("milliseconds", Kind.GAUGE, "99th percentile of ack latency."),
+  ACK_LATENCY_P99_MILLIS("milliseconds", Kind.GAUGE, "99th percentile of acknowledgement latency."),
   ACK_LATENCY_MAX_MILLIS("milliseconds", Kind.GAUGE, "Maximum acknowledgement latency.");
 
   /** Counters only grow within a query run; gauges show the current state. */
