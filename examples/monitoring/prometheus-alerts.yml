@@ -60,7 +60,7 @@ groups:
           summary: Rows of {{ $labels.instance }} go to dead_letter_dir instead of their table.
           description: >-
             About {{ $value | humanize }} rows in the last 15 minutes. They are kept in dead_letter_dir and are in no
-            table until somebody writes them again.
+            table until somebody writes them again. Rows that a TTL has discarded count too, and may have no copy.
           runbook: docs/monitoring.md#alerts
 
       - alert: QuestdbSfFailedSlots
@@ -82,7 +82,7 @@ groups:
         annotations:
           summary: "{{ $value }} slots of {{ $labels.instance }} are stranded."
           description: >-
-            They hold rows for another server, or do not say for which. No executor sends them.
+            They hold rows of an earlier checkpoint, of another sender_id or for another server. No executor sends them.
           runbook: docs/monitoring.md#alerts
 
       - alert: QuestdbSfSuspendedTable
