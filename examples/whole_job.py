@@ -20,6 +20,7 @@ parser.add_argument("--topic", default="rides")
 parser.add_argument("--addr", default=os.environ.get("QUESTDB_ADDR", "localhost:9000"))
 parser.add_argument("--state", required=True, help="a directory for checkpoints and dead letters")
 parser.add_argument("--once", action="store_true", help="stop after the messages that are there")
+parser.add_argument("options", nargs="*", metavar="KEY=VALUE", help="options for both streams")
 arguments = parser.parse_args()
 
 # The checkpoint of the bars keeps this number, and Spark's default of 200 makes small batches slow.
@@ -77,6 +78,7 @@ def start(rows, mode, options):
         .queryName(options["table"])
         .outputMode(mode)
         .options(addr=arguments.addr, create_table="on", **options)
+        .options(**dict(option.split("=", 1) for option in arguments.options))
         .option("checkpointLocation", f"{arguments.state}/checkpoints/{options['table']}")
     )
     return (writer.trigger(availableNow=True) if arguments.once else writer).start()

@@ -170,7 +170,7 @@ def test_dead_letters_are_replayed(
 def test_the_whole_job_repeats_a_batch_and_continues(spark, server, monkeypatch, tmp_path):
     places = {name: tmp_path / name for name in ("incoming", "from-files")}
     incoming, state = places.values()
-    words = block(REPO / "docs/job.md", "--files").split()[1:]
+    words = [*block(REPO / "docs/job.md", "--files").split()[1:], "partition_by=MONTH"]
     monkeypatch.setattr(sys, "argv", [str(places.get(word, word)) for word in words])
     incoming.mkdir()
     start, future = 1_767_225_600, 9_000_000_000
@@ -193,6 +193,8 @@ def test_the_whole_job_repeats_a_batch_and_continues(spark, server, monkeypatch,
 
     for table in ("rides", "ride_bars"):
         server.await_applied(table)
+        unit = server.sql(f"SELECT partitionBy FROM tables() WHERE table_name = '{table}'")
+        assert unit == [["MONTH"]]
     rides = server.sql('SELECT "at"::LONG / 1000000, fare FROM rides')
     assert [*map(tuple, rides)] == sorted(first + late)
     bars = "SELECT ts::LONG / 1000000, city, open, high, low, close, rides FROM ride_bars"
