@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 
+from questdb_sf.spark import jar_path
 from tests.harness.pages import ANY_BLOCK, BLOCK, PAGES, README, Reader, block
 from tests.harness.ports import free_port
 from tests.harness.server import ServerProcess
@@ -50,7 +51,7 @@ def test_every_block_is_run() -> None:
     """Each block runs either with its page or in a dedicated test."""
     on_its_own = {
         "README.md": 2,
-        "docs/installation.md": 2,
+        "docs/installation.md": 3,  # of sbt's block, only the coordinates are checked
         "docs/catalog.md": 1,
         "docs/job.md": 2,  # test_examples.py and `make clusters`
         "docs/testing.md": 2,
@@ -97,6 +98,39 @@ def test_a_single_junit_class_runs_as_the_page_says() -> None:
     assert "SlotRecoveryTest" in "".join(p.read_text() for p in reports.glob("*.xml"))
 
 
+def declaration(file: str) -> str:
+    """The block that the page on installation gives for a build file, with this clone's path."""
+    after = INSTALLATION.read_text(encoding="utf-8").partition(f"`{file}`")[2]
+    return after.split("```")[1].partition("\n")[2].replace("file:///CLONE", REPO.as_uri())
+
+
+def test_maven_resolves_the_declaration_of_the_page(tmp_path: Path) -> None:
+    """The local repository is empty, because a cached jar would hide a wrong URL."""
+    (tmp_path / "pom.xml").write_text(
+        "<project><modelVersion>4.0.0</modelVersion><groupId>a</groupId><artifactId>job</artifactId>"
+        f"<version>1</version>{declaration('pom.xml')}</project>"
+    )
+    goal = "org.apache.maven.plugins:maven-compiler-plugin:3.13.0:compile"
+    done = subprocess.run(
+        ["mvn", "-B", "-q", f"-Dmaven.repo.local={tmp_path / 'm2'}", goal],
+        cwd=tmp_path,
+        capture_output=True,
+        text=True,
+        timeout=240,
+        check=False,
+    )
+    assert done.returncode == 0, done.stdout
+    assert [jar.name for jar in tmp_path.glob("m2/org/questdbsf/**/*.jar")] == [jar_path().name]
+
+
+@pytest.mark.parametrize("file", ["build.gradle", "build.sbt"])
+def test_the_other_declarations_name_the_built_jar(file: str) -> None:
+    *_, url, coordinates = re.findall(r'"(.+?)"', declaration(file).replace('" % "', ":"))
+    group, artifact, version = coordinates.split(":")
+    (built,) = (REPO / "build/m2").rglob(jar_path().name)
+    assert built.parent.as_uri() == "/".join([url, *group.split("."), artifact, version])
+
+
 def assert_shown_twice(reader: Reader, shown: dict[Path, list[str]]) -> None:
     """Each page's first example shows these texts, and shows the same table when it runs again."""
     for page, (first, second) in reader.twice(*shown).items():
@@ -140,7 +174,7 @@ def test_the_pages_with_spark(reader: Reader, server: ServerProcess) -> None:
     assert_shown_twice(
         reader,
         {
-            README: ["|    2|", "1000 rows"],
+            README: ["|2026-01-0", "|    2|", "1000 rows"],
             DOCS / "writing.md": ["| tea|     4.25|"],
             DOCS / "reading.md": ["|  2|", "|   60|"],
             DOCS / "rerunning.md": ["sales: 1"],
@@ -155,7 +189,10 @@ def test_the_pages_with_spark(reader: Reader, server: ServerProcess) -> None:
     server.assert_count("events", 1000)
     server.assert_count("watched", 10)
     server.assert_rows("prices", "Item, Price_USD", [["tea", 4.25]])
-    server.assert_rows("purchases", "item, price", [["tea", 4.0]])
+    server.assert_count("log", 20)
+    for table, rest in (("even", 0), ("odd", 1)):
+        server.settle(table)
+        assert server.sql(f"SELECT DISTINCT value % 2 FROM {table}") == [[rest]]
     server.await_count("readings", 100)
     server.settle("means")
     assert server.sql("SELECT DISTINCT sensor FROM means WHERE avg_value >= 0 ORDER BY 1") == [
