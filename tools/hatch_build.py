@@ -48,7 +48,7 @@ class Hook(BuildHookInterface):  # type: ignore[type-arg]
                 raise SystemExit(f"questdb-sf was not built: {jar} is missing.")
             included[str(jar)] = f"{'questdb_sf/jars' if wheel else JARS}/{jar.name}"
         for folder, in_wheel, kinds in (
-            ("docs", "questdb_sf/manual", (".md", ".svg")),
+            ("docs", "questdb_sf/manual", (".md", ".rst", ".svg")),
             ("examples", "questdb_sf/examples", _EXAMPLES),
         ):
             for file in sorted((REPO / folder).rglob("*")):

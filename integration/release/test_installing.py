@@ -146,6 +146,7 @@ def test_from_the_wheel_without_any_build_tool(installed_wheel) -> None:
     venv, env = installed_wheel
     page = run(venv / "bin/questdb-sf", "manual", "options", env=env, cwd=venv)
     assert page == (REPO / "docs/options.md").read_text(encoding="utf-8")
+    assert run(venv / "bin/questdb-sf", "manual", env=env, cwd=venv).startswith("Getting started:")
     assert_the_demo_passes(venv, env)
 
 

@@ -1,4 +1,4 @@
-"""The manual, what `server` refuses, and the demo's verdict."""
+"""What `server` refuses, and the demo's verdict."""
 
 from __future__ import annotations
 
@@ -21,28 +21,6 @@ REPO = Path(__file__).resolve().parents[2]
 def answer(capsys, *arguments: str) -> tuple[int, dict]:
     status = cli.main([*arguments, "--json"])
     return status, json.loads(capsys.readouterr().out)
-
-
-def test_the_manual_lists_and_prints_every_page(capsys) -> None:
-    _, listed = answer(capsys, "manual")
-    assert len(listed["pages"]) == len(list(REPO.glob("docs/**/*.md")))
-    assert (Path(listed["examples"]) / "README.md").is_file()
-    for page in listed["pages"]:
-        assert cli.main(["manual", page]) == 0
-        assert capsys.readouterr().out == (REPO / f"docs/{page}.md").read_text(encoding="utf-8")
-    assert cli.main(["manual"]) == 0
-    assert re.search("^options ", capsys.readouterr().out, re.MULTILINE)
-
-
-@pytest.mark.parametrize("name", ["Options", "options.md", "docs/options.md", "../options.md#addr"])
-def test_a_page_can_be_named_as_a_link_names_it(capsys, name: str) -> None:
-    assert answer(capsys, "manual", name)[1]["page"] == "options"
-
-
-def test_an_unknown_page_gets_a_suggestion(capsys) -> None:
-    status, said = answer(capsys, "manual", "optoins")
-    assert (status, said["error"]["code"]) == (2, "CONFIG_INVALID_VALUE")
-    assert "options" in said["error"]["message"]
 
 
 def test_what_keeps_the_server_from_starting(capsys, tmp_path: Path, monkeypatch) -> None:

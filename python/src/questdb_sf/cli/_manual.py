@@ -29,7 +29,7 @@ def manual(options: argparse.Namespace) -> int:
         for file in sorted(folder.rglob("*.md"), key=lambda file: (len(file.parts), file))
     }
     if options.page is None:
-        _list(pages, options.json)
+        _list(pages, folder / "index.rst", options.json)
         return 0
     name = _find(options.page, list(pages))
     if options.json:
@@ -41,7 +41,15 @@ def manual(options: argparse.Namespace) -> int:
     return 0
 
 
-def _list(pages: dict[str, Path], as_json: bool) -> None:
+def _groups(index: Path) -> dict[str, list[str]]:
+    """The caption and the pages of each toctree."""
+    trees = index.read_text(encoding="utf-8").split(":caption: ")[1:]
+    return {
+        tree.partition("\n")[0]: re.findall(r"^ +([\w/-]+)$", tree, re.MULTILINE) for tree in trees
+    }
+
+
+def _list(pages: dict[str, Path], index: Path, as_json: bool) -> None:
     titles = {}
     for name, file in pages.items():
         heading = re.search(r"^# (.+)$", file.read_text(encoding="utf-8"), re.MULTILINE)
@@ -50,14 +58,17 @@ def _list(pages: dict[str, Path], as_json: bool) -> None:
     if as_json:
         print(json.dumps({"pages": titles, "examples": str(examples)}))
         return
-    print(*aligned(list(titles.items())), "", sep="\n")
+    lines = dict(zip(titles, aligned(list(titles.items())), strict=True))
+    for caption, names in _groups(index).items():
+        # The page of the Python API exists only as HTML.
+        print(f"{caption}:", *(lines[name] for name in names if name in lines), "", sep="\n")
     say("Print a page with: questdb-sf manual PAGE")
     say(f"Examples: {examples}")
 
 
 def _find(asked: str, names: list[str]) -> str:
     """Also takes a page as a link names it, such as ``../options.md#addr``, or without its folder."""
-    wanted = re.sub(r"^(\.\./|docs/)|(\.md)?(#.*)?$", "", asked.lower())
+    wanted = re.sub(r"^(\.\./|docs/)|(\.md)?(#.*)?$", "", asked.lower().replace("_", "-"))
     for name in names:
         if wanted in (name, name.rpartition("/")[2]):
             return name

@@ -1,0 +1,79 @@
+"""The command ``questdb-sf manual``."""
+
+from __future__ import annotations
+
+import json
+import re
+from pathlib import Path
+
+import pytest
+
+from questdb_sf import cli
+
+REPO = Path(__file__).resolve().parents[2]
+NAMES_BY_RELEASE = {
+    "0.6.0": """
+        catalog cloud commands compatibility delivery deployment errors json kafka losses metrics
+        monitoring options performance python reading rerunning testing troubleshooting types writing
+        internals/architecture internals/benchmarks internals/development internals/protocol
+        internals/rare-cases internals/recorded-types internals/simulation internals/slot-format
+    """,
+    "0.7.0": "checklist exactly-once glossary installation job",
+}
+
+
+def answer(capsys, *arguments: str) -> tuple[int, dict]:
+    status = cli.main([*arguments, "--json"])
+    return status, json.loads(capsys.readouterr().out)
+
+
+def test_the_manual_lists_and_prints_every_page(capsys) -> None:
+    _, listed = answer(capsys, "manual")
+    assert len(listed["pages"]) == len(list(REPO.glob("docs/**/*.md")))
+    assert (Path(listed["examples"]) / "README.md").is_file()
+    for page in listed["pages"]:
+        assert cli.main(["manual", page]) == 0
+        assert capsys.readouterr().out == (REPO / f"docs/{page}.md").read_text(encoding="utf-8")
+    assert cli.main(["manual"]) == 0
+    assert re.search("^options ", capsys.readouterr().out, re.MULTILINE)
+
+
+@pytest.mark.parametrize("name", ["Options", "options.md", "docs/options.md", "../options.md#addr"])
+def test_a_page_can_be_named_as_a_link_names_it(capsys, name: str) -> None:
+    assert answer(capsys, "manual", name)[1]["page"] == "options"
+
+
+def test_an_unknown_page_gets_a_suggestion(capsys) -> None:
+    status, said = answer(capsys, "manual", "optoins")
+    assert (status, said["error"]["code"]) == (2, "CONFIG_INVALID_VALUE")
+    assert "options" in said["error"]["message"]
+
+
+@pytest.mark.parametrize("release", NAMES_BY_RELEASE)
+def test_the_names_of_each_release_work_with_and_without_their_folder(capsys, release: str) -> None:
+    for page in NAMES_BY_RELEASE[release].split():
+        for name in {page, page.rpartition("/")[2]}:
+            assert answer(capsys, "manual", name)[1]["page"] == page
+
+
+def test_a_page_can_be_spelled_like_its_option(capsys) -> None:
+    assert answer(capsys, "manual", "exactly_once")[1]["page"] == "exactly-once"
+
+
+def test_each_page_that_a_message_cites_exists(capsys) -> None:
+    cited = set()
+    for source in (*REPO.glob("jvm/*/src/main/**/*.java"), *REPO.glob("python/src/**/*.py")):
+        joined = re.sub(r'"\s+\+ "', "", source.read_text(encoding="utf-8"))
+        cited.update(re.findall(r"questdb-sf manual ([a-z/-]+)", joined))
+    assert {"losses", "compatibility"} <= cited
+    assert [name for name in cited if answer(capsys, "manual", name)[0] != 0] == []
+
+
+def test_the_list_has_each_page_once_in_the_groups_of_the_readme(capsys) -> None:
+    assert cli.main(["manual"]) == 0
+    listed = re.findall(r"^(?:(.+):$|(\S+)  )", capsys.readouterr().out, re.MULTILINE)
+    readme = (REPO / "README.md").read_text(encoding="utf-8")
+    in_readme = re.findall(r"^\| (?:\*\*(.+)\*\*|\[.+?\]\(docs/(\S+)\.md\))", readme, re.MULTILINE)
+    assert listed[: listed.index(("Internals", ""))] == in_readme
+    pages = answer(capsys, "manual")[1]["pages"]
+    assert sorted(page for _, page in listed if page) == sorted(pages)
