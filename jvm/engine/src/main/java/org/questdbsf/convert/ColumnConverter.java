@@ -428,13 +428,19 @@ public final class ColumnConverter {
 
   /** Writes row-major elements; NaN is a null element. */
   public void putArray(double[] flat, int[] shape, ColumnBuffer out) {
+    putArray(flat, flat.length, shape, out);
+  }
+
+  /** Writes the first {@code count} of these row-major elements. */
+  public void putArray(double[] flat, int count, int[] shape, ColumnBuffer out) {
     // An empty list does not show how deep its elements would be nested.
     boolean open = shape.length > 0 && shape[shape.length - 1] == 0;
     int lacking = target.precision() - shape.length;
     if (kind != ValueKind.ARRAY || lacking < 0 || lacking > 0 && !open) {
       throw doesNotFit("of shape " + Arrays.toString(shape));
     }
-    out.putDoubleArray(flat, lacking == 0 ? shape : Arrays.copyOf(shape, target.precision()));
+    out.putDoubleArray(
+        flat, count, lacking == 0 ? shape : Arrays.copyOf(shape, target.precision()));
   }
 
   /** The last resort of every kind that has a text form. */

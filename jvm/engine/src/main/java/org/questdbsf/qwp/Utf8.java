@@ -7,6 +7,8 @@ public final class Utf8 {
 
   private static final long HIGH_BITS = 0x8080808080808080L;
 
+  private static final int STRIDE = 4 * Long.BYTES;
+
   private Utf8() {}
 
   /** Returns an upper bound on the encoded length. */
@@ -51,8 +53,11 @@ public final class Utf8 {
 
   /** Whether all bytes are below 0x80. */
   public static boolean isAscii(byte[] b, int off, int len) {
+    int p = skipAscii(b, off, off + len);
+    if (off + len - p >= STRIDE) {
+      return false;
+    }
     long high = 0;
-    int p = off;
     for (int end = off + len - 7; p < end; p += 8) {
       high |= LittleEndian.getLong(b, p);
     }
@@ -68,7 +73,7 @@ public final class Utf8 {
    */
   public static int invalidAt(byte[] b, int off, int len) {
     int end = off + len;
-    int p = off;
+    int p = skipAscii(b, off, end);
     while (p < end) {
       if (end - p >= 8 && (LittleEndian.getLong(b, p) & HIGH_BITS) == 0) {
         p += 8;
@@ -83,6 +88,19 @@ public final class Utf8 {
       }
     }
     return VALID;
+  }
+
+  /** Returns the offset of the first stride that is incomplete, or has a byte above 0x7F. */
+  private static int skipAscii(byte[] b, int off, int end) {
+    int p = off;
+    for (; p <= end - STRIDE; p += STRIDE) {
+      long front = LittleEndian.getLong(b, p) | LittleEndian.getLong(b, p + 8);
+      long back = LittleEndian.getLong(b, p + 16) | LittleEndian.getLong(b, p + 24);
+      if (((front | back) & HIGH_BITS) != 0) {
+        break;
+      }
+    }
+    return p;
   }
 
   /** Returns the length of the multi-byte sequence at {@code p}, or 0 if it is invalid. */

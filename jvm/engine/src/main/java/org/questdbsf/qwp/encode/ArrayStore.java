@@ -13,15 +13,17 @@ final class ArrayStore extends SpanStore {
   private int dimensions;
   private boolean hadValues;
   private int values;
+  private int runDimensions;
 
   int dimensions() {
     return dimensions;
   }
 
   /** Fills a slot and returns its size in bytes. */
-  int put(int slot, double[] flat, int[] shape, CellLocation cell) {
-    int at = begin(shape, flat.length, cell);
-    for (double element : flat) {
+  int put(int slot, double[] flat, int count, int[] shape, CellLocation cell) {
+    int at = begin(shape, count, cell);
+    for (int i = 0; i < count; i++) {
+      double element = flat[i];
       if (Double.isInfinite(element)) {
         throw cell.infinite(element);
       }
@@ -52,6 +54,22 @@ final class ArrayStore extends SpanStore {
       }
     }
     finish(slot, oneDimension, end);
+  }
+
+  /** Whether a run of arrays with so many dimensions may follow the values so far. */
+  boolean beginRun(int valueDimensions) {
+    runDimensions = valueDimensions;
+    return dimensions == 0 || dimensions == valueDimensions;
+  }
+
+  @Override
+  void keep(NullMap nulls, int from, int to) {
+    super.keep(nulls, from, to);
+    int added = to - from - nulls.count(from, to);
+    if (added > 0) {
+      dimensions = runDimensions;
+      values += added;
+    }
   }
 
   /** Writes the array header and returns the offset of the elements. */

@@ -214,9 +214,14 @@ public final class ColumnBuffer {
    * of {@link #putDouble} apply to the elements.
    */
   public void putDoubleArray(double[] flat, int[] shape) {
+    putDoubleArray(flat, flat.length, shape);
+  }
+
+  /** Like {@link #putDoubleArray(double[], int[])} for the first {@code count} elements. */
+  public void putDoubleArray(double[] flat, int count, int[] shape) {
     require(QwpType.DOUBLE_ARRAY, "an array of doubles");
     if (rows.open()) {
-      block.addRowBytes(((ArrayStore) rows.store()).put(rows.slot(), flat, shape, cell));
+      block.addRowBytes(((ArrayStore) rows.store()).put(rows.slot(), flat, count, shape, cell));
       rows.next();
     }
   }

@@ -21,6 +21,7 @@ final class DecimalStore extends FixedStore {
   private int scale = UNKNOWN;
   private boolean hadValues;
   private int values;
+  private int runScale;
 
   DecimalStore(int width) {
     super(width, false);
@@ -90,6 +91,31 @@ final class DecimalStore extends FixedStore {
       }
     }
     this.scale = scale; // also without values: the table may have no null for them
+  }
+
+  /** Whether a run of this scale may follow the values so far. */
+  boolean beginRun(int valueScale) {
+    runScale = valueScale;
+    return values == 0 ? valueScale >= 0 && valueScale <= maxPrecision : valueScale == scale;
+  }
+
+  /** Fills a slot of a run. The caller checks the number of digits. */
+  void putUnscaled(int slot, long high, long low) {
+    int at = slot * width;
+    LittleEndian.putLong(data, at, low);
+    if (width > Long.BYTES) {
+      LittleEndian.putLong(data, at + Long.BYTES, high);
+      extend(at + 2 * Long.BYTES, at + width, high);
+    }
+  }
+
+  @Override
+  void keep(NullMap nulls, int from, int to) {
+    int added = to - from - nulls.count(from, to);
+    if (added > 0) {
+      scale = runScale;
+      values += added;
+    }
   }
 
   private void copy(int at, ByteBuffer numbers, int from, int srcWidth) {

@@ -21,14 +21,25 @@ public final class PackedColumns {
   /** Short texts are read as whole words, so this many bytes must follow the last row. */
   public static final int SLACK = 2 * Long.BYTES;
 
+  /** An empty array with more dimensions is larger in a frame than in its row. */
+  public static final int MAX_DIMENSIONS = 3;
+
   /**
-   * The source of one column: of booleans, integers, floating-point numbers, times, text or bytes.
+   * The source of one column: of booleans, numbers, times, text, bytes or arrays of doubles.
    *
    * @param index the field's position in the row
    * @param bytes the width of a number in the row; a floating-point number has that of its column
    * @param factor converts an integer to the column's unit
+   * @param digits the most digits of a decimal
+   * @param parameter the scale of a decimal or the dimensions of an array, in row and column alike
    */
-  public record Field(ColumnBuffer column, int index, int bytes, long factor) {}
+  public record Field(
+      ColumnBuffer column, int index, int bytes, long factor, int digits, int parameter) {
+    /** A field that is neither a decimal nor an array. */
+    public Field(ColumnBuffer column, int index, int bytes, long factor) {
+      this(column, index, bytes, factor, 0, 0);
+    }
+  }
 
   private final Cursor[] cursors;
   private final Cursor[] symbols;
@@ -53,6 +64,9 @@ public final class PackedColumns {
     final long max;
     final long reserved;
     final long alsoReserved;
+    final int parameter;
+    final PackedDecimals decimals; // null for other types
+    final PackedArrays arrays; // null for other types
     int slot;
 
     Cursor(Field field) {
@@ -61,6 +75,12 @@ public final class PackedColumns {
       index = field.index;
       unusedBits = Long.SIZE - Byte.SIZE * field.bytes;
       factor = field.factor;
+      parameter = field.parameter;
+      decimals =
+          rows.store() instanceof DecimalStore
+              ? new PackedDecimals(field.bytes > Long.BYTES, field.digits)
+              : null;
+      arrays = rows.store() instanceof ArrayStore ? new PackedArrays(parameter) : null;
       IntegerRange range =
           switch (column.type()) {
             case DOUBLE, FLOAT -> new IntegerRange(Long.MIN_VALUE, Long.MAX_VALUE);
@@ -122,6 +142,10 @@ public final class PackedColumns {
       }
       if (store instanceof SymbolStore ids) {
         findSymbols(cursor, ids, plain);
+      } else if (store instanceof DecimalStore decimals) {
+        plain = decimals.beginRun(cursor.parameter) ? copyDecimals(cursor, decimals, plain) : 0;
+      } else if (store instanceof ArrayStore arrays) {
+        plain = arrays.beginRun(cursor.parameter) ? copyArrays(cursor, arrays, plain) : 0;
       } else if (store instanceof FixedStore numbers) {
         numbers.ensureSlots(cursor.slot + (long) plain);
         plain =
@@ -221,6 +245,39 @@ public final class PackedColumns {
         return row;
       }
       store.putInteger(cursor.slot + row, value * cursor.factor);
+    }
+    return rows;
+  }
+
+  private int copyDecimals(Cursor cursor, DecimalStore store, int rows) {
+    store.ensureSlots(cursor.slot + (long) rows);
+    int offset = offset(cursor);
+    for (int row = 0; row < rows; row++) {
+      long word = LittleEndian.getLong(data, starts[row] + offset);
+      if (!isNull(cursor, row)
+          && !cursor.decimals.copy(data, starts[row], word, store, cursor.slot + row)) {
+        return row;
+      }
+    }
+    return rows;
+  }
+
+  private int copyArrays(Cursor cursor, ArrayStore store, int rows) {
+    int offset = offset(cursor);
+    int[] ends = store.ends(cursor.slot + rows);
+    int first = store.reserve(0);
+    int at = first;
+    for (int row = 0; row < rows; row++) {
+      if (!isNull(cursor, row)) {
+        long cell = LittleEndian.getLong(data, starts[row] + offset);
+        int bytes = (int) cell;
+        store.reserve((long) at - first + cursor.arrays.headerBytes() + bytes);
+        at = cursor.arrays.copy(data, starts[row] + (int) (cell >>> 32), bytes, store.data, at);
+        if (at == PackedArrays.NOT_PLAIN) {
+          return row;
+        }
+      }
+      ends[cursor.slot + row] = at;
     }
     return rows;
   }

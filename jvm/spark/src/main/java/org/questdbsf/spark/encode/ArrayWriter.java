@@ -19,26 +19,26 @@ final class ArrayWriter implements FieldWriter {
   private final int dimensions;
 
   // State of the current row.
-  private int[] shape;
+  private final int[] shape;
   private double[] elements = new double[0];
   private int count;
 
   ArrayWriter(ColumnPlan column, ColumnConverter converter) {
     this.converter = converter;
     this.dimensions = SparkType.dimensions(column.source());
+    this.shape = new int[dimensions];
     this.leaf = SparkType.of(SparkType.leaf(column.source()));
   }
 
   @Override
   public void write(SpecializedGetters row, int ordinal, ColumnBuffer out) {
-    shape = new int[dimensions];
     Arrays.fill(shape, -1);
     count = 0;
     flatten(row.getArray(ordinal), 0);
     for (int i = 0; i < dimensions; i++) {
       shape[i] = Math.max(0, shape[i]); // dimensions below an empty array are still -1
     }
-    converter.putArray(Arrays.copyOf(elements, count), shape, out);
+    converter.putArray(elements, count, shape, out);
   }
 
   private void flatten(ArrayData array, int level) {

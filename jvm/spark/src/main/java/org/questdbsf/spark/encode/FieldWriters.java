@@ -70,6 +70,27 @@ public final class FieldWriters {
   static PackedColumns.Field packed(ColumnPlan column, ColumnBuffer out, SfOptions options) {
     SparkType kind = SparkType.of(column.source());
     ValueKind target = ValueKind.of(out.type());
+    if (column.cast() != null) {
+      return null;
+    } else if (column.source() instanceof DecimalType source && target == ValueKind.DECIMAL) {
+      int digits = Math.min(source.precision(), column.target().precision());
+      return source.scale() == column.target().scale()
+          ? new PackedColumns.Field(
+              out,
+              column.ordinal(),
+              source.precision() > MAX_LONG_DIGITS ? 2 * Long.BYTES : Long.BYTES,
+              1,
+              digits,
+              source.scale())
+          : null;
+    } else if (kind == SparkType.DOUBLE_ARRAY && out.type() == QwpType.DOUBLE_ARRAY) {
+      int dimensions = SparkType.dimensions(column.source());
+      return SparkType.of(SparkType.leaf(column.source())) == SparkType.DOUBLE
+              && dimensions == column.target().precision()
+              && dimensions <= PackedColumns.MAX_DIMENSIONS
+          ? new PackedColumns.Field(out, column.ordinal(), Long.BYTES, 1, 0, dimensions)
+          : null;
+    }
     long factor =
         switch (kind) {
           case BOOLEAN, BYTE, SHORT, INT, LONG, FLOAT, DOUBLE, STRING, BINARY ->
@@ -77,9 +98,7 @@ public final class FieldWriters {
           default -> TimeWriters.factor(kind, out.type(), options);
         };
     int bytes = column.source().defaultSize();
-    return factor == 0 || column.cast() != null
-        ? null
-        : new PackedColumns.Field(out, column.ordinal(), bytes, factor);
+    return factor == 0 ? null : new PackedColumns.Field(out, column.ordinal(), bytes, factor);
   }
 
   private static FieldWriter decimal(DecimalType source, ColumnConverter converter) {

@@ -2,9 +2,11 @@ package org.questdbsf.spark.encode;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -12,10 +14,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.catalyst.expressions.UnsafeProjection;
 import org.apache.spark.sql.catalyst.expressions.UnsafeRow;
+import org.apache.spark.sql.catalyst.util.GenericArrayData;
 import org.apache.spark.sql.types.Decimal;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.unsafe.Platform;
@@ -82,6 +87,36 @@ class RunsTest {
           new Kind("string", "SYMBOL", RunsTest::text, TEXTS),
           new Kind("string", "SYMBOL", r -> UTF8String.fromString("s" + r.nextInt(9)), TEXTS),
           new Kind("binary", null, r -> text(r).getBytes(), new Object[] {new byte[] {-1}}),
+          decimal(9, 2, null),
+          decimal(18, 0, "DECIMAL(40,0)"),
+          decimal(18, 3, "DECIMAL(7,3)"),
+          decimal(19, 0, null),
+          decimal(38, 18, null),
+          decimal(38, 2, "DECIMAL(18,2)"),
+          decimal(38, 2, "DECIMAL(20,2)"),
+          decimal(38, 38, "DECIMAL(76,38)"),
+          new Kind(
+              "array<double>",
+              null,
+              r -> doubles(r, r.nextInt(70)),
+              new Object[] {
+                array(),
+                array(1.0, Double.NEGATIVE_INFINITY),
+                array(Double.POSITIVE_INFINITY),
+                array(Double.NaN, -0.0, null),
+                doubles(new Random(1), 200)
+              }),
+          new Kind(
+              "array<array<double>>",
+              null,
+              r -> array(doubles(r, 3), doubles(r, 3)),
+              new Object[] {
+                array(),
+                array(array(), array()),
+                array(array(1.0), array()),
+                array(array(1.0, 2.0), null),
+                array(array(1.0), array(Double.POSITIVE_INFINITY))
+              }),
           new Kind("date", "DATE", r -> r.nextInt(40_000), INTS));
 
   private static final List<Kind> PACKED_TIMES =
@@ -99,11 +134,39 @@ class RunsTest {
           new Kind("double", "FLOAT", r -> (double) r.nextFloat(), DOUBLES),
           new Kind("timestamp", "DATE", r -> 1000L * r.nextInt(), TIMES),
           new Kind("int", "SYMBOL", r -> r.nextInt(500), INTS),
-          new Kind(
-              "decimal(9,2)",
-              null,
-              r -> Decimal.apply(BigDecimal.valueOf(r.nextInt(99_999), 2), 9, 2),
-              new Object[] {null}));
+          decimal(9, 2, "DECIMAL(12,3)"),
+          new Kind("array<float>", null, r -> array(r.nextFloat(), null), new Object[] {array()}));
+
+  /** The rare values lie on both sides of each power of ten, and of each length in bytes. */
+  private static Kind decimal(int precision, int scale, String target) {
+    Function<BigInteger, Object> value =
+        unscaled -> Decimal.apply(new BigDecimal(unscaled, scale), precision, scale);
+    Object[] odd =
+        IntStream.range(0, 39)
+            .boxed()
+            .flatMap(n -> Stream.of(BigInteger.TEN.pow(n), BigInteger.TWO.pow(8 * n + 7)))
+            .flatMap(edge -> Stream.of(edge, edge.subtract(BigInteger.ONE)))
+            .filter(number -> number.compareTo(BigInteger.TEN.pow(precision)) < 0)
+            .flatMap(number -> Stream.of(number, number.negate()))
+            .map(value)
+            .toArray();
+    int bits = target == null ? 3 * precision : 20;
+    return new Kind(
+        "decimal(%s,%s)".formatted(precision, scale),
+        target,
+        r ->
+            value.apply(
+                new BigInteger(r.nextInt(bits), r).subtract(new BigInteger(r.nextInt(bits), r))),
+        odd);
+  }
+
+  private static Object array(Object... elements) {
+    return new GenericArrayData(elements);
+  }
+
+  private static Object doubles(Random random, int length) {
+    return array(random.doubles(length).mapToObj(value -> value < 0.1 ? null : value).toArray());
+  }
 
   private static UTF8String text(Random random) {
     return UTF8String.fromString(
@@ -332,6 +395,12 @@ class RunsTest {
         run.add(row);
       }
       String where = kind.source + " " + map + " " + rare;
+      assertNotNull(
+          FieldWriters.packed(
+              plan.designated() == null ? plan.columns().get(0) : plan.designated(),
+              plan.designated() == null ? runs.binding.columns()[0] : runs.binding.designated(),
+              options),
+          where);
       assertTrue(runs.addAll(run) > 0, where);
       assertEquals(single.errors, runs.errors, where);
       assertArrayEquals(single.message(0), runs.message(0), where);
