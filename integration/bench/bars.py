@@ -6,6 +6,12 @@ from dataclasses import dataclass
 from typing import Final, Literal
 
 CPU: Final = "CPU s/M rows"
+SHAPES: Final = {
+    "logs": "log lines",
+    "books": "order books",
+    "decimals": "wide decimals",
+    "doubles": "300 doubles",
+}
 
 
 @dataclass(frozen=True)
@@ -41,6 +47,18 @@ BARS = {
         Bar("batch_vs_floor", "Sending alone, against the floor", 0.8),
         Bar("symbols_vs_floor", "Sending 75,000 symbols, against the floor", 0.7),
         Bar("wide_vs_floor", "Sending 300 columns, against the floor", 0.7),
+        Bar("shapes_vs_floor", "The lowest of the four shapes, against the floor", 0.75),
+        Bar("logs_vs_released", "Sending log lines, against the Python client", 1.8),
+        Bar("books_vs_released", "Sending order books, against the Python client", 2.2),
+        *(
+            Bar(f"{name}_{key}", text.format(what), limit)
+            for key, text, limit in (
+                ("vs_floor", "Sending {}, against the floor", 0.75),
+                ("vs_client", "Sending {}, against the faster client", 1),
+                ("database_vs_client", "Storing {}, against the faster client", 1),
+            )
+            for name, what in SHAPES.items()
+        ),
         Bar("json_vs_from_json", "Sending JSON messages, against Spark's parser", 2),
         Bar("parse_vs_from_json", "Parsing JSON in a DataFrame, against Spark's parser", 1),
         Bar("json_rows_vs_explode", "Sending arrays in JSON, against Spark's explode", 2),

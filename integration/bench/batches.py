@@ -25,10 +25,12 @@ def _save(sink: str, frame: Any, symbols: list[str], addr: str, table: str, **mo
     frame.write.format(sink).mode("append").options(**options, **more).save()
 
 
-_sink, _java = partial(_save, "questdb-sf"), partial(_save, JAVA_CLIENT)
+with_sink, with_java = partial(_save, "questdb-sf"), partial(_save, JAVA_CLIENT)
 
 
-def _peer(frame: Any, symbols: list[str], addr: str, table: str) -> None:
+def with_released(frame: Any, symbols: list[str], addr: str, table: str) -> None:
+    """Writes with QuestDB's Python client."""
+
     def task(batches: Iterator[Any]) -> Iterator[Any]:
         import pyarrow as pa
         import questdb
@@ -50,13 +52,15 @@ def _jdbc(rig: Rig, frame: Any, symbols: list[str], addr: str, table: str) -> No
     writer.options(**rig.jdbc, dbtable=table, batchsize=2000).save()
 
 
-def _floor(rig: Rig, frame: Any, rows: int) -> Sample:
+def floor(rig: Rig, frame: Any, rows: int) -> Sample:
+    """Times a write to the floor."""
     sample = timed(rows, frame.write.format(_FLOOR).mode("append").save, rig.spark_cpu)
     check_rows("the floor", rig.spark._jvm.org.questdbsf.bench.FloorSink.takeRows(), rows)
     return sample
 
 
-def _acknowledged(rig: Rig, name: str, write: Write, frame: Any, data: Source) -> Sample:
+def acknowledged(rig: Rig, name: str, write: Write, frame: Any, data: Source) -> Sample:
+    """Times a write to the server that only acknowledges."""
     table, server = rig.unique(name), rig.ack_server
     job = partial(write, frame, data.symbols, server.addr, table)
     sample = timed(data.rows, job, rig.spark_cpu)
@@ -64,8 +68,11 @@ def _acknowledged(rig: Rig, name: str, write: Write, frame: Any, data: Source) -
     return sample
 
 
-def _visible(rig: Rig, name: str, write: Write, frame: Any, data: Source) -> Sample:
-    table, server = rig.new_table(name), rig.database
+def visible(
+    rig: Rig, name: str, write: Write, frame: Any, data: Source, columns: str = source.COLUMNS
+) -> Sample:
+    """Times a write into a new table of the database, until its rows are visible."""
+    table, server = rig.new_table(name, columns=columns), rig.database
 
     def job() -> None:
         write(frame, data.symbols, server.addr, table)
@@ -98,11 +105,11 @@ def _to_ack_server(
 ) -> dict[str, Comparison]:
     frame = rig.spark.read.parquet(str(data.directory))
     others: dict[str, Contender] = {
-        f"{case}_vs_floor": partial(_floor, rig, frame, data.rows),
-        f"{case}_vs_java": partial(_acknowledged, rig, "java", _java, frame, data),
-        f"{case}_vs_released": partial(_acknowledged, rig, "released", _peer, frame, data),
+        f"{case}_vs_floor": partial(floor, rig, frame, data.rows),
+        f"{case}_vs_java": partial(acknowledged, rig, "java", with_java, frame, data),
+        f"{case}_vs_released": partial(acknowledged, rig, "released", with_released, frame, data),
     }
-    sink = partial(_acknowledged, rig, "sink", _sink, frame, data)
+    sink = partial(acknowledged, rig, "sink", with_sink, frame, data)
     return _compare(rig, sink, others, keys, new_jvm=case == "batch")
 
 
@@ -142,7 +149,7 @@ def parser(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
         "symbols": data.symbols,
     }
     strict = parse_messages(frame, options).where("sf_error IS NULL").select(*lenient.columns)
-    ours, other = (partial(_floor, rig, rows, data.rows) for rows in (strict, lenient))
+    ours, other = (partial(floor, rig, rows, data.rows) for rows in (strict, lenient))
     return _compare(rig, ours, {"parse_vs_from_json": other}, keys, new_jvm=False)
 
 
@@ -150,9 +157,9 @@ def messages(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     """The same rows as JSON, which the sink or a bare ``from_json`` parses."""
     data = rig.trades(rig.effort.rows // 4)
     frame, schema, parsed = _as_messages(rig, data, "messages")
-    parsing = partial(_sink, json_column="value", json_schema=schema)
-    sink = partial(_acknowledged, rig, "sink", parsing, frame, data)
-    other = partial(_acknowledged, rig, "from_json", _sink, parsed, data)
+    parsing = partial(with_sink, json_column="value", json_schema=schema)
+    sink = partial(acknowledged, rig, "sink", parsing, frame, data)
+    other = partial(acknowledged, rig, "from_json", with_sink, parsed, data)
     return _compare(rig, sink, {"json_vs_from_json": other}, keys, new_jvm=False)
 
 
@@ -165,10 +172,10 @@ def arrays(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     lists.selectExpr("binary(to_json(struct(data))) AS value").write.parquet(directory)
     frame, schema = rig.spark.read.parquet(directory), typed.schema.simpleString()
     rows = f"explode(from_json(string(value), 'data array<{schema}>').data) AS m"
-    parsing = partial(_sink, json_column="value", json_schema=schema, json_rows="data")
-    sink = partial(_acknowledged, rig, "sink", parsing, frame, data)
+    parsing = partial(with_sink, json_column="value", json_schema=schema, json_rows="data")
+    sink = partial(acknowledged, rig, "sink", parsing, frame, data)
     exploded = frame.selectExpr(rows).select("m.*")
-    other = partial(_acknowledged, rig, "explode", _sink, exploded, data)
+    other = partial(acknowledged, rig, "explode", with_sink, exploded, data)
     return _compare(rig, sink, {"json_rows_vs_explode": other}, keys, new_jvm=False)
 
 
@@ -177,11 +184,11 @@ def database(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     data = rig.trades(rig.effort.rows // 4)
     frame = rig.spark.read.parquet(str(data.directory))
     others: dict[str, Contender] = {
-        "database_vs_java": partial(_visible, rig, "java", _java, frame, data),
-        "database_vs_released": partial(_visible, rig, "released", _peer, frame, data),
-        "database_vs_jdbc": partial(_visible, rig, "jdbc", partial(_jdbc, rig), frame, data),
+        "database_vs_java": partial(visible, rig, "java", with_java, frame, data),
+        "database_vs_released": partial(visible, rig, "released", with_released, frame, data),
+        "database_vs_jdbc": partial(visible, rig, "jdbc", partial(_jdbc, rig), frame, data),
     }
-    sink = partial(_visible, rig, "sink", _sink, frame, data)
+    sink = partial(visible, rig, "sink", with_sink, frame, data)
     return _compare(rig, sink, others, keys, new_jvm=True)
 
 
@@ -217,7 +224,7 @@ def replace(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     data = rig.trades(rig.effort.rows // 4)
     frame = rig.spark.read.parquet(str(data.directory))
     contenders = {f"{days} days": _replacing(rig, days, frame, data) for days in (100, 10)}
-    contenders["append"] = partial(_visible, rig, "append", _sink, frame, data)
+    contenders["append"] = partial(visible, rig, "append", with_sink, frame, data)
     samples = interleave(contenders, rig.effort.warm_up, rig.effort.rounds)
     if rig.profile:
         jfr.profile(rig.spark._jvm, "replace", contenders["100 days"])

@@ -13,7 +13,7 @@ from functools import partial
 from importlib.metadata import version
 from pathlib import Path
 
-from integration.bench.bars import BARS, CPU
+from integration.bench.bars import BARS, CPU, SHAPES
 from integration.bench.rounds import Comparison
 
 Results = Mapping[str, Comparison]
@@ -25,6 +25,14 @@ _TASKS = {
         "database_vs_java": f"{_JAVA} in Spark",
         "database_vs_released": f"{_PYTHON} in Spark",
         "database_vs_jdbc": "Spark's JDBC sink",
+    },
+    **{
+        task.format(what): {f"{name}_{key}": "QuestDB's faster client in Spark"}
+        for task, key in (
+            ("Writing {}, until they are visible", "database_vs_client"),
+            ("Sending {}", "vs_client"),
+        )
+        for name, what in SHAPES.items()
     },
     "A stream from 32 tasks, until its rows are visible": {
         "kafka_shape_vs_java": f"{_JAVA} in Spark"
@@ -47,6 +55,7 @@ _TASKS = {
     "Sending an Arrow table with `Sender.write`": {"arrow_vs_released": _PYTHON},
     "Single rows with `Sender.row`": {"row_database_vs_released": _PYTHON},
     "Single rows in a program that has just started": {"row_new_process_vs_released": _PYTHON},
+    "The first flush of a Python program": {"start_vs_last_release": "questdb-sf 0.6.0"},
     "Waiting for the acknowledgement of 50 rows": {"ack_vs_released": _PYTHON},
 }
 """What the page for users shows, and the alternatives of each."""

@@ -77,6 +77,9 @@ class Rig(ExitStack):
             # One task for each file.
             "spark.sql.files.maxPartitionBytes": "1g",
             "spark.sql.files.openCostInBytes": "1g",
+            # An idle stream must not take the cores with jobs that list its folders.
+            "spark.sql.sources.parallelPartitionDiscovery.threshold": "10000",
+            "spark.sql.streaming.pollingDelay": "100ms",
             # The size of the released client's messages.
             "spark.sql.execution.arrow.maxRecordsPerBatch": "16384",
         }

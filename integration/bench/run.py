@@ -26,6 +26,7 @@ from integration.bench import (
     reads,
     report,
     senders,
+    shapes,
     streams,
     tasks,
 )
@@ -41,6 +42,7 @@ CASES: dict[Case, tuple[str, ...]] = {
     batches.batch: ("batch_vs_floor", "batch_vs_java", "batch_vs_released"),
     batches.symbols: ("symbols_vs_floor",),
     batches.wide: ("wide_vs_floor",),
+    shapes.sending: shapes.SENDING_KEYS,
     batches.messages: ("json_vs_from_json",),
     batches.parser: ("parse_vs_from_json",),
     batches.arrays: ("json_rows_vs_explode",),
@@ -63,6 +65,7 @@ CASES: dict[Case, tuple[str, ...]] = {
     programs.rows: ("row_new_process_vs_released",),
     reads.read: ("read_vs_jdbc", "read_vs_released", "read_day_bytes"),
     reads.pushdown: ("group_vs_query", "join_bytes"),
+    shapes.database: shapes.DATABASE_KEYS,
 }
 """The cases in the order in which they run, and the keys that each measures."""
 

@@ -1,12 +1,13 @@
 """The parts of the benchmark that decide what it reports. No test here measures a time."""
 
 import shutil
+from functools import partial
 from pathlib import Path
 
 import pytest
 import questdb
 
-from integration.bench import picture, report, run, source
+from integration.bench import picture, report, run, shapes, source
 from integration.bench.ack_server import ack_server
 from integration.bench.bars import BARS
 from integration.bench.rounds import Comparison, Sample, WrongCount, check_rows, interleave
@@ -49,6 +50,14 @@ def test_contenders_take_turns_and_the_warm_up_does_not_count() -> None:
     assert Comparison.of_rates(samples["a"], samples["b"]) == Comparison([4, 5], [3, 6])
 
 
+@pytest.mark.parametrize(("java", "lead"), [(3, 3), (5, 4)])
+def test_a_shape_is_compared_with_the_faster_client(java: int, lead: int) -> None:
+    seconds = {"sink": 1, "released": 4, "java": java}
+    contenders = {name: partial(Sample, 60, taken) for name, taken in seconds.items()}
+    found = shapes.race(contenders, ["client", "released"], rounds=1)
+    assert (found["client"].value, found["released"].value) == (lead, 4)
+
+
 def test_a_rate_must_reach_its_bar_and_a_time_must_stay_below(tmp_path: Path) -> None:
     twice = Comparison([1, 4, 2, 30, 3], [1, 2, 1, 3, 1])
     assert (twice.value, twice.spread) == (2, (2, 3))
@@ -58,6 +67,7 @@ def test_a_rate_must_reach_its_bar_and_a_time_must_stay_below(tmp_path: Path) ->
     assert [row[1].strip("` ") for row in rows if row[-2].strip() == "missed"] == [
         "database_vs_jdbc",
         "batch_vs_released",
+        "books_vs_released",
         "kafka_shape_vs_java",
         "arrow_vs_released",
         "start_vs_last_release",
@@ -71,7 +81,7 @@ def test_a_rate_must_reach_its_bar_and_a_time_must_stay_below(tmp_path: Path) ->
         "join_bytes",
     ]
     picture.draw(shown, tmp_path / "bench.svg")
-    assert (tmp_path / "bench.svg").read_text().count("missed") == 13
+    assert (tmp_path / "bench.svg").read_text().count("missed") == 14
 
 
 def test_the_readme_names_the_closest_rival_and_no_difference_within_the_spread() -> None:

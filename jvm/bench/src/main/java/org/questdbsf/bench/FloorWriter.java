@@ -4,8 +4,10 @@ import java.util.Arrays;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.connector.write.DataWriter;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
+import org.apache.spark.sql.types.ArrayType;
 import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.DataTypes;
+import org.apache.spark.sql.types.DecimalType;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.unsafe.Platform;
 import org.apache.spark.unsafe.types.UTF8String;
@@ -42,7 +44,10 @@ final class FloorWriter implements DataWriter<InternalRow> {
     if (type.equals(DataTypes.DoubleType)) {
       return DOUBLE;
     }
-    if (type.equals(DataTypes.StringType)) {
+    // An UnsafeRow holds arrays and wide decimals as it holds texts, so one copy moves each.
+    if (type.equals(DataTypes.StringType)
+        || type instanceof ArrayType
+        || (type instanceof DecimalType decimal && decimal.precision() > 18)) {
       return TEXT;
     }
     throw new IllegalArgumentException("the floor has no array for " + type + "; add one");
@@ -100,6 +105,9 @@ final class FloorWriter implements DataWriter<InternalRow> {
     }
 
     int append(UTF8String value) {
+      if (textEnd > Long.BYTES * BLOCK_CELLS) { // long values fill a frame with fewer cells
+        textEnd = 0;
+      }
       int end = textEnd + value.numBytes();
       if (end > text.length) {
         text = Arrays.copyOf(text, 2 * end);

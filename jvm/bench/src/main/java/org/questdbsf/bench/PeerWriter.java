@@ -3,12 +3,15 @@ package org.questdbsf.bench;
 import java.io.IOException;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
+import java.math.BigDecimal;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.connector.write.DataWriter;
 import org.apache.spark.sql.connector.write.DataWriterFactory;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
+import org.apache.spark.sql.types.ArrayType;
+import org.apache.spark.sql.types.DecimalType;
 import org.apache.spark.sql.types.DoubleType;
 import org.apache.spark.sql.types.LongType;
 import org.apache.spark.sql.types.StructField;
@@ -20,8 +23,8 @@ import org.apache.spark.sql.types.StructType;
  * which the compiler inlines as it does plain calls.
  */
 final class PeerWriter implements DataWriter<InternalRow> {
-  /** About the rows of one of the sink's frames; the client's default is far lower, and slower. */
-  private static final int FLUSH_ROWS = 16_000;
+  /** About one of the sink's frames; the client's default is far lower, and slower. */
+  private static final String FLUSH = "auto_flush_rows=16000;auto_flush_bytes=1048576;";
 
   private static final long DRAIN_MILLIS = 120_000;
 
@@ -34,6 +37,12 @@ final class PeerWriter implements DataWriter<InternalRow> {
   private static final MethodHandle LONG = handle("longColumn", CharSequence.class, long.class);
   private static final MethodHandle DOUBLE =
       handle("doubleColumn", CharSequence.class, double.class);
+  private static final MethodHandle ARRAY =
+      handle("doubleArray", CharSequence.class, double[].class);
+  private static final MethodHandle TO_DECIMAL =
+      handle(type("std.Decimal128"), "fromBigDecimal", BigDecimal.class);
+  private static final MethodHandle DECIMAL =
+      handle("decimalColumn", CharSequence.class, type("std.Decimal128"));
   private static final MethodHandle AT = handle("at", long.class, ChronoUnit.class);
   private static final MethodHandle DRAIN = handle("drain", long.class);
   private static final MethodHandle CLOSE = handle("close");
@@ -58,15 +67,26 @@ final class PeerWriter implements DataWriter<InternalRow> {
     symbols = new boolean[fields.length];
     target.symbols.forEach(name -> symbols[target.schema.fieldIndex(name)] = true);
     try {
-      sender = OPEN.invoke("ws::addr=" + target.addr + ";auto_flush_rows=" + FLUSH_ROWS + ";");
+      sender = OPEN.invoke("ws::addr=" + target.addr + ";" + FLUSH);
     } catch (Throwable e) {
       throw new IllegalStateException("the Java client cannot connect", e);
     }
   }
 
-  private static MethodHandle handle(String name, Class<?>... parameters) {
+  private static Class<?> type(String name) {
     try {
-      Class<?> type = Class.forName("io.questdb.client.Sender");
+      return Class.forName("io.questdb.client." + name);
+    } catch (ClassNotFoundException e) {
+      throw new IllegalStateException("QUESTDB_CLIENT_JAR is not QuestDB's Java client", e);
+    }
+  }
+
+  private static MethodHandle handle(String name, Class<?>... parameters) {
+    return handle(type("Sender"), name, parameters);
+  }
+
+  private static MethodHandle handle(Class<?> type, String name, Class<?>... parameters) {
+    try {
       return MethodHandles.publicLookup().unreflect(type.getMethod(name, parameters));
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("QUESTDB_CLIENT_JAR is no Java client that speaks QWP", e);
@@ -85,6 +105,11 @@ final class PeerWriter implements DataWriter<InternalRow> {
           LONG.invoke(sender, name, row.getLong(i));
         } else if (fields[i].dataType() instanceof DoubleType) {
           DOUBLE.invoke(sender, name, row.getDouble(i));
+        } else if (fields[i].dataType() instanceof ArrayType) {
+          ARRAY.invoke(sender, name, row.getArray(i).toDoubleArray());
+        } else if (fields[i].dataType() instanceof DecimalType type) {
+          BigDecimal value = row.getDecimal(i, type.precision(), type.scale()).toJavaBigDecimal();
+          DECIMAL.invoke(sender, name, TO_DECIMAL.invoke(value));
         } else {
           TEXT.invoke(sender, name, row.getString(i));
         }
