@@ -256,6 +256,7 @@ def _compile(sources: str, target: Path, class_path: Sequence[str | Path], jdk: 
 
 def _javac(jdk: Path, target: Path, class_path: Sequence[str | Path]) -> list[str]:
     options = [*(f"-J{option}" for option in _QUICK), "-g", "-proc:none", "-encoding", "UTF-8"]
+    options += ["-XDstringConcat=inline"]  # as in build.gradle
     options += ["-cp", os.pathsep.join(map(str, class_path)), "-d", str(target)]
     return [str(jdk / "bin/javac"), *options]
 
