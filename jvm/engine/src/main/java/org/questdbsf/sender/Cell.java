@@ -7,21 +7,31 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 
 /**
- * A value of a row from Python, in the type that a new column would get for it.
- *
- * @param name empty for the designated timestamp, but also for a column whose name is invalid
- * @param type null for a null
- * @param bits the value, if it has at most eight bytes
- * @param value any other value
+ * A value of a row from Python, in the type that a new column would get for it. A template refills
+ * its cells for each row, so nobody may keep one.
  */
-record Cell(String name, boolean designated, QwpType type, long bits, Object value) {
-  /** Part of an array of bytes. */
+final class Cell {
+  final String name; // empty for the designated timestamp, but also if a column's name is invalid
+  final boolean designated;
+  final QwpType type; // null for a null
+  long bits; // the value, if it has at most eight bytes; the length of a text
+  private final Object value; // any other value
+
+  /** Where a text's UTF-8 begins. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  record Span(byte[] bytes, int offset, int length) {}
+  record Text(byte[] bytes, int offset) {}
 
   /** An array in row-major order. */
   @SuppressWarnings("ArrayRecordComponent")
   record Doubles(double[] flat, int[] shape) {}
+
+  Cell(String name, boolean designated, QwpType type, long bits, Object value) {
+    this.name = name;
+    this.designated = designated;
+    this.type = type;
+    this.bits = bits;
+    this.value = value;
+  }
 
   static Cell of(String name, QwpType type, long bits) {
     return new Cell(name, false, type, bits, null);
@@ -49,7 +59,7 @@ record Cell(String name, boolean designated, QwpType type, long bits, Object val
     switch (type) {
       case BOOLEAN -> out.putBoolean(bits != 0);
       case DOUBLE -> out.putDouble(Double.longBitsToDouble(bits));
-      case SYMBOL, VARCHAR -> out.putUtf8(span().bytes, span().offset, span().length);
+      case SYMBOL, VARCHAR -> out.putUtf8(text().bytes, text().offset, (int) bits);
       case BINARY -> out.putBytes((byte[]) value, 0, ((byte[]) value).length);
       case DECIMAL256 -> out.putDecimal((BigDecimal) value);
       case UUID -> out.putUuid(uuid().getMostSignificantBits(), uuid().getLeastSignificantBits());
@@ -67,7 +77,7 @@ record Cell(String name, boolean designated, QwpType type, long bits, Object val
       case BOOLEAN -> to.putBoolean(bits != 0, out);
       case LONG -> to.putInteger(bits, out);
       case DOUBLE -> to.putDouble(Double.longBitsToDouble(bits), out);
-      case SYMBOL, VARCHAR -> to.putText(span().bytes, span().offset, span().length, out);
+      case SYMBOL, VARCHAR -> to.putText(text().bytes, text().offset, (int) bits, out);
       case BINARY -> to.putBinary((byte[]) value, out);
       case DECIMAL256 -> to.putDecimal((BigDecimal) value, out);
       case UUID ->
@@ -88,8 +98,8 @@ record Cell(String name, boolean designated, QwpType type, long bits, Object val
     };
   }
 
-  private Span span() {
-    return (Span) value;
+  private Text text() {
+    return (Text) value;
   }
 
   private UUID uuid() {

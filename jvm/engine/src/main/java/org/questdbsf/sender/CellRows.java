@@ -39,9 +39,9 @@ final class CellRows {
   }
 
   /** Sets the values of the open row, or throws as {@link Row} does. */
-  void fill(String table, List<Cell> cells) throws InterruptedException {
-    for (int i = 0; i < cells.size(); i++) {
-      if (cells.get(i).type() == null) {
+  void fill(String table, Cell[] cells) throws InterruptedException {
+    for (int i = 0; i < cells.length; i++) {
+      if (cells[i].type == null) {
         judgeNulls(table, cells);
         break;
       }
@@ -68,14 +68,14 @@ final class CellRows {
 
   /** The first value of a block also fixes a decimal's scale and an array's dimensions. */
   private static boolean mayBeOfMixture(Fault fault) {
-    QwpType type = fault.cell.type();
+    QwpType type = fault.cell.type;
     return fault.error.code() == ErrorCode.TYPE_CONFLICT
         || fault.error.code() == ErrorCode.VALUE_INVALID
             && (type == QwpType.DECIMAL256 || type == QwpType.DOUBLE_ARRAY);
   }
 
   /** If this returns false, the row is empty and in the table's last block. */
-  private boolean putConverted(String table, List<Cell> cells, MixedColumns mixed)
+  private boolean putConverted(String table, Cell[] cells, MixedColumns mixed)
       throws InterruptedException {
     TableRules rules = rules(table, cells, false);
     if (rules != null && put(cells, rules, mixed) == null) {
@@ -87,13 +87,13 @@ final class CellRows {
       rules = rules(table, cells, true); // the column may be there by now
       fault = rules == null ? null : putInAnyBlock(cells, rules, mixed);
       if (fault != null && isOfNewColumn(fault, rules, mixed)) {
-        throw conflict(table, fault, mixed.converter(rules, fault.cell.name()));
+        throw conflict(table, fault, mixed.converter(rules, fault.cell.name));
       }
     }
     return rules != null && fault == null;
   }
 
-  private Fault putInAnyBlock(List<Cell> cells, TableRules rules, MixedColumns mixed) {
+  private Fault putInAnyBlock(Cell[] cells, TableRules rules, MixedColumns mixed) {
     if (put(cells, rules, mixed) == null) {
       return null;
     }
@@ -107,7 +107,7 @@ final class CellRows {
 
   /** Whether a value does not fit the type that earlier rows are about to give its column. */
   private static boolean isOfNewColumn(Fault fault, TableRules rules, MixedColumns mixed) {
-    String name = fault.cell.name();
+    String name = fault.cell.name;
     return fault.error.code() == ErrorCode.VALUE_INVALID
         && rules.nameOf(name) == null
         && mixed.converter(rules, name) != null;
@@ -118,8 +118,8 @@ final class CellRows {
     String place =
         "table '%s', %s"
             .formatted(
-                table, cell.designated() ? "designated timestamp" : "column '" + cell.name() + "'");
-    return cell.type() == converter.target().type()
+                table, cell.designated ? "designated timestamp" : "column '" + cell.name + "'");
+    return cell.type == converter.target().type()
         ? SfException.at(ErrorCode.VALUE_INVALID, place, fault.error.fault())
         : SfException.at(
             ErrorCode.TYPE_CONFLICT,
@@ -130,14 +130,14 @@ final class CellRows {
   }
 
   /** Converts the values unless {@code rules} is null. A fault leaves the row partly set. */
-  private Fault put(List<Cell> cells, TableRules rules, MixedColumns mixed) {
-    for (int i = 0; i < cells.size(); i++) {
-      Cell cell = cells.get(i);
+  private Fault put(Cell[] cells, TableRules rules, MixedColumns mixed) {
+    for (int i = 0; i < cells.length; i++) {
+      Cell cell = cells[i];
       try {
-        if (cell.type() == null) {
-          writer.giveNull(cell.name());
+        if (cell.type == null) {
+          writer.giveNull(cell.name);
         } else {
-          put(cell, rules == null ? null : mixed.converter(rules, cell.name()));
+          put(cell, rules == null ? null : mixed.converter(rules, cell.name));
         }
       } catch (SfException e) {
         return new Fault(cell, e);
@@ -147,16 +147,15 @@ final class CellRows {
   }
 
   private void put(Cell cell, ColumnConverter converter) {
-    QwpType type = converter == null ? cell.type() : MixedColumns.bufferType(converter);
-    ColumnBuffer out =
-        cell.designated() ? writer.designated(type) : writer.column(cell.name(), type);
+    QwpType type = converter == null ? cell.type : MixedColumns.bufferType(converter);
+    ColumnBuffer out = cell.designated ? writer.designated(type) : writer.column(cell.name, type);
     if (converter == null) {
       cell.put(out);
       return;
     }
     cell.convert(converter, out);
     if (cell.isNan()) {
-      writer.giveNull(cell.name());
+      writer.giveNull(cell.name);
     }
   }
 
@@ -164,16 +163,16 @@ final class CellRows {
    * In a column without a null, None has always become false or 0. Other nulls become NaN there,
    * which the usual checks refuse.
    */
-  private void judgeNulls(String table, List<Cell> cells) throws InterruptedException {
+  private void judgeNulls(String table, Cell[] cells) throws InterruptedException {
     TableRules rules = rules(table, cells, false);
-    for (int i = 0; rules != null && rules.hasColumnsWithoutNull() && i < cells.size(); i++) {
-      Cell cell = cells.get(i);
-      ColumnRules column = cell.type() == null ? rules.column(cell.name()) : null;
+    for (int i = 0; rules != null && rules.hasColumnsWithoutNull() && i < cells.length; i++) {
+      Cell cell = cells[i];
+      ColumnRules column = cell.type == null ? rules.column(cell.name) : null;
       if (column == null || column.type().hasNull()) {
         continue;
       }
       if (!cell.mayBeZero()) {
-        cells.set(i, Cell.of(cell.name(), QwpType.DOUBLE, Double.doubleToRawLongBits(Double.NaN)));
+        cells[i] = Cell.of(cell.name, QwpType.DOUBLE, Double.doubleToRawLongBits(Double.NaN));
       } else if (column.type().type() != QwpType.CHAR
           && warnings.isFirst(CellRows.class, List.of(table, column.name()))) {
         LOG.warn(
@@ -186,11 +185,10 @@ final class CellRows {
     }
   }
 
-  private TableRules rules(String table, List<Cell> cells, boolean anew)
-      throws InterruptedException {
-    Cell last = cells.get(cells.size() - 1);
-    long perMicro = last.type() == QwpType.TIMESTAMP_NANOS ? 1000 : 1;
-    long micros = last.designated() ? last.bits() / perMicro : Long.MAX_VALUE;
+  private TableRules rules(String table, Cell[] cells, boolean anew) throws InterruptedException {
+    Cell last = cells[cells.length - 1];
+    long perMicro = last.type == QwpType.TIMESTAMP_NANOS ? 1000 : 1;
+    long micros = last.designated ? last.bits / perMicro : Long.MAX_VALUE;
     return tables == null ? null : tables.rules(table, micros, anew);
   }
 }

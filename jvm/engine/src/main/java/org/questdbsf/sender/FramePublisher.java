@@ -1,7 +1,6 @@
 package org.questdbsf.sender;
 
 import java.util.Collections;
-import java.util.List;
 import java.util.Set;
 import java.util.WeakHashMap;
 import org.questdbsf.admission.TableSpec;
@@ -131,7 +130,7 @@ final class FramePublisher {
    *
    * @param nulls folded names of the columns that it gave as null
    */
-  void validateLastRow(TableBlock block, Set<String> nulls, List<Cell> cells)
+  void validateLastRow(TableBlock block, Set<String> nulls, Cell[] cells)
       throws InterruptedException {
     if (tables != null) {
       int end = block.rows();

@@ -5,9 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 import java.util.UUID;
 import org.questdbsf.qwp.QwpType;
 
@@ -36,7 +34,16 @@ public final class PackedRows {
    */
   public void add(byte[] packed) throws InterruptedException {
     ByteBuffer in = wrap(packed);
-    read(names(in), null, in);
+    String[] names = names(in);
+    Cell[] cells = new Cell[names.length];
+    int count = 0;
+    boolean whole = false;
+    while (!whole && in.hasRemaining()) {
+      whole = count + 1 == names.length;
+      cells[count] = cell(names, count, in.get(), in);
+      count += cells[count] == null ? 0 : 1;
+    }
+    sender.addRow(names[0], count == cells.length ? cells : Arrays.copyOf(cells, count), whole);
   }
 
   /**
@@ -52,24 +59,53 @@ public final class PackedRows {
     return new Template(names(wrap(names)), letters, memory);
   }
 
-  /** See {@link #template}. */
+  /**
+   * See {@link #template}. Its usual cells are refilled in place, because JPype answers a garbage
+   * collection in Java with a full one in Python.
+   */
   public final class Template {
     private final String[] names;
     private final byte[] letters;
     private final ByteBuffer memory;
     private final ByteBuffer copy;
+    private final int[] starts;
+    private final Cell[] cells;
 
     private Template(String[] names, byte[] letters, ByteBuffer memory) {
       this.names = names;
       this.letters = letters;
       this.memory = memory;
       this.copy = wrap(new byte[memory.capacity()]);
+      this.starts = new int[letters.length];
+      this.cells = new Cell[letters.length];
+      for (int i = 0; i < letters.length; i++) {
+        starts[i] = copy.position();
+        cells[i] = letters[i] == '*' ? null : cell(names, i, letters[i], copy);
+        if (letters[i] == '*' || letters[i] == 'S' || letters[i] == 'V') {
+          copy.position(starts[i] + PADDED_BYTES);
+        }
+      }
     }
 
     /** As {@link PackedRows#add}, for the row that is in the memory now. */
     public void add() throws InterruptedException {
-      memory.get(0, copy.array());
-      read(names, letters, copy.clear());
+      refill();
+      int time = cells.length - 1;
+      sender.addRow(names[0], cells[time] == null ? Arrays.copyOf(cells, time) : cells, true);
+    }
+
+    private void refill() {
+      byte[] bytes = copy.array();
+      memory.get(0, bytes);
+      for (int i = 0; i < cells.length; i++) {
+        int at = starts[i];
+        switch (letters[i]) {
+          case '*' -> cells[i] = cell(names, i, bytes[at], copy.position(at + 1));
+          case 'S', 'V' -> cells[i].bits = bytes[at] & 0xFF;
+          case 'T' -> cells[i].bits = micros(copy.position(at));
+          default -> cells[i].bits = copy.getLong(at);
+        }
+      }
     }
   }
 
@@ -98,27 +134,6 @@ public final class PackedRows {
     }
   }
 
-  private void read(String[] names, byte[] letters, ByteBuffer in) throws InterruptedException {
-    List<Cell> cells = new ArrayList<>(names.length);
-    boolean whole = false;
-    for (int i = 0; i < names.length && in.hasRemaining(); i++) {
-      int start = in.position();
-      byte letter = letters == null ? in.get() : letters[i];
-      byte type = letter == '*' ? in.get() : letter;
-      whole = i + 1 == names.length;
-      if (!whole) {
-        cells.add(cell(names[i + 1], type, in));
-      } else if (type != '-') {
-        Cell time = cell("", type, in);
-        cells.add(new Cell("", true, time.type(), time.bits(), null));
-      }
-      if (letter == '*' || letter == 'S' || letter == 'V') {
-        in.position(start + PADDED_BYTES);
-      }
-    }
-    sender.addRow(names[0], cells, whole);
-  }
-
   private static ByteBuffer wrap(byte[] bytes) {
     return ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
   }
@@ -127,6 +142,15 @@ public final class PackedRows {
     String[] names = new String[in.getInt()];
     Arrays.setAll(names, i -> text(in));
     return names;
+  }
+
+  /** Reads a row's cell. The last one is null if the server assigns the time. */
+  private static Cell cell(String[] names, int index, byte type, ByteBuffer in) {
+    if (index + 1 < names.length) {
+      return cell(names[index + 1], type, in);
+    }
+    Cell time = cell("", type, in);
+    return type == '-' ? null : new Cell("", true, time.type, time.bits, null);
   }
 
   private static Cell cell(String name, byte type, ByteBuffer in) {
@@ -138,12 +162,13 @@ public final class PackedRows {
         QwpType wire = type == 's' || type == 'S' ? QwpType.SYMBOL : QwpType.VARCHAR;
         int at = in.position();
         in.position(at + length);
-        yield Cell.of(name, wire, new Cell.Span(in.array(), at, length));
+        yield new Cell(name, false, wire, length, new Cell.Text(in.array(), at));
       }
       case 'b' -> Cell.of(name, QwpType.BOOLEAN, in.getLong());
       case 'l' -> Cell.of(name, QwpType.LONG, in.getLong());
       case 'd' -> Cell.of(name, QwpType.DOUBLE, in.getLong());
-      case 't', 'T' -> Cell.of(name, QwpType.TIMESTAMP, micros(type, in));
+      case 't' -> Cell.of(name, QwpType.TIMESTAMP, in.getLong());
+      case 'T' -> Cell.of(name, QwpType.TIMESTAMP, micros(in));
       case 'n' -> Cell.of(name, QwpType.TIMESTAMP_NANOS, in.getLong());
       case 'e' -> Cell.of(name, QwpType.DECIMAL256, new BigDecimal(text(in)));
       case 'u' -> Cell.of(name, QwpType.UUID, new UUID(in.getLong(), in.getLong()));
@@ -165,10 +190,8 @@ public final class PackedRows {
   }
 
   /** T has days, seconds and microseconds, which Python is slow to add up. */
-  private static long micros(byte type, ByteBuffer in) {
-    return type == 't'
-        ? in.getLong()
-        : (in.getInt() * 86_400L + in.getInt()) * 1_000_000 + in.getInt();
+  private static long micros(ByteBuffer in) {
+    return (in.getInt() * 86_400L + in.getInt()) * 1_000_000 + in.getInt();
   }
 
   private static String text(ByteBuffer in) {

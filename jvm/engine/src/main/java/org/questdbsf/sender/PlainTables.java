@@ -38,6 +38,8 @@ final class PlainTables {
   /** The specs of idle tables that are to be created if they get rows again and are missing. */
   private final Map<String, TableSpec> declared = new LinkedHashMap<>();
 
+  private String lastName; // spares most rows the folding of their table's name
+  private Known last;
   private boolean unrecorded; // the target file lacks some requirements
   private final Set<Known> withNewNulls = new HashSet<>();
 
@@ -212,6 +214,14 @@ final class PlainTables {
   }
 
   private Known known(String table) {
+    if (!table.equals(lastName)) {
+      last = findOrAdd(table);
+      lastName = table;
+    }
+    return last;
+  }
+
+  private Known findOrAdd(String table) {
     Known known = tables.get(Names.fold(table));
     if (known == null) {
       known = new Known();
@@ -230,6 +240,8 @@ final class PlainTables {
   Set<String> forgetIdle() {
     List<String> idle = check.known().forgetIdle();
     for (String name : idle) {
+      lastName = null;
+      last = null;
       Known known = tables.remove(name);
       withNewNulls.remove(known);
       if (known != null

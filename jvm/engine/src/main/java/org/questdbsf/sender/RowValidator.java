@@ -48,8 +48,7 @@ final class RowValidator {
    * @param nulls the folded names of the columns given as null
    * @param cells the values, if this is one row and they are at hand; or null
    */
-  record Rows(
-      TableBlock block, int from, int to, Origin origin, Set<String> nulls, List<Cell> cells) {}
+  record Rows(TableBlock block, int from, int to, Origin origin, Set<String> nulls, Cell[] cells) {}
 
   private final KnownTables tables;
   private final boolean refusesValues;
@@ -115,6 +114,10 @@ final class RowValidator {
     if (fits && (oldest >= table.readOnly().writableFrom() || isWritable(rows, table.readOnly()))) {
       return null;
     }
+    return convert(rows, verdict);
+  }
+
+  private ConvertedFrame.Fault convert(Rows rows, Verdict verdict) {
     TableBlock block = rows.block;
     int symbols = block.dictionary().size(); // all count as earlier ones
     encoder.encode(block, rows.from, rows.to, block.dictionary(), symbols, symbols);
@@ -128,13 +131,13 @@ final class RowValidator {
         .orElse(null);
   }
 
-  private static boolean pass(List<Cell> cells, Map<String, ValueCheck> checks) {
+  private static boolean pass(Cell[] cells, Map<String, ValueCheck> checks) {
     if (checks.isEmpty() || cells == null) {
       return checks.isEmpty();
     }
     for (Cell cell : cells) {
-      ValueCheck check = cell.type() == null ? null : checks.get(Names.fold(cell.name()));
-      if (check != null && !check.passes(cell.type(), cell::convert)) {
+      ValueCheck check = cell.type == null ? null : checks.get(Names.fold(cell.name));
+      if (check != null && !check.passes(cell.type, cell::convert)) {
         return false;
       }
     }

@@ -53,6 +53,7 @@ final class RowWriter {
   private final boolean autoFlush;
   private final int flushRows;
   private final long flushNanos;
+  private final long flushBytes;
   private List<TableBlock> large = List.of(); // in the last flush
   private TableBlock row;
   private boolean replaces; // the open row is in a new block, which follows the table's last one
@@ -76,6 +77,8 @@ final class RowWriter {
     this.autoFlush = config.autoFlush();
     this.flushRows = config.autoFlushRows();
     this.flushNanos = MILLISECONDS.toNanos(config.autoFlushIntervalMillis());
+    long bytes = config.autoFlushBytes();
+    this.flushBytes = bytes > 0 ? Math.min(bytes, config.maxBufSize()) : config.maxBufSize();
   }
 
   void begin(String table) {
@@ -180,7 +183,7 @@ final class RowWriter {
    * @throws SfException FRAME_TOO_LARGE if the row is too large for a frame; it then stays open.
    *     VALUE_INVALID or TABLE_MISMATCH if its table does not take it; it is then discarded
    */
-  void end(List<Cell> cells) throws InterruptedException {
+  void end(Cell[] cells) throws InterruptedException {
     publisher.checkRow(current());
     row.endRow();
     try {
@@ -219,14 +222,7 @@ final class RowWriter {
     if (flushNanos > 0 && clock.nanoTime() - firstRowAt >= flushNanos) {
       return true;
     }
-    if (!checkSize) {
-      return false;
-    }
-    long limit = config.maxBufSize();
-    if (config.autoFlushBytes() > 0) {
-      limit = Math.min(limit, config.autoFlushBytes());
-    }
-    return filled.bytes() >= limit;
+    return checkSize && filled.bytes() >= flushBytes;
   }
 
   private void checkBufferLimit() {

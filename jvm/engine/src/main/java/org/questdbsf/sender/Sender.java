@@ -3,7 +3,6 @@ package org.questdbsf.sender;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import java.util.Collection;
-import java.util.List;
 import java.util.Optional;
 import org.questdbsf.Stable;
 import org.questdbsf.admission.TableSpec;
@@ -94,10 +93,10 @@ public final class Sender implements AutoCloseable {
   }
 
   /** Adds a row, or only checks one that is not whole. Leaves no row open. */
-  void addRow(String table, List<Cell> cells, boolean whole) throws InterruptedException {
+  void addRow(String table, Cell[] cells, boolean whole) throws InterruptedException {
     try {
       table(table);
-      if (!cells.isEmpty()) {
+      if (cells.length > 0) {
         cellRows.fill(table, cells);
       }
       if (whole) {
@@ -112,7 +111,7 @@ public final class Sender implements AutoCloseable {
     endRow(null);
   }
 
-  private void endRow(List<Cell> cells) throws InterruptedException {
+  private void endRow(Cell[] cells) throws InterruptedException {
     rows.end(cells);
     if (rows.isFlushDue()) {
       flush();
