@@ -130,8 +130,11 @@ public final class JsonReader {
 
   private String text() throws IOException, MalformedJsonException {
     String text = in.getText();
-    boolean whole = text.codePoints().noneMatch(c -> Character.getType(c) == Character.SURROGATE);
-    require(whole, "lone surrogate in a string");
+    for (int at = 0; at < text.length(); at++) {
+      if (Character.isSurrogate(text.charAt(at))) {
+        require(!Character.isBmpCodePoint(text.codePointAt(at++)), "lone surrogate in a string");
+      }
+    }
     return text;
   }
 

@@ -13,7 +13,6 @@ import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.ScheduledFuture;
-import java.net.URLEncoder;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -62,11 +61,6 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
     this.request = request;
   }
 
-  /** A statement as it is in a URL. */
-  static String encoded(String sql) {
-    return URLEncoder.encode(sql, StandardCharsets.UTF_8);
-  }
-
   @Override
   protected ChannelFuture sendRequest(ChannelHandlerContext ctx, HttpHeaders headers) {
     headers.set(HttpHeaderNames.CONNECTION, "keep-alive");
@@ -74,8 +68,12 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
     headers.set(HttpHeaderNames.USER_AGENT, settings.clientId());
     // The count includes the rows that the server cuts off.
     String uri =
-        endpoint.prefix() + settings.sqlPath() + "?query=" + encoded(request.sql()) + "&count=true";
-    uri += request.limit() == null ? "" : "&limit=" + encoded(request.limit());
+        endpoint.prefix()
+            + settings.sqlPath()
+            + "?query="
+            + FormEncoding.of(request.sql())
+            + "&count=true";
+    uri += request.limit() == null ? "" : "&limit=" + FormEncoding.of(request.limit());
     FullHttpRequest get = new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, uri);
     get.headers().set(headers);
     return ctx.writeAndFlush(get);

@@ -263,7 +263,7 @@ public final class SqlOverHttp {
       return transport.run(endpoint, request.sql(), settings.authTimeoutMillis());
     }
     boolean repeatable = REPEATABLE.matcher(request.sql()).lookingAt();
-    int bytes = SqlExchange.encoded(request.sql()).length();
+    int bytes = FormEncoding.of(request.sql()).length();
     if (bytes <= SHORT_URL_BYTES
         || bytes + Objects.toString(authorization(endpoint), "").length() / 2 <= MAX_URL_BYTES) {
       try {
