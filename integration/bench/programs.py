@@ -20,8 +20,6 @@ LAST_WHEEL = "QUESTDB_SF_LAST_WHEEL"
 """The variable that names the last release's wheel. Without it, the wheel is built once from git's history."""
 _PROGRAM = Path(__file__).with_name("short_program.py")
 _FIRST_ROWS, _LAST_ROWS = 30_000, 100_000
-_WARM_UP = 2
-"""Rounds that fill the caches on disk. Nothing else outlasts a process."""
 _NOT_INHERITED = (
     *("JDK_JAVA_OPTIONS", "JAVA_TOOL_OPTIONS", "QUESTDB_SF_JVM_OPTIONS"),
     *("QUESTDB_SF_STANDALONE_JAR", "PYTHONDONTWRITEBYTECODE"),
@@ -78,7 +76,9 @@ def start(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
         "uncached": lambda: turn(XDG_CACHE_HOME=str(rig.work / rig.unique("cache"))),
         "last": partial(turn, PYTHONPATH=str(site)),
     }
-    samples = interleave(contenders, _WARM_UP, rig.effort.rounds)
+    for name in ("sender", "sender", "last"):  # these runs fill the caches on disk
+        contenders[name]()
+    samples = interleave(contenders, 0, rig.effort.rounds)
     return {"start_vs_last_release": Comparison.of_times(samples["sender"], samples["last"])}
 
 
@@ -89,6 +89,6 @@ def rows(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
         return Sample(_LAST_ROWS, *_run(rig, package, _FIRST_ROWS, _LAST_ROWS)[1:])
 
     contenders = {"sender": partial(turn, "questdb_sf"), "released": partial(turn, "questdb")}
-    samples = interleave(contenders, _WARM_UP, rig.effort.rounds)
+    samples = interleave(contenders, 1, rig.effort.rounds)
     ratio = Comparison.of_rates(samples["sender"], samples["released"])
     return {"row_new_process_vs_released": ratio}

@@ -1,11 +1,24 @@
 """What ``programs`` measures: short_program.py PACKAGE ADDR TABLE FIRST_ROWS LAST_ROWS.
 
-Prints the seconds from the import to the first flush, then the seconds and the CPU seconds of the last rows.
+Prints the seconds from the import to the first flush, then the seconds and the CPU seconds of the last rows, until
+the server has acknowledged them.
 """
 
 import sys
 import time
 from datetime import datetime, timedelta, timezone
+
+TYPE_CHECKING = False  # the import of typing belongs to the measured start
+if TYPE_CHECKING:
+    from typing import Any
+
+_TIMEOUT_SECONDS = 120
+
+
+def _drain(package: str, sender: "Any") -> bool:
+    if package == "questdb":
+        return bool(sender.await_acked_fsn(sender.published_fsn(), 1000 * _TIMEOUT_SECONDS))
+    return bool(sender.drain(_TIMEOUT_SECONDS))
 
 
 def main(package: str, addr: str, table: str, first_rows: int, last_rows: int) -> None:
@@ -26,6 +39,8 @@ def main(package: str, addr: str, table: str, first_rows: int, last_rows: int) -
             for symbols, columns, at in part:
                 sender.row(table, symbols=symbols, columns=columns, at=at)
             sender.flush()
+            if part is parts[-1] and not _drain(package, sender):
+                raise TimeoutError("the rows were not acknowledged")
             clock.append(time.perf_counter())
             cpu.append(time.process_time())
     print(clock[1] - clock[0], clock[3] - clock[2], cpu[2] - cpu[1])
