@@ -58,6 +58,7 @@ def main(arguments: Sequence[str]) -> int:
             "PYTHONPATH": str(site),
             "QUESTDB_SF_TESTSERVER_JAR": str(server),
             "QUESTDB_SF_TESTSERVER_LIKE": LIKE,
+            "XDG_CACHE_HOME": str(Path(scratch, "cache")),
         }
         chosen = ["-o", f"testpaths={' '.join(PUBLIC)}", *(f"--deselect={one}" for one in LEFT_OUT)]
         print(f"the tests of {COMMIT[:8]} against {wheel.name}", flush=True)

@@ -7,6 +7,7 @@ import textwrap
 
 import pytest
 
+from tests.harness.class_archives import ARCHIVES
 from tests.harness.ports import free_port
 from tests.harness.sending import ran, script
 from tests.harness.server import ServerProcess
@@ -88,6 +89,7 @@ PROGRAMS = {
 def default_jvm(monkeypatch: pytest.MonkeyPatch) -> None:
     """Exits must work with the collector and compilers that users get."""
     monkeypatch.delenv("QUESTDB_SF_JVM_OPTIONS")
+    monkeypatch.setenv("XDG_CACHE_HOME", str(ARCHIVES))
 
 
 @pytest.mark.parametrize("name", PROGRAMS)

@@ -15,6 +15,7 @@ from questdb_sf.errors import (
     QuestDBSfError,
     SetupError,
 )
+from tests.harness.class_archives import ARCHIVES
 from tests.harness.jars import of_another_version
 from tests.harness.ports import free_port
 from tests.harness.sending import (
@@ -31,6 +32,7 @@ pa = pytest.importorskip("pyarrow")
 def default_jvm(monkeypatch: pytest.MonkeyPatch) -> None:
     """Forks, signals and exits must work with the collector and compilers that users get."""
     monkeypatch.delenv("QUESTDB_SF_JVM_OPTIONS")
+    monkeypatch.setenv("XDG_CACHE_HOME", str(ARCHIVES))
 
 
 def test_imports_bring_nothing_with_them() -> None:
@@ -400,3 +402,32 @@ def test_a_child_forked_while_another_thread_writes_is_not_kept_by_its_lock(
         f"ws::addr={server.addr};",
     )
     assert out.split() == ["SENDER_CLOSED", "0"]
+
+
+@pytest.mark.parametrize(
+    ("seconds", "then"),
+    [
+        (
+            1000,
+            "assert not hooks(); sender.write(pa.table({'x': [1]}), table=table, timestamp=None)",
+        ),
+        (0, ""),
+    ],
+    ids=["arrow", "time"],
+)
+def test_the_hook_that_frees_buffers_comes_back(
+    server: ServerProcess, table: str, seconds: int, then: str
+) -> None:
+    source = f"""
+        import gc, sys
+        import pyarrow as pa
+        from gc import callbacks
+        from questdb_sf.sender import Sender, _gc_hook
+        _gc_hook.MAX_HELD_SECONDS, table = {seconds}, sys.argv[2]
+        callbacks.append(own := lambda *_: None)
+        hooks = lambda: [call.__module__ for call in callbacks if call is not own]
+        with Sender(addr=sys.argv[1]) as sender:
+            {then}
+            print(hooks(), own in callbacks, gc.callbacks is callbacks)
+        """
+    assert ran(source, server.addr, table).strip() == "['_jpype'] True True"

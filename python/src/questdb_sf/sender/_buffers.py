@@ -7,6 +7,7 @@ from typing import Any
 import pyarrow as pa
 
 from questdb_sf.errors import DataError, ErrorCode
+from questdb_sf.sender import _gc_hook
 from questdb_sf.sender._jvm import Jvm
 
 _LARGE = (pa.types.is_large_string, pa.types.is_large_binary, pa.types.is_large_list)
@@ -19,6 +20,7 @@ class Buffers:
     """
 
     def __init__(self, jvm: Jvm, table: str) -> None:
+        _gc_hook.release()
         self._jvm = jvm
         self._table = table
 

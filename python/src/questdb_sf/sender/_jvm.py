@@ -29,6 +29,8 @@ from questdb_sf.errors import (
     ValueMismatchError,
     error_of,
 )
+from questdb_sf.sender import _gc_hook, _jvm_options
+from questdb_sf.sender._class_archive import ClassArchive
 from questdb_sf.sender._threads import Attachments, Worker, on_main_thread
 from questdb_sf.sender._unclosed import Unclosed
 
@@ -41,7 +43,6 @@ _ADVICE = (
     "if you started the JVM yourself, remove the other jar from its class path"
 )
 _MADV_WIPEONFORK = 18
-_OPENS = ("java.nio", "sun.nio.ch", "jdk.internal.misc")
 
 
 def missing(package: str) -> SetupError:
@@ -101,8 +102,9 @@ class Jvm:
                 f"the JVM cannot load the engine's classes from {jar_path()}: {error}",
             ) from error
         self._attachments = Attachments(self.thread)
+        alarm = (_gc_hook.MAX_HELD_SECONDS, _gc_hook.release)
         # Python 3.12 starts no thread at exit.
-        self._worker = None if _Holder.exiting else Worker(self.thread)
+        self._worker = None if _Holder.exiting else Worker(self.thread, alarm)
         self.unclosed = Unclosed(jpype, in_background=not _Holder.exiting)
         if jpype.config.onexit:
             # The application started the JVM, and JPype's hook stops it. This hook is newer, so it runs first.
@@ -116,9 +118,7 @@ class Jvm:
         self._not_forked[0] = 0
         self._mark_stopped()
         self.jpype.config.onexit = False
-        gc.callbacks[:] = [
-            call for call in gc.callbacks if getattr(call, "__module__", "") != "_jpype"
-        ]
+        gc.callbacks[:] = [call for call in gc.callbacks if not _gc_hook.is_hook(call)]
 
     @property
     def in_forked_child(self) -> bool:
@@ -177,20 +177,18 @@ def _start(jpype: Any) -> None:
         # The application started the JVM: classes can be added, options cannot.
         jpype.addClassPath(str(jar))
         return
-    options = [
-        # Leave signals to Python; otherwise Ctrl-C and SIGTERM would bypass its handlers.
-        "-Xrs",
-        "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
-        "-Dio.netty.tryReflectionSetAccessible=true",
-        *(f"--add-opens=java.base/{package}=ALL-UNNAMED" for package in _OPENS),
-        *os.environ.get("QUESTDB_SF_JVM_OPTIONS", "").split(),
-    ]
+    options = _jvm_options.required()
+    if _jvm_options.may_tune():
+        _Holder.archive = ClassArchive.of(jpype, jar, options)
+        options += _jvm_options.TUNING
+    options += _jvm_options.of_user()
+    sharing = _Holder.archive.options() if _Holder.archive else nullcontext(())
     if jpype.config.onexit:
         # JPype's own hook would stop the JVM before the exit hooks that the program has registered so far.
         jpype.config.onexit, _Holder.stopped_by = False, os.getpid()
     try:
-        with locales.for_jvm():
-            jpype.startJVM(*options, classpath=[str(jar)], convertStrings=False)
+        with locales.for_jvm(), _gc_hook.intercepted(), sharing as shared:
+            jpype.startJVM(*shared, *options, classpath=[str(jar)], convertStrings=False)
     except Exception as error:
         if _Holder.exiting and "cannot be restarted" in str(error):
             raise _stopped() from error  # the application's JVM, by JPype's hook
@@ -216,6 +214,7 @@ class _Holder:
 
     lock = threading.Lock()
     instance: Jvm | None = None
+    archive: ClassArchive | None = None
     stopped_by: int | None = None  # the pid that must shut the JVM down
     exiting = False
     stopped = False  # from the moment at which its senders begin to close for good
@@ -279,7 +278,15 @@ def _shut_down() -> None:
             running.close_senders()
     finally:
         if stops and sys.modules["jpype"].isJVMStarted():
-            sys.modules["jpype"].shutdownJVM()
+            _stop(sys.modules["jpype"])
+
+
+def _stop(jpype: Any) -> None:
+    archive = _Holder.archive
+    heap_bytes = int(jpype.JClass("java.lang.Runtime").getRuntime().maxMemory()) if archive else 0
+    jpype.shutdownJVM()
+    if archive:
+        archive.update(heap_bytes)
 
 
 def _byte_that_fork_clears() -> mmap.mmap | bytearray:

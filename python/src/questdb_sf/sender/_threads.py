@@ -5,7 +5,9 @@ from __future__ import annotations
 import os
 import queue
 import threading
+import time
 from collections.abc import Callable
+from contextlib import suppress
 from typing import Any, TypeVar
 
 T = TypeVar("T")
@@ -71,9 +73,15 @@ class _Job:
 
 
 class Worker:
-    """A thread for the main thread's calls: Python delivers signals only outside native code."""
+    """A thread for the main thread's calls: Python delivers signals only outside native code.
 
-    def __init__(self, java_threads: Any) -> None:
+    :param alarm: a call that this thread makes once, between two others, after so many seconds
+    """
+
+    def __init__(
+        self, java_threads: Any, alarm: tuple[float, Callable[[], None]] | None = None
+    ) -> None:
+        self._alarm = alarm and (time.monotonic() + alarm[0], alarm[1])
         self._java_threads = java_threads
         self._jobs: queue.SimpleQueue[_Job] = queue.SimpleQueue()
         self._java_thread: Any = None
@@ -89,7 +97,7 @@ class Worker:
         finally:
             started.set()
         while True:
-            job = self._jobs.get()
+            job = self._next_job()
             if not job.begun:
                 # Clear an interrupt that was meant for the previous job.
                 self._java_threads.interrupted()
@@ -98,6 +106,16 @@ class Worker:
                     self._java_thread.interrupt()
                 job.run()
             del job
+
+    def _next_job(self) -> _Job:
+        if self._alarm:
+            due, call = self._alarm
+            if (left := due - time.monotonic()) > 0:
+                with suppress(queue.Empty):
+                    return self._jobs.get(timeout=left)
+            self._alarm = None
+            call()
+        return self._jobs.get()
 
     def run(self, call: Callable[[], T]) -> T:
         """Runs a call. Ctrl-C ends it, and is raised here when it has ended."""
