@@ -8,4 +8,5 @@ cd "$REPO"
 say "bench: jars"
 run_gradle -q fatJar :questdb-sf-bench:contenders >&2
 .venv/bin/python tools/package.py --jars >/dev/null
+export XDG_CACHE_HOME=$REPO/build/cache
 exec .venv/bin/python -m integration.bench.run "$@"
