@@ -1,8 +1,8 @@
 """Runs the tiers ``fast`` (``make test``), ``slow`` (``make test-slow``) and ``nightly``, or single parts of them.
 
-A test's folder makes it fast or slow, unless it is marked ``nightly``; see ``tests/harness/tiers.py``. The parts of a
-tier run side by side, each as soon as those it needs are done. A failed part does not stop the others. A check that is
-not a test (a linter, a compilation) counts as one, and the last line is ``N passed, N failed``.
+A test's folder makes it fast or slow, unless it is marked ``nightly``. The parts of a tier run side by side, each as
+soon as those it needs are done. A failed part does not stop the others. A check that is not a test (a linter, a
+compilation) counts as one, and the last line is ``N passed, N failed``.
 
 This script needs only the standard library: it installs the packages of its own environment while Gradle builds.
 """

@@ -27,6 +27,8 @@ from tests.harness.spark import (
 )
 from tests.harness.waiting import eventually
 
+pytestmark = pytest.mark.nightly
+
 SIZE = 400
 TWO_EXECUTORS = {
     "spark.master": "local-cluster[2,1,1024]",

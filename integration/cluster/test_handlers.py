@@ -99,6 +99,7 @@ def test_tasks_of_two_executors_are_shuffled_in_order(module_server: ServerProce
     assert_corrected(module_server, "corrections", 1)
 
 
+@pytest.mark.nightly
 def test_without_the_plugin_errors_come_with_what_tasks_commit(
     server: ServerProcess, tmp_path: Path
 ) -> None:

@@ -6,6 +6,8 @@ import pytest
 
 from integration.cluster.test_session import ran
 
+pytestmark = pytest.mark.nightly
+
 JOB = """
 import json, os, queue, sys
 from concurrent.futures import ThreadPoolExecutor

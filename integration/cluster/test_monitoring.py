@@ -12,6 +12,8 @@ import pytest
 from tests.harness.server import ServerProcess
 from tests.lint.test_dashboard import PAGE, REPO, expressions
 
+pytestmark = pytest.mark.nightly
+
 METRIC = re.compile(r"\bmetrics_\w+")
 BATCHES, SIZE = 2, 50
 

@@ -19,6 +19,8 @@ from tests.harness.servers import new_server, scriptable
 from tests.harness.spark import batches_done, feed, keyed, rows, session, sink_metrics, write_stream
 from tests.harness.waiting import PATIENCE_SECONDS, eventually
 
+pytestmark = pytest.mark.nightly
+
 SIZE = 10
 
 

@@ -8,9 +8,13 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from tests.harness.server import ServerProcess
 from tests.harness.spark import last_progress, metric, sink_metrics, write_stream
 from tests.harness.waiting import eventually
+
+pytestmark = pytest.mark.nightly
 
 BATCHES = 200
 WARM = 40

@@ -79,6 +79,7 @@ def test_driver_killed_in_a_micro_batch(
     eventually("the slots are empty", lambda: frames_waiting(tmp_path / "slots") == [])
 
 
+@pytest.mark.nightly
 @pytest.mark.scripted
 def test_python_killed_with_handlers_in_use(
     spark: Any, start_server: Any, start_driver: StartDriver, tmp_path: Path
@@ -155,6 +156,7 @@ def heir(killed_store: Path, tmp_path: Path, start_server: NewServer) -> ServerP
     return start_server(port=port)
 
 
+@pytest.mark.nightly
 @pytest.mark.spark
 def test_slots_of_a_killed_driver_are_adopted(
     spark: Any, heir: ServerProcess, tmp_path: Path
@@ -185,6 +187,7 @@ def frames_waiting_of_others(tmp_path: Path, query: Any) -> list[str]:
     return waiting
 
 
+@pytest.mark.nightly
 @pytest.mark.scripted
 @pytest.mark.parametrize("policy", ["drop", "halt"])
 def test_what_goes_wrong_with_adopted_slots_reaches_a_handler(
@@ -241,6 +244,7 @@ def test_what_goes_wrong_with_adopted_slots_reaches_a_handler(
     heir.assert_count("u", 10)
 
 
+@pytest.mark.nightly
 def test_slots_of_another_target_are_left_alone(
     spark: Any, heir: ServerProcess, tmp_path: Path, spark_log: Callable[[], str]
 ) -> None:
@@ -260,6 +264,7 @@ def test_slots_of_another_target_are_left_alone(
     query.stop()
 
 
+@pytest.mark.nightly
 def test_an_older_value_that_is_replayed_later_wins(
     spark: Any, heir: ServerProcess, tmp_path: Path
 ) -> None:
@@ -282,6 +287,7 @@ def test_an_older_value_that_is_replayed_later_wins(
     query.stop()
 
 
+@pytest.mark.nightly
 def test_the_same_checkpoint_with_another_address(
     spark: Any, start_server: Any, tmp_path: Path
 ) -> None:

@@ -15,6 +15,8 @@ from tests.harness.jars import of_another_version
 from tests.harness.server import ServerProcess
 from tests.harness.spark import LOG_FORMAT
 
+pytestmark = pytest.mark.nightly
+
 REPOSITORY = Path(__file__).resolve().parents[2]
 
 

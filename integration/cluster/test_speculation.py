@@ -5,11 +5,15 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from integration.cluster.standalone import Standalone
 from questdb_sf.slots import list_slots
 from tests.harness.driver import Driver
 from tests.harness.spark import ROW, Feed, differences, fast_settings, keyed, missing, rows
 from tests.harness.waiting import eventually
+
+pytestmark = pytest.mark.nightly
 
 SIZE = 4000
 BATCHES = 2

@@ -13,7 +13,7 @@ import questdb_sf
 from questdb_sf.spark import jar_path
 from tests.harness.waiting import PATIENCE_SECONDS
 
-pytestmark = pytest.mark.spark
+pytestmark = [pytest.mark.spark, pytest.mark.nightly]
 
 VERSION = questdb_sf.__version__
 SECRET = "hunter2-"

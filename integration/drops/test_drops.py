@@ -19,6 +19,8 @@ from integration.drops.rounds import Event, Plan
 from integration.drops.rows import compare
 from integration.proofs.writer import Rhythm, Writer
 
+pytestmark = pytest.mark.nightly
+
 SECONDS = 0.05
 NUMBERS = itertools.count()
 

@@ -4,6 +4,8 @@ import pytest
 
 from integration.interop import cases, proof
 
+pytestmark = pytest.mark.nightly
+
 pytest.importorskip("questdb", reason="the released client is not installed")
 
 

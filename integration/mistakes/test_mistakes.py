@@ -10,6 +10,8 @@ import pytest
 from integration.mistakes.bench import bench
 from integration.mistakes.proof import MISTAKES, ONE_LINERS, make, summary
 
+pytestmark = pytest.mark.nightly
+
 
 @pytest.mark.scripted
 @pytest.mark.spark

@@ -13,6 +13,8 @@ from typing import Any
 
 import pytest
 
+pytestmark = pytest.mark.nightly
+
 REPO = Path(__file__).resolve().parents[2]
 NETTY = "pkg:maven/io.netty/netty-handler@"
 

@@ -32,6 +32,7 @@ def reader(server: ServerProcess, tmp_path: Path) -> Reader:
     return Reader(server, tmp_path)
 
 
+@pytest.mark.nightly
 def test_the_pages_build_without_a_warning(tmp_path: Path) -> None:
     pytest.importorskip("sphinx")
     done = subprocess.run(
@@ -84,6 +85,7 @@ def test_the_first_commands_of_the_readme_are_those_that_other_tests_run() -> No
     ]
 
 
+@pytest.mark.nightly
 def test_a_single_junit_class_runs_as_the_page_says() -> None:
     done = subprocess.run(
         ["bash", "-eu", "-c", block(REPO / "docs/internals/development.md", "gradle")],
@@ -141,6 +143,7 @@ def assert_shown_twice(reader: Reader, shown: dict[Path, list[str]]) -> None:
         assert TABLE_LINE.findall(second)[: len(rows)] == rows, page.name
 
 
+@pytest.mark.nightly
 def test_make_server_starts_the_local_server(tmp_path: Path) -> None:
     with subprocess.Popen(
         ["make", "-s", "server", f"ARGS=--root {tmp_path / 'root'}"],
@@ -156,6 +159,7 @@ def test_make_server_starts_the_local_server(tmp_path: Path) -> None:
             os.killpg(process.pid, signal.SIGTERM)
 
 
+@pytest.mark.nightly
 @pytest.mark.spark
 def test_packages_and_scala_work_as_the_page_says(
     reader: Reader, server: ServerProcess, tmp_path: Path

@@ -74,6 +74,7 @@ def test_a_csv_file(spark: Any, server: ServerProcess, monkeypatch: pytest.Monke
     ]
 
 
+@pytest.mark.nightly
 @pytest.mark.spark
 def test_parquet_files(spark: Any, server: ServerProcess, monkeypatch: pytest.MonkeyPatch) -> None:
     example("load_parquet.py", spark, server, monkeypatch)
@@ -96,6 +97,7 @@ def test_pandas_without_spark(server: ServerProcess, monkeypatch: pytest.MonkeyP
     server.assert_rows("weather", "degrees", [[-3.0], *([n / 2] for n in range(1, 24))])
 
 
+@pytest.mark.nightly
 @pytest.mark.spark
 def test_update_mode(
     spark: Any,
@@ -233,6 +235,7 @@ def new_home(checkout: Path) -> str:
     return f"{os.environ['JDK_JAVA_OPTIONS']} -Duser.home={checkout}"
 
 
+@pytest.mark.nightly
 def test_scala_in_the_shell(
     reader: Reader, checkout: Path, server: ServerProcess, new_home: str
 ) -> None:
@@ -243,12 +246,14 @@ def test_scala_in_the_shell(
     assert any((checkout / "sf").iterdir()), "the slots were in SF_DIR"
 
 
+@pytest.mark.nightly
 def test_java_from_source(reader: Reader, server: ServerProcess) -> None:
     done = reader.run(["bash", "-eu", "-c", block(PAGE, "Batch.java")])
     assert '"dataset":[[1000]]' in done.stdout
     assert server.count("java_rides") == 1000
 
 
+@pytest.mark.nightly
 @pytest.mark.usefixtures("connect_port")
 def test_a_declarative_pipeline(reader: Reader, server: ServerProcess, new_home: str) -> None:
     pytest.importorskip("yaml")

@@ -118,6 +118,7 @@ def assert_the_demo_passes(venv: Path, env: dict[str, str]) -> None:
     assert result["without_keys"]["missing"] == 0
 
 
+@pytest.mark.nightly
 def test_from_the_git_url_with_maven_alone(tmp_path: Path) -> None:
     assert shutil.which("mvn"), "this test needs Maven: run `tools/setup.sh maven`"
     source = copy_sources(tmp_path / "repository")
@@ -142,6 +143,7 @@ def installed_wheel(tmp_path: Path) -> tuple[Path, dict[str, str]]:
     return venv, env
 
 
+@pytest.mark.nightly
 def test_from_the_wheel_without_any_build_tool(installed_wheel) -> None:
     venv, env = installed_wheel
     page = run(venv / "bin/questdb-sf", "manual", "options", env=env, cwd=venv)
@@ -150,6 +152,7 @@ def test_from_the_wheel_without_any_build_tool(installed_wheel) -> None:
     assert_the_demo_passes(venv, env)
 
 
+@pytest.mark.nightly
 def test_ctrl_c_ends_the_demo(installed_wheel) -> None:
     assert demo(*installed_wheel, interrupt_at="streaming")[:2] == (130, "")
 
@@ -174,6 +177,7 @@ def with_stale_jars(tmp_path: Path) -> Path:
     return source
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("tool", ["maven", "system-gradle", "wrapper-gradle"])
 def test_a_clone_with_stale_jars_and_one_build_tool(tmp_path: Path, tool: str) -> None:
     source = with_stale_jars(tmp_path)
@@ -188,6 +192,7 @@ def test_a_clone_with_stale_jars_and_one_build_tool(tmp_path: Path, tool: str) -
     assert_jars_are_gradles(tmp_path / "wheel/questdb_sf/jars")
 
 
+@pytest.mark.nightly
 def test_make_runs_junit_where_no_gradle_9_can_be_had(tmp_path: Path) -> None:
     source = copy_sources(tmp_path / "clone")
     shutil.copytree(REPO / "tests", source / "tests")

@@ -11,6 +11,8 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.nightly
+
 REPO = Path(__file__).resolve().parents[2]
 PINS = REPO / "tools/requirements-spark.txt"
 TEST_TOOLS = ("pytest", "pytest-timeout", "requests")

@@ -69,6 +69,7 @@ def test_the_example_is_committed_without_outputs() -> None:
         assert (cell.outputs, cell.execution_count) == ([], None)
 
 
+@pytest.mark.nightly
 def test_the_example(cells: list[Any], module_server: ServerProcess) -> None:
     options, written, read = (
         shown["text/plain"] for cell in cells[:-5] for shown in outputs(cell, "execute_result")
@@ -79,6 +80,7 @@ def test_the_example(cells: list[Any], module_server: ServerProcess) -> None:
     module_server.assert_count("notebook_readings", 1000)
 
 
+@pytest.mark.nightly
 def test_the_live_table(cells: list[Any]) -> None:
     _, counted, watched, later, _ = cells[-5:]
     (shown,) = outputs(counted, "execute_result")

@@ -80,6 +80,7 @@ def test_configure_names_the_jar_of_this_version() -> None:
     assert jar_path().name == BUNDLE.name
 
 
+@pytest.mark.nightly
 def test_wheel_and_sdist_are_the_same_bytes_from_any_place_at_any_time(tmp_path: Path) -> None:
     """Builds twice offline, with different directories, file times, umasks and time zones."""
     made: list[dict[str, bytes]] = []

@@ -16,6 +16,8 @@ import requests
 from questdb_sf import cli
 from tests.harness.ports import free_port
 
+pytestmark = pytest.mark.nightly
+
 COMMAND = Path(sys.executable).parent / "questdb-sf"
 
 

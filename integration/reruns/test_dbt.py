@@ -7,9 +7,13 @@ import os
 import subprocess
 from pathlib import Path
 
+import pytest
+
 from questdb_sf.spark import jar_path
 from tests.harness.server import REPOSITORY, ServerProcess
 from tests.harness.waiting import PATIENCE_SECONDS
+
+pytestmark = pytest.mark.nightly
 
 DBT = REPOSITORY / "build/venvs/4.2/bin/dbt"
 ROWS = "SELECT count(*) n, sum(v) v, ts, to_date(ts) day FROM {{ ref('events') }}"

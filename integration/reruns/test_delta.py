@@ -7,8 +7,12 @@ import os
 import subprocess
 from pathlib import Path
 
+import pytest
+
 from tests.harness.server import REPOSITORY, ServerProcess
 from tests.harness.waiting import PATIENCE_SECONDS
+
+pytestmark = pytest.mark.nightly
 
 PYTHON = REPOSITORY / "build/venvs/4.2/bin/python"
 

@@ -20,6 +20,7 @@ KINDS = ("full", "range", "append")
 OLD, NEW, OTHER = (1, "a", 1), (2, "a", 2), (10, "a", 3)
 
 
+@pytest.mark.nightly
 def test_sequences_with_retried_tasks_equal_the_model(
     server: ServerProcess, tmp_path: Path
 ) -> None:

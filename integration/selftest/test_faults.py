@@ -23,6 +23,7 @@ def test_a_fault_has_one_place_in_the_code(fault: Fault) -> None:
     assert (REPOSITORY / fault.file).read_text(encoding="utf-8").count(fault.old) == 1
 
 
+@pytest.mark.nightly
 def test_faults_compile(tmp_path: Path) -> None:
     of_file = defaultdict(list)
     for fault in FAULTS:

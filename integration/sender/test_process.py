@@ -247,6 +247,7 @@ def test_a_machine_that_is_running_already_is_used(server: ServerProcess) -> Non
     assert out.endswith("True\n")
 
 
+@pytest.mark.nightly
 def test_beside_pyspark_in_one_process(server: ServerProcess, tmp_path: Path) -> None:
     pytest.importorskip("pyspark")
     out = ran(
@@ -279,6 +280,7 @@ def test_setup_errors_are_errors_of_this_package() -> None:
     assert issubclass(SetupError, QuestDBSfError)
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("leave", ["sys.exit(3)", "os._exit(3)", "raise SystemExit(3)"])
 def test_a_forked_child_ends_by_itself_and_the_parent_goes_on(
     server: ServerProcess, leave: str
@@ -311,6 +313,7 @@ def test_a_forked_child_ends_by_itself_and_the_parent_goes_on(
     server.assert_count(name, 2)
 
 
+@pytest.mark.nightly
 def test_a_child_that_is_forked_at_a_safepoint_ends(server: ServerProcess) -> None:
     """A thread runs Java's GC in a loop, so most forks happen while the JVM is at a safepoint."""
     out = ran(
@@ -341,6 +344,7 @@ def test_a_child_that_is_forked_at_a_safepoint_ends(server: ServerProcess) -> No
     assert out.split() == ["3"] * 10
 
 
+@pytest.mark.nightly
 def test_garbage_of_a_forked_child_is_collected_without_the_machine(server: ServerProcess) -> None:
     """JPype triggers a Java GC after a Python GC if malloc usage has grown."""
     out = ran(
@@ -366,6 +370,7 @@ def test_garbage_of_a_forked_child_is_collected_without_the_machine(server: Serv
     assert out.split() == ["3", "True"]
 
 
+@pytest.mark.nightly
 def test_a_child_forked_while_another_thread_writes_is_not_kept_by_its_lock(
     server: ServerProcess,
 ) -> None:

@@ -11,6 +11,8 @@ from questdb_sf.sender import Micros, StateKind
 from tests.harness.sending import DRAIN_SECONDS, START, open_sender, times
 from tests.harness.server import ServerProcess
 
+pytestmark = pytest.mark.nightly
+
 pytest.importorskip("jpype")
 pa = pytest.importorskip("pyarrow")
 np = pytest.importorskip("numpy")

@@ -9,6 +9,7 @@ import numpy as np
 import pandas as pd
 import pyarrow as pa
 import pyarrow.compute as pc
+import pytest
 
 from tests.harness.sending import (
     DRAIN_SECONDS,
@@ -17,6 +18,8 @@ from tests.harness.sending import (
     open_sender,
 )
 from tests.harness.server import ServerProcess
+
+pytestmark = pytest.mark.nightly
 
 
 def two_million(rows: int) -> Any:

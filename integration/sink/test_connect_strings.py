@@ -22,7 +22,7 @@ from tests.harness.waiting import PATIENCE_SECONDS, eventually
 pytest.importorskip("jpype")
 questdb = pytest.importorskip("questdb", reason="the released client is not installed")
 
-pytestmark = pytest.mark.spark
+pytestmark = [pytest.mark.spark, pytest.mark.nightly]
 
 PASSWORD = "correct-horse-7351"
 OK, NO = "ok", "refused"

@@ -12,6 +12,8 @@ from tests.harness.server import ServerProcess
 from tests.harness.spark import Feed, batches_done, feed, finish, keyed, rows, write_stream
 from tests.harness.waiting import eventually
 
+pytestmark = pytest.mark.nightly
+
 BOTH_MODES = pytest.mark.parametrize("commit_on", ["ack", "store"])
 
 

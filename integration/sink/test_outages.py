@@ -33,6 +33,8 @@ from tests.harness.spark import (
 )
 from tests.harness.waiting import eventually
 
+pytestmark = pytest.mark.nightly
+
 BATCHES, SIZE = 6, 50
 ROWS = BATCHES * SIZE
 BOTH_MODES = pytest.mark.parametrize("commit_on", ["ack", "store"])

@@ -158,7 +158,9 @@ def encrypted(start_server: Any, certificate: Path) -> Any:
 
 @pytest.mark.scripted
 @pytest.mark.spark
-@pytest.mark.parametrize("roots", ["roots.pem", "roots.p12"])
+@pytest.mark.parametrize(
+    "roots", ["roots.pem", pytest.param("roots.p12", marks=pytest.mark.nightly)]
+)
 def test_tls(spark: Any, start_server: Any, certificate: Path, tmp_path: Path, roots: str) -> None:
     """wss:: works with custom PEM or PKCS12 roots, for the rows, the HTTPS table check and a read."""
     server = encrypted(start_server, certificate)

@@ -1,7 +1,11 @@
 """A slot sends each symbol once, as a lane in memory does."""
 
+import pytest
+
 from tests.harness.relay import Relay
 from tests.harness.spark import finish, write_stream
+
+pytestmark = pytest.mark.nightly
 
 SYMBOLS, ROWS = 75_000, 300_000
 

@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+import pytest
+
 from integration.torture.proof import GRAVE, torture
+
+pytestmark = pytest.mark.nightly
 
 
 def test_no_fault_loses_or_alters_a_frame_in_silence_and_both_readers_agree() -> None:

@@ -19,6 +19,8 @@ from tests.harness.server import ServerProcess
 from tests.harness.spark import ROW, Feed, feed, keyed, row, rows, write_stream
 from tests.harness.waiting import eventually
 
+pytestmark = pytest.mark.nightly
+
 
 @pytest.mark.usefixtures("connect_port")
 def test_the_verdict_and_the_wait(server: ServerProcess, tmp_path: Path) -> None:

@@ -76,6 +76,7 @@ def test_a_delete_adds_to_the_saved_history(
     server.assert_rows("viewed_daily_saved_history", "day(ts), v", [[1, 1], [2, 1]])
 
 
+@pytest.mark.nightly
 def test_the_next_write_recovers_what_a_dead_one_left(
     spark: Any, server: ServerProcess, table: str, release: str
 ) -> None:

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import TextIO
 from xml.etree import ElementTree
 
-from tests.harness.tiers import is_expected
+from tests.harness.skips import is_expected
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 
@@ -104,7 +104,7 @@ def read_reports(folder: Path, what: str, tally: Tally) -> int:
         elif is_expected(told):
             tally.skipped += 1
         else:
-            tally.failures.append(f"{told} (a skip that tests/harness/tiers.py does not expect)")
+            tally.failures.append(f"{told} (a skip that tests/harness/skips.py does not expect)")
     return count
 
 

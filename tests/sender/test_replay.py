@@ -119,6 +119,7 @@ def test_a_row_without_a_key_of_the_table_stays(server, table, tmp_path):
     server.assert_rows(table, "n", [[3]])
 
 
+@pytest.mark.nightly
 def test_many_rows_and_a_long_one_are_sent_and_one_too_long_stays(server, table, tmp_path):
     create(server, table, "n LONG, s VARCHAR")
     texts = {7: "x" * 300_000, 5_500: "x" * 20_000_000}

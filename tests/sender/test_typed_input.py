@@ -34,7 +34,7 @@ def python(locale, *arguments):
     return result.stdout
 
 
-@pytest.mark.parametrize("locale", LOCALES)
+@pytest.mark.parametrize("locale", ["C", pytest.param("not installed", marks=pytest.mark.nightly)])
 def test_names_paths_and_values_survive_the_locale(server, table, tmp_path, locale):
     name, sf_dir = f"{table}_é", tmp_path / "données"
     stored = (
@@ -65,6 +65,7 @@ def test_a_server_argument_becomes_a_connect_string(typed, meant):
     assert commands.connect_string(typed) == meant
 
 
+@pytest.mark.nightly
 def test_a_schema_saved_by_powershell_and_an_address_from_a_browser(
     server, table, tmp_path, capsys
 ):

@@ -55,6 +55,7 @@ def spark_types(sql: Any) -> dict[str, str]:
     return {row[0]: row[1] for row in takewhile(lambda row: row[1], sql("DESCRIBE qdb.t"))}
 
 
+@pytest.mark.oldest_spark
 def test_the_life_of_a_table(sql: Any, server: ServerProcess) -> None:
     sql(
         "CREATE TABLE qdb.`my trades` (ts TIMESTAMP, `select` STRING, n INT, dev STRING) "
@@ -118,6 +119,7 @@ def test_columns_meet_by_position_or_by_name(sql: Any, spark: Any) -> None:
     assert sorted(sql("SELECT a, b FROM qdb.t")) == [(2, 1), (11, 12)]
 
 
+@pytest.mark.oldest_spark
 def test_tables_from_rows(sql: Any, spark: Any, server: ServerProcess) -> None:
     def save(mode: str, price: str, **options: str) -> None:
         rows = spark.sql(f"SELECT 'tea' AS item, {price} AS price, {AT} AS ts")
@@ -246,6 +248,7 @@ def test_the_servers_time_stays_hidden(sql: Any, spark: Any, server: ServerProce
     assert [column.name for column in spark.catalog.listColumns("qdb.shown")] == ["n", "timestamp"]
 
 
+@pytest.mark.nightly
 def test_a_replace_can_be_repeated(sql: Any, server: ServerProcess) -> None:
     def replace(a: str, b: str) -> None:
         sql(f"CREATE OR REPLACE TABLE qdb.t AS SELECT 'x' AS k, {a} AS a, {b} AS b")
@@ -339,6 +342,7 @@ def used(sql: Any, spark: Any) -> Any:
     spark.catalog.clearCache()
 
 
+@pytest.mark.oldest_spark
 @pytest.mark.usefixtures("used")
 def test_any_name_refreshes_or_uncaches_a_table(
     sql: Any, spark: Any, server: ServerProcess
@@ -360,6 +364,7 @@ def test_any_name_refreshes_or_uncaches_a_table(
         assert len(sql(f"SELECT * FROM {cached}")) == rows, (statement, hooks)
 
 
+@pytest.mark.oldest_spark
 @pytest.mark.usefixtures("used")
 def test_a_column_is_qualified_with_or_without_the_namespace(sql: Any) -> None:
     for query in (
@@ -371,6 +376,7 @@ def test_a_column_is_qualified_with_or_without_the_namespace(sql: Any) -> None:
     refused("UNRESOLVED_COLUMN", sql, "SELECT qdb.t.missing FROM t")
 
 
+@pytest.mark.oldest_spark
 def test_a_missing_table_is_called_missing(sql: Any, spark: Any, server: ServerProcess) -> None:
     """Without the namespace, Spark would try the name as a file of the format ``questdb``."""
     spark.conf.set("spark.sql.catalog.questdb", "org.questdbsf.spark.QuestDbCatalog")

@@ -6,7 +6,7 @@ from questdb_sf.spark import counters
 from tests.harness.spark import feed, finish
 from tests.harness.waiting import eventually
 
-pytestmark = pytest.mark.spark
+pytestmark = [pytest.mark.spark, pytest.mark.nightly]
 
 
 def test_a_read_has_fewer_tasks_by_default_and_may_write_with_them(spark, server, table):

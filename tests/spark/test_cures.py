@@ -105,6 +105,7 @@ def test_a_variant_names_the_option_that_stores_it(spark, server, table):
     server.assert_rows(table, '"order by"', [["[1]"]])
 
 
+@pytest.mark.oldest_spark
 @pytest.mark.spark
 def test_read_stream_names_the_batch_read(spark, server, table):
     create(server, table, "INT")

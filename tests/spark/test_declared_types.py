@@ -68,6 +68,7 @@ def test_lengths_pad_and_refuse(sql, server, table):
     assert texts(sql) == texts(sql, "@_copy") == kept
 
 
+@pytest.mark.nightly
 def test_lengths_hold_in_an_outage_and_in_a_replay(spark, sql, save, server, table, tmp_path):
     sql("CREATE TABLE @ (ts TIMESTAMP, kind CHAR(3))")
     with Relay(server) as relay:

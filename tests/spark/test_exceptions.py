@@ -10,7 +10,7 @@ from questdb_sf.errors import ErrorCode
 from questdb_sf.spark import failure
 from tests.harness.spark import feed, finish, write_stream
 
-pytestmark = pytest.mark.spark
+pytestmark = [pytest.mark.spark, pytest.mark.oldest_spark]
 
 # Each text looks like one of the sink's errors.
 FOREIGN = {

@@ -20,6 +20,7 @@ FORMAT, CATALOG, ROW = Way("format"), Way("catalog"), Way("row")
 MICROS = 1_767_605_400_000_000
 
 
+@pytest.mark.nightly
 def test_each_value_is_stored_exactly_or_refused_by_name(spark, server, tmp_path):
     findings = Findings()
     for one in trial.plan(seed=1, cases=200):

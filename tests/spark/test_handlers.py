@@ -43,6 +43,7 @@ def test_a_call_without_the_token_reaches_no_handler() -> None:
     assert told == [{}]
 
 
+@pytest.mark.oldest_spark
 def test_handlers_hear_of_starts_ends_and_row_errors(
     spark: Any, server: ServerProcess, tmp_path: Path
 ) -> None:

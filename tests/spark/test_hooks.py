@@ -15,20 +15,23 @@ pytestmark = pytest.mark.spark
 SETTING = "spark.questdb.disabledHooks"
 EXTENSION = ("plan", "pushdown")
 LOOKUPS = ("statement", "stream", "lineage", "rows", "cache", "display")
+SETUPS = {
+    "extension": (),
+    "no extension": EXTENSION,
+    "only the extension": LOOKUPS,
+    "nothing": EXTENSION + LOOKUPS,
+}
+NIGHTLY, OLDEST_SPARK = pytest.mark.nightly, pytest.mark.oldest_spark
 
 
-@pytest.fixture(
-    params=[
-        pytest.param((), id="extension"),
-        pytest.param(EXTENSION, id="no extension"),
-        pytest.param(LOOKUPS, id="only the extension"),
-        pytest.param(EXTENSION + LOOKUPS, id="nothing"),
-        *(
-            pytest.param((*EXTENSION, hook), id=f"no {hook}", marks=pytest.mark.nightly)
-            for hook in LOOKUPS
-        ),
-    ]
-)
+def in_each_setup(marks):
+    """Runs a test with each set of disabled hooks. ``marks`` has the markers of single setups."""
+    cases = [pytest.param(SETUPS[name], id=name, marks=marks.get(name, ())) for name in SETUPS]
+    cases += [pytest.param((*EXTENSION, hook), id=f"no {hook}", marks=NIGHTLY) for hook in LOOKUPS]
+    return pytest.mark.parametrize("disabled", cases, indirect=True)
+
+
+@pytest.fixture
 def disabled(spark, request):
     spark.conf.set(SETTING, ",".join(request.param))
     yield set(request.param)
@@ -62,6 +65,7 @@ def update(frame, checkpoint, server, table, **options):
     finish(write_stream(frame, checkpoint, chosen, "update", availableNow=True))
 
 
+@in_each_setup({"no extension": [NIGHTLY, OLDEST_SPARK], "only the extension": NIGHTLY})
 def test_no_write_reads_its_own_rows(spark, server, table, name, disabled, tmp_path):
     later = f"ts + {DAY} AS ts", "n"
     spark.sql(f"CREATE TABLE {name}_b (ts TIMESTAMP, n LONG)")
@@ -84,6 +88,7 @@ def test_no_write_reads_its_own_rows(spark, server, table, name, disabled, tmp_p
     server.assert_count(f"{table}_b", 1200)
 
 
+@in_each_setup({"extension": NIGHTLY, "only the extension": OLDEST_SPARK})
 def test_update_mode_keeps_its_rules(spark, server, table, disabled, tmp_path):
     frame = counts(spark, tmp_path)
     words = ".*QuestDbExtensions" if {"plan", "stream"} <= disabled else "outputMode"
@@ -93,6 +98,7 @@ def test_update_mode_keeps_its_rules(spark, server, table, disabled, tmp_path):
     server.assert_count(table, 6)
 
 
+@in_each_setup({"only the extension": NIGHTLY})
 def test_pushdown_and_the_cache_keep_results(spark, name, disabled):
     with time_zone(spark, "Etc/GMT+6"):
         days = spark.sql(f"SELECT avg(n) FROM {name} GROUP BY date_trunc('day', ts)").collect()
@@ -107,6 +113,7 @@ def test_pushdown_and_the_cache_keep_results(spark, name, disabled):
         spark.catalog.clearCache()
 
 
+@in_each_setup({})
 def test_columns_are_matched_or_the_insert_is_refused(spark, server, table, name, disabled):
     insert = f"INSERT INTO {name} BY NAME SELECT 0L AS n, timestamp_seconds(0) AS ts"
     if {"plan", "statement"} <= disabled:
@@ -117,6 +124,7 @@ def test_columns_are_matched_or_the_insert_is_refused(spark, server, table, name
         server.assert_count(table, 601)
 
 
+@pytest.mark.oldest_spark
 def test_no_insert_reads_the_rows_of_another(spark, server, table, name):
     spark.sql(f"CREATE TABLE {name}_b (ts TIMESTAMP, n LONG)")
     own = f"INSERT INTO {name} SELECT ts + {DAY}, n"

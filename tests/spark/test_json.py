@@ -253,6 +253,7 @@ def judged(message):
     return [int(seconds * 10**6), seen, city, fare and float(fare), number and int(number)]
 
 
+@pytest.mark.oldest_spark
 def test_each_damaged_message_gives_its_right_row_or_one_letter(spark, server, table, options):
     draw = random.Random(SEED)
     messages = [damaged(draw) for _ in range(2000)]

@@ -18,6 +18,7 @@ from tests.harness.ways import (
 pytestmark = pytest.mark.spark
 
 
+@pytest.mark.oldest_spark
 def test_a_batch_takes_the_types_of_the_table(spark, server, table):
     columns = columns_for("spark")
     create(server, table, columns)

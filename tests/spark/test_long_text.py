@@ -24,7 +24,11 @@ def longest_repeats(attempt, options, text):
     return too_long, refused
 
 
-@pytest.mark.parametrize("text", ["x" * 3000, "xx " * 1000 + "x"], ids=["word", "words"])
+@pytest.mark.parametrize(
+    "text",
+    ["x" * 3000, pytest.param("xx " * 1000 + "x", marks=pytest.mark.nightly)],
+    ids=["word", "words"],
+)
 def test_a_long_option_is_cut(spark, server, table, text):
     server.sql(f"CREATE TABLE {table} (id LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL")
     rows = spark.range(0).selectExpr("id", "timestamp_seconds(id) AS ts")

@@ -245,6 +245,7 @@ def test_an_error_names_the_partition_that_made_the_row(job):
         job.run(job.frame(value=f"if(batch = 1 AND id = {7 * VERSIONS + 3}, 1e12, 0)"))
 
 
+@pytest.mark.oldest_spark
 def test_an_aggregation_keeps_its_partitions_and_its_checkpoint(job, spark, spark_log):
     from pyspark.sql import functions as f
 

@@ -68,6 +68,7 @@ def test_a_second_action_follows_a_replaced_table(spark, read, server, table):
         partly_cached.unpersist()
 
 
+@pytest.mark.oldest_spark
 @pytest.mark.parametrize("way", ["format", "other address", "rdd", "catalog", "not adaptive"])
 def test_a_write_gets_the_rows_from_before_it(spark, read, server, table, way):
     source = read(addr=f"localhost:{server.port}") if way == "other address" else read()

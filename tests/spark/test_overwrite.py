@@ -99,6 +99,7 @@ def after_sql(spark: Any, server: ServerProcess, statements: str) -> Any:
     return spark.createDataFrame(spark.sparkContext.parallelize([0], 1).flatMap(rows), "id LONG")
 
 
+@pytest.mark.oldest_spark
 @pytest.mark.parametrize("table", ["ow kept é", "ow_" + "n" * 120])
 def test_the_definition_stays(spark: Any, server: ServerProcess, table: str) -> None:
     create(server, table, "TTL 3 DAYS")
@@ -198,7 +199,11 @@ def test_rows_between_the_renames_are_kept_and_named(spark: Any, server: ServerP
 
 @pytest.mark.parametrize(
     ("checksum", "taken"),
-    [(True, False), pytest.param(True, True, marks=pytest.mark.nightly), (False, False)],
+    [
+        pytest.param(True, False, marks=pytest.mark.nightly),
+        pytest.param(True, True, marks=pytest.mark.nightly),
+        (False, False),
+    ],
 )
 def test_a_second_run_after_a_stop_between_the_renames(spark, server, checksum, taken):
     create(server, "ow_second")

@@ -109,6 +109,7 @@ def test_other_columns_are_kept_and_checked(spark):
     assert latin[3] == b'{"value": "\xfc"}'
 
 
+@pytest.mark.oldest_spark
 def test_a_plan_parses_once_and_shows_no_secret(spark):
     given = SinkOptions(addr="localhost:1", table="t", username="u", password="hush", **ALONE)
     parsed = parse_messages(frame(spark, [CLEAN, "{"]), given)

@@ -4,8 +4,12 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 from tests.harness import predicates
 from tests.harness.server import ServerProcess
+
+pytestmark = pytest.mark.nightly
 
 
 def test_generated_predicates_keep_the_same_rows(spark: Any, server: ServerProcess) -> None:

@@ -58,6 +58,7 @@ def run(spark, server, table):
         yield compare
 
 
+@pytest.mark.oldest_spark
 def test_groups_are_made_by_the_server(run):
     for sql, groups in (
         ("SELECT sym, count(*), sum(price), avg(big), min(price) FROM {t} GROUP BY sym", 10),
@@ -71,7 +72,9 @@ def test_groups_are_made_by_the_server(run):
     assert read == 10 and "Exchange" not in plan
 
 
-@pytest.mark.parametrize("zone", ["America/New_York", "Asia/Kathmandu"])
+@pytest.mark.parametrize(
+    "zone", [pytest.param("America/New_York", marks=pytest.mark.oldest_spark), "Asia/Kathmandu"]
+)
 def test_date_trunc_groups_and_filters_in_the_sessions_zone(spark, run, zone):
     with settings(spark, {"spark.sql.session.timeZone": zone}):
         for unit in ("hour", "day"):
@@ -149,6 +152,7 @@ def test_a_key_is_not_computed_before_its_guard(spark, run, guard):
         assert run(f"SELECT sym FROM {{t}} JOIN {keys} USING (big)")[0] == {("s1",): 1}
 
 
+@pytest.mark.oldest_spark
 def test_a_correlated_count_of_no_rows_is_zero(run):
     for count, having in (("count(*)", ""), ("count(sym)", "HAVING count(*) < 2")):
         counted = f"(SELECT {count} FROM {{t}} WHERE big = id {having})"

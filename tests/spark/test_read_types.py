@@ -60,6 +60,7 @@ def test_a_date_that_nobody_has_typed_warns_once(read, spark_log):
     assert spark_log().count("column_types='day DATE'") == 1
 
 
+@pytest.mark.oldest_spark
 def test_wall_clock_times_follow_their_zone(read):
     assert texts(read("ts TIMESTAMP_NTZ"), "ts")[0] == "2024-10-27 00:30:00"
     berlin = read(column_types="ts TIMESTAMP_NTZ", ntz_zone="Europe/Berlin")

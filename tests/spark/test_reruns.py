@@ -93,6 +93,7 @@ def dynamic(spark):
         spark.conf.unset(MODE)
 
 
+@pytest.mark.oldest_spark
 def test_every_spelling_replaces_one_day(spark, days):
     days.create()
     name = days.name
@@ -283,6 +284,7 @@ def test_a_lost_answer_is_made_up_for(days):
         assert (days.sums(), days.left()) == ([24, 24, value, 24, 24], [])
 
 
+@pytest.mark.nightly
 def test_the_next_write_finishes_one_that_emptied_its_range(spark, days):
     days.create()
     days.once_before(b"INSERT+ATOMIC", lose_request)
@@ -294,6 +296,7 @@ def test_the_next_write_finishes_one_that_emptied_its_range(spark, days):
     assert (days.sums(), days.left()) == ([24, 24, 48, 24, 24], [])
 
 
+@pytest.mark.nightly
 def test_a_live_write_keeps_its_tables(days):
     days.create()
     days.once_before(
@@ -328,6 +331,7 @@ def test_a_restart_after_an_atomic_append_leaves_no_doubt(days):
     assert (days.sums(), days.left()) == ([24, 24, 31, 24, 24], [])
 
 
+@pytest.mark.nightly
 def test_an_unknown_outcome_is_said(days):
     days.create()
     days.once_before(b"INSERT+ATOMIC", days.lose_answer)

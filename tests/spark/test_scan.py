@@ -81,6 +81,7 @@ def test_second_run_sees_new_rows_or_the_suspension(
         frame.select("ts").collect()
 
 
+@pytest.mark.oldest_spark
 def test_pushed_parts_show_and_keep_the_result(read: Read) -> None:
     on, off = read(tasks=3), read(tasks=3, pushdown="off")
     never = f"ts > timestamp_micros({99 * HOUR})"
@@ -191,6 +192,7 @@ def test_equal_scans_run_once(read: Read) -> None:
         assert plan(frame).split("== Initial Plan")[0].count("BatchScan") == scans
 
 
+@pytest.mark.oldest_spark
 def test_the_size_is_an_upper_bound(read: Read, server: ServerProcess, table: str) -> None:
     columns = {
         "v": "rpad('€', 1000, '€')::varchar",

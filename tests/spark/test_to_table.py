@@ -103,6 +103,7 @@ def test_the_table_is_that_of_the_format(job, server, shape):
     assert job.shown() == job.shown("wanted")
 
 
+@pytest.mark.oldest_spark
 @pytest.mark.parametrize(
     ("columns", "options", "wanted"),
     [

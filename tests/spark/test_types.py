@@ -260,6 +260,7 @@ def needs_spark(since: tuple[int, int]) -> None:
         pytest.skip(f"Spark has it from {since[0]}.{since[1]} on")
 
 
+@pytest.mark.oldest_spark
 @pytest.mark.spark
 @pytest.mark.parametrize("name", CASES)
 @pytest.mark.usefixtures("newer_types")

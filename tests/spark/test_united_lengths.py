@@ -109,7 +109,11 @@ def test_the_fields_of_a_struct(spark, server, table, options):
     server.assert_rows(table, "s_code", [["FRA"], ["unknown"]])
 
 
-@pytest.mark.parametrize("hooks", ["", "plan"], ids=["extension", "no extension"])
+@pytest.mark.parametrize(
+    "hooks",
+    [pytest.param("", marks=pytest.mark.oldest_spark), "plan"],
+    ids=["extension", "no extension"],
+)
 def test_the_catalog(spark, server, table, hooks):
     spark.conf.set("spark.questdb.disabledHooks", hooks)
     try:

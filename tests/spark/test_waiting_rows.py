@@ -66,6 +66,7 @@ def test_an_idle_stream_counts_them_and_sends_them(job: Job, server: ServerProce
     assert_written(server, "t", 100)
 
 
+@pytest.mark.oldest_spark
 def test_a_scheduled_run_sends_them_before_it_ends(job: Job, server: ServerProcess) -> None:
     job.relay.open()
     finish(job.start(availableNow=True))
@@ -90,6 +91,7 @@ def test_a_new_checkpoint_reports_them_with_their_command(
     assert_written(server, "t", 100)
 
 
+@pytest.mark.oldest_spark
 def test_a_directory_that_vanished_with_them_raises_the_alarm(job: Job) -> None:
     job.relay.open()
     shutil.rmtree(job.work / "sf")

@@ -112,7 +112,10 @@ def test_damage_in_what_is_acknowledged_leaves_an_empty_slot(tmp_path: Path) -> 
     assert report.published_fsn == -1
 
 
-@pytest.mark.parametrize("hit", range(3))
+@pytest.mark.parametrize(
+    "hit",
+    [pytest.param(0, marks=pytest.mark.nightly), 1, pytest.param(2, marks=pytest.mark.nightly)],
+)
 def test_any_flipped_byte_can_be_repaired_and_no_good_frame_before_it_is_lost(
     tmp_path: Path, hit: int
 ) -> None:
