@@ -1,4 +1,6 @@
-"""The slow and the nightly tests, and the long proofs. ``tools/run_tests.py`` names the folders that are in no tier.
+"""What is too slow for ``make test``.
 
-Each folder with a ``proof`` module is a long proof with a ``make`` target of its own. ``proofs`` has what they share.
+- ``suites``: the pytest tests of the slow and the nightly tier
+- ``proofs``: the long programs that have ``make`` targets of their own
+- ``bench``: ``make bench``
 """

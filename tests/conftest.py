@@ -10,7 +10,7 @@ def refusing_conf(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A configuration folder with which Spark's launcher exits at once."""
     folder = tmp_path_factory.mktemp("conf")
     (folder / "spark-env.sh").write_text(
-        "echo 'a test that starts its own Spark belongs in integration/' >&2\nexit 1\n"
+        "echo 'a test that starts its own Spark belongs in integration/suites' >&2\nexit 1\n"
     )
     return folder
 

@@ -33,35 +33,23 @@ PYTHON = Path(sys.executable)
 OLDEST_PYTHON = REPO / f"build/venvs/{OLDEST_SPARK}/bin/python"
 FAST_PATIENCE_SECONDS = 30
 PART_SECONDS = 5400
-WITH_SPARK = (
-    "integration/cluster",
-    "integration/release",
-    "integration/reruns",
-    "integration/sink",
-    "integration/ui",
-    "integration/mistakes",
-    "integration/combinations",
-)
-"""The slow folders that use Spark. They take longest, so they start first and the workers finish together."""
-LONG_PROOFS = ("integration/clusters", "integration/conformance", "integration/container")
-"""These have targets of their own. Only their ``SAMPLES`` are in a tier."""
-SAMPLES = ("integration/container/test_sample.py", "integration/clusters/test_kafka.py")
-"""Each runs in a process of its own, because its folder has its own Spark session."""
+SUITES = "integration/suites"
+WITH_SPARK = (f"{SUITES}/applications", f"{SUITES}/release", f"{SUITES}/sink")
+"""The slow folders that use Spark most. They take longest, so they start first and the workers finish together."""
+SAMPLES = f"{SUITES}/samples"
+"""Runs in a process of its own, because Kafka's source needs a Spark with more jars."""
 INTEGRATION = (
     *WITH_SPARK,
     *(
         folder
-        for path in sorted(REPO.glob("integration/*/__init__.py"))
-        if (folder := f"integration/{path.parent.name}") not in WITH_SPARK + LONG_PROOFS
+        for path in sorted(REPO.glob(f"{SUITES}/*/__init__.py"))
+        if (folder := f"{SUITES}/{path.parent.name}") not in (*WITH_SPARK, SAMPLES)
     ),
+    "integration/bench",
 )
 FAST_WITH_SPARK = ("tests/compat", "tests/spark")
 """The everyday folders that need a Spark session. The others run beside them."""
-OF_TABLES = [
-    path.relative_to(REPO).as_posix()
-    for path in sorted(REPO.glob("tests/spark/test_*.py"))
-    if re.search("catalog|table|types|read|scan|pushdown|overwrite|reruns|lengths", path.stem)
-]
+OF_TABLES = ("tests/spark/catalog", "tests/spark/reading")
 """About a third of Spark's tests. A second session runs them on the core that JUnit leaves."""
 TWO_WORKERS = ("-n2", "--dist=loadfile", "--no-loadscope-reorder")
 
@@ -181,7 +169,7 @@ PARTS = {
     # It waits for JUnit, so that Gradle runs one build at a time.
     "java-lint": Part([gradle("lint apiCheck", otherwise="lint")], ("java",), after=("junit",)),
     "pytest-4.3": Part(
-        [everyday("pytest-4.3", *FAST_WITH_SPARK, *(f"--ignore={file}" for file in OF_TABLES))],
+        [everyday("pytest-4.3", *FAST_WITH_SPARK, *(f"--ignore={one}" for one in OF_TABLES))],
         ("jars",),
     ),
     "pytest-tables": Part([everyday("pytest-tables", *OF_TABLES)], ("jars",), after=("junit",)),
@@ -217,15 +205,7 @@ PARTS = {
         ("package",),
     ),
     # It waits for JUnit only so that fewer JVMs share the cores.
-    "samples": Part(
-        [
-            pytest(f"sample-{Path(file).parent.name}", file)
-            for file in SAMPLES
-            if (REPO / file).is_file()
-        ],
-        ("package",),
-        after=("junit-integration",),
-    ),
+    "samples": Part([pytest("samples", SAMPLES)], ("package",), after=("junit-integration",)),
     # The nightly tier.
     "venv-delta": Part([command("tools/setup.sh", "gradle", "delta", "dbt")], ("venv",)),
     "junit-nightly": Part([junit("nightlyTest")], ("maven",)),
@@ -246,7 +226,7 @@ PARTS = {
     ),
     # It waits for the nightly tests only so that fewer JVMs share the cores.
     "last-release": Part(
-        [pytest("last-release", *TWO_WORKERS, module="integration.compat.last_release")],
+        [pytest("last-release", *TWO_WORKERS, module="integration.suites.compat.last_release")],
         ("package",),
         after=("pytest-nightly",),
     ),

@@ -98,7 +98,7 @@ jobs:
       - name: Install from source
         run: python -m pip install ".[spark,sender]" pytest
       - name: Use the installed package
-        run: python integration/platforms/laptop.py
+        run: python integration/proofs/platforms/laptop.py
 
   # The scripts on Bash 3.2, and the slots on macOS's locks and file system.
   macos:

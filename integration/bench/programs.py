@@ -13,7 +13,7 @@ from pathlib import Path
 
 from integration.bench.rig import OUT, Rig
 from integration.bench.rounds import Comparison, Contender, Sample, check_rows, interleave
-from integration.compat.last_release import COMMIT
+from integration.suites.compat.last_release import COMMIT
 from tests.harness.server import REPOSITORY
 
 LAST_WHEEL = "QUESTDB_SF_LAST_WHEEL"

@@ -1,1 +1,1 @@
-"""What the long proofs share: the ``runner``, the rows of the ``workload``, and the ``verdict``."""
+"""Each folder is a long proof. They share the ``runner``, the rows of the ``workload``, and the ``verdict``."""

@@ -13,7 +13,7 @@ import time
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from integration.container import engine
+from integration.proofs.container import engine
 from integration.proofs.runner import WORK, Run
 from integration.proofs.samples import SAMPLES, Sample
 from integration.proofs.verdict import Verdict

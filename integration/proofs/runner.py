@@ -1,6 +1,6 @@
 """Runs a proof: its options, its folder, its processes, its JSON line and its exit status.
 
-A proof is the module ``integration.NAME.proof``. It has ``prove(run)``, which fills ``run.verdict``, and it may have:
+A proof is the module ``NAME.proof`` of this package. Its ``prove(run)`` fills ``run.verdict``, and it may also have:
 
 - ``arguments(parser)``, which declares its options. With ``PASSES_ON = True``, all others are in ``options.others``.
 - ``obstacle(options)``, which says why it cannot run, or returns None.
@@ -38,7 +38,7 @@ from tests.harness.spark import session
 
 WORK = REPOSITORY / "build/proofs"
 NEW_YORK = "America/New_York"
-_FOLDERS = {"integration": "container", "test-versions": "versions"}
+_MODULES = {"integration": "container.proof", "test-versions": "versions.proof", "proofs": "proof"}
 _OF_PART = "verdict.json"
 
 
@@ -126,7 +126,7 @@ def in_new_york() -> None:
 def parse(words: Sequence[str]) -> tuple[ModuleType, argparse.Namespace]:
     """Returns the proof that the first word names, and the options that the others give."""
     name, *rest = words
-    proof = import_module(f"integration.{_FOLDERS.get(name, name)}.proof")
+    proof = import_module("integration.proofs." + _MODULES.get(name, f"{name}.proof"))
     parser = argparse.ArgumentParser(
         prog=f"make {name}",
         description=proof.__doc__,

@@ -1,6 +1,6 @@
 """Slots, dead letters, checkpoints and recorded types that a release wrote are drained, read and resumed, row by row.
 
-integration/compat replays the dead letters, which takes several JVMs.
+integration/suites/compat replays the dead letters, which takes several JVMs.
 """
 
 import json

@@ -11,8 +11,8 @@ import pandas as pd
 import pyarrow as pa
 import pytest
 
-from integration.fit import objects
-from integration.fit.findings import FAULTS, Findings
+from integration.proofs.fit import objects
+from integration.proofs.fit.findings import FAULTS, Findings
 from questdb_sf import DataError
 from questdb_sf.sender._write_args import as_table
 from tests.harness.sending import DRAIN_SECONDS, open_sender

@@ -4,7 +4,7 @@ import time
 
 import pytest
 
-from integration.far import flushes
+from integration.proofs.far import flushes
 from integration.proofs.ledger import Ledger
 from questdb_sf import Sender
 from tests.harness.gateway import Gateway

@@ -1,1 +1,1 @@
-"""The sink on the shared Spark session."""
+"""The connector on the shared Spark session."""

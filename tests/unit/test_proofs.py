@@ -85,7 +85,7 @@ def test_a_run_ends_with_its_line_and_keeps_its_files_if_it_fails(
         print("progress")
         assert not raises
 
-    monkeypatch.setitem(sys.modules, "integration.small.proof", small := ModuleType("small"))
+    monkeypatch.setitem(sys.modules, "integration.proofs.small.proof", small := ModuleType("small"))
     monkeypatch.setattr(runner, "WORK", tmp_path)
     small.prove = prove
     assert runner.main(["small"]) == status

@@ -7,12 +7,12 @@ from pathlib import Path
 import pytest
 
 from integration.proofs import runner
+from integration.proofs.soak import growth, proof
+from integration.proofs.soak.faults import FAULTS, plan
+from integration.proofs.soak.footprint import JVM_OPTIONS, Footprint
+from integration.proofs.soak.growth import DESCRIPTOR_ALLOWANCE, HEAP_ALLOWANCE
 from integration.proofs.verdict import Verdict
 from integration.proofs.workload import Comparison, row
-from integration.soak import growth, proof
-from integration.soak.faults import FAULTS, plan
-from integration.soak.footprint import JVM_OPTIONS, Footprint
-from integration.soak.growth import DESCRIPTOR_ALLOWANCE, HEAP_ALLOWANCE
 
 ROWS = [list(row(number).values()) for number in range(10)]
 LEAK = """

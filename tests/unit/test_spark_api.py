@@ -179,7 +179,7 @@ def test_each_field_is_documented_in_the_source() -> None:
     assert set(table()) == set(SinkOptions.__dataclass_fields__)
 
 
-# Invalid options with one mistake each. tests/spark/test_options.py checks that the JVM agrees.
+# Invalid options with one mistake each. tests/spark/writing/test_options.py checks that the JVM agrees.
 REFUSED: dict[ErrorCode, list[dict[str, str]]] = {
     ErrorCode.CONFIG_MISSING: [
         {"table": "t"},

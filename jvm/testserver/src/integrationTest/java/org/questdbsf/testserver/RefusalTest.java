@@ -17,8 +17,8 @@ import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
 
 /**
- * Tests the status and text of refusals. {@code integration/conformance/test_matrix.py} covers each
- * pair of wire type and column type.
+ * Tests the status and text of refusals. {@code integration/proofs/conformance/test_matrix.py}
+ * covers each pair of wire type and column type.
  */
 @Timeout(300)
 class RefusalTest extends WithSharedServer {

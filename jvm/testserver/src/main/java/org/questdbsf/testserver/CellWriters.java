@@ -8,7 +8,7 @@ import org.questdbsf.qwp.decode.DecodedColumn;
 
 /**
  * Selects the conversion from a wire type to a column type. Mirrors the real server, as recorded in
- * {@code integration/conformance/matrix.tsv}.
+ * {@code integration/proofs/conformance/matrix.tsv}.
  *
  * <p>Many conversions silently change the value: integers become timestamps, LONG is rounded to
  * DOUBLE, timestamps lose their microseconds as text, strings are parsed as numbers, and CHAR keeps

@@ -1,0 +1,198 @@
+"""Applies generated statements to tables and to a model, through failed tasks and kills.
+
+A relay stops one job of each sequence at a step of ``steps.py``. Several jobs wait for one SIGKILL, so ``kills`` counts
+the signals and ``interrupted`` the jobs. The driver and the server each die at every step. The rows must then be old,
+new or kept in a staging table, and the same job runs again. An atomic append that has dropped its claim is complete, so
+its rerun must append again. ``retried`` and ``speculated`` count the writes whose staging table had rows of a surplus
+attempt.
+
+The proof then replaces days of tables with views, TTLs, parallel jobs and feeds. A view must be right when the
+statement returns, unless it has history; then it must keep that and be named in a warning. Manual, timer, joined and
+limited views also meet an imitation of QuestDB 10.4, and tables one of partitions of minutes. For ``stalls``, a second
+driver is stopped with SIGSTOP at each step while its retry runs, and the statement that was on its way arrives
+afterwards. Last, a reader polls a day of ten million rows while each path replaces it.
+"""
+
+from __future__ import annotations
+
+import argparse
+import itertools
+import random
+import re
+import time
+from collections import Counter
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import ExitStack
+from functools import partial
+from pathlib import Path
+
+from integration.proofs.reruns.application import Application
+from integration.proofs.reruns.generator import Generator
+from integration.proofs.reruns.live import Live
+from integration.proofs.reruns.sequence import Sequence
+from integration.proofs.reruns.stalls import VOLUME, stalls
+from integration.proofs.reruns.steps import STALLS, STEPS, Step
+from integration.proofs.reruns.views import ViewKinds
+from integration.proofs.runner import Run, seeded
+from tests.harness import class_archives, servers
+from tests.harness.reports import say
+from tests.harness.standalone import Standalone
+from tests.harness.waiting import eventually
+
+WRONG = (
+    *("lost", "twice", "touched_outside", "tables_left", "failed"),
+    *("view_rows_lost", "views_wrong_unwarned", "views_left_needlessly"),
+    *("refused_without_conflict", "gaps_with_keys", "views_rebuilt_needlessly"),
+)
+FAULTS = ["", "", "", "", "retried", "retried", "retried", "cut", "cut", "speculated"]
+SHORT_LIVED_SERVER = {
+    "JAVA_TOOL_OPTIONS": "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC",
+    "QDB_CAIRO_O3_COLUMN_MEMORY_SIZE": "65536",
+}
+Round = tuple[str, list[Step]]
+"""Who is killed, and the step at which each sequence's job then stands."""
+
+
+def plan(options: argparse.Namespace) -> list[Round]:
+    """Deals the steps to the kills. The driver's get each step once, and the server's get the other sequences."""
+    draw = random.Random(options.seed)
+    steps = [step for step in STEPS if re.search(options.steps, str(step))]
+    of_driver = (
+        min(len(steps), options.sequences // 2) if options.server_kills else options.sequences
+    )
+    of_driver = of_driver if options.driver_kills else 0
+    rounds: list[Round] = []
+    for victim, kills, jobs in (
+        ("driver", options.driver_kills, of_driver),
+        ("server", options.server_kills, options.sequences - of_driver),
+    ):
+        dealt = list(itertools.islice(itertools.cycle(draw.sample(steps, len(steps))), jobs))
+        rounds += [(victim, dealt[kill::kills]) for kill in range(min(kills, len(dealt)))]
+    draw.shuffle(rounds)
+    return rounds
+
+
+class Reruns:
+    """One server and one cluster. A round's sequences begin while those of the round before run their jobs again."""
+
+    def __init__(self, stack: ExitStack, work: Path, options: argparse.Namespace) -> None:
+        self._stack, self._work, self._seed = stack, work, options.seed
+        self._begin = partial(Sequence.begin, statements=options.statements)
+        self._pool = stack.enter_context(ThreadPoolExecutor(256))
+        (work / VOLUME).mkdir()
+        environment = SHORT_LIVED_SERVER | {"QDB_CAIRO_VOLUMES": f"{VOLUME} -> {work / VOLUME}"}
+        self._server = stack.enter_context(
+            servers.new_server(work / "root", environment=environment)
+        )
+        cluster = stack.enter_context(Standalone(work / "cluster", cores=8))
+        self._spark = Application(work, cluster.master, self._server.addr)
+        stack.callback(self._spark.kill)
+        self._all: list[Sequence] = []
+
+    def run(self, rounds: list[Round]) -> Counter[str]:
+        began, counts = time.monotonic(), Counter[str]()
+        running: list[Future[None]] = []
+        for victim, steps in rounds:
+            group = [self._new(step) for step in steps]
+            running += [self._pool.submit(one.attempt, self._begin) for one in group]
+            for task in running:
+                task.result()
+            jobs = {one: self._pool.submit(one.attempt, Sequence.park) for one in group}
+            self._kill(victim, jobs)
+            counts.update(["kills", f"{victim}_kills"])
+            where = ", ".join(map(str, steps))
+            say(f"{time.monotonic() - began:.0f} s: killed the {victim}: {where}")
+            running = [self._pool.submit(_finish, one, job) for one, job in jobs.items()]
+        for task in running:
+            task.result()
+        counts["sequences"] = len(self._all)
+        return sum((one.counts for one in self._all), counts)
+
+    def beside_others(self, scenarios: int) -> Counter[str]:
+        """Runs so many of the scenarios with views, parallel jobs and feeds."""
+        every = Live(self._server, self._spark, self._seed).scenarios()
+        every += ViewKinds(self._server, self._spark, self._seed).scenarios()
+        chosen = random.Random(self._seed).sample(every, min(scenarios, len(every)))
+        with ThreadPoolExecutor(3) as pool:
+            return sum(pool.map(lambda scenario: scenario(), chosen), Counter[str]())
+
+    def frozen(self, count: int, pattern: str) -> Counter[str]:
+        """Freezes a second driver at so many steps."""
+        steps = [step for step in STALLS if re.search(pattern, str(step))]
+        steps = random.Random(self._seed).sample(steps, min(count, len(steps)))
+        if not steps:
+            return Counter()
+        driver = Application(self._work, "local[16]", self._server.addr)
+        self._stack.callback(driver.kill)
+        return stalls(self._server, driver, self._spark, steps)
+
+    def _new(self, step: Step) -> Sequence:
+        number = len(self._all)
+        draw = Generator(self._seed, number, step, FAULTS)
+        self._all.append(Sequence(self._server, self._spark, number, draw, step))
+        return self._all[-1]
+
+    def _kill(self, victim: str, jobs: dict[Sequence, Future[None]]) -> None:
+        eventually(
+            "each job is at its step",
+            lambda: all(one.gate.reached.is_set() or job.done() for one, job in jobs.items()),
+        )
+        self._spark.await_stream()  # Without keys, a stream may double what is in flight.
+        process = self._spark if victim == "driver" else self._server
+        process.kill()
+        process.start()
+        for one in jobs:
+            one.attempt(Sequence.check_kept)
+            one.gate.release()
+
+
+def _finish(sequence: Sequence, job: Future[None]) -> None:
+    with sequence.gate:
+        job.result()
+        sequence.attempt(Sequence.finish)
+
+
+def polled(work: Path, rows: int) -> dict[str, float]:
+    """Times both paths, on a server with its usual settings and a driver that has done nothing else."""
+    with servers.new_server(work / "timed") as server:
+        spark = Application(work, "local[2]", server.addr)
+        try:
+            return Live(server, spark, 0).polled(rows)
+        finally:
+            spark.kill()
+
+
+def arguments(parser: argparse.ArgumentParser) -> None:
+    seeded(parser)
+    parser.add_argument("--sequences", type=int, default=100)
+    parser.add_argument("--statements", type=int, default=2, help="before the one that is killed")
+    parser.add_argument("--server-kills", type=int, default=18)
+    parser.add_argument("--driver-kills", type=int, default=2)
+    parser.add_argument(
+        "--steps", default="", help="a pattern, such as 'range after remove|rename'"
+    )
+    parser.add_argument(
+        "--scenarios", type=int, default=99, help="with views, feeds and parallel jobs"
+    )
+    parser.add_argument("--stalls", type=int, default=99, help="the most steps to freeze a job at")
+    parser.add_argument("--polled-rows", type=int, default=10_000_000, help="of the timed day")
+
+
+def obstacle(options: argparse.Namespace) -> str | None:
+    if options.sequences and not plan(options):
+        return f"give a sequence, a kill, and one of the steps {', '.join(map(str, STEPS))}"
+    return None
+
+
+def prove(run: Run) -> None:
+    options, verdict = run.options, run.verdict
+    class_archives.use_in_children()
+    verdict.add(dict.fromkeys(("sequences", "kills", "stalls", "views_like_10_4"), 0))
+    verdict.none_of(*WRONG)
+    with ExitStack() as stack:  # The timed part has the machine to itself.
+        reruns = Reruns(stack, run.work, options)
+        verdict.add(reruns.run(plan(options)))
+        verdict.add(reruns.beside_others(options.scenarios))
+        verdict.add(reruns.frozen(options.stalls, options.steps))
+    if options.polled_rows:
+        verdict.add(polled(run.work, options.polled_rows))

@@ -1,0 +1,78 @@
+"""The faults that the driver's simulation must find. Release 0.6.0 had the first five.
+
+A fault replaces a snippet that occurs exactly once in a source file. If you change that code, update the snippet here.
+"""
+
+from __future__ import annotations
+
+from integration.proofs.selftest.faults import Fault
+
+
+def fault(name: str, source: str, old: str, new: str) -> Fault:
+    """Takes the source file's path within the package ``spark``, without its ending."""
+    file = f"jvm/spark/src/main/java/org/questdbsf/spark/{source}.java"
+    return Fault(name, file, old, new, proofs=(), simulated=True)
+
+
+DRIVER_FAULTS = (
+    fault(
+        "other writes evict a failed stream",
+        "state/QueryTable",
+        "old.isStream() == query.isStream() && isHistory(old)",
+        "old.isStream() ? old.failure.needsAttention() : isHistory(old)",
+    ),
+    fault(
+        "await_visible forgets the table of an evicted write",
+        "state/QueryTable",
+        "evictedTables.addAll(query.writtenTables());",
+        "",
+    ),
+    fault(
+        "one failed read turns the ledger off",
+        "ledger/LedgerKeeper",
+        "if (retries.failed(e, byCaller, ended)) {",
+        "if (!loaded) { isNew = true; tasks.stop(() -> {}); } else if (retries.failed(e, byCaller, ended)) {",
+    ),
+    fault(
+        "await_visible judges dead letters by the latest rows",
+        "state/HealthRules",
+        "if (query.totals.isMost()) {",
+        "if (live.stream().anyMatch(to -> to.drops.isMost())) {",
+    ),
+    fault(
+        "an adopted backlog counts only with its dropped rows",
+        "state/DropShare",
+        "gain.get(SfMetric.ROWS_WRITTEN) + inherited;",
+        "gain.get(SfMetric.ROWS_WRITTEN);",
+    ),
+    fault(
+        "a commit after its executor's removal leaves no orphan",
+        "state/DriverState",
+        "slots.orphan(group, snapshot.executor().id(), now);",
+        "",
+    ),
+    fault(
+        "a late report winds the counters back",
+        "state/WriteState",
+        "snapshot.number() <= last.number",
+        "snapshot.number() == last.number",
+    ),
+    fault(
+        "a drained slot releases the rows of a later lane",
+        "state/SlotTable",
+        "entry.key.incarnation < drainedBelow.getOrDefault(entry.key.place, Long.MIN_VALUE)",
+        "drainedBelow.containsKey(entry.key.place)",
+    ),
+    fault(
+        "the ledger takes waiting rows for delivered",
+        "state/StreamState",
+        "first = Math.min(first, slot.batch());",
+        "",
+    ),
+    fault(
+        "the writes of a foreachBatch are kept for ever",
+        "state/QueryTable",
+        "writes.remove(old.id(), old);",
+        "",
+    ),
+)

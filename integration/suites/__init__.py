@@ -1,0 +1,1 @@
+"""The pytest tests of the slow and the nightly tier."""

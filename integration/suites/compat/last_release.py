@@ -1,0 +1,70 @@
+"""Runs the last release's own tests of public behaviour, unchanged from git, against the wheel in ``build/dist``.
+
+``python -m integration.suites.compat.last_release [PYTEST ARGUMENTS]``, where paths are those of the release.
+"""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+import tempfile
+import zipfile
+from collections.abc import Sequence
+from pathlib import Path
+
+from tests.harness.reports import REPOSITORY
+
+COMMIT = "b277bf13975bc83f26dd5b5d5545e1df87896a23"
+LIKE = "10.2"
+"""The QuestDB that the release's test server imitated by default, and that its tests assume."""
+PUBLIC = ("tests/sender", "tests/spark", "integration/sender", "integration/sink")
+LEFT_OUT = (
+    # It compares the package's error codes with the release's Java source, so any new code fails it.
+    "tests/sender/test_rows.py::test_codes_are_those_of_the_jvm",
+    # It expects two concurrent writers into a table with keys, which let old rows replace their corrections.
+    "tests/spark/test_many_tasks.py::test_larger_batches_have_two_writers_with_equal_shares",
+    # It expects exactly_once to refuse json_column and maps. Today's version checks its other refusals.
+    "tests/spark/test_exactly_once.py::test_what_cannot_hold_is_refused_with_what_to_use",
+    # It expects the refusal of a DOUBLE as the time.
+    "tests/spark/test_input.py::test_wrong_queries[double as timestamp]",
+)
+"""Each entry needs a reason: the test looks at internals, or expects a corrected wrong result or a lifted refusal."""
+
+
+def main(arguments: Sequence[str]) -> int:
+    """Returns pytest's exit status."""
+    archive = subprocess.run(
+        ["git", "archive", COMMIT], cwd=REPOSITORY, stdout=subprocess.PIPE, check=False
+    )
+    if archive.returncode:
+        raise SystemExit(
+            f"the last release's tests did not run, because {REPOSITORY} lacks commit {COMMIT}:"
+            " use a full clone, or run `git fetch --unshallow`"
+        )
+    wheel = next(REPOSITORY.glob("build/dist/*.whl"), None)
+    if wheel is None:
+        raise SystemExit("there is no wheel in build/dist: run `make build`")
+    with tempfile.TemporaryDirectory(prefix="last-release-") as scratch:
+        tree, site = Path(scratch, "tree"), Path(scratch, "site")
+        tree.mkdir()
+        # Without the release's own package, no test can import it by mistake.
+        unpack = ["tar", "-xf", "-", "--exclude=python/src"]
+        subprocess.run(unpack, cwd=tree, input=archive.stdout, check=True)
+        with zipfile.ZipFile(wheel) as packed:
+            packed.extractall(site)
+        (server,) = site.glob("questdb_sf/jars/*-testserver-*.jar")
+        environment = os.environ | {
+            "PYTHONPATH": str(site),
+            "QUESTDB_SF_TESTSERVER_JAR": str(server),
+            "QUESTDB_SF_TESTSERVER_LIKE": LIKE,
+            "XDG_CACHE_HOME": str(Path(scratch, "cache")),
+        }
+        chosen = ["-o", f"testpaths={' '.join(PUBLIC)}", *(f"--deselect={one}" for one in LEFT_OUT)]
+        print(f"the tests of {COMMIT[:8]} against {wheel.name}", flush=True)
+        command = [sys.executable, "-m", "pytest", *chosen, *arguments]
+        return subprocess.run(command, cwd=tree, env=environment, check=False).returncode
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

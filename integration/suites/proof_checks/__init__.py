@@ -1,0 +1,1 @@
+"""The proofs still run, and can fail. Each file is named after its proof."""

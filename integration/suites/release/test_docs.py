@@ -1,0 +1,242 @@
+"""The docs build without warnings, and the blocks marked ``<!-- run -->`` work."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from questdb_sf.spark import jar_path
+from tests.harness.pages import ANY_BLOCK, BLOCK, PAGES, README, Reader, block
+from tests.harness.ports import free_port
+from tests.harness.server import ServerProcess
+from tests.harness.slotfiles import make_slot
+
+REPO = Path(__file__).resolve().parents[3]
+DOCS = REPO / "docs"
+INSTALLATION = DOCS / "installation.md"
+TABLE_LINE = re.compile(r"^\|.*\|$", re.MULTILINE)
+TRIPS = (
+    "CREATE TABLE trips (ts TIMESTAMP, city SYMBOL, fare DOUBLE) TIMESTAMP(ts) PARTITION BY DAY WAL"
+)
+
+
+@pytest.fixture
+def reader(server: ServerProcess, tmp_path: Path) -> Reader:
+    return Reader(server, tmp_path)
+
+
+@pytest.mark.nightly
+def test_the_pages_build_without_a_warning(tmp_path: Path) -> None:
+    pytest.importorskip("sphinx")
+    done = subprocess.run(
+        [
+            *(sys.executable, "-m", "sphinx", "-W", "--keep-going", "-q", "-b", "html"),
+            *("-d", str(tmp_path / "doctrees"), str(REPO / "docs"), str(tmp_path / "html")),
+        ],
+        capture_output=True,
+        text=True,
+        timeout=240,
+        check=False,
+    )
+    assert done.returncode == 0, done.stderr
+
+
+def test_every_block_is_run() -> None:
+    """Each block runs either with its page or in a dedicated test."""
+    on_its_own = {
+        "README.md": 2,
+        "docs/installation.md": 3,  # of sbt's block, only the coordinates are checked
+        "docs/catalog.md": 1,
+        "docs/job.md": 2,  # test_examples.py and `make clusters`
+        "docs/testing.md": 2,
+        "docs/kafka.md": 5,  # `make clusters` runs the commands of these three pages.
+        "docs/cloud.md": 3,
+        "docs/losses.md": 3,
+        "docs/deployment.md": 5,
+        "docs/internals/development.md": 1,
+    }
+    followed = {
+        *("rerunning.md", "exactly-once.md"),
+        *("README.md", "writing.md", "reading.md", "catalog.md", "types.md", "delivery.md"),
+        *("monitoring.md", "python.md", "commands.md", "troubleshooting.md", "json.md"),
+    }
+    for page in PAGES:
+        text = page.read_text(encoding="utf-8")
+        marked = len(BLOCK.findall(text))
+        name = str(page.relative_to(REPO))
+        assert len(ANY_BLOCK.findall(text)) - marked == on_its_own.get(name, 0), name
+        assert bool(marked) == (page.name in followed), name
+
+
+def test_the_first_commands_of_the_readme_are_those_that_other_tests_run() -> None:
+    """test_installing.py and test_trial.py run the commands for users, and CI runs the last."""
+    lines = (block(README, "pip install") + block(README, "make test")).splitlines()
+    assert [line.partition("#")[0].strip() for line in lines] == [
+        "python3 -m venv env && . env/bin/activate",
+        *('pip install ".[spark]"', "questdb-sf server", "questdb-sf demo"),
+        "make test",
+    ]
+
+
+@pytest.mark.nightly
+def test_a_single_junit_class_runs_as_the_page_says() -> None:
+    done = subprocess.run(
+        ["bash", "-eu", "-c", block(REPO / "docs/internals/development.md", "gradle")],
+        cwd=REPO,
+        capture_output=True,
+        text=True,
+        timeout=280,
+        check=False,
+    )
+    assert done.returncode == 0, done.stderr
+    reports = REPO / "jvm/engine/build/test-results/test"
+    assert "SlotRecoveryTest" in "".join(p.read_text() for p in reports.glob("*.xml"))
+
+
+def declaration(file: str) -> str:
+    """The block that the page on installation gives for a build file, with this clone's path."""
+    after = INSTALLATION.read_text(encoding="utf-8").partition(f"`{file}`")[2]
+    return after.split("```")[1].partition("\n")[2].replace("file:///CLONE", REPO.as_uri())
+
+
+def test_maven_resolves_the_declaration_of_the_page(tmp_path: Path) -> None:
+    """The local repository is empty, because a cached jar would hide a wrong URL."""
+    (tmp_path / "pom.xml").write_text(
+        "<project><modelVersion>4.0.0</modelVersion><groupId>a</groupId><artifactId>job</artifactId>"
+        f"<version>1</version>{declaration('pom.xml')}</project>"
+    )
+    goal = "org.apache.maven.plugins:maven-compiler-plugin:3.13.0:compile"
+    done = subprocess.run(
+        ["mvn", "-B", "-q", f"-Dmaven.repo.local={tmp_path / 'm2'}", goal],
+        cwd=tmp_path,
+        capture_output=True,
+        text=True,
+        timeout=240,
+        check=False,
+    )
+    assert done.returncode == 0, done.stdout
+    assert [jar.name for jar in tmp_path.glob("m2/org/questdbsf/**/*.jar")] == [jar_path().name]
+
+
+@pytest.mark.parametrize("file", ["build.gradle", "build.sbt"])
+def test_the_other_declarations_name_the_built_jar(file: str) -> None:
+    *_, url, coordinates = re.findall(r'"(.+?)"', declaration(file).replace('" % "', ":"))
+    group, artifact, version = coordinates.split(":")
+    (built,) = (REPO / "build/m2").rglob(jar_path().name)
+    assert built.parent.as_uri() == "/".join([url, *group.split("."), artifact, version])
+
+
+def assert_shown_twice(reader: Reader, shown: dict[Path, list[str]]) -> None:
+    """Each page's first example shows these texts, and shows the same table when it runs again."""
+    for page, (first, second) in reader.twice(*shown).items():
+        for text in shown[page]:
+            assert text in first, f"{page.name}: {first}"
+            assert text in second, f"{page.name}: {second}"
+        rows = TABLE_LINE.findall(first)
+        assert TABLE_LINE.findall(second)[: len(rows)] == rows, page.name
+
+
+@pytest.mark.nightly
+def test_make_server_starts_the_local_server(tmp_path: Path) -> None:
+    with subprocess.Popen(
+        ["make", "-s", "server", f"ARGS=--root {tmp_path / 'root'}"],
+        cwd=REPO,
+        env={**os.environ, "QUESTDB_ADDR": f"localhost:{free_port()}"},
+        stdout=subprocess.PIPE,
+        text=True,
+        start_new_session=True,
+    ) as process:
+        try:
+            assert any('"ready"' in line for line in process.stdout)
+        finally:
+            os.killpg(process.pid, signal.SIGTERM)
+
+
+@pytest.mark.nightly
+@pytest.mark.spark
+def test_packages_and_scala_work_as_the_page_says(
+    reader: Reader, server: ServerProcess, tmp_path: Path
+) -> None:
+    """`spark-shell` loads the jar from build/m2, past the user's Ivy cache, and runs the Scala block."""
+    (tmp_path / "build").symlink_to(REPO / "build")
+    reader.run(
+        ["bash", "-eu", "-c", block(INSTALLATION, "spark-shell")],
+        typed=block(INSTALLATION, "from_scala"),
+        JDK_JAVA_OPTIONS=f"{os.environ['JDK_JAVA_OPTIONS']} -Duser.home={tmp_path}",
+    )
+    server.assert_rows("from_scala", "id", [[n] for n in range(5)])
+
+
+def test_the_pages_with_spark(reader: Reader, server: ServerProcess) -> None:
+    assert_shown_twice(
+        reader,
+        {
+            README: ["|2026-01-0", "|    2|", "1000 rows"],
+            DOCS / "writing.md": ["| tea|     4.25|"],
+            DOCS / "reading.md": ["|  2|", "|   60|"],
+            DOCS / "rerunning.md": ["sales: 1"],
+            DOCS / "catalog.md": ["|2026-01-05 09:30:00|ETH-USD|2615.54|"],
+            DOCS / "types.md": ["VALUE_INVALID", "|10.0.0.1|  100|"],
+            DOCS / "json.md": ["|Lyon|12.50|"],
+            DOCS / "delivery.md": ["|  4|"],
+            DOCS / "exactly-once.md": [],
+            DOCS / "monitoring.md": ["acknowledged 10"],
+        },
+    )
+    server.assert_count("events", 1000)
+    server.assert_count("watched", 10)
+    server.assert_rows("prices", "Item, Price_USD", [["tea", 4.25]])
+    server.assert_count("log", 20)
+    for table, rest in (("even", 0), ("odd", 1)):
+        server.settle(table)
+        assert server.sql(f"SELECT DISTINCT value % 2 FROM {table}") == [[rest]]
+    server.await_count("readings", 100)
+    server.settle("means")
+    assert server.sql("SELECT DISTINCT sensor FROM means WHERE avg_value >= 0 ORDER BY 1") == [
+        [n] for n in range(3)
+    ]
+
+
+def test_python_without_spark(reader: Reader, server: ServerProcess) -> None:
+    assert_shown_twice(reader, {DOCS / "python.md": ["ETH-USD", "39269.98"]})
+    server.assert_rows("py_trades", "Price_USD", [[2615.54], [39269.98]])
+    server.assert_rows("py_readings", "degrees", [[212], [48]])
+    server.assert_count("py_orders", 1)
+    server.assert_count("py_meters", 1)
+
+
+def test_troubleshooting(server: ServerProcess, tmp_path: Path) -> None:
+    server.sql(TRIPS)
+    failed = Reader(server, tmp_path).follow(REPO / "docs/troubleshooting.md")
+    # The doctor also finds the outages of tests that run beside this one.
+    assert failed in ([], [(1, "questdb-sf doctor")])
+
+
+def test_commands(reader: Reader, server: ServerProcess, tmp_path: Path) -> None:
+    slot = make_slot(tmp_path / "sf", (0, 3), (3, 2), acked=0)
+    slot.rename(slot.with_name("spark-trips-0"))
+    server.sql(TRIPS)
+    letters = tmp_path / "letters"
+    letters.mkdir()
+    told = {"at": "2026-01-02T03:04:05Z", "table": "trips", "column": "ts", "code": "VALUE_INVALID"}
+    rows = [
+        {**told, "reason": "no", "timestamp": "ts", "row": {"ts": ts, "city": "Oslo", "fare": fare}}
+        for ts, fare in (("2026-01-01T00:00:00Z", 1.5), (None, 2.5))
+    ]
+    (letters / "rows-1.jsonl").write_text("".join(json.dumps(row) + "\n" for row in rows))
+    failed = reader.follow(REPO / "docs/commands.md")
+    # The slot has pending frames and no sender, and one dead letter has no timestamp.
+    assert [(status, command.split(' "')[0]) for status, command in failed] == [
+        (1, "questdb-sf doctor"),
+        (1, "questdb-sf dlq replay"),
+    ]
+    assert not list((tmp_path / "sf/spark-trips-0").glob("*.sfa")), "drained"
+    server.assert_rows("t", "n", [[n] for n in range(1, 5)])
+    server.assert_rows("trips", "fare", [[1.5]])

@@ -1,0 +1,116 @@
+"""A sample of ``make clusters`` and the manual's repair, each with a real broker."""
+
+import json
+import os
+import re
+import subprocess
+
+import pytest
+from confluent_kafka import Producer
+
+from integration.proofs import runner
+from integration.proofs.clusters import kafka, messages, proof, software
+from questdb_sf.errors import DeliveryError
+from questdb_sf.spark import await_visible
+from tests.harness.pages import block
+from tests.harness.ports import free_port
+from tests.harness.server import REPOSITORY
+from tests.harness.spark import keyed, session, write_stream
+
+
+def test_the_manuals_job_survives_a_kill_of_its_driver(capsys):
+    if os.geteuid() == 0:
+        subprocess.run([REPOSITORY / "tools/setup.sh", "network"], check=False)
+    if why := proof.cannot_run(["kafka"]):
+        pytest.skip(f"needs root and namespaces: {why}")
+    status = runner.main(["clusters", "--scenario", "kafka-driver"])
+    result = json.loads(capsys.readouterr().out.splitlines()[-1])
+    counts = {"lost": 0, "altered": 0, "letters_lost": 0, "letters_twice": 0}
+    expected = {"scenarios": 1, **counts, "real_time_p50_millis": None, "problems": []}
+    assert {key: result[key] for key in expected} == expected
+    assert status == 0
+
+
+@pytest.fixture
+def brokers(tmp_path):
+    port, file = free_port(), tmp_path / "kafka.properties"
+    settings = kafka.broker_settings("127.0.0.1", port, free_port(), tmp_path / "kafka")
+    file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
+    prepare, run = kafka.broker_commands(file)
+    with (tmp_path / "kafka.log").open("w") as log:
+        subprocess.run(prepare, stdout=log, stderr=log, check=True)
+        with subprocess.Popen(run, stdout=log, stderr=log) as broker:
+            yield f"127.0.0.1:{port}"
+            broker.kill()
+
+
+@pytest.fixture
+def kafka_spark(tmp_path):
+    jars = os.pathsep.join(map(str, software.kafka_source()))
+    settings = {"spark.driver.extraClassPath": jars, "spark.sql.session.timeZone": "Asia/Kolkata"}
+    with session("repair", tmp_path / "spark", settings=settings) as spark:
+        yield spark
+
+
+def test_the_manuals_repair_brings_back_each_message(brokers, kafka_spark, start_server, tmp_path):
+    server, spark = start_server(), kafka_spark
+    producer = Producer({"bootstrap.servers": brokers, "log_level": 2})
+    columns = ["timestamp_seconds(offset % 2) ts", "partition id", "string(value) v"]
+    source = spark.readStream.format("kafka").option("kafka.bootstrap.servers", brokers)
+    source = source.load(subscribePattern="rides.*", startingOffsets="earliest").selectExpr(columns)
+    once = {"dedup_keys": None, "exactly_once": "on"}
+    streams = {
+        "by_keys": keyed(server.addr, tmp_path, "ack", table="by_keys"),
+        "by_ids": keyed(server.addr, tmp_path / "sf", "store", table="by_ids", **once),
+    }
+    page = REPOSITORY / "docs/losses.md"
+    program = block(page, "alarm_file") + block(page, "kafka_options")
+    program = re.sub("# Apply .*", f"rows = rows.selectExpr({columns})", program)
+
+    def run(table):
+        await_visible(write_stream(source, tmp_path / table, streams[table], availableNow=True))
+
+    def stored(table):
+        return server.sql(f"SELECT ts, id, v FROM {table} ORDER BY ts, id, v")
+
+    def feed(topic, partition, values):
+        for value in values:
+            producer.produce(topic, value, partition=partition)
+        assert producer.flush(60) == 0
+        for table in streams:
+            run(table)
+
+    feed("rides", 0, "aaab")
+    backup = server.back_up(tmp_path / "backup")
+    feed("rides", 0, "aacd")
+    feed("rides-new", 1, "aae")
+    before = {table: stored(table) for table in streams}
+    assert [len(rows) for rows in before.values()] == [4, 11]
+    for state in (backup, None):
+        server.restore(state)
+        for table, options in streams.items():
+            with pytest.raises(DeliveryError, match="lost"):
+                run(table)
+            names = {"spark": spark, "brokers": brokers, "checkpoint": tmp_path / table}
+            for alarm in (tmp_path / table).glob("questdb-sf/lost-*.json"):
+                exec(program, names | {"alarm_file": alarm, "options": options})
+                alarm.unlink()
+            run(table)
+            assert stored(table) == before[table]
+
+
+def letter(offset, sent):
+    return json.dumps({"row": {"partition": 1, "offset": offset, "value": sent.decode()}}).encode()
+
+
+def test_the_verdict_finds_each_kind_of_fault():
+    rides = {(0, n): (n, "Lyon", 1.5) for n in range(4)}
+    rows = [[0, n, n, "Lyon", 1.5] for n in (0, 1, 1)] + [[0, 2, 2, "Lyon", 1.25]]
+    malformed = {(1, n): b"bad" for n in range(4)} | {(1, 4): None}
+    letters = [letter(0, b"bad"), letter(1, b"bad"), letter(1, b"bad"), letter(2, b"other")]
+    assert vars(messages.judge(rides, malformed, rows, letters)) == {
+        "lost": {(0, 3)},
+        "altered": {(0, 1), (0, 2)},
+        "letters_lost": {(1, 2), (1, 3)},
+        "letters_twice": {(1, 1)},
+    }

@@ -1,0 +1,1 @@
+"""Tables as a whole: Spark SQL, creation, overwrites and recorded types."""

@@ -1,0 +1,1 @@
+"""What a job reports: health, alarms, warnings, events and the tabs of Spark's UI."""

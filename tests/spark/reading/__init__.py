@@ -1,0 +1,1 @@
+"""Reads: planning, pushdown and types."""

@@ -1,0 +1,1 @@
+"""Streams and batch writes: options, types, JSON, delivery and dead letters."""
