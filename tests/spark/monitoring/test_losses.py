@@ -42,13 +42,14 @@ def test_a_restore_or_an_empty_server_is_noticed_and_repaired(
     spark: Any,
     start_server: Any,
     tmp_path: Path,
+    table: str,
     commit_on: str,
     first_lost: int,
     more: dict[str, Any],
 ) -> None:
     server = start_server()
     source = feed(tmp_path / "my input", 2)
-    options = keyed(server.addr, tmp_path / "sf", commit_on, **more)
+    options = keyed(server.addr, tmp_path / "sf", commit_on, table=table, **more)
     checkpoint = tmp_path / "checkpoint"
     events: list[SinkEvent] = []
 
@@ -80,10 +81,10 @@ def test_a_restore_or_an_empty_server_is_noticed_and_repaired(
     exec(FOR_FILES, names)
     assert len(names["files"]) == 5 - first_lost
     alarm.unlink()
-    await_visible(spark, table="t")
+    await_visible(spark, table=table)
     await_visible(query)
     assert not counters(query).health.startswith("lost")
-    assert differences(server, "t", 250) == []
+    assert differences(server, table, 250) == []
 
 
 class Sites:

@@ -56,6 +56,7 @@ def run(spark, server, table):
 
     with settings(spark, INTERPRETED | {"spark.sql.session.timeZone": "America/New_York"}):
         yield compare
+    spark.catalog.dropTempView("t")  # It would hide a later test's table of that name.
 
 
 @pytest.mark.oldest_spark
