@@ -23,7 +23,9 @@ PASSES_ON = True
 RESULTS = REPOSITORY / "build/test-results/conformance"
 WORKERS = 3
 """More workers than a small machine has cores, because most tests spend their time waiting."""
-FOLDERS = ("integration", "tests", "--ignore=integration/proofs/container")
+OWN_SPARK = ("integration/proofs/container", "integration/suites/samples")
+"""These would take the shared session for their own, and stop it."""
+FOLDERS = ("integration", "tests", *(f"--ignore={folder}" for folder in OWN_SPARK))
 TESTS_SECONDS = 2400
 DEMO_SECONDS = 400
 COUNTED = ("predicates", "predicates_differing")
