@@ -239,12 +239,37 @@ TIERS = {
 }
 
 
+@dataclass(frozen=True)
+class Clocks:
+    """Seconds of the wall, and of all the machine's cores. Those of children would leave out Gradle's daemon."""
+
+    wall: float
+    busy: float = 0
+    idle: float = 0
+
+    @staticmethod
+    def now() -> Clocks:
+        """Only Linux tells the cores' times."""
+        stat = Path("/proc/stat")
+        if not stat.exists():
+            return Clocks(time.monotonic())
+        ticks = [int(word) for word in stat.read_text(encoding="ascii").split()[1:8]]
+        idle, rate = ticks[3] + ticks[4], os.sysconf("SC_CLK_TCK")  # idle and iowait
+        return Clocks(time.monotonic(), (sum(ticks) - idle) / rate, idle / rate)
+
+    def since(self, start: Clocks) -> str:
+        """The time that has passed, as text."""
+        cores = f" (machine: {self.busy - start.busy:.0f} s of CPU, {self.idle - start.idle:.0f} s idle)"
+        return f"{self.wall - start.wall:.0f} s{cores if self.busy else ''}"
+
+
 @dataclass
 class Ran:
     """A part that has run."""
 
     tally: Tally
-    seconds: float
+    start: Clocks
+    end: Clocks
 
 
 def with_needs(names: Iterable[str]) -> set[str]:
@@ -256,7 +281,7 @@ def run_part(name: str, after: Sequence[Future[Ran]], stopped: Event) -> Ran:
     """Waits for other parts, then runs this one. An exception counts as a failure."""
     wait(after)
     tally = Tally()
-    started = time.monotonic()
+    start = Clocks.now()
     say(f"== {name}")
     for step in PARTS[name].steps:
         try:
@@ -264,7 +289,7 @@ def run_part(name: str, after: Sequence[Future[Ran]], stopped: Event) -> Ran:
                 step(tally)
         except Exception as error:
             tally.failures.append(f"{name}: {error!r}")
-    return Ran(tally, time.monotonic() - started)
+    return Ran(tally, start, Clocks.now())
 
 
 def run_parts(names: set[str]) -> dict[str, Ran]:
@@ -284,14 +309,15 @@ def run_parts(names: set[str]) -> dict[str, Ran]:
             raise
 
 
-def report(ran: dict[str, Ran], seconds: float) -> int:
+def report(ran: dict[str, Ran], began: Clocks) -> int:
     """Prints the seconds by part, its slowest files and the failures. Returns the exit status."""
-    say(f"== what ran in {seconds:.0f} s")
+    say(f"== what ran in {Clocks.now().since(began)}")
     for name, part in ran.items():
         tally = part.tally
         say(
             f"{name}: {tally.passed} passed, {len(tally.failures)} failed, "
-            f"{tally.skipped} skipped in {part.seconds:.0f} s"
+            f"{tally.skipped} skipped in {part.end.since(part.start)}, "
+            f"from second {part.start.wall - began.wall:.0f}"
         )
         for where, milliseconds in tally.milliseconds.most_common(5):
             if milliseconds >= 5000:
@@ -322,12 +348,12 @@ def main(names: Sequence[str]) -> int:
             os.sched_setscheduler(0, os.SCHED_BATCH, os.sched_param(0))
         except OSError as error:
             say(f"no batch scheduling, so the tests take longer: {error}")
-    began = time.monotonic()
+    began = Clocks.now()
     ran: dict[str, Ran] = {}
     parts = [name for name in names if name in PARTS]
     for chosen in (parts, *(TIERS[name] for name in names if name in TIERS)):
         ran |= run_parts(with_needs(chosen) - ran.keys())
-    return report(ran, time.monotonic() - began)
+    return report(ran, began)
 
 
 if __name__ == "__main__":
