@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from questdb_sf import cli, doctor, frames
+from questdb_sf import _extras, cli, doctor, frames
 from questdb_sf.errors import ErrorCode, QuestDBSfError
 from questdb_sf.sender import Sender
 from tests.harness.ports import free_port
@@ -37,6 +37,7 @@ def test_says_that_it_checked_no_server(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(doctor, "outages", list)  # other tests may be in an outage
+    monkeypatch.setattr(_extras, "findings", list)  # starts a Spark, which test_extras.py covers
     status, (finding,) = about("server", capsys, "doctor")
     assert (status, finding["level"], "--addr" in finding["todo"]) == (0, doctor.WARNING, True)
 
