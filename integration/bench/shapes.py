@@ -18,7 +18,7 @@ from integration.bench.source import Source
 
 _LINE_BYTES = 700
 _LEVELS = 40
-_DATABASE_SHARE = 10
+_DATABASE_SHARE = 4
 """The database gets one in so many rows."""
 _TYPES = {
     pa.timestamp("us", "UTC"): "TIMESTAMP",
