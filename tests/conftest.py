@@ -4,6 +4,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.harness import class_archives
+
 
 @pytest.fixture(scope="session")
 def refusing_conf(tmp_path_factory: pytest.TempPathFactory) -> Path:
@@ -17,5 +19,7 @@ def refusing_conf(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture(autouse=True)
 def no_second_spark(refusing_conf: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The shared session has a wider scope, so it starts before this."""
+    """The shared session has a wider scope, so it starts before this. Later JVMs need the engine's classes."""
     monkeypatch.setenv("SPARK_CONF_DIR", str(refusing_conf))
+    for name, options in class_archives.engine_environment().items():
+        monkeypatch.setenv(name, options)

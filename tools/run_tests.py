@@ -161,7 +161,11 @@ PARTS = {
     "venv": Part([command("tools/setup.sh", "venv"), class_archive(PYTHON, "spark")]),
     "java": Part([gradle("fatJar", otherwise="jars")]),
     "jars": Part(
-        [command(PYTHON, "tools/package.py", "--jars"), class_archive(PYTHON, "server")],
+        [
+            command(PYTHON, "tools/package.py", "--jars"),
+            class_archive(PYTHON, "server"),
+            class_archive(PYTHON, "engine"),
+        ],
         ("java", "venv"),
     ),
     "lint": Part([lint, pytest("wording", "tests/lint")], ("venv",)),
