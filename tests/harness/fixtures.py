@@ -137,10 +137,10 @@ def start_server(new_server: NewServer) -> NewServer:
 def shared_spark(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
     """The process's Spark session. Tests use ``spark``."""
     pytest.importorskip("pyspark")
-    from tests.harness.spark import fast_settings, session
+    from tests.harness.spark import session, shared_settings
 
     work = tmp_path_factory.mktemp("spark")
-    running = session("tests", work, settings=fast_settings())
+    running = session("tests", work, settings=shared_settings())
     running.work = work
     yield running
     running.stop()

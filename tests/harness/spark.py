@@ -17,6 +17,7 @@ import requests
 
 from questdb_sf._trial import spark as local
 from questdb_sf._trial.spark import end_writes as end_writes  # noqa: PLC0414
+from tests.harness.class_archives import SHARED_SPARK_JVM
 from tests.harness.waiting import PATIENCE_SECONDS, eventually
 
 LOG_FORMAT = """
@@ -45,6 +46,19 @@ def fast_settings() -> dict[str, str]:
         "spark.sql.streaming.checkpointFileManagerClass": manager,
         "spark.python.daemon.module": "tests.harness.worker_daemon",
         "spark.executorEnv.PYTHONPATH": str(Path(__file__).resolve().parents[2]),
+    }
+
+
+def shared_settings() -> dict[str, str]:
+    """:func:`fast_settings` for a session that runs thousands of tiny queries. Plans and rows stay the same."""
+    return fast_settings() | {
+        "spark.driver.defaultJavaOptions": SHARED_SPARK_JVM,
+        "spark.driver.memory": "1280m",  # leaves 1 GB beside the young generation
+        # By default, each sort, aggregation and broadcast allocates and clears megabytes.
+        "spark.buffer.pageSize": "256k",
+        "spark.broadcast.blockSize": "128k",
+        "spark.sql.codegen.aggregate.fastHashMap.capacityBit": "10",
+        "spark.sql.codegen.cache.maxEntries": "1000",
     }
 
 
