@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -39,9 +38,9 @@ class ModulesTest {
   private static final String ENGINE_FOR_TABLES = COMMON + "net.query";
   private static final String TABLES_FOR_SPARK = "read staged staged.server.TimeRanges";
 
-  private static final JavaClasses ENGINE = moduleOf(Sender.class);
-  private static final JavaClasses TABLES = moduleOf(ReadPlan.class);
-  private static final JavaClasses SPARK = moduleOf(SfTable.class);
+  private static final JavaClasses ENGINE = ProductClasses.ofModules(Sender.class);
+  private static final JavaClasses TABLES = ProductClasses.ofModules(ReadPlan.class);
+  private static final JavaClasses SPARK = ProductClasses.ofModules(SfTable.class);
 
   @Test
   void sparkUsesWhatTheEngineOffersIt() {
@@ -106,10 +105,5 @@ class ModulesTest {
 
   private static String nameOf(JavaClass c) {
     return c.getName().substring(ROOT.length()).replaceFirst("\\$.*", "");
-  }
-
-  private static JavaClasses moduleOf(Class<?> member) {
-    return new ClassFileImporter()
-        .importUrl(member.getProtectionDomain().getCodeSource().getLocation());
   }
 }

@@ -4,7 +4,6 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.lang.syntax.ArchRuleDefinition;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -41,9 +40,7 @@ class PackagesTest {
       top        catalog driver internals lane options read report write
       """;
 
-  private static final JavaClasses SINK =
-      new ClassFileImporter()
-          .importUrl(SfTable.class.getProtectionDomain().getCodeSource().getLocation());
+  private static final JavaClasses SINK = ProductClasses.ofModules(SfTable.class);
 
   private static final SinkRules RULES = new SinkRules(TOP, PACKAGES, SINK);
 

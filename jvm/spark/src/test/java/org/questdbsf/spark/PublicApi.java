@@ -2,7 +2,6 @@ package org.questdbsf.spark;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
@@ -23,12 +22,7 @@ import org.questdbsf.sender.Sender;
  */
 final class PublicApi {
   /** All classes of the engine and the sink. */
-  static final JavaClasses LIBRARY =
-      new ClassFileImporter()
-          .importUrls(
-              Stream.of(Sender.class, SfPlugin.class)
-                  .map(c -> c.getProtectionDomain().getCodeSource().getLocation())
-                  .toList());
+  static final JavaClasses LIBRARY = ProductClasses.ofModules(Sender.class, SfPlugin.class);
 
   private static final List<Class<?>> CLASSES =
       LIBRARY.stream()
