@@ -95,7 +95,7 @@ class DeferredGroupsTest {
             new ErrorInbox(
                 "foreign", 16, error -> {}, error -> {}, counters, EngineContext.shared()),
             note -> {});
-    loop = new SendLoop(context, new ReconnectPacer(1_000_000), new OutageClock(), null);
+    loop = new SendLoop(context, new ReconnectPacer(10_000), new OutageClock(), null);
     loop.start();
   }
 
