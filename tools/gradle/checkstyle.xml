@@ -19,10 +19,6 @@
     <property name="checks" value="JavadocPackage|MissingJavadocType|MissingJavadocMethod"/>
     <property name="files" value="[\\/]src[\\/](test|integrationTest)[\\/]"/>
   </module>
-  <module name="SuppressionSingleFilter">
-    <property name="checks" value="JavadocPackage"/>
-    <property name="files" value="[\\/]jmh_generated[\\/]"/>
-  </module>
   <!-- These methods must match the C library's names. -->
   <module name="SuppressionSingleFilter">
     <property name="checks" value="MethodName"/>
