@@ -10,7 +10,7 @@ import os
 from pyspark.sql import SparkSession
 from pyspark.sql import functions as sf
 
-from questdb_sf.spark import configure, parse_messages
+from questdb_sf.spark import await_visible, configure, parse_messages
 
 parser = argparse.ArgumentParser(description=__doc__)
 source = parser.add_mutually_exclusive_group(required=True)
@@ -25,6 +25,9 @@ arguments = parser.parse_args()
 
 # The checkpoint of the bars keeps this number, and Spark's default of 200 makes small batches slow.
 builder = SparkSession.builder.config("spark.sql.shuffle.partitions", 2)
+servlet = "spark.metrics.conf.driver.sink.prometheusServlet"
+builder.config(f"{servlet}.class", "org.apache.spark.metrics.sink.PrometheusServlet")
+builder.config(f"{servlet}.path", "/metrics/prometheus")
 spark = configure(builder).getOrCreate()
 
 # The sink and the parser get the same options, so they accept the same messages.
@@ -88,5 +91,7 @@ queries = [start(messages, "append", rides), start(bars, "update", ride_bars)]
 if arguments.once:
     for query in queries:
         query.awaitTermination()
+    for query in queries:
+        await_visible(query)  # the job fails if its rows cannot be queried
 else:
     spark.streams.awaitAnyTermination()  # the job fails if either stream does
