@@ -47,10 +47,8 @@ INTEGRATION = (
     ),
     "integration/bench",
 )
-FAST_WITH_SPARK = ("tests/compat", "tests/spark")
-"""The everyday folders that need a Spark session. The others run beside them."""
-OF_TABLES = ("tests/spark/catalog", "tests/spark/reading")
-"""About a third of Spark's tests. A second session runs them on the core that JUnit leaves."""
+OF_TABLES = ("tests/compat", "tests/spark/catalog", "tests/spark/reading")
+"""The share of a second Spark session, chosen so that both sessions and Gradle end together."""
 TWO_WORKERS = ("-n2", "--dist=loadfile", "--no-loadscope-reorder")
 
 Step = Callable[[Tally], None]
@@ -142,9 +140,10 @@ def pytest(
     return suite(name, words, [RESULTS / name])
 
 
-def everyday(name: str, *arguments: str) -> Step:
+def everyday(name: str, *folders: str, but: Sequence[str] = ()) -> Step:
     """Runs everyday tests, whose waits fail early."""
-    return pytest(name, "-m", "not nightly", *arguments, patience=FAST_PATIENCE_SECONDS)
+    ignored = (f"--ignore={folder}" for folder in but)
+    return pytest(name, "-m", "not nightly", *folders, *ignored, patience=FAST_PATIENCE_SECONDS)
 
 
 @dataclass(frozen=True)
@@ -172,20 +171,14 @@ PARTS = {
     "junit": Part([junit("test", otherwise="test")], ("java",)),
     # It waits for JUnit, so that Gradle runs one build at a time.
     "java-lint": Part([gradle("lint apiCheck", otherwise="lint")], ("java",), after=("junit",)),
-    "pytest-4.3": Part(
-        [everyday("pytest-4.3", *FAST_WITH_SPARK, *(f"--ignore={one}" for one in OF_TABLES))],
+    "pytest-4.3": Part([everyday("pytest-4.3", "tests/spark", but=OF_TABLES)], ("jars",)),
+    "pytest-python": Part(
+        [everyday("pytest-python", "tests", but=("tests/lint", "tests/spark", *OF_TABLES))],
         ("jars",),
     ),
-    "pytest-tables": Part([everyday("pytest-tables", *OF_TABLES)], ("jars",), after=("junit",)),
-    "pytest-python": Part(
-        [
-            everyday(
-                "pytest-python",
-                "tests",
-                *(f"--ignore={folder}" for folder in ("tests/lint", *FAST_WITH_SPARK)),
-            )
-        ],
-        ("jars",),
+    # It waits only so that fewer JVMs share the cores.
+    "pytest-tables": Part(
+        [everyday("pytest-tables", *OF_TABLES)], ("jars",), after=("pytest-python",)
     ),
     # The slow tier. Gradle reuses what the everyday tier has built, and builds what is missing.
     "venv-3.5": Part([command("tools/setup.sh", "maven", "spark", OLDEST_SPARK)], ("venv",)),
