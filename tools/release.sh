@@ -38,7 +38,7 @@ check_sources() {
     wrong "CHANGELOG.md has no section '## [$version] - YYYY-MM-DD' or '## [$version] - Unreleased'"
   fi
   [ -d "tests/compat/baselines/${version//./_}" ] && [ -f "tests/compat/java/${version//./_}.txt" ] ||
-    todo "record what $version offers: see CONTRIBUTING.md, A release"
+    todo "record what $version offers: see docs/internals/development.md, Release"
   [ -z "$(git status --porcelain --untracked-files=no)" ] ||
     todo "commit your changes: the release builds HEAD, and these files differ from it: $(git diff --name-only HEAD | xargs)"
   ! git rev-parse -q --verify "refs/tags/v$version" >/dev/null ||

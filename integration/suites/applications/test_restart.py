@@ -270,7 +270,7 @@ def test_an_older_value_that_is_replayed_later_wins(
 ) -> None:
     """The hazard from docs/delivery.md: 10 waits in a slot, 15 is written, and the replay overwrites it with 10.
 
-    Dedup keys do not order writes. Upserts that must survive this need a version column.
+    Dedup keys do not order writes, so the later batch must be written again.
     """
     later = spark.createDataFrame(
         [(3, "newer", 15.0)], "id LONG, name STRING, value DOUBLE"
