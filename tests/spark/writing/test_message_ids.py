@@ -125,7 +125,7 @@ def test_special_numbers_and_nulls_are_in_order(job):
 
 def test_variants_and_collated_texts_keep_their_ids(job):
     if job.spark.version < "4":
-        pytest.skip("variants and collations came with Spark 4")
+        pytest.skip("Spark has variants and collations from 4.0 on")
     job.add((1, n) for n in range(60))
     frame = job.frame().selectExpr(
         "ts",

@@ -99,7 +99,7 @@ def test_it_can_be_cancelled(
     spark: Any, server: ServerProcess, outage: Relay, waiting: Future[None], way: str
 ) -> None:
     if way.startswith("interrupt") and spark.version < "4":
-        pytest.skip("Spark 3.5 has this method only in Connect")
+        pytest.skip("Spark has this method outside Connect from 4.0 on")
     CANCELLATIONS[way](spark)
     with pytest.raises(Exception, match=r"SparkException: .*Job \d+ cancelled"):
         waiting.result(PATIENCE_SECONDS)
