@@ -56,6 +56,10 @@ else:
     messages = spark.readStream.option("maxFilesPerTrigger", 10).text(arguments.files)
     rides |= {"exactly_once": "on"}  # a line has no key, so the sink gives each row an id
 
+# A malformed message has no type, so a plain != would drop it without a dead letter.
+kind = sf.get_json_object(sf.col("value").cast("string"), "$.type")
+messages = messages.where(~kind.eqNullSafe("heartbeat"))
+
 bars = (
     parse_messages(messages, rides)
     .where("sf_error IS NULL AND fare IS NOT NULL")

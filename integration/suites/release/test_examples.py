@@ -183,7 +183,8 @@ def test_the_whole_job_repeats_a_batch_and_continues(spark, server, monkeypatch,
     first = [(start + 5, 3), (start + 5, 3), (start + 9, 8), (start + 60, 2), (future, 1)]
     late = [(start + 1, 4), (start + 2, None), (start + 59, 5)]
     bad = [ride(start, "1,5"), ride(None, 99), ride(start, "Infinity"), "{", "{"]
-    (incoming / "1").write_text("\n".join([*(ride(*one) for one in first), *bad]))
+    heartbeat = json.dumps({"type": "heartbeat"})
+    (incoming / "1").write_text("\n".join([*(ride(*one) for one in first), heartbeat, *bad]))
     example("whole_job.py", spark, server, monkeypatch)
     for table in ("rides", "ride_bars"):
         commits = state / "checkpoints" / table / "commits"
