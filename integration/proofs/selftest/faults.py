@@ -130,7 +130,9 @@ FAULTS = (
         "a byte of a replayed frame is altered",
         f"{CORE}/FrameTransmitter.java",
         "      context.emit(original);\n",
-        "      bytes[offset + original.length() - 8] ^= history.isReplay(fsn) ? 1 : 0;\n"
+        # FrameHistory.isReplay records the frame, so a further call would spoil the counters.
+        "      long sentOnce = context.counters.framesSent() - context.counters.framesReplayed();\n"
+        "      bytes[offset + original.length() - 8] ^= fsn < sentOnce ? 1 : 0;\n"
         "      context.emit(original);\n",
         (Demo(),),
         simulated=True,
