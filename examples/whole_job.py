@@ -56,9 +56,11 @@ else:
     messages = spark.readStream.option("maxFilesPerTrigger", 10).text(arguments.files)
     rides |= {"exactly_once": "on"}  # a line has no key, so the sink gives each row an id
 
-# A malformed message has no type, so a plain != would drop it without a dead letter.
-kind = sf.get_json_object(sf.col("value").cast("string"), "$.type")
-messages = messages.where(~kind.eqNullSafe("heartbeat"))
+# Only a lone, well-formed heartbeat is skipped. A plain != would also drop malformed messages without a
+# dead letter, and get_json_object overlooks a second message in the same line.
+alone = "json_array_length('[' || string(value) || ']') <=> 1"
+heartbeat = "get_json_object(string(value), '$.type') <=> 'heartbeat'"
+messages = messages.where(f"NOT ({heartbeat} AND {alone})")
 
 bars = (
     parse_messages(messages, rides)

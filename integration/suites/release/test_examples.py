@@ -181,9 +181,11 @@ def test_the_whole_job_repeats_a_batch_and_continues(spark, server, monkeypatch,
         return json.dumps({"at": at, "city": "Lyon", "fare": fare})
 
     first = [(start + 5, 3), (start + 5, 3), (start + 9, 8), (start + 60, 2), (future, 1)]
+    first += [(start + 61, None)]  # await_visible fails if most messages are bad
     late = [(start + 1, 4), (start + 2, None), (start + 59, 5)]
     bad = [ride(start, "1,5"), ride(None, 99), ride(start, "Infinity"), "{", "{"]
     heartbeat = json.dumps({"type": "heartbeat"})
+    bad += [heartbeat + ride(start, 7)]
     (incoming / "1").write_text("\n".join([*(ride(*one) for one in first), heartbeat, *bad]))
     example("whole_job.py", spark, server, monkeypatch)
     for table in ("rides", "ride_bars"):

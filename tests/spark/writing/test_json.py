@@ -278,9 +278,11 @@ def test_each_damaged_message_gives_its_right_row_or_one_letter(spark, server, t
 
 
 def test_the_kafka_page_transforms_rows_and_keeps_bad_messages(spark, server, table, options):
-    rows = frame(spark, [CLEAN, CLEAN.replace("Zürich", "Test"), "{"])
+    skipped = CLEAN.replace("Zürich", "Test")
+    bad = ["{", f"{skipped},{CLEAN}", skipped + CLEAN]
+    rows = frame(spark, [CLEAN, skipped, *bad])
     names = {"messages": rows.selectExpr("*", "'rides' AS topic")}
     exec(block(REPOSITORY / "docs/kafka.md", "get_json_object"), names)
     save(names["messages"], options)
     assert stored(server, table, "city, source") == {0: ["Zürich", "RIDES"]}
-    assert [original(letter) for letter in letters(options)] == [b"{"]
+    assert sorted(original(letter).decode() for letter in letters(options)) == bad
