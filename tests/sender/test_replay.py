@@ -213,3 +213,23 @@ def test_copied_frames_are_replayed_in_the_order_of_their_refusal(server, table,
     server.await_applied(table)
     assert [one.sent for one in dead_letters.replay(tmp_path, server.addr)] == [1, 1, 1]
     server.assert_rows(table, "n", [[303]])
+
+
+def test_a_columns_unit_is_applied_or_its_letter_stays(server, tmp_path):
+    """The frame is for table t, and has only the column n."""
+    seconds = START // 1_000_000
+    create(server, "t", "n TIMESTAMP, made_at TIMESTAMP, sold TIMESTAMP")
+    (tmp_path / "frame-1.qwp").write_bytes(message(seconds))
+    rows = [{"ts": seconds * 1000, "made_at": seconds}, {"ts": TIME, "sold": TIME}]
+    (tmp_path / "rows-1.jsonl").write_text("\n".join(line("t", *one) for one in enumerate(rows)))
+
+    def with_units(units):
+        options = {"timestamp_unit": "ms", "timestamp_units": units}
+        return dead_letters.replay(tmp_path, server.addr, options=options)
+
+    misspelled = with_units("mad_at s")
+    assert [one.sent for one in misspelled] == [1, 0]
+    assert all("did you mean 'made_at'" in one.left[0] for one in misspelled)
+    # Only the letter that was sent has the column sold.
+    assert [one.left for one in with_units({"made-at": "s", "n": "s", "sold": "s"})] == [[], []]
+    server.assert_rows("t", "coalesce(n, made_at, sold)::LONG", [[START]] * 3)

@@ -110,16 +110,18 @@ def repair(slot: Path, plan: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def send_frames(
-    server: str, messages: Sequence[bytes], tables: Mapping[str, bool], unit: str | None
+    server: str, messages: Sequence[bytes], tables: Mapping[str, bool], units: Mapping[str, Any]
 ) -> dict[str, Any]:
     """Sends frames through ``org.questdbsf.command.FramesCommand``, which describes the report.
 
     :param tables: for each table, whether its frames were written with ``record_types=off``
+    :param units: the replay's options about units, with the ``columns`` that they may name
     """
     command = _main_class("org.questdbsf.command.FramesCommand")
     lines = [json.dumps(sorted(tables)), json.dumps([name for name in tables if tables[name]])]
+    lines.append(json.dumps(units))
     lines += (base64.b64encode(message).decode() for message in messages)
-    result = _run([*command, unit] if unit else command, server, lines=lines)
+    result = _run(command, server, lines=lines)
     # The engine's other lines repeat the report.
     for line in result.stderr.splitlines():
         if "admission.ColumnRules" in line:

@@ -11,11 +11,12 @@ for others the error names the command that fetches the files.
 from __future__ import annotations
 
 import base64
+import contextlib
 import json
 import os
 import re
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime, timezone
 from pathlib import Path
@@ -220,7 +221,7 @@ def replay(
     table_column: str | None = None,
     timestamp_unit: str | None = None,
     time_precision: Literal["exact", "truncate"] = "exact",
-    options: Mapping[str, str] | None = None,
+    options: Mapping[str, str | Collection[str]] | None = None,
 ) -> list[Replay]:
     """Sends the dead letters in a directory to a server, oldest first. Returns the outcome for each file.
 
@@ -256,7 +257,7 @@ def replay(
 
 
 def _replay(
-    letters: list[DeadLetter], target: str, flags: dict[str, str | None], check: Callable[[], None]
+    letters: list[DeadLetter], target: str, flags: dict[str, Any], check: Callable[[], None]
 ) -> list[Replay]:
     tables = {name for letter in letters if letter.kind == FRAME for name in letter.tables}
     report = commands.check(target, *sorted(tables))
@@ -268,6 +269,8 @@ def _replay(
             )
     found = {name.lower() for name in report["tables"]}
     root = letters[0].file.parent
+    if any(map(flags.get, _options.NAMING)):
+        flags = flags | {"columns": sorted(_columns(root, report["tables"]))}
     outcomes = []
     if files := [one.file for one in letters if one.kind == ROWS]:
         rows_sent = _sent.Sent(root)
@@ -288,10 +291,32 @@ def _replay(
         else:
             ready.append((letter, frame))
     check()
-    unit = flags["timestamp_unit"]
+    units = {key: flags.get(key) for key in ("timestamp_unit", "timestamp_units", "columns")}
     for run, of_run in _runs(ready):
-        outcomes += _replay_frames(run, of_run, target, unit, sent)
+        outcomes += _replay_frames(run, of_run, target, units, sent)
     return outcomes
+
+
+def _columns(root: File, tables_of_frames: dict[str, Any]) -> set[str]:
+    """The columns that options may name. Sent letters count, so that a command can be repeated."""
+    # A frame has no name for its designated timestamp.
+    names = {table["designated"] for table in tables_of_frames.values()}
+    for file in root.iterdir():
+        name = file.name.partition(REPLAYED)[0]
+        with contextlib.suppress(DataError):  # find() has checked the letters that are to be sent
+            if name.endswith(".qwp"):
+                names.update(own for table in _decoded(file).tables for own, _ in table.columns)
+            elif name.endswith(".jsonl"):
+                for _, line in _lines(file):
+                    names.update(line["row"], _message_fields(line))
+    return set(filter(None, names))
+
+
+def _message_fields(line: dict[str, Any]) -> list[str]:
+    try:
+        return [str(one["name"]) for one in line["json"]["fields"]]
+    except (KeyError, TypeError):  # no message, or a damaged layout, which the engine reports
+        return []
 
 
 def _runs(
@@ -318,7 +343,7 @@ def _runs(
 
 def _replay_rows(
     file: File,
-    flags: dict[str, str | None],
+    flags: dict[str, Any],
     engine: commands.RowReplay,
     sent: _sent.Sent,
     check: Callable[[], None],
@@ -365,7 +390,7 @@ def _batches(file: File) -> Iterator[list[tuple[str, dict[str, Any]]]]:
         yield batch
 
 
-def _request(text: str, line: dict[str, Any], flags: dict[str, str | None]) -> str:
+def _request(text: str, line: dict[str, Any], flags: dict[str, Any]) -> str:
     """The engine gets the line as it is written, because a float would have other digits."""
     known = json.dumps(flags | {"table": line["table"] or flags["table"]})
     return f"[{known},{text}]"
@@ -375,13 +400,13 @@ def _replay_frames(
     ready: list[tuple[DeadLetter, bytes]],
     tables: dict[str, bool],
     target: str,
-    timestamp_unit: str | None,
+    units: dict[str, Any],
     sent: _sent.Sent | None,
 ) -> list[Replay]:
     """Sends the frames. Rows that are refused again stay."""
     drops = "".join(f"on_{category}_error=drop;" for category in _CATEGORIES)
     server = target.replace("::", f"::{drops}", 1)
-    report = commands.send_frames(server, [frame for _, frame in ready], tables, timestamp_unit)
+    report = commands.send_frames(server, [frame for _, frame in ready], tables, units)
     refused: list[list[_Part]] = [[] for _ in ready]
     for part in report["refused"]:
         reason = part["reason"].strip().partition(_REFUSED_AT)[0]

@@ -205,7 +205,7 @@ public final class DrainCommand {
   }
 
   /** The unit applies where the slot records none. */
-  static TableSpec amend(TableSpec stored, ConversionRules rules) {
+  private static TableSpec amend(TableSpec stored, ConversionRules rules) {
     ConversionRules own = stored.rules().withoutOptions();
     return stored.with(own.withUnit(own.amendedBy(rules).unit()));
   }

@@ -18,7 +18,7 @@ import org.questdbsf.admission.TableSpec;
 import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
-import org.questdbsf.convert.ConversionRules;
+import org.questdbsf.deadletter.ReplayOptions;
 import org.questdbsf.deliver.Delivery;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.JsonString;
@@ -38,11 +38,12 @@ import org.questdbsf.slot.log.SegmentRing;
 
 /**
  * Sends frames for {@code questdb-sf dlq replay}, from memory, because Windows has no slots. The
- * optional argument is a timestamp unit, and the server is that of {@link DrainCommand}.
+ * server is that of {@link DrainCommand}.
  *
  * <p>The first line of standard input is a JSON array of the tables that the frames are checked
- * against, and the second one of those whose frames were written with {@code record_types=off}.
- * Each other line is a frame in base64 that carries all its symbols. FSNs count from 0.
+ * against, and the second one of those whose frames were written with {@code record_types=off}. The
+ * third is an object for {@link ReplayOptions}, with the units of times. Each other line is a frame
+ * in base64 that carries all its symbols. FSNs count from 0.
  *
  * <p>The answer is a JSON object with {@code acked_fsn}, {@code error} and {@code refused}, which
  * lists the dropped parts with {@code fsn}, {@code frame} and {@code reason}. The caller keeps each
@@ -58,18 +59,18 @@ public final class FramesCommand {
 
   private final EngineContext context = EngineContext.shared();
   private final List<TableSpec> tables;
+  private final Map<?, ?> units;
   private final Queue<byte[]> frames = new ArrayDeque<>();
   private final Map<Part, String> reasons = new LinkedHashMap<>();
   private long acked = -1;
 
-  private FramesCommand(BufferedReader in, ConversionRules rules)
-      throws IOException, MalformedJsonException {
+  private FramesCommand(BufferedReader in) throws IOException, MalformedJsonException {
     List<?> names = (List<?>) JsonReader.read(in.readLine());
     List<?> withoutRecord = (List<?>) JsonReader.read(in.readLine());
+    this.units = (Map<?, ?>) JsonReader.read(in.readLine());
     this.tables =
         names.stream()
             .map(name -> existing((String) name).ignoringRecord(withoutRecord.contains(name)))
-            .map(table -> DrainCommand.amend(table, rules))
             .toList();
     in.lines().map(Base64.getDecoder()::decode).forEach(frames::add);
   }
@@ -78,8 +79,7 @@ public final class FramesCommand {
   public static void main(String[] args)
       throws IOException, InterruptedException, MalformedJsonException {
     var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-    String unit = args.length > 0 ? args[0] : ConversionRules.UNSET;
-    var command = new FramesCommand(in, ConversionRules.STRICT.withUnit(unit));
+    var command = new FramesCommand(in);
     String error = null;
     try {
       String server = UserText.variable(SenderConfig.ENVIRONMENT_VARIABLE);
@@ -104,7 +104,13 @@ public final class FramesCommand {
   private void send(SenderConfig config) throws InterruptedException {
     var check =
         new TableCheck(new SqlOverHttp(config.connectSettings(), context), new SuspendedTables());
-    tables.forEach(table -> check.require(table.ignoringRecord(!config.recordTypes())));
+    var options = new ReplayOptions(units);
+    if (units.get("timestamp_unit") != null) {
+      options.checkUnits(); // a column whose name is misspelled would get that unit
+    }
+    for (TableSpec table : tables) {
+      check.require(table.with(options.amend(table.rules())).ignoringRecord(!config.recordTypes()));
+    }
     var builder = new Delivery.Builder(config).name("replay").admission(check);
     try (Delivery delivery = builder.deadLetters(this::keep).filledRing(ring(config)).start()) {
       try {

@@ -3,11 +3,12 @@
  *
  * <p>Read in this order: {@link org.questdbsf.convert.ColumnType}; {@link
  * org.questdbsf.convert.ValueKind}, the table of pairs; {@link
- * org.questdbsf.convert.ConversionRules}, what the user allows; {@link
- * org.questdbsf.convert.ColumnConverter}, which checks each value, with {@code TextValues} and
- * {@code TimeValues}; {@link org.questdbsf.convert.NestedLists} for arrays that come as lists;
- * {@link org.questdbsf.convert.ConvertedFrame}, which does the same to an encoded frame. {@code
- * SpelledNumbers}, {@code MessageTimes} and {@code MessageBytes} read what JSON messages spell.
+ * org.questdbsf.convert.ConversionRules}, what the user allows, as {@code ConversionOptions} reads
+ * it; {@link org.questdbsf.convert.ColumnConverter}, which checks each value, with {@code
+ * TextValues} and {@code TimeValues}; {@link org.questdbsf.convert.NestedLists} for arrays that
+ * come as lists; {@link org.questdbsf.convert.ConvertedFrame}, which does the same to an encoded
+ * frame. {@code SpelledNumbers}, {@code MessageTimes} and {@code MessageBytes} read what JSON
+ * messages spell.
  *
  * <p>No disk, no network, no threads. May depend on: {@code error}, {@code qwp} and its packages.
  */

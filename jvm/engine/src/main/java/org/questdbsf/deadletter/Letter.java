@@ -32,7 +32,8 @@ record Letter(
     Map<String, String> types,
     ConversionRules rules,
     ZoneId zone,
-    ZoneId session) {
+    ZoneId session,
+    ReplayOptions options) {
 
   /**
    * Reads a line of {@code ReplayCommand}'s input. A JSON message may have any number of rows.
@@ -64,7 +65,7 @@ record Letter(
         line.get("json") instanceof Map<?, ?> layout
             ? MessageFields.expand(layout, fields, amended, options)
             : List.of(fields);
-    return rows.stream().map(row -> of(index, flags, line, row, amended)).toList();
+    return rows.stream().map(row -> of(index, flags, line, row, amended, options)).toList();
   }
 
   private static Letter of(
@@ -72,7 +73,8 @@ record Letter(
       Map<?, ?> flags,
       Map<?, ?> line,
       Map<String, Object> fields,
-      ConversionRules rules) {
+      ConversionRules rules,
+      ReplayOptions options) {
     Map<String, String> types = texts(line.get("types"));
     Object ofRow = fields.remove(option("table_column", flags, line));
     fields.keySet().removeIf(name -> "SKIPPED".equals(types.get(name)));
@@ -93,7 +95,8 @@ record Letter(
         types,
         rules,
         ZoneId.of(line.get("ntz_zone") instanceof String zone ? zone : "Z"),
-        line.get("session_zone") instanceof String session ? ZoneId.of(session) : null);
+        line.get("session_zone") instanceof String session ? ZoneId.of(session) : null,
+        options);
   }
 
   private static String option(String key, Map<?, ?> flags, Map<?, ?> line) {

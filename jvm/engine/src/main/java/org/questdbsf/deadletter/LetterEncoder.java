@@ -14,10 +14,12 @@ import org.questdbsf.admission.SchemaMatch;
 import org.questdbsf.admission.TableRules;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.convert.ConversionRules;
+import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.SfException;
 import org.questdbsf.message.FractionalTimes;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TableState;
+import org.questdbsf.net.sql.JsonReader.Digits;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.TableBlock;
@@ -125,6 +127,9 @@ final class LetterEncoder {
     }
     if (value == null) {
       throw invalid("the designated timestamp is null; set a time");
+    }
+    if (value instanceof Digits && ValueKind.of(converter.target().type()) == ValueKind.TIME) {
+      letter.options().checkUnitOf(field);
     }
     // As text, symbols need no dictionary, so a frame's size depends on its own rows alone.
     QwpType type =

@@ -1,11 +1,16 @@
 package org.questdbsf.deadletter;
 
-import java.util.HashMap;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.questdbsf.config.PythonLiteral;
+import org.questdbsf.config.UnknownColumn;
+import org.questdbsf.convert.ConversionOptions;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Escaping;
@@ -14,69 +19,155 @@ import org.questdbsf.message.MessageLayout;
 import org.questdbsf.message.MessageParser;
 import org.questdbsf.message.OptionTexts;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.qwp.QwpType;
 
 /**
  * The sink's options that a replay was given. They add to those that a letter records, so that a
  * value which the write took as null, for example, is still null.
+ *
+ * <p>The sink refuses a name that is not in its schema. A directory may hold the letters of several
+ * writes, so a replay's schema is the columns of all letters. Any other name may be a misspelling,
+ * and refuses each value that the option could have changed. A misspelling in {@code
+ * decimals_double} changes no value, because that option only lifts a refusal.
  */
-record ReplayOptions(Map<?, ?> flags) {
-  private String text(String option) {
+public final class ReplayOptions {
+  /** The default of {@code max_name_len}, which a letter does not record. */
+  private static final int USUAL_NAME_BYTES = 127;
+
+  private final Map<?, ?> flags;
+  private final List<String> columns;
+  private final Set<String> foldedColumns;
+  private final ConversionRules rules;
+
+  /**
+   * Reads the options.
+   *
+   * @param flags the options by key, and under {@code columns} the list of the letters' columns
+   * @throws SfException CONFIG_INVALID_VALUE, CONFIG_CONFLICT
+   */
+  public ReplayOptions(Map<?, ?> flags) {
+    this.flags = flags;
+    List<?> names = flags.get("columns") instanceof List<?> list ? list : List.of();
+    this.columns = names.stream().map(Object::toString).toList();
+    this.foldedColumns = columns.stream().map(Names::fold).collect(Collectors.toSet());
+    this.rules = ConversionOptions.rules(this::text, this::column).withoutOptions();
+  }
+
+  private String given(String option) {
     return flags.get(option) instanceof String text ? text : "";
   }
 
-  /** Throws CONFIG_INVALID_VALUE for a malformed option. */
-  ConversionRules amend(ConversionRules recorded) {
-    Map<String, String> units = byColumn("timestamp_units", "unit, as in \"created ms\"");
-    units.values().forEach(ReplayOptions::checkUnit);
-    String unit = text("timestamp_unit");
-    return recorded
-        .amendedBy(
-            new ConversionRules(
-                unit.isEmpty() ? ConversionRules.UNSET : checkUnit(unit),
-                units,
-                text("sentinel_values").equals("null"),
-                Stream.of(QwpType.BOOLEAN, QwpType.BYTE, QwpType.SHORT, QwpType.CHAR)
-                    .filter(type -> text("nulls_" + Names.fold(type.name())).equals("zero"))
-                    .collect(Collectors.toSet()),
-                Stream.of(text("decimals_double").split(","))
-                    .map(name -> Names.fold(name.strip()))
-                    .collect(Collectors.toSet()),
-                false,
-                false,
-                false))
-        .cuttingTimes(text("time_precision").equals("truncate"));
+  private String text(String option) {
+    String given = given(option);
+    return PythonLiteral.entries(given).map(entries -> String.join(",", entries)).orElse(given);
   }
 
-  /** Throws CONFIG_INVALID_VALUE for a malformed option. */
-  MessageLayout amend(MessageLayout recorded) {
+  /** A letter has its columns after flattening and cleaning. An option may use the old names. */
+  private String column(String name) {
+    return Stream.of(name, name.replace('.', '_'))
+        .flatMap(
+            flat ->
+                Stream.of(
+                    Names.cleanColumn(flat, Short.MAX_VALUE),
+                    Names.cleanColumn(flat, USUAL_NAME_BYTES),
+                    flat))
+        .map(Names::fold)
+        .filter(foldedColumns::contains)
+        .findFirst()
+        .orElse(name);
+  }
+
+  private void checkNames(String option, Collection<String> names) {
+    for (String name : names) {
+      if (!foldedColumns.contains(name)) {
+        SfException unknown = UnknownColumn.error(option, name, columns);
+        throw new SfException(unknown.code(), unknown.detail() + " Correct or remove that name.");
+      }
+    }
+  }
+
+  /** Throws CONFIG_INVALID_VALUE if {@code timestamp_units} has an unknown name. */
+  public void checkUnits() {
+    checkNames("timestamp_units", rules.units().keySet());
+  }
+
+  /** As {@link #checkUnits}, unless the option also gives this column's unit. */
+  void checkUnitOf(String column) {
+    if (!rules.units().containsKey(Names.fold(column))) {
+      checkUnits();
+    }
+  }
+
+  /** Returns a letter's rules together with those of the options. */
+  public ConversionRules amend(ConversionRules recorded) {
+    return recorded.amendedBy(rules);
+  }
+
+  /** Throws CONFIG_INVALID_VALUE for a malformed option or an unknown name. */
+  public MessageLayout amend(MessageLayout recorded) {
+    Map<String, String> formats =
+        ConversionOptions.byColumn(
+            "json_formats", pairs("json_formats", OptionTexts.FORMAT), this::column);
+    List<MessageLayout.Column> amended = new ArrayList<>();
+    for (MessageLayout.Column column : recorded.columns()) {
+      String format = formats.get(Names.fold(column.name()));
+      if (format == null) {
+        checkNotMisspelled(column, formats);
+        amended.add(column);
+      } else {
+        amended.add(formatted(column, format));
+      }
+    }
     Set<String> nulls = new HashSet<>(recorded.nulls());
-    nulls.addAll(OptionTexts.nulls(text("json_nulls")));
-    Map<String, String> formats = byColumn("json_formats", OptionTexts.FORMAT);
-    return new MessageLayout(
-        recorded.zone(),
-        recorded.rows(),
-        nulls,
-        recorded.columns().stream()
-            .map(column -> formatted(column, formats.get(Names.fold(column.name()))))
-            .toList());
+    nulls.addAll(nulls());
+    return new MessageLayout(recorded.zone(), recorded.rows(), nulls, amended);
+  }
+
+  /** Only for a time or a decimal can a missing format give another value, and no refusal. */
+  private void checkNotMisspelled(MessageLayout.Column column, Map<String, String> formats) {
+    String type = leafType(column);
+    boolean isTime = type.startsWith("timestamp") || type.equals("date");
+    if (isTime) {
+      checkUnitOf(column.name());
+    }
+    if (isTime || type.startsWith("decimal")) {
+      checkNames("json_formats", formats.keySet());
+    }
+  }
+
+  /** The sink takes a Python list of one text for that text. A replay also takes longer lists. */
+  private Collection<String> nulls() {
+    String given = given("json_nulls");
+    List<String> entries = PythonLiteral.entries(given).orElse(List.of());
+    boolean isJsonArray = given.matches("(?s)\\[\\s*\".*\"\\s*]");
+    if (entries.isEmpty() || isJsonArray) {
+      return OptionTexts.nulls(given);
+    }
+    boolean isOneText = entries.size() == 1 && !entries.get(0).isEmpty();
+    return isOneText ? OptionTexts.nulls(entries.get(0)) : entries;
   }
 
   /** Throws CONFIG_INVALID_VALUE if {@code json_fields} does not fit the layout. */
-  MessageLayout correctPaths(MessageLayout recorded) {
-    return CorrectedPaths.of(recorded, byColumn("json_fields", OptionTexts.PATH));
+  public MessageLayout correctPaths(MessageLayout recorded) {
+    Map<String, String> paths = pairs("json_fields", OptionTexts.PATH);
+    return CorrectedPaths.of(
+        recorded, ConversionOptions.byColumn("json_fields", paths, field -> field));
   }
 
-  private static MessageLayout.Column formatted(MessageLayout.Column column, String format) {
-    if (format == null) {
-      return column;
-    }
+  private Map<String, String> pairs(String option, String value) {
+    return OptionTexts.pairs(option, text(option), value);
+  }
+
+  private static String leafType(MessageLayout.Column column) {
     Object leaf = column.type();
     while (leaf instanceof Map<?, ?> nested) {
       leaf = nested.get(nested.containsKey("elementType") ? "elementType" : "valueType");
     }
+    return String.valueOf(leaf);
+  }
+
+  private static MessageLayout.Column formatted(MessageLayout.Column column, String format) {
     try {
-      MessageParser.checkFormat(String.valueOf(leaf), format);
+      MessageParser.checkFormat(leafType(column), format);
     } catch (IllegalArgumentException e) {
       throw new SfException(
           ErrorCode.CONFIG_INVALID_VALUE,
@@ -85,21 +176,5 @@ record ReplayOptions(Map<?, ?> flags) {
     }
     return new MessageLayout.Column(
         column.name(), column.path(), column.required(), column.type(), format);
-  }
-
-  private Map<String, String> byColumn(String option, String value) {
-    Map<String, String> values = new HashMap<>();
-    OptionTexts.pairs(option, text(option), value)
-        .forEach((name, own) -> values.put(Names.fold(name), own));
-    return values;
-  }
-
-  private static String checkUnit(String unit) {
-    if (!ConversionRules.UNITS.contains(unit) && !unit.equals(ConversionRules.OF_COLUMN)) {
-      throw new SfException(
-          ErrorCode.CONFIG_INVALID_VALUE,
-          "'%s' is not a unit; use s, ms, us or ns".formatted(Escaping.excerpt(unit)));
-    }
-    return unit;
   }
 }

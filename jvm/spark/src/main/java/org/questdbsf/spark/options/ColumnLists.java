@@ -3,11 +3,8 @@ package org.questdbsf.spark.options;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.questdbsf.convert.ColumnType;
-import org.questdbsf.convert.ConversionRules;
 
-/**
- * Reads the options that give a value for each of some columns: {@code dev UUID, g GEOHASH(6c)}.
- */
+/** Reads the option that gives a type for each of some columns: {@code dev UUID, g GEOHASH(6c)}. */
 public final class ColumnLists {
   private ColumnLists() {}
 
@@ -23,35 +20,18 @@ public final class ColumnLists {
 
   /** As {@link #types}, with each type as it is written. */
   public static Map<String, String> typeNames(String text) {
-    return entries(text, "column_types", "a type, as in \"dev UUID\"");
-  }
-
-  /** Reads {@code timestamp_units}, by column name as written. */
-  public static Map<String, String> units(String text) {
-    Map<String, String> units = entries(text, "timestamp_units", "a unit, as in \"created ms\"");
-    units.forEach(
-        (column, unit) -> {
-          if (!ConversionRules.UNITS.contains(unit) && !unit.equals(ConversionRules.OF_COLUMN)) {
-            throw OptionRules.invalid(
-                "timestamp_units, column '%s': '%s' is not a unit; use s, ms, us or ns."
-                    .formatted(column, unit));
-          }
-        });
-    return units;
-  }
-
-  private static Map<String, String> entries(String text, String option, String value) {
     Map<String, String> entries = new LinkedHashMap<>();
     for (String entry : text.split(",(?![^(]{0,64}\\))")) {
       String stripped = entry.strip();
       int gap = columnEnd(stripped);
       if (gap < 0) {
         throw OptionRules.invalid(
-            "%s: '%s' needs a column and %s.".formatted(option, stripped, value));
+            "column_types: '%s' needs a column and a type, as in \"dev UUID\"."
+                .formatted(stripped));
       }
       String column = unquoted(stripped.substring(0, gap).strip());
       if (entries.put(column, stripped.substring(gap + 1).strip()) != null) {
-        throw OptionRules.conflict(option + " names column '" + column + "' twice; keep one.");
+        throw OptionRules.conflict("column_types names column '" + column + "' twice; keep one.");
       }
     }
     return entries;

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectKey;
+import org.questdbsf.config.PythonLiteral;
 import org.questdbsf.config.Setting;
 import org.questdbsf.config.ValueType;
 import org.questdbsf.metadata.PartitionUnit;

@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
-import org.questdbsf.config.EditDistance;
+import org.questdbsf.config.UnknownColumn;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -260,13 +260,7 @@ public final class SchemaCheck {
       return at;
     }
     List<String> names = Stream.of(fields).map(StructField::name).toList();
-    String hint =
-        EditDistance.nearest(name, names).map("; did you mean '%s'?"::formatted).orElse(".");
-    int listed = Math.min(names.size(), 20);
-    String more = listed < names.size() ? ", and " + (names.size() - listed) + " more" : "";
-    throw OptionRules.invalid(
-        "option %s names column '%s', which is not in the schema%s Columns: %s%s."
-            .formatted(option, name, hint, String.join(", ", names.subList(0, listed)), more));
+    throw UnknownColumn.error(option.key(), name, names);
   }
 
   /** Checks the column count and the table's name. Tasks check per-row tables. */

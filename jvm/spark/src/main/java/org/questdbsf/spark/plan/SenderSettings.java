@@ -1,21 +1,19 @@
 package org.questdbsf.spark.plan;
 
-import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.config.Setting;
+import org.questdbsf.convert.ConversionOptions;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.error.SfException;
-import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
-import org.questdbsf.spark.options.ColumnLists;
 import org.questdbsf.spark.options.CommitOn;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
@@ -173,28 +171,17 @@ public final class SenderSettings {
 
   /** Builds the engine's conversion rules from the sink's options. */
   public static ConversionRules rules(SfOptions options) {
-    Map<String, String> units = new HashMap<>();
-    units(options).forEach((column, unit) -> units.put(Names.fold(column), unit));
-    return new ConversionRules(
-            options.isSet(SfOption.TIMESTAMP_UNIT)
-                ? options.get(SfOption.TIMESTAMP_UNIT)
-                : ConversionRules.UNSET,
-            units,
-            options.is(SfOption.SENTINEL_VALUES, "null"),
-            NULLS.keySet().stream()
-                .filter(type -> options.is(NULLS.get(type), "zero"))
-                .collect(Collectors.toSet()),
-            options.list(SfOption.DECIMALS_DOUBLE).stream()
-                .map(Names::fold)
-                .collect(Collectors.toSet()),
-            options.is(SfOption.NEW_COLUMNS, "error"),
-            options.is(SfOption.ON_ROW_ERROR, "dead_letter"),
-            true)
-        .cuttingTimes(options.is(SfOption.TIME_PRECISION, "truncate"))
+    // FlatSchema has already put the columns' own names into the options.
+    return ConversionOptions.rules(key -> given(options, key), name -> name)
         .ignoringRecord(!options.on(SfOption.RECORD_TYPES));
   }
 
+  private static String given(SfOptions options, String key) {
+    SfOption option = SfOption.valueOf(key.toUpperCase(Locale.ROOT));
+    return options.isSet(option) ? options.get(option) : "";
+  }
+
   static Map<String, String> units(SfOptions options) {
-    return options.text(SfOption.TIMESTAMP_UNITS).map(ColumnLists::units).orElse(Map.of());
+    return options.text(SfOption.TIMESTAMP_UNITS).map(ConversionOptions::units).orElse(Map.of());
   }
 }

@@ -1,4 +1,4 @@
-package org.questdbsf.spark.options;
+package org.questdbsf.config;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -7,7 +7,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Reads the text into which PySpark turns a list, tuple, set or dict of strings. */
-final class PythonLiteral {
+public final class PythonLiteral {
   /** A string without escapes, and the separator after it. */
   private static final Pattern STRING =
       Pattern.compile("\\s*+(?:'([^'\\\\]*+)'|\"([^\"\\\\]*+)\")\\s*+([,:]|\\z)");
@@ -15,7 +15,7 @@ final class PythonLiteral {
   private PythonLiteral() {}
 
   /** Returns the entries, or empty for any other text. An entry of a dict is {@code key value}. */
-  static Optional<List<String>> entries(String text) {
+  public static Optional<List<String>> entries(String text) {
     int bracket = text.length() < 2 ? -1 : "[({".indexOf(text.charAt(0));
     if (bracket < 0 || text.charAt(text.length() - 1) != "])}".charAt(bracket)) {
       return Optional.empty();

@@ -1,0 +1,148 @@
+package org.questdbsf.convert;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.Escaping;
+import org.questdbsf.error.SfException;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.QwpType;
+
+/** Reads the options about values, for the sink and for a replay of its dead letters. */
+public final class ConversionOptions {
+  private static final Pattern QUOTED_NAME = Pattern.compile("\\s*+([`\"])(.+?)\\1");
+  private static final Pattern PLAIN_NAME = Pattern.compile("(?s)(.*\\S)\\s");
+
+  /** What follows a name: a separator, and the unit with or without quotes. */
+  private static final Pattern UNIT = Pattern.compile("(?s)[^\\w'\"]?+\\s*+(['\"]?)(.+)\\1");
+
+  private ConversionOptions() {}
+
+  /**
+   * Returns the rules that the options give.
+   *
+   * @param options gives an option's text by its key, or an empty text if the option is not set
+   * @param columns gives the column that a name in an option stands for
+   * @throws SfException CONFIG_INVALID_VALUE, CONFIG_CONFLICT
+   */
+  public static ConversionRules rules(
+      UnaryOperator<String> options, UnaryOperator<String> columns) {
+    String unit = options.apply("timestamp_unit");
+    Set<QwpType> zeroForNull =
+        Stream.of(QwpType.BOOLEAN, QwpType.BYTE, QwpType.SHORT, QwpType.CHAR)
+            .filter(type -> options.apply("nulls_" + Names.fold(type.name())).equals("zero"))
+            .collect(Collectors.toSet());
+    Set<String> asDouble =
+        entries(options.apply("decimals_double")).stream()
+            .map(columns)
+            .map(Names::fold)
+            .collect(Collectors.toSet());
+    return new ConversionRules(
+            unit.isEmpty() ? ConversionRules.UNSET : checkedUnit("timestamp_unit", unit),
+            byColumn("timestamp_units", units(options.apply("timestamp_units")), columns),
+            options.apply("sentinel_values").equals("null"),
+            zeroForNull,
+            asDouble,
+            options.apply("new_columns").equals("error"),
+            options.apply("on_row_error").equals("dead_letter"),
+            true)
+        .cuttingTimes(options.apply("time_precision").equals("truncate"));
+  }
+
+  /**
+   * Returns an option's values by folded column name. Of names that differ only in case, the last
+   * counts.
+   *
+   * @throws SfException CONFIG_CONFLICT if two other names give one column different values
+   */
+  public static Map<String, String> byColumn(
+      String option, Map<String, String> byName, UnaryOperator<String> columns) {
+    Map<String, String> folded = new HashMap<>();
+    byName.forEach((name, value) -> folded.put(Names.fold(name), value));
+    Map<String, String> values = new HashMap<>();
+    folded.forEach(
+        (name, value) -> {
+          String column = Names.fold(columns.apply(name));
+          String other = values.put(column, value);
+          if (other != null && !other.equals(value)) {
+            throw namedTwice(option, column);
+          }
+        });
+    return values;
+  }
+
+  /** Reads {@code timestamp_units}, by column name as written. */
+  public static Map<String, String> units(String text) {
+    Map<String, String> units = new LinkedHashMap<>();
+    for (String entry : entries(text)) {
+      Matcher name = QUOTED_NAME.matcher(entry);
+      boolean hasName = name.lookingAt() || name.usePattern(PLAIN_NAME).lookingAt();
+      Matcher unit = UNIT.matcher(hasName ? entry.substring(name.end()) : "");
+      if (!unit.matches()) {
+        throw new SfException(
+            ErrorCode.CONFIG_INVALID_VALUE,
+            "timestamp_units: '%s' needs a column and a unit, as in \"created ms\"."
+                .formatted(Escaping.excerpt(entry)));
+      }
+      String column = name.group(name.groupCount());
+      String place = "timestamp_units, column '" + column + "'";
+      if (units.put(column, checkedUnit(place, unit.group(2))) != null) {
+        throw namedTwice("timestamp_units", column);
+      }
+    }
+    return units;
+  }
+
+  /** Splits a list. A name may have commas within quotes or brackets, as {@code round(v, 2)}. */
+  private static List<String> entries(String text) {
+    List<String> entries = new ArrayList<>();
+    Matcher quoted = QUOTED_NAME.matcher(text);
+    int start = 0;
+    while (start < text.length()) {
+      boolean isQuoted = quoted.region(start, text.length()).lookingAt();
+      int end = nextComma(text, isQuoted ? quoted.end() : start);
+      entries.add(text.substring(start, end).strip());
+      start = end + 1;
+    }
+    entries.removeIf(String::isEmpty);
+    return entries;
+  }
+
+  private static int nextComma(String text, int from) {
+    int depth = 0;
+    for (int at = from; at < text.length(); at++) {
+      char c = text.charAt(at);
+      if (c == '(') {
+        depth++;
+      } else if (c == ')') {
+        depth--;
+      } else if (c == ',' && depth <= 0) {
+        return at;
+      }
+    }
+    return text.length();
+  }
+
+  private static String checkedUnit(String place, String unit) {
+    if (!ConversionRules.UNITS.contains(unit) && !unit.equals(ConversionRules.OF_COLUMN)) {
+      throw new SfException(
+          ErrorCode.CONFIG_INVALID_VALUE,
+          "%s: '%s' is not a unit; use s, ms, us or ns.".formatted(place, Escaping.excerpt(unit)));
+    }
+    return unit;
+  }
+
+  private static SfException namedTwice(String option, String column) {
+    return new SfException(
+        ErrorCode.CONFIG_CONFLICT, option + " names column '" + column + "' twice; keep one.");
+  }
+}
