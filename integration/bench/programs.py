@@ -13,11 +13,12 @@ from pathlib import Path
 
 from integration.bench.rig import OUT, Rig
 from integration.bench.rounds import Comparison, Contender, Sample, check_rows, interleave
-from integration.suites.compat.last_release import COMMIT
 from tests.harness.server import REPOSITORY
 
+COMMIT = "b277bf13975bc83f26dd5b5d5545e1df87896a23"
+"""Release 0.6.0, the last that started without a class archive."""
 LAST_WHEEL = "QUESTDB_SF_LAST_WHEEL"
-"""The variable that names the last release's wheel. Without it, the wheel is built once from git's history."""
+"""The variable that names that release's wheel. Without it, the wheel is built once from git's history."""
 _PROGRAM = Path(__file__).with_name("short_program.py")
 _FIRST_ROWS, _LAST_ROWS = 30_000, 100_000
 _NOT_INHERITED = (
@@ -41,7 +42,7 @@ def _run(rig: Rig, package: str, first: int, last: int, **variables: str) -> lis
 
 
 def _last_wheel() -> Path | None:
-    """Returns None in a clone that lacks the last release, and on a host that cannot build it."""
+    """Returns None in a clone that lacks that release, and on a host that cannot build it."""
     if named := os.environ.get(LAST_WHEEL):
         return Path(named)
     kept = OUT / f"release-{COMMIT[:8]}"

@@ -13,12 +13,14 @@ import tempfile
 from pathlib import Path
 
 from tests.compat import (
+    id_writer,
     later_writer,
     ledger_writer,
     offers,
     python_api,
     recorded_types,
     releases,
+    slot_writer,
     writer,
 )
 from tests.harness.server import REPOSITORY
@@ -60,8 +62,13 @@ def _record(name, checkout, work):
         recorded_types.save(server, f"types_{name}", work / "data/types/tables.json")
         command = [*python, "-m", later_writer.__name__, server.addr, name, work / "data"]
         subprocess.run(command, cwd=REPOSITORY, check=True)
-    command = [*python, "-m", ledger_writer.__name__, work / "restored/root", work / "data"]
-    subprocess.run(command, cwd=REPOSITORY, check=True)
+    with TestServer(work / "sender") as server:
+        command = [*python, "-m", slot_writer.__name__, server.addr, name, work / "slots"]
+        subprocess.run(command, cwd=REPOSITORY, check=True)
+        shutil.copytree(work / "slots/slot", work / "data/slot")
+    for module in (ledger_writer.__name__, id_writer.__name__):
+        command = [*python, "-m", module, work / module / "root", work / "data"]
+        subprocess.run(command, cwd=REPOSITORY, check=True)
     for part in ("types", "casts"):
         shutil.rmtree(work / "data" / part / "checkpoint")
     for target in work.glob("data/**/.target"):

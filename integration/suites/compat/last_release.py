@@ -15,19 +15,13 @@ from pathlib import Path
 
 from tests.harness.reports import REPOSITORY
 
-COMMIT = "b277bf13975bc83f26dd5b5d5545e1df87896a23"
+COMMIT = "7b56669b6d9b91d6be96eafd3bba36666fb2c17e"
 LIKE = "10.2"
 """The QuestDB that the release's test server imitated by default, and that its tests assume."""
-PUBLIC = ("tests/sender", "tests/spark", "integration/sender", "integration/sink")
+PUBLIC = ("tests/sender", "tests/spark", "integration/suites/sender", "integration/suites/sink")
 LEFT_OUT = (
     # It compares the package's error codes with the release's Java source, so any new code fails it.
     "tests/sender/test_rows.py::test_codes_are_those_of_the_jvm",
-    # It expects two concurrent writers into a table with keys, which let old rows replace their corrections.
-    "tests/spark/test_many_tasks.py::test_larger_batches_have_two_writers_with_equal_shares",
-    # It expects exactly_once to refuse json_column and maps. Today's version checks its other refusals.
-    "tests/spark/test_exactly_once.py::test_what_cannot_hold_is_refused_with_what_to_use",
-    # It expects the refusal of a DOUBLE as the time.
-    "tests/spark/test_input.py::test_wrong_queries[double as timestamp]",
 )
 """Each entry needs a reason: the test looks at internals, or expects a corrected wrong result or a lifted refusal."""
 

@@ -44,6 +44,7 @@ RESULTS = {
     "796d7606": ["rows=3", "newest=[[0], [1], [2]]", "complete=3"],
     "65f47a63": ["rows=4", "padded=[[AB ]]"],
     "b277bf13": ["rows=3", "visible=3"],
+    "7b56669b": ["rows=3"],
 }
 
 

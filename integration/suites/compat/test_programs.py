@@ -75,6 +75,7 @@ PYTHON_RESULTS = {
         "nanoseconds": "VALUE_INVALID",
     },
     "b277bf13": {"drained": True, "ids": 3, "verdict": ["ok", 0]},
+    "7b56669b": {"bad": ["oops"]},
 }
 SHELL_RESULTS = {
     "82070a7": ['"clean"', "null", "20", "true", "0", "8"],
@@ -84,6 +85,7 @@ SHELL_RESULTS = {
     "796d7606": ["true", "0", "rows frame frame", "status 1"],
     "65f47a63": ["0", "0", "[]", "status 2"],
     "b277bf13": ["0", "[]"],
+    "7b56669b": ["0", "[]"],
 }
 
 
