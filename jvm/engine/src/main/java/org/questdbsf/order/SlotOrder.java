@@ -120,6 +120,13 @@ public final class SlotOrder {
     }
   }
 
+  /** The place of new frames, which an earlier task may have moved past the one asked for. */
+  public Stamp stamp() {
+    synchronized (order) {
+      return stamp;
+    }
+  }
+
   /** A task that outlasts its batch cannot put its frames before those that the slot has. */
   private Stamp advanceTo(Stamp batch) {
     synchronized (order) {

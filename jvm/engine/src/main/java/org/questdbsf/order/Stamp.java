@@ -18,6 +18,20 @@ public record Stamp(long driver, long began, long batch) implements Serializable
   /** Batches begin at multiples of this time, which leaves room for {@link #next}. */
   public static final long STEP_MICROS = 1000;
 
+  private static final long PLACES_OF_AN_ATTEMPT = 100;
+  private static final int DISTINCT_RETRIES = 5;
+
+  /** The first place of a task's attempt. A retry follows the rows that its failure has left. */
+  public Stamp ofAttempt(int attempt) {
+    return new Stamp(
+        driver, began + PLACES_OF_AN_ATTEMPT * Math.min(attempt, DISTINCT_RETRIES), batch);
+  }
+
+  /** Whether both are places in one batch. */
+  public boolean isOfSameBatch(Stamp other) {
+    return driver == other.driver && began / STEP_MICROS == other.began / STEP_MICROS;
+  }
+
   /**
    * The place of rows that follow these in another slot. It stays before the next batch, so the
    * places after the thousandth are equal.
@@ -39,7 +53,7 @@ public record Stamp(long driver, long began, long batch) implements Serializable
     if (began == 0) {
       return "an earlier run";
     } else if (batch < 0 || last.batch < batch) {
-      return equals(last)
+      return isOfSameBatch(last)
           ? "the write that began at " + time()
           : "the writes that began from %s to %s".formatted(time(), last.time());
     }

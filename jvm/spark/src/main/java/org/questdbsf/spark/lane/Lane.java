@@ -1,5 +1,6 @@
 package org.questdbsf.spark.lane;
 
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.annotation.Nullable;
@@ -115,6 +116,11 @@ public final class Lane {
     if (order != null && batch != null) {
       order.begin(batch);
     }
+  }
+
+  /** The place of the lane's newest frames in its writer's order, if the lane keeps an order. */
+  public Optional<Stamp> stamp() {
+    return Optional.ofNullable(order).map(SlotOrder::stamp);
   }
 
   /** Discards unpublished rows, and forgets idle tables. */

@@ -287,7 +287,7 @@ final class OrderKeeper implements BatchOrder.Listener {
           view.seenFrom(here, disk).stream()
               .map(
                   one ->
-                      one.spans().stream().allMatch(span -> span.stamp().equals(one.last()))
+                      one.spans().stream().allMatch(span -> span.stamp().isOfSameBatch(one.last()))
                           ? one.as(one.slot(), "the application has stopped")
                           : one)
               .toList());

@@ -375,10 +375,15 @@ public final class TaskRows {
       sender.persist();
       sender.checkError();
     } else {
-      long began = clock.nanoTime();
-      sender.awaitAcked(lastFsn);
-      ackWaitNanos += clock.nanoTime() - began;
+      awaitAcked();
     }
+  }
+
+  /** Waits until the server has acknowledged the published rows. */
+  public void awaitAcked() throws InterruptedException {
+    long began = clock.nanoTime();
+    sender.awaitAcked(lastFsn);
+    ackWaitNanos += clock.nanoTime() - began;
   }
 
   /** How long {@link #commit} waited for acknowledgements. */
