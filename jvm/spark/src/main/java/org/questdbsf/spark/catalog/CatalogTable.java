@@ -39,6 +39,7 @@ import org.questdbsf.spark.write.RowIdOrder;
 import org.questdbsf.spark.write.SfTable;
 import org.questdbsf.spark.write.SfWrite;
 import org.questdbsf.spark.write.ShuffledWrite;
+import org.questdbsf.spark.write.SinkWrite;
 import org.questdbsf.spark.write.VersionOrder;
 import org.questdbsf.staged.Replaced;
 
@@ -186,7 +187,7 @@ public final class CatalogTable
   }
 
   @Override
-  public Write planned(Write write, LogicalWriteInfo info, WritePlan plan, boolean replaces) {
+  public Write planned(SinkWrite write, LogicalWriteInfo info, WritePlan plan, boolean replaces) {
     if (options.has(SfOption.VERSION_COLUMN, info.options())) {
       StructType rows = insertion().matched(info.schema(), plan.byName(), replaces);
       return VersionOrder.of(write, sink(rows, info.options(), false), info, rows, plan);

@@ -15,7 +15,9 @@ import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.report.SfCustomMetrics;
+import org.questdbsf.spark.write.Arrangement;
 import org.questdbsf.spark.write.SfWrite;
+import org.questdbsf.spark.write.SinkWrite;
 import org.questdbsf.staged.Replaced;
 
 /**
@@ -23,7 +25,7 @@ import org.questdbsf.staged.Replaced;
  * runs, so {@code explain()} changes nothing.
  */
 final class CatalogWrite
-    implements Write,
+    implements SinkWrite,
         SupportsOverwriteV2,
         SupportsDynamicOverwrite,
         SupportsStreamingUpdateAsAppend {
@@ -32,7 +34,7 @@ final class CatalogWrite
     SfWrite open(LogicalWriteInfo info, WritePlan plan, Replaced replaced, boolean streaming);
 
     /** Gives Spark a write, with what it must know about it before it plans the rows. */
-    Write planned(Write write, LogicalWriteInfo info, WritePlan plan, boolean replaces);
+    Write planned(SinkWrite write, LogicalWriteInfo info, WritePlan plan, boolean replaces);
 
     /** The rows that a condition names. Spark asks only a table that offers it. */
     default Replaced where(Predicate[] conditions) {
@@ -54,6 +56,7 @@ final class CatalogWrite
   private final WritePlan plan;
   private final Replaced replaced; // null for an append
   private SfWrite batch;
+  private Arrangement arrangement;
 
   CatalogWrite(
       String name, Target target, LogicalWriteInfo info, WritePlan plan, Replaced replaced) {
@@ -89,16 +92,27 @@ final class CatalogWrite
   }
 
   @Override
+  public void expect(Arrangement rows) {
+    arrangement = rows;
+  }
+
+  private SfWrite open(boolean streaming) {
+    SfWrite write = target.open(info, plan, replaced, streaming);
+    write.expect(arrangement);
+    return write;
+  }
+
+  @Override
   public BatchWrite toBatch() {
     if (batch == null) {
-      batch = SinkException.raised(() -> target.open(info, plan, replaced, false));
+      batch = SinkException.raised(() -> open(false));
     }
     return target.watched(batch.afterCommit(() -> target.committed(false)).toBatch());
   }
 
   @Override
   public StreamingWrite toStreaming() {
-    SfWrite write = SinkException.raisedInQuery(() -> target.open(info, plan, replaced, true));
+    SfWrite write = SinkException.raisedInQuery(() -> open(true));
     return write.afterCommit(() -> target.committed(true)).toStreaming();
   }
 

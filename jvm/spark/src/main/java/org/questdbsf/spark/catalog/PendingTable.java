@@ -33,6 +33,7 @@ import org.questdbsf.spark.write.NullIds;
 import org.questdbsf.spark.write.OverwriteMode;
 import org.questdbsf.spark.write.SfTable;
 import org.questdbsf.spark.write.SfWrite;
+import org.questdbsf.spark.write.SinkWrite;
 import org.questdbsf.spark.write.VersionOrder;
 import org.questdbsf.staged.Committed;
 import org.questdbsf.staged.Replaced;
@@ -149,7 +150,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
   }
 
   @Override
-  public Write planned(Write planned, LogicalWriteInfo info, WritePlan plan, boolean replaces) {
+  public Write planned(SinkWrite planned, LogicalWriteInfo info, WritePlan plan, boolean replaces) {
     return options.has(SfOption.VERSION_COLUMN, info.options())
         ? VersionOrder.of(
             planned,

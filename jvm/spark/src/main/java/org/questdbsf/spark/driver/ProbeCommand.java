@@ -16,6 +16,7 @@ import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.streaming.StreamingQueryException;
+import org.apache.spark.sql.types.StructType;
 import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.internals.Hook;
 import org.questdbsf.spark.internals.HookWarnings;
@@ -23,6 +24,7 @@ import org.questdbsf.spark.internals.IdleJob;
 import org.questdbsf.spark.internals.Redaction;
 import org.questdbsf.spark.internals.RowMemory;
 import org.questdbsf.spark.internals.Sessions;
+import org.questdbsf.spark.internals.ShuffleKeys;
 import org.questdbsf.spark.internals.ui.SparkTab;
 
 /** Tries the hooks in a local Spark application, for {@code questdb-sf doctor}. Needs no server. */
@@ -85,6 +87,11 @@ public final class ProbeCommand {
     Accumulators.ofFailedTasks(context);
     Redaction.extend(new SparkConf());
     RowMemory.isReadable();
+    Hook.PLACEMENT.attempt(
+        () -> {
+          ShuffleKeys keys = new ShuffleKeys(StructType.fromDDL("n long"), List.of(List.of(0)));
+          return List.of(keys.partitionAmong(2), keys.wideHash());
+        });
     Sessions.executors();
     Sessions.hadoop(session);
     Sessions.host(SparkEnv.get());

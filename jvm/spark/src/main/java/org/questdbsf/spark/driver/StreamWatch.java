@@ -34,6 +34,7 @@ import org.questdbsf.spark.ledger.ServerAudits;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.report.FailureCause;
+import org.questdbsf.spark.report.IdDigest;
 import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.spark.state.Advice;
 import org.questdbsf.spark.state.QuerySnapshot;
@@ -189,19 +190,19 @@ final class StreamWatch {
   void batchBegins(WriteRun run) {
     batchRan = true;
     takeProgress();
-    recordAttempt(run, null);
+    recordAttempt(run, null, null);
   }
 
   /** Call this on the stream's thread, with the write's rows if all its tasks have finished. */
-  void recordAttempt(WriteRun run, @Nullable Long rows) {
+  void recordAttempt(WriteRun run, @Nullable Long rows, @Nullable IdDigest ids) {
     long batch = BatchJob.microBatch(context);
     SfOptions options = run.options();
     if (keeper != null && run.stream != null) {
-      keeper.attempted(batch, rows);
+      keeper.attempted(batch, rows, ids);
     } else if (keeper != null && options.on(SfOption.EXACTLY_ONCE)) {
       String table = options.text(SfOption.TABLE).map(Names::fold).orElse("");
       keeper.checkRowIds();
-      keeper.attempted(batch, table, options.text(SfOption.SENDER_ID).orElse(""), rows);
+      keeper.attempted(batch, table, options.text(SfOption.SENDER_ID).orElse(""), rows, ids);
     }
     lendThread();
   }

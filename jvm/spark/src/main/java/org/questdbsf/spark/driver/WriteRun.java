@@ -25,6 +25,7 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.spark.report.BatchPlace;
+import org.questdbsf.spark.report.IdDigest;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfCustomMetrics;
 import org.questdbsf.spark.report.TaskReport;
@@ -68,6 +69,7 @@ public final class WriteRun {
   @Nullable private volatile OutageGate gate;
   @Nullable private BatchPlace place;
   @Nullable private String outageAtStart;
+  @Nullable private IdDigest idsOfBatch;
   private int maxConnections; // 0 until known
   private int tasksOfBatch;
   private boolean begun;
@@ -169,6 +171,11 @@ public final class WriteRun {
     tablesOfBatch.addAll(tables);
   }
 
+  /** Records the row ids of a batch whose tasks have all committed. */
+  public void usedIds(IdDigest ids) {
+    idsOfBatch = ids;
+  }
+
   /** Merges the reports of a batch's tasks, and shows the query's gains in the SQL tab. */
   public void commit(SparkContext context, List<TaskReport> reports) {
     MetricValues gains =
@@ -183,8 +190,9 @@ public final class WriteRun {
     if (watch != null) {
       watch.lookout.tasksReported();
       long rows = reports.stream().mapToLong(task -> task.output().totalRows()).sum();
-      watch.recordAttempt(this, reports.size() == tasksOfBatch ? rows : null);
+      watch.recordAttempt(this, reports.size() == tasksOfBatch ? rows : null, idsOfBatch);
     }
+    idsOfBatch = null;
   }
 
   /** Makes the gate before the first batch. */

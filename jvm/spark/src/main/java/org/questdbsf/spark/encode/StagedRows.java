@@ -13,7 +13,7 @@ import org.questdbsf.spark.internals.RowMemory;
  * thread-safe.
  */
 public final class StagedRows {
-  private static final int MAX_ROWS = 256;
+  public static final int MAX_ROWS = 256;
 
   /** A run should stay in the processor's cache. */
   private static final int FULL_BYTES = 192 << 10;

@@ -16,6 +16,7 @@ import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.plans.logical.Project;
 import org.apache.spark.sql.catalyst.plans.logical.RepartitionByExpression$;
 import org.apache.spark.sql.catalyst.rules.Rule;
+import org.apache.spark.sql.connector.write.RequiresDistributionAndOrdering;
 import org.apache.spark.sql.execution.datasources.v2.DataSourceV2Relation;
 import org.apache.spark.unsafe.hash.Murmur3_x86_32;
 import org.questdbsf.runtime.LruMap;
@@ -169,11 +170,19 @@ public final class GatherRule extends Rule<LogicalPlan> {
     return column instanceof NamedExpression named && named.name().equals(SOURCE);
   }
 
+  /** A node above such a write's own shuffle would let Spark give up that distribution. */
+  private static boolean requiresOrder(AppendData append) {
+    return append.write().isDefined()
+        && append.write().get() instanceof RequiresDistributionAndOrdering required
+        && required.requiredOrdering().length > 0;
+  }
+
   private static String destinationOf(LogicalPlan write) {
     if (write.nodeName().equals("WriteToDataSourceV2")) {
       return SINK;
     }
     return write instanceof AppendData append
+            && !requiresOrder(append)
             && append.table() instanceof DataSourceV2Relation relation
             && WriteTarget.PlannedTable.unwrap(relation.table()) instanceof WriteTarget table
         ? table.destination()

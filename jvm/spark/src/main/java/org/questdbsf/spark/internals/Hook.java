@@ -24,6 +24,7 @@ public enum Hook {
           + " extension."),
   PUSHDOWN("Spark does more of a read's work, and QuestDB less."),
   GATHER("A stream's small tasks are not shuffled to a few writers, so each is a transaction."),
+  PLACEMENT("exactly_once and version_column do not check how Spark has distributed their rows."),
   STATEMENT(
       "A batch write may shuffle its rows or be refused, and a first toTable creates its table"
           + " without its options. Only the extension then checks the order of a multi-insert."),

@@ -22,16 +22,19 @@ import org.apache.spark.sql.util.CaseInsensitiveStringMap;
  * @param rows gives the rows of a batch write, if Spark tells
  * @param stream what is known if the write is a micro-batch
  * @param outdatedLengths the columns that a union has freed of their CHAR(n) or VARCHAR(n)
+ * @param randomness traces the random columns, if Spark tells
  */
 public record WritePlan(
     Answer byName,
     Optional<List<QuestDbRead>> reads,
     Supplier<Optional<Dataset<?>>> rows,
     StreamPlan stream,
-    Set<String> outdatedLengths) {
+    Set<String> outdatedLengths,
+    Supplier<Optional<Randomness>> randomness) {
 
   static WritePlan unknown(StreamPlan stream) {
-    return new WritePlan(Answer.UNKNOWN, Optional.empty(), Optional::empty, stream, Set.of());
+    return new WritePlan(
+        Answer.UNKNOWN, Optional.empty(), Optional::empty, stream, Set.of(), Optional::empty);
   }
 
   static WritePlan of(SparkSession session, V2WriteCommand command) {
@@ -46,7 +49,8 @@ public record WritePlan(
             .flatMap(reads -> Lineage.withCached(session, reads, rows)),
         () -> Hook.ROWS.attempt(rows),
         StreamPlan.unknown(),
-        outdatedIn(query));
+        outdatedIn(query),
+        () -> randomnessOfBatch(session, query));
   }
 
   static WritePlan of(LogicalPlan query, StreamPlan stream) {
@@ -55,7 +59,19 @@ public record WritePlan(
         stream.realTime() == Answer.YES
             ? Optional.of(List.of())
             : Hook.WALK.attempt(() -> Lineage.of(query).orElse(null));
-    return new WritePlan(Answer.YES, reads, Optional::empty, stream, outdatedIn(query));
+    return new WritePlan(
+        Answer.YES,
+        reads,
+        Optional::empty,
+        stream,
+        outdatedIn(query),
+        () -> Hook.WALK.attempt(() -> new Randomness(query, null)));
+  }
+
+  /** Only a write in {@code foreachBatch} asks, whose stream may have made random columns too. */
+  private static Optional<Randomness> randomnessOfBatch(SparkSession session, LogicalPlan query) {
+    return Streams.find(session, Streams.current(session))
+        .flatMap(stream -> Hook.WALK.attempt(() -> new Randomness(query, Streams.plan(stream))));
   }
 
   private static Set<String> outdatedIn(LogicalPlan query) {
@@ -71,7 +87,8 @@ public record WritePlan(
         Optional::empty,
         stream,
         Stream.concat(outdatedLengths.stream(), other.outdatedLengths.stream())
-            .collect(Collectors.toUnmodifiableSet()));
+            .collect(Collectors.toUnmodifiableSet()),
+        Optional::empty);
   }
 
   /** What Spark tells the write, without the lengths that no longer hold. */

@@ -2,6 +2,7 @@ package org.questdbsf.spark.lane;
 
 import java.io.Serializable;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.WeakHashMap;
@@ -59,7 +60,7 @@ public final class LetterLimit {
   private final String attempt;
   private long sources = 1;
   private long refused; // by the task
-  private long refusedBeforeSource;
+  private final Map<Integer, Long> refusedBySource = new HashMap<>();
   private boolean sourceExceeded;
   private long droppedRows; // by the send loop
   private long messages;
@@ -93,16 +94,16 @@ public final class LetterLimit {
         && (settings.streaming() || settings.letters().origin().inForeachBatch());
   }
 
-  /** Starts the count again for the rows of another task, which a shuffle has brought here. */
+  /** Makes room for the rows of another task, which a shuffle has brought here. */
   synchronized void nextSource() {
     sources++;
-    refusedBeforeSource = refused;
   }
 
   /** Counts a message with rows that the task refuses, and throws above a hard limit. */
-  synchronized void refuse(int badRows, SfException reason) {
-    refused += soft ? 1 : badRows;
-    sourceExceeded |= refused - refusedBeforeSource > limit;
+  synchronized void refuse(int source, int badRows, SfException reason) {
+    long added = soft ? 1 : badRows;
+    refused += added;
+    sourceExceeded |= refusedBySource.merge(source, added, Long::sum) > limit;
     code = reason.code();
     lastError = reason.detail();
     if (!soft && isExceeded()) {

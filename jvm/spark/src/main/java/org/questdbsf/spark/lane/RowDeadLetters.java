@@ -99,14 +99,19 @@ public final class RowDeadLetters {
   /**
    * Writes a row to the file.
    *
+   * @param limitedAs the partition against whose limit the row counts
    * @param part given if some rows of the message are stored
    * @throws SfException with the row's error, if it would exceed a hard {@link LetterLimit};
    *     DISK_FAILED
    */
   public void add(
-      InternalRow row, long number, @Nullable MessageLetters.Part part, SfException reason) {
+      InternalRow row,
+      long number,
+      int limitedAs,
+      @Nullable MessageLetters.Part part,
+      SfException reason) {
     int count = part == null ? 1 : part.positions().size();
-    limit.refuse(count, reason);
+    limit.refuse(limitedAs, count, reason);
     byte[] line = line(row, number, part, reason).getBytes(StandardCharsets.UTF_8);
     try {
       if (file == null) {

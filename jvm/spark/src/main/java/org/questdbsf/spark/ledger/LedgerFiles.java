@@ -18,6 +18,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
@@ -41,6 +43,7 @@ public final class LedgerFiles implements LedgerStorage {
   private static final Logger LOG = EscapingLogger.of(LedgerFiles.class);
   private static final int FORMAT = 1;
   private static final int MAX_BYTES = 256 << 20;
+  private static final Pattern PLANNED_AT = Pattern.compile("\"batchTimestampMs\":(\\d{1,18})");
 
   private final ObjectMapper json =
       new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
@@ -121,14 +124,16 @@ public final class LedgerFiles implements LedgerStorage {
     return new Loaded(newest, damaged);
   }
 
-  @Nullable
   @Override
-  public Long offsetsChecksum(long batch) throws IOException {
+  public BatchPlan planOf(long batch) throws IOException {
     try (InputStream in = files.open(new Path(checkpoint, "offsets/" + batch))) {
       String text = new String(in.readNBytes(MAX_BYTES), UTF_8);
-      return crc(text.lines().skip(2).collect(Collectors.joining("\n"))); // a version and settings
+      // The first two lines are a version, and the batch's time and settings.
+      long offsets = crc(text.lines().skip(2).collect(Collectors.joining("\n")));
+      Matcher time = PLANNED_AT.matcher(text);
+      return new BatchPlan(offsets, time.find() ? Long.valueOf(time.group(1)) : null);
     } catch (FileNotFoundException e) {
-      return null;
+      return BatchPlan.UNKNOWN;
     }
   }
 

@@ -19,6 +19,7 @@ import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.LruMap;
 import org.questdbsf.spark.ledger.KeeperTasks.DebouncedTask;
+import org.questdbsf.spark.report.IdDigest;
 import org.questdbsf.spark.report.Verdict;
 
 /**
@@ -275,12 +276,12 @@ public final class LedgerKeeper implements LedgerInput {
   }
 
   /** Records a batch before its tasks start, and again with its rows once all have finished. */
-  public void attempted(long batch, @Nullable Long rows) {
+  public void attempted(long batch, @Nullable Long rows, @Nullable IdDigest ids) {
     firstBatch.accumulateAndGet(batch, Math::min);
     if (hasRowIds) {
       tasks.run(
           () -> {
-            rowIds.add(batch, rows);
+            rowIds.add(batch, rows, ids);
             saveSoon(SAVE_MILLIS);
           });
     }
@@ -289,9 +290,10 @@ public final class LedgerKeeper implements LedgerInput {
   /**
    * The same for a write with row ids in {@code foreachBatch}. An option that is not set is empty.
    */
-  public void attempted(long batch, String table, String senderId, @Nullable Long rows) {
-    tasks.run(() -> rowIds.addWrite(batch, new RowIdCheck.Write(table, senderId, rows)));
-    attempted(batch, null);
+  public void attempted(
+      long batch, String table, String senderId, @Nullable Long rows, @Nullable IdDigest ids) {
+    tasks.run(() -> rowIds.addWrite(batch, new RowIdCheck.Write(table, senderId, rows, ids)));
+    attempted(batch, null, null);
   }
 
   @Override

@@ -43,10 +43,19 @@ public interface LedgerStorage {
   /** Deletes a file of the folder, if the file exists. */
   void delete(String name) throws IOException;
 
-  /** A checksum of the offsets at which Spark ends a batch, if the checkpoint has the batch. */
-  @Nullable
-  default Long offsetsChecksum(long batch) throws IOException {
-    return null;
+  /**
+   * What Spark has planned for a batch.
+   *
+   * @param offsets a checksum of the offsets at which the batch ends
+   * @param atMillis when Spark planned the batch, which a retry keeps
+   */
+  record BatchPlan(@Nullable Long offsets, @Nullable Long atMillis) {
+    static final BatchPlan UNKNOWN = new BatchPlan(null, null);
+  }
+
+  /** The plan of a batch, as far as the checkpoint has it. */
+  default BatchPlan planOf(long batch) throws IOException {
+    return BatchPlan.UNKNOWN;
   }
 
   /** The checkpoint's address, without any password. */

@@ -13,6 +13,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import javax.annotation.Nullable;
+import org.questdbsf.spark.ledger.LedgerStorage.BatchPlan;
+import org.questdbsf.spark.report.IdDigest;
 
 /**
  * Warns when the ids of {@code exactly_once} no longer identify rows. An id holds the query's id
@@ -26,17 +28,29 @@ final class RowIdCheck {
   private static final int MAX_WRITES = 16;
 
   /**
-   * The latest attempt at a batch.
+   * The latest attempt at a batch. A ledger of 0.7.0 lacks {@code plannedAt} and {@code ids}.
    *
-   * @param offsets see {@link LedgerStorage#offsetsChecksum}
-   * @param rows known once all tasks have finished
+   * @param offsets see {@link LedgerStorage.BatchPlan}
+   * @param rows known once all tasks have finished, as {@code ids} is
    * @param writes those of a {@code foreachBatch}; null for the streaming sink
    */
   record Attempt(
-      long batch, @Nullable Long offsets, @Nullable Long rows, @Nullable List<Write> writes) {}
+      long batch,
+      @Nullable Long offsets,
+      @Nullable Long rows,
+      @Nullable List<Write> writes,
+      @Nullable Long plannedAt,
+      @Nullable IdDigest ids) {}
+
+  /** What the tasks of an attempt have counted; unknown until all have finished. */
+  private record Output(@Nullable Long rows, @Nullable IdDigest ids) {}
 
   /** A write with row ids in {@code foreachBatch}. */
-  record Write(String table, String senderId, @Nullable Long rows) {
+  record Write(String table, String senderId, @Nullable Long rows, @Nullable IdDigest ids) {
+    Output output() {
+      return new Output(rows, ids);
+    }
+
     List<String> key() {
       return List.of(table, senderId);
     }
@@ -45,7 +59,7 @@ final class RowIdCheck {
   private final LedgerStorage files;
   private final Consumer<String> warnings;
   private final NavigableMap<Long, Attempt> attempts = new TreeMap<>();
-  private final NavigableMap<Long, Long> uncheckedRows = new TreeMap<>();
+  private final NavigableMap<Long, Output> uncheckedRows = new TreeMap<>();
   private final Map<Long, List<Write>> uncheckedWrites = new HashMap<>();
   private final Set<String> repeatedTables = new HashSet<>();
   @Nullable private String formerLocation;
@@ -66,8 +80,8 @@ final class RowIdCheck {
   }
 
   /** Takes a batch at its start, and again with its rows. */
-  void add(long batch, @Nullable Long rows) {
-    uncheckedRows.put(batch, rows);
+  void add(long batch, @Nullable Long rows, @Nullable IdDigest ids) {
+    uncheckedRows.put(batch, new Output(rows, ids));
     if (uncheckedRows.size() > MAX_BATCHES) {
       uncheckedRows.remove(uncheckedRows.higherKey(uncheckedRows.firstKey())); // keeps the retry
       uncheckedWrites.keySet().retainAll(uncheckedRows.keySet());
@@ -83,18 +97,31 @@ final class RowIdCheck {
   void checkBatches() throws IOException {
     while (!uncheckedRows.isEmpty()) {
       long batch = uncheckedRows.firstKey();
-      Attempt old = attempts.getOrDefault(batch, new Attempt(batch, null, null, null));
-      Long offsets = batch == lastChecked ? old.offsets() : files.offsetsChecksum(batch);
-      Long rows = uncheckedRows.remove(batch);
-      if (differ(old.offsets(), offsets)) {
+      Attempt old = attempts.getOrDefault(batch, new Attempt(batch, null, null, null, null, null));
+      BatchPlan plan =
+          batch == lastChecked
+              ? new BatchPlan(old.offsets(), old.plannedAt())
+              : files.planOf(batch);
+      Output before = new Output(old.rows(), old.ids());
+      Output now = uncheckedRows.remove(batch);
+      if (differ(old.offsets(), plan.offsets())) {
         warn(batch, "other offsets, so the checkpoint was wound back");
-      } else if (differ(old.rows(), rows)) {
-        warn(batch, "%s rows instead of %s".formatted(rows, old.rows()));
+      } else if (differ(old.plannedAt(), plan.atMillis())) {
+        warn(batch, "input that Spark has planned anew, so the checkpoint was wound back");
       } else if (!attempts.containsKey(batch) && batch < lastOfEarlierRuns) {
         warn(batch, "offsets that the ledger cannot compare, after the checkpoint was wound back");
       }
+      compare(batch, before, now);
+      Output latest = now.rows() == null ? before : now;
       attempts.put(
-          batch, new Attempt(batch, offsets, rows == null ? old.rows() : rows, checkWrites(old)));
+          batch,
+          new Attempt(
+              batch,
+              plan.offsets(),
+              latest.rows(),
+              checkWrites(old),
+              plan.atMillis(),
+              latest.ids()));
       lastChecked = batch;
       if (attempts.size() > MAX_BATCHES) {
         attempts.pollFirstEntry();
@@ -116,16 +143,31 @@ final class RowIdCheck {
       Write before = known.get(write.key());
       // The earlier run may have failed before any write to the table but the first.
       boolean isFirst = old.batch() == lastOfEarlierRuns && repeatedTables.add(write.table());
-      if (before != null && differ(before.rows(), write.rows())) {
-        warn(old.batch(), "%s rows instead of %s".formatted(write.rows(), before.rows()));
-      } else if (before == null
-          && isFirst
+      if (before != null) {
+        compare(old.batch(), before.output(), write.output());
+      } else if (isFirst
           && known.values().stream().anyMatch(other -> other.table().equals(write.table()))) {
         warn(old.batch(), "another sender_id in its first write to a table");
       }
       known.put(write.key(), before == null || write.rows() != null ? write : before);
     }
     return known.values().stream().limit(MAX_WRITES).toList();
+  }
+
+  private void compare(long batch, Output before, Output now) {
+    if (differ(before.rows(), now.rows())) {
+      warn(batch, "%s rows instead of %s".formatted(now.rows(), before.rows()));
+    }
+    if (before.ids() == null || now.ids() == null) {
+      return;
+    }
+    // A corrected job or table rightly accepts rows that were dead letters.
+    boolean asManyLetters = before.ids().letters() == now.ids().letters();
+    if (before.ids().groups() != now.ids().groups()) {
+      warn(batch, "other times or messages");
+    } else if (asManyLetters && before.ids().destinations() != now.ids().destinations()) {
+      warn(batch, "other ids for a table or for its dead letters, as a random function causes");
+    }
   }
 
   private static boolean differ(@Nullable Long before, @Nullable Long now) {

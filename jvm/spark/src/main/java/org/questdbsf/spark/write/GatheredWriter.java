@@ -11,8 +11,7 @@ import org.questdbsf.spark.internals.UnsafeRows;
 
 /**
  * Takes the column of the {@link GatherRule} off rows that have it, and says where the rows of
- * another task begin. Other rows pass as they are. It adds the {@link OrderedWriter}, whose order
- * begins anew there. Not thread-safe.
+ * another task begin. Other rows pass as they are. Not thread-safe.
  */
 final class GatheredWriter extends ForwardingWriter {
   private final SfDataWriter innermost;
@@ -22,7 +21,7 @@ final class GatheredWriter extends ForwardingWriter {
   private int source = -1;
 
   GatheredWriter(DataWriter<InternalRow> writer, SfDataWriter innermost, StructType schema) {
-    super(OrderedWriter.ifNeeded(writer, innermost.options(), schema));
+    super(writer);
     this.innermost = innermost;
     this.schema = schema;
     this.columns = schema.length();
@@ -37,11 +36,9 @@ final class GatheredWriter extends ForwardingWriter {
     int partition = GatherRule.partitionOf(row.getLong(columns));
     if (partition != source) {
       source = partition;
-      if (writer instanceof OrderedWriter ordered) {
-        ordered.beginSource(source); // first, because it may hold rows of the last source
-      }
       innermost.beginSource(source);
     }
+    innermost.nextRowIsOf(source);
     if (withoutSource == null) {
       // A plugin that replaces Spark's shuffle may have rows of its own kind.
       withoutSource =

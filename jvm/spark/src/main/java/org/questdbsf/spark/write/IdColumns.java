@@ -2,6 +2,7 @@ package org.questdbsf.spark.write;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
@@ -46,7 +47,14 @@ final class IdColumns {
   private final List<Column> sorted = new ArrayList<>();
   private final List<Column> unsorted = new ArrayList<>();
 
+  private Column tableName; // null unless a column of the frame names the tables
+
   IdColumns(FlatSchema flat) {
+    this(flat, Set.of());
+  }
+
+  /** Takes the names of the {@link RandomColumns}, which decide the order last or not at all. */
+  IdColumns(FlatSchema flat, Set<String> random) {
     this.flat = flat;
     StructField[] fields = flat.schema().fields();
     String time = Names.fold(flat.options().text(SfOption.TIMESTAMP).orElse(""));
@@ -66,18 +74,38 @@ final class IdColumns {
             .filter(match -> match.target() == null)
             .map(SchemaCheck.ColumnMatch::column)
             .toList();
+    String tableColumn = Names.fold(flat.options().text(SfOption.TABLE_COLUMN).orElse(""));
+    List<Column> last = new ArrayList<>();
     for (int i = 0; i < fields.length; i++) {
-      if (i != timeAt
-          && !flat.isInMessage(i)
-          && !unwritten.contains(fields[i])
-          && !fields[i].name().equals(TableSpec.ROW_ID)) {
-        (groupsDiffer && hasOrder(fields[i].dataType()) ? sorted : unsorted)
-            .add(outer(i, fields[i]));
+      String name = fields[i].name();
+      if (i == timeAt
+          || flat.isInMessage(i)
+          || unwritten.contains(fields[i])
+          || name.equals(TableSpec.ROW_ID)) {
+        continue;
+      }
+      Column column = outer(i, fields[i]);
+      if (Names.fold(name).equals(tableColumn)) {
+        tableName = column;
+      }
+      boolean sortable = groupsDiffer && hasOrder(fields[i].dataType());
+      if (!random.contains(name)) {
+        (sortable ? sorted : unsorted).add(column);
+      } else if (sortable) {
+        last.add(column);
       }
     }
     if (!groupsDiffer) {
       unsorted.addAll(group);
     }
+    if (unsorted.isEmpty()) { // or Spark's sort would put chance before the unsorted columns
+      sorted.addAll(last);
+    }
+  }
+
+  /** The column that names each row's table, or null. */
+  Column tableName() {
+    return tableName;
   }
 
   /** The columns that make a group; empty without a designated timestamp. */

@@ -2,6 +2,7 @@ package org.questdbsf.spark.write;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.UUID;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
@@ -9,6 +10,7 @@ import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.catalyst.expressions.JoinedRow;
 import org.apache.spark.sql.connector.write.DataWriter;
+import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.unsafe.types.UTF8String;
 import org.questdbsf.error.ErrorCode;
@@ -16,6 +18,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.spark.internals.UnsafeRows;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.report.IdDigest;
 
 /**
  * Adds the column of {@code exactly_once} to rows that come in the {@link RowIdOrder}. Not
@@ -41,16 +44,24 @@ final class IdentifyingWriter extends ForwardingWriter {
   private final ToLongFunction<InternalRow> highHalf;
   private final UnaryOperator<InternalRow> withId;
   private final long batch;
+  private final ToLongFunction<InternalRow> tableHash; // null unless a column names the tables
   private final byte[] text = new UUID(0, 0).toString().getBytes(StandardCharsets.US_ASCII);
   private final InternalRow id = new GenericInternalRow(new Object[] {UTF8String.fromBytes(text)});
   private final JoinedRow joined = new JoinedRow();
   private long lastHigh;
+  private long lastLow;
   private long position = -1;
+  private long groupsHash;
+  private long letters;
+  private long destinationsHash;
 
   IdentifyingWriter(
       DataWriter<InternalRow> writer, LaneSettings settings, StructType frame, long epoch) {
     super(writer);
-    this.highHalf = highHalves(new FlatSchema(settings.options(), frame), settings.idOwner());
+    FlatSchema flat = new FlatSchema(settings.options(), frame);
+    IdColumns.Column tableName = new IdColumns(flat).tableName();
+    this.tableHash = tableName == null ? null : TieHash.ofColumns(List.of(tableName));
+    this.highHalf = highHalves(flat, settings.idOwner());
     this.withId = UnsafeRows.copier(FlatSchema.withRowId(frame));
     this.batch = settings.microBatch(epoch);
   }
@@ -67,7 +78,6 @@ final class IdentifyingWriter extends ForwardingWriter {
   public void write(InternalRow row) throws IOException {
     long high = highHalf.applyAsLong(row);
     position = high == lastHigh ? position + 1 : 0;
-    lastHigh = high;
     if (position > MAX_NUMBER || batch > MAX_NUMBER) {
       throw new SfException(
           ErrorCode.LIMIT_EXCEEDED,
@@ -75,14 +85,38 @@ final class IdentifyingWriter extends ForwardingWriter {
                   + " each. Use smaller micro-batches, or a new checkpoint.")
               .formatted(MAX_NUMBER + 1));
     }
-    putDigits(high, 0);
-    putDigits(batch << Integer.SIZE | position, PLACES.length / 2);
+    long idHash = UnsafeRows.mix(high, position);
+    groupsHash += idHash;
+    if (tableHash != null) {
+      destinationsHash += UnsafeRows.mix(tableHash.applyAsLong(row), idHash);
+    }
+    long low = batch << Integer.SIZE | position;
+    putDigits(high, high ^ lastHigh, PLACES.length / 2);
+    putDigits(low, low ^ lastLow, PLACES.length);
+    lastHigh = high;
+    lastLow = low;
     writer.write(withId.apply(joined.apply(row, id)));
   }
 
-  private void putDigits(long half, int first) {
-    for (int i = 0; i < PLACES.length / 2; i++) {
-      text[PLACES[first + i]] = DIGITS[(int) (half >>> (60 - 4 * i)) & 0xF];
+  /** Notes that a row, whose last column is its id, has become a dead letter. */
+  void refused(InternalRow row) {
+    UUID ofRow = UUID.fromString(row.getUTF8String(row.numFields() - 1).toString());
+    letters++;
+    destinationsHash +=
+        UnsafeRows.mix(ofRow.getMostSignificantBits(), ofRow.getLeastSignificantBits());
+  }
+
+  @Override
+  public WriterCommitMessage commit() throws IOException {
+    SfCommitMessage done = (SfCommitMessage) writer.commit(); // may refuse the last rows
+    return done.with(new IdDigest(groupsHash, letters, destinationsHash));
+  }
+
+  /** Writes only up to the highest changed digit, since adjacent ids share most of their text. */
+  private void putDigits(long half, long changedBits, int end) {
+    int digits = (Long.SIZE - Long.numberOfLeadingZeros(changedBits) + 3) / 4;
+    for (int i = 0; i < digits; i++) {
+      text[PLACES[end - 1 - i]] = DIGITS[(int) (half >>> (4 * i)) & 0xF];
     }
   }
 }

@@ -1,9 +1,9 @@
 package org.questdbsf.spark.write;
 
 import java.io.IOException;
-import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import org.apache.spark.sql.catalyst.InternalRow;
@@ -11,11 +11,9 @@ import org.apache.spark.sql.connector.write.DataWriter;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.SfException;
-import org.questdbsf.spark.internals.Hook;
 import org.questdbsf.spark.internals.RowSorter;
 import org.questdbsf.spark.internals.UnsafeRows;
 import org.questdbsf.spark.options.OptionRules;
-import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
 
@@ -34,14 +32,15 @@ final class OrderedWriter extends ForwardingWriter {
   private final UnaryOperator<InternalRow> copy;
   private final ToLongFunction<InternalRow> group;
   private final ToLongFunction<InternalRow> tieHash; // null if rows that tie are equal
-  private final BitSet sources = new BitSet();
-  private InternalRow previous; // null before the first row of a source
+
+  private InternalRow previous; // null before the first row
   private long rank; // the same for rows that tie
   private RowSorter held; // null while no row waits
 
-  OrderedWriter(DataWriter<InternalRow> writer, SfOptions options, StructType frame) {
+  OrderedWriter(
+      DataWriter<InternalRow> writer, SfOptions options, StructType frame, Set<String> random) {
     super(writer);
-    IdColumns columns = new IdColumns(new FlatSchema(options, frame));
+    IdColumns columns = new IdColumns(new FlatSchema(options, frame), random);
     this.frame = frame;
     this.target = options.target();
     this.sorted = columns.sorted();
@@ -49,27 +48,6 @@ final class OrderedWriter extends ForwardingWriter {
     this.copy = UnsafeRows.copier(frame);
     this.group = columns.groupNumbers();
     this.tieHash = columns.unsorted().isEmpty() ? null : TieHash.ofColumns(columns.unsorted());
-  }
-
-  /** Wraps the writer of a task with {@code exactly_once}. */
-  static DataWriter<InternalRow> ifNeeded(
-      DataWriter<InternalRow> writer, SfOptions options, StructType frame) {
-    return options.on(SfOption.EXACTLY_ONCE)
-        ? Hook.require(
-            "check the order of rows for exactly_once=on",
-            "Remove exactly_once, and give the table dedup_keys.",
-            () -> new OrderedWriter(writer, options, frame))
-        : writer;
-  }
-
-  /** Says that the next rows were sorted by another task, and so belong to other groups. */
-  void beginSource(int partition) throws IOException {
-    if (sources.get(partition)) {
-      throw broken("the rows of partition %s did not stay together".formatted(partition));
-    }
-    sources.set(partition);
-    previous = null;
-    writeHeld();
   }
 
   @Override
@@ -112,16 +90,11 @@ final class OrderedWriter extends ForwardingWriter {
             .formatted(target, how));
   }
 
-  private void writeHeld() throws IOException {
-    if (held != null) {
-      held.drainTo(writer);
-      held = null;
-    }
-  }
-
   @Override
   public WriterCommitMessage commit() throws IOException {
-    writeHeld();
+    if (held != null) {
+      held.drainTo(writer);
+    }
     return writer.commit();
   }
 }

@@ -2,8 +2,8 @@ package org.questdbsf.spark.write;
 
 import java.util.List;
 import org.apache.spark.SparkContext;
-import org.apache.spark.sql.connector.expressions.Expression;
 import org.apache.spark.sql.connector.expressions.Expressions;
+import org.apache.spark.sql.connector.expressions.NamedReference;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.types.StructType;
@@ -25,18 +25,21 @@ public final class RowIdOrder {
    * @param rows the frame's columns under their names in the table
    */
   public static Write of(
-      Write write, SfTable table, LogicalWriteInfo info, StructType rows, WritePlan plan) {
-    IdColumns columns = new IdColumns(new FlatSchema(table.options(), rows));
-    List<Expression> order =
+      SinkWrite write, SfTable table, LogicalWriteInfo info, StructType rows, WritePlan plan) {
+    FlatSchema flat = new FlatSchema(table.options(), rows);
+    RandomColumns random =
+        RandomColumns.of(flat, info.schema(), plan.randomness().get().orElse(null));
+    IdColumns columns = new IdColumns(flat, random.names());
+    List<NamedReference> order =
         columns.sorted().stream()
-            .<Expression>map(column -> Expressions.column(column.path().apply(info.schema())))
+            .map(column -> Expressions.column(column.path().apply(info.schema())))
             .toList();
     if (order.isEmpty()) {
       return write; // its checks refuse a write without a timestamp
     }
     SparkContext context = table.session().sparkContext();
     table.readsIn(plan).forbidRecomputation(context, info.queryId());
-    return new ShuffledWrite(
-        write, order.subList(0, columns.group().size()), order, context.defaultParallelism());
+    return ShuffledWrite.arranged(
+        write, table, info.schema(), order.subList(0, columns.group().size()), order, random);
   }
 }

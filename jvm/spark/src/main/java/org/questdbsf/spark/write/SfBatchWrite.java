@@ -29,6 +29,7 @@ final class SfBatchWrite implements BatchWrite {
   private final StructType schema;
   private final StructType withIds; // null unless rows without an id get one
   private final StagedWrite staged; // null for a plain append
+  private final Arrangement arrangement; // null if the rows may arrive in any way
   private final TaskResults results;
   private final Runnable afterCommit;
   private BatchJob job;
@@ -41,7 +42,9 @@ final class SfBatchWrite implements BatchWrite {
       StructType schema,
       StructType withIds,
       StagedWrite staged,
+      Arrangement arrangement,
       Runnable afterCommit) {
+    this.arrangement = arrangement;
     this.afterCommit = afterCommit;
     this.staged = staged;
     this.session = session;
@@ -62,11 +65,15 @@ final class SfBatchWrite implements BatchWrite {
     if (staged != null) {
       job.stage();
     }
+    if (arrangement != null) {
+      arrangement.random().warn(run);
+    }
     ConnectionBudget budget = run.budget(info.numPartitions());
     long waited = run.gate() == null ? 0 : run.gate().waitedInVainMillis();
     SfWriterFactory factory =
         new SfWriterFactory(
-            run.settings(), schema, budget, results, run.digests(budget), run.place(), waited);
+                run.settings(), schema, budget, results, run.digests(budget), run.place(), waited)
+            .expecting(arrangement, info.numPartitions());
     return withIds == null
         ? factory
         : factory.fillingIds(withIds, staged.expectFreshIds(TableSpec.ROW_ID));
@@ -84,6 +91,7 @@ final class SfBatchWrite implements BatchWrite {
   public void commit(WriterCommitMessage[] tasks) {
     try (var scope = logContext().open()) {
       var messages = results.receiveAll(tasks.length);
+      SfCommitMessage.checkArrangement(run, messages);
       SfCommitMessage.removeRepeatedLetters(
           run.settings(), SfWriterFactory.NO_EPOCH, messages, retriedWrites);
       var reports = SfCommitMessage.reports(messages);

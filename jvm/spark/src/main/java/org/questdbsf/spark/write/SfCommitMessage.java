@@ -14,12 +14,15 @@ import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.deadletter.RepeatedLetters;
 import org.questdbsf.spark.driver.QueryRegistry;
+import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.json.FieldWatch;
 import org.questdbsf.spark.lane.LetterLimit;
+import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.report.IdDigest;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.staged.Committed;
@@ -32,6 +35,8 @@ import org.slf4j.Logger;
  * @param fields null without {@code json_column}
  * @param sources how many tasks have made its rows; more than one after a shuffle by the sink
  * @param tally null unless the limit of dead letters is soft
+ * @param placement null unless several tasks share an {@link Arrangement}
+ * @param ids null without {@code exactly_once}
  */
 record SfCommitMessage(
     TaskReport report,
@@ -41,7 +46,9 @@ record SfCommitMessage(
     FieldWatch.Seen fields,
     Collisions collisions,
     int sources,
-    LetterLimit.Tally tally)
+    LetterLimit.Tally tally,
+    Placement placement,
+    IdDigest ids)
     implements WriterCommitMessage {
   private static final Logger LOG = EscapingLogger.of(SfCommitMessage.class);
   private static final long LOOKUP_MILLIS = 2_000;
@@ -62,12 +69,46 @@ record SfCommitMessage(
         fields,
         collisions,
         sources,
+        null,
+        null,
         null);
   }
 
   SfCommitMessage with(LetterLimit.Tally counted) {
     return new SfCommitMessage(
-        report, taskId, retried, tables, fields, collisions, sources, counted);
+        report, taskId, retried, tables, fields, collisions, sources, counted, placement, ids);
+  }
+
+  SfCommitMessage with(Placement found) {
+    return new SfCommitMessage(
+        report, taskId, retried, tables, fields, collisions, sources, tally, found, ids);
+  }
+
+  SfCommitMessage with(IdDigest given) {
+    return new SfCommitMessage(
+        report, taskId, retried, tables, fields, collisions, sources, tally, placement, given);
+  }
+
+  /**
+   * Fails a batch whose tasks may have shared a key, and otherwise tells the run which ids the
+   * batch has used. Call it only when all tasks have committed.
+   */
+  static void checkArrangement(WriteRun run, List<SfCommitMessage> messages) {
+    List<Placement> placements =
+        messages.stream().map(SfCommitMessage::placement).filter(Objects::nonNull).toList();
+    if (!Placement.areDisjoint(placements)) {
+      String option =
+          run.options().on(SfOption.EXACTLY_ONCE) ? "exactly_once=on" : "version_column";
+      throw SinkException.of(
+          OptionRules.unsupported(
+              "%s asked Spark to bring the rows for %s that have one time or key to one task, but they went to several. The batch is not committed, because its rows may have replaced each other. Turn off any plugin or extension that changes Spark's plans or shuffle, and run the write again, a stream with the same checkpoint."
+                  .formatted(option, run.options().target())));
+    }
+    messages.stream()
+        .map(SfCommitMessage::ids)
+        .filter(Objects::nonNull)
+        .reduce(IdDigest::plus)
+        .ifPresent(run::usedIds);
   }
 
   /** Warns of the mistakes that a batch shows in its messages, fields, keys and options. */

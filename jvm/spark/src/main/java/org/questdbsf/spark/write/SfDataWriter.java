@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.apache.spark.SparkEnv;
@@ -37,7 +38,6 @@ import org.questdbsf.spark.lane.RowDeadLetters;
 import org.questdbsf.spark.lane.TaskLanes;
 import org.questdbsf.spark.lane.TaskRows;
 import org.questdbsf.spark.options.SfOption;
-import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.MetricValues;
@@ -71,6 +71,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   private final MessageRows messages; // null without json_column
   private final StagedRows staged;
   private final TaskKeys keys;
+  private final RowSources sources = new RowSources();
   private final RowDeadLetters deadLetters;
   private final List<TaskReport.Part> parts = new ArrayList<>();
   private final Map<String, Boolean> tables = new HashMap<>(); // see TaskRows.tables
@@ -80,7 +81,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   private TaskRows rows;
   private long bytesBefore;
   private long seen;
-  private int sources; // how many tasks a shuffle has brought here so far
+  private Consumer<InternalRow> onLetter = row -> {};
   private int source; // the partition of the current row
   private long seenBeforeSource;
   private long written;
@@ -132,8 +133,9 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     }
   }
 
-  SfOptions options() {
-    return settings.options();
+  /** Shows each row that becomes a dead letter to a listener. */
+  void onLetter(Consumer<InternalRow> listener) {
+    onLetter = listener;
   }
 
   /** Passes the driver's lookup on to the lanes of this task; null if there is none. */
@@ -143,7 +145,10 @@ final class SfDataWriter implements DataWriter<InternalRow> {
 
   /** Gives this task's frames their batch's place in the order of its writer. */
   void stampWith(Stamp batch) {
-    stamp = batch;
+    stamp =
+        context == null
+            ? batch
+            : batch.ofAttempt(context.attemptNumber() + context.stageAttemptNumber());
   }
 
   /** Passes each row of a JSON message through a function before the row is encoded. */
@@ -171,7 +176,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     }
   }
 
-  /** Says that the next rows are those of another task, by which they are numbered and limited. */
+  /** Says that the next rows are those of another task, by which they are numbered. */
   void beginSource(int partition) throws IOException {
     writeRows(null);
     source = partition;
@@ -179,7 +184,11 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     if (deadLetters != null) {
       deadLetters.beginSource(partition);
     }
-    if (sources++ > 0) {
+  }
+
+  /** Names the source of the next row. Call this for each row or for none. */
+  void nextRowIsOf(int partition) {
+    if (sources.add(partition) && sources.count() > 1) {
       RowDeadLetters.renewLimit(settings, task);
     }
   }
@@ -330,7 +339,13 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     if (deadLetters == null) {
       throw withRowNumber(fault);
     }
-    deadLetters.add(row, seen - seenBeforeSource, part, RowDeadLetters.forUser(settings, fault));
+    onLetter.accept(row);
+    deadLetters.add(
+        row,
+        seen - seenBeforeSource,
+        sources.of(seen),
+        part,
+        RowDeadLetters.forUser(settings, fault));
     if (firstLetter == null) {
       firstLetter =
           "%s goes to dead_letter_dir when its batch ends: %s"
@@ -342,7 +357,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     written += count;
     try {
       rows.publishDue();
-      if (rows.wantsNewLane() || sources > 1 && rows.hasMostTables()) {
+      if (rows.wantsNewLane() || sources.count() > 1 && rows.hasMostTables()) {
         changeLane();
       }
     } catch (SfException e) {
@@ -355,12 +370,21 @@ final class SfDataWriter implements DataWriter<InternalRow> {
    */
   private void changeLane() throws InterruptedException {
     commitRows();
+    if (stamp != null) {
+      followOldSlot();
+    }
     bytesBefore += rows.bytes();
     lanes.release(true);
     keys.leaveLane();
     rows = null;
-    if (stamp != null && sources > 0) {
-      stamp = stamp.next(); // or a later task's rows could overtake those in the old slot
+  }
+
+  /** Keeps the task's next rows from overtaking those in the slot that the task leaves. */
+  private void followOldSlot() throws InterruptedException {
+    Stamp ofOldSlot = rows.lane().stamp().orElse(stamp);
+    stamp = ofOldSlot.next();
+    if (stamp.equals(ofOldSlot)) {
+      rows.awaitAcked(); // the batch has no later place
     }
   }
 
@@ -460,7 +484,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
         tables,
         messages == null ? null : messages.seen(),
         keys.collisions(),
-        written == 0 ? 0 : Math.max(1, sources));
+        written == 0 ? 0 : Math.max(1, sources.count()));
   }
 
   /** Updates Spark's output metrics and the SQL tab with the final counts. */

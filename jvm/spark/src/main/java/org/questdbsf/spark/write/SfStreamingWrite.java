@@ -2,6 +2,7 @@ package org.questdbsf.spark.write;
 
 import java.util.List;
 import java.util.Set;
+import javax.annotation.Nullable;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.connector.write.PhysicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
@@ -22,6 +23,7 @@ record SfStreamingWrite(
     SparkContext context,
     WriteRun run,
     StructType schema,
+    @Nullable Arrangement arrangement,
     TaskResults results,
     Runnable afterCommit)
     implements StreamingWrite {
@@ -32,10 +34,14 @@ record SfStreamingWrite(
     return SinkException.raisedInQuery(
         () -> {
           run.batchBegins(context);
+          if (arrangement != null) {
+            arrangement.random().warn(run);
+          }
           run.gate().enter();
           ConnectionBudget budget = run.budget(info.numPartitions());
           return new SfWriterFactory(
-              run.settings(), schema, budget, results, run.digests(budget), run.place(), 0);
+                  run.settings(), schema, budget, results, run.digests(budget), run.place(), 0)
+              .expecting(arrangement, info.numPartitions());
         });
   }
 
@@ -50,6 +56,7 @@ record SfStreamingWrite(
   @Override
   public void commit(long epochId, WriterCommitMessage[] tasks) {
     var messages = results.receiveAll(tasks.length);
+    SfCommitMessage.checkArrangement(run, messages);
     SfCommitMessage.removeRepeatedLetters(run.settings(), epochId, messages, Set.of());
     SfCommitMessage.watchFields(QueryRegistry.shared(), run, messages);
     SfCommitMessage.settle(run, messages);

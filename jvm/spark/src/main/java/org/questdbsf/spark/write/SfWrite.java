@@ -4,7 +4,6 @@ import java.io.UncheckedIOException;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.connector.metric.CustomMetric;
 import org.apache.spark.sql.connector.write.BatchWrite;
-import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.ErrorCode;
@@ -30,7 +29,7 @@ import org.questdbsf.staged.Replaced;
 import org.questdbsf.staged.StagedWrite;
 
 /** One write: a batch write, or one micro-batch of a stream. */
-public final class SfWrite implements Write {
+public final class SfWrite implements SinkWrite {
   private final SfTable table;
   private final String queryId;
   private final StructType schema;
@@ -41,6 +40,7 @@ public final class SfWrite implements Write {
   private SfBatchWrite batch;
   private StagedWrite staged;
   private Long loadedAt;
+  private Arrangement arrangement; // null if the rows may arrive in any way
   private Runnable afterCommit = () -> {};
 
   public SfWrite(
@@ -75,6 +75,11 @@ public final class SfWrite implements Write {
   }
 
   @Override
+  public void expect(Arrangement rows) {
+    arrangement = rows;
+  }
+
+  @Override
   public String description() {
     return table.toString();
   }
@@ -92,6 +97,7 @@ public final class SfWrite implements Write {
               schema,
               fillsIds ? written : null,
               staged,
+              arrangement,
               afterCommit);
     }
     return batch;
@@ -103,6 +109,7 @@ public final class SfWrite implements Write {
         table.session().sparkContext(),
         SinkException.raisedInQuery(this::stream),
         schema,
+        arrangement,
         new TaskResults(table.session().sparkContext()),
         afterCommit);
   }

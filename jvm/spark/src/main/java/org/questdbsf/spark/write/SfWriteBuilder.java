@@ -27,7 +27,7 @@ record SfWriteBuilder(SfTable table, LogicalWriteInfo info, WritePlan plan, bool
   public Write build() {
     Replaced replaced =
         overwrite ? OverwriteMode.of(table.options(), OverwriteMode.isDynamicSession()) : null;
-    Write write = new SfWrite(table, info.queryId(), info.schema(), plan, replaced);
+    SfWrite write = new SfWrite(table, info.queryId(), info.schema(), plan, replaced);
     if (table.options().isSet(SfOption.VERSION_COLUMN)) {
       return SinkException.raised(() -> VersionOrder.of(write, table, info, info.schema(), plan));
     }

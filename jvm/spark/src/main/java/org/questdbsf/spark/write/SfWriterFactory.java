@@ -6,6 +6,7 @@ import java.io.ObjectOutputStream;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.ToIntFunction;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.catalyst.expressions.JoinedRow;
@@ -21,6 +22,8 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.Server;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.sender.BuildInfo;
+import org.questdbsf.spark.internals.Hook;
+import org.questdbsf.spark.internals.ShuffleKeys;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.lane.RowDeadLetters;
 import org.questdbsf.spark.options.SfOption;
@@ -46,6 +49,8 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
   private final Map<Endpoint, Set<String>> worked;
   private StructType withIds; // null unless rows without an id get one
   private long highHalfOfIds;
+  private Arrangement arrangement; // null if the rows may arrive in any way
+  private int tasks;
 
   SfWriterFactory(
       LaneSettings settings,
@@ -69,6 +74,13 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
   SfWriterFactory fillingIds(StructType written, long highHalf) {
     highHalfOfIds = highHalf;
     withIds = written;
+    return this;
+  }
+
+  /** Makes the tasks check how their rows arrive. */
+  SfWriterFactory expecting(Arrangement rows, int partitions) {
+    arrangement = rows;
+    tasks = partitions;
     return this;
   }
 
@@ -103,12 +115,54 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
         linger.isEmpty() ? writer : new LingeringWriter(writer, linger.get(), pools.clock());
     DataWriter<InternalRow> identifying =
         settings.options().on(SfOption.EXACTLY_ONCE)
-            ? new IdentifyingWriter(timed, settings, schema, epochId)
+            ? withRowIds(timed, writer, epochId)
             : withNullIds(timed, writer, written, taskId);
     TaskRef task = RowDeadLetters.task(settings, epochId, partitionId, taskId);
     DataWriter<InternalRow> counting = BadMessages.counting(identifying, settings, task);
-    return results.collecting(
-        new GatheredWriter(counting, writer, schema), writer::reportOfFailure);
+    DataWriter<InternalRow> outermost =
+        arrangement == null
+            ? new GatheredWriter(counting, writer, schema)
+            : arranged(counting, writer, partitionId);
+    return results.collecting(outermost, writer::reportOfFailure);
+  }
+
+  private DataWriter<InternalRow> withRowIds(
+      DataWriter<InternalRow> writer, SfDataWriter innermost, long epoch) {
+    IdentifyingWriter identifying = new IdentifyingWriter(writer, settings, schema, epoch);
+    innermost.onLetter(identifying::refused);
+    return identifying;
+  }
+
+  /** Adds the checks of the distribution and the order. */
+  private DataWriter<InternalRow> arranged(
+      DataWriter<InternalRow> writer, SfDataWriter innermost, int partition) {
+    DataWriter<InternalRow> placed =
+        Hook.PLACEMENT.attempt(() -> placed(writer, innermost, partition)).orElse(writer);
+    if (!settings.options().on(SfOption.EXACTLY_ONCE)) {
+      return placed;
+    }
+    return Hook.require(
+        "check the order of rows for exactly_once=on",
+        "Remove exactly_once, and give the table dedup_keys.",
+        () -> new OrderedWriter(placed, settings.options(), schema, arrangement.random().names()));
+  }
+
+  private DataWriter<InternalRow> placed(
+      DataWriter<InternalRow> writer, SfDataWriter innermost, int partition)
+      throws ReflectiveOperationException {
+    ShuffleKeys keys = new ShuffleKeys(schema, arrangement.keys());
+    DataWriter<InternalRow> checked =
+        tasks == 1 ? writer : new PlacementWriter(writer, keys, partition, tasks);
+    if (tasks >= arrangement.parallelism()) {
+      return checked;
+    }
+    ToIntFunction<InternalRow> sourceOf = keys.partitionAmong(arrangement.parallelism());
+    return ForwardingWriter.mapping(
+        checked,
+        row -> {
+          innermost.nextRowIsOf(sourceOf.applyAsInt(row));
+          return row;
+        });
   }
 
   private DataWriter<InternalRow> withNullIds(

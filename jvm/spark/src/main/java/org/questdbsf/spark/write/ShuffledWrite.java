@@ -9,6 +9,7 @@ import org.apache.spark.sql.connector.distributions.Distribution;
 import org.apache.spark.sql.connector.distributions.Distributions;
 import org.apache.spark.sql.connector.expressions.Expression;
 import org.apache.spark.sql.connector.expressions.Expressions;
+import org.apache.spark.sql.connector.expressions.NamedReference;
 import org.apache.spark.sql.connector.expressions.SortDirection;
 import org.apache.spark.sql.connector.expressions.SortOrder;
 import org.apache.spark.sql.connector.metric.CustomMetric;
@@ -18,6 +19,7 @@ import org.apache.spark.sql.connector.write.RequiresDistributionAndOrdering;
 import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import org.apache.spark.sql.types.StructField;
+import org.apache.spark.sql.types.StructType;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.plan.SparkType;
@@ -33,6 +35,32 @@ import org.questdbsf.spark.read.OwnReads;
 public record ShuffledWrite(
     Write write, List<Expression> keys, List<Expression> order, int requiredNumPartitions)
     implements RequiresDistributionAndOrdering {
+
+  /**
+   * Adds a shuffle and a sort on which the write's result depends, and which its tasks check. Spark
+   * may leave out a shuffle that a join has made already, and protects the distribution from its
+   * adaptive execution only at the root of the plan. So nothing may be put above this shuffle.
+   *
+   * @param keys empty to bring all rows to one task
+   */
+  static Write arranged(
+      SinkWrite write,
+      SfTable table,
+      StructType frame,
+      List<NamedReference> keys,
+      List<NamedReference> order,
+      RandomColumns random) {
+    List<List<Integer>> paths =
+        keys.stream().map(key -> Arrangement.ordinalsOf(key, frame)).toList();
+    if (keys.isEmpty()) {
+      write.expect(new Arrangement(paths, 1, random));
+      return new ShuffledWrite(write, List.of(Expressions.literal(0)), List.copyOf(order), 1);
+    }
+    int parallelism = table.session().sparkContext().defaultParallelism();
+    write.expect(new Arrangement(paths, parallelism, random));
+    int tasks = TinyTasks.writersOfOwnShuffle(table.options()).orElse(parallelism);
+    return new ShuffledWrite(write, List.copyOf(keys), List.copyOf(order), tasks);
+  }
 
   /**
    * Adds the shuffle to an append that needs one.

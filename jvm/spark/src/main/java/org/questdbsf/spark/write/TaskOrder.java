@@ -41,13 +41,11 @@ final class TaskOrder {
   /** Whether the tasks' rows must arrive in the order of the tasks. May ask the server. */
   boolean matters() {
     SfOptions options = settings.options();
-    if (optionsVary) {
-      return true;
-    }
-    if (options.on(SfOption.EXACTLY_ONCE) || options.isSet(SfOption.VERSION_COLUMN)) {
+    if (TinyTasks.shufflesAnyway(options)) {
       return false; // the option's own shuffle has brought equal keys into one task
     }
-    if (options.isSet(SfOption.TABLE_COLUMN)
+    if (optionsVary
+        || options.isSet(SfOption.TABLE_COLUMN)
         || options.isSet(SfOption.DEDUP_KEYS)
         || clock.nanoTime() - nextLookupAt < 0) {
       return true;

@@ -9,6 +9,7 @@ import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.internals.GatherRule;
 import org.questdbsf.spark.internals.Hook;
 import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
 import org.slf4j.Logger;
 
 /**
@@ -43,7 +44,9 @@ final class TinyTasks {
             : Hook.GATHER
                 .attempt(
                     () ->
-                        GatherRule.choice(destination, writers > 0 ? () -> new Choice(run) : null))
+                        GatherRule.choice(
+                            keyOf(destination, run.options()),
+                            writers > 0 ? () -> new Choice(run) : null))
                 .map(Choice.class::cast);
     String target = run.options().target();
     if (choice.isPresent()) {
@@ -60,6 +63,29 @@ final class TinyTasks {
           batch.rows(),
           target);
     }
+  }
+
+  /** The tasks for the next batch of a write that shuffles anyway, if it should have fewer. */
+  static Optional<Integer> writersOfOwnShuffle(SfOptions options) {
+    GatherRule.Writers choice =
+        Hook.GATHER
+            .attempt(() -> GatherRule.choice(keyOf(GatherRule.SINK, options), null))
+            .orElse(null);
+    int writers = choice == null ? 0 : choice.next();
+    if (writers == 0) {
+      return Optional.empty();
+    }
+    choice.planned(writers);
+    return Optional.of(writers);
+  }
+
+  /** The rule only keeps the choice of a write that shuffles anyway, and never acts on that key. */
+  private static String keyOf(String destination, SfOptions options) {
+    return shufflesAnyway(options) ? "own shuffle for " + options.target() : destination;
+  }
+
+  static boolean shufflesAnyway(SfOptions options) {
+    return options.on(SfOption.EXACTLY_ONCE) || options.isSet(SfOption.VERSION_COLUMN);
   }
 
   /**

@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.apache.spark.SparkContext;
-import org.apache.spark.sql.connector.expressions.Expression;
 import org.apache.spark.sql.connector.expressions.Expressions;
+import org.apache.spark.sql.connector.expressions.NamedReference;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.types.StructType;
@@ -34,7 +34,7 @@ public final class VersionOrder {
    * @param rows the frame's columns under their names in the table
    */
   public static Write of(
-      Write write, SfTable table, LogicalWriteInfo info, StructType rows, WritePlan plan) {
+      SinkWrite write, SfTable table, LogicalWriteInfo info, StructType rows, WritePlan plan) {
     FlatSchema flat = new FlatSchema(table.options(), rows);
     SfOptions options = flat.options();
     Optional<TableDescription> live = table.firstSeen();
@@ -46,8 +46,8 @@ public final class VersionOrder {
                 .text(SfOption.TIMESTAMP)
                 .or(() -> live.flatMap(TableDescription::designated))
                 .orElse(""));
-    List<Expression> keys = new ArrayList<>();
-    List<Expression> order = new ArrayList<>();
+    List<NamedReference> keys = new ArrayList<>();
+    List<NamedReference> order = new ArrayList<>();
     for (SchemaCheck.ColumnMatch match :
         SchemaCheck.columns(options, flat.schema(), live.orElse(null))) {
       String name = Names.fold(match.column().name());
@@ -61,7 +61,7 @@ public final class VersionOrder {
         }
         continue;
       }
-      Expression column = Expressions.column(flat.pathIn(info.schema(), at));
+      NamedReference column = Expressions.column(flat.pathIn(info.schema(), at));
       if (version) {
         order.add(column);
       }
@@ -74,11 +74,7 @@ public final class VersionOrder {
     }
     SparkContext context = table.session().sparkContext();
     table.readsIn(plan).forbidRecomputation(context, info.queryId());
-    return new ShuffledWrite(
-        write,
-        keys.isEmpty() ? List.of(Expressions.literal(0)) : keys,
-        order,
-        context.defaultParallelism());
+    return ShuffledWrite.arranged(write, table, info.schema(), keys, order, RandomColumns.NONE);
   }
 
   /**

@@ -48,7 +48,7 @@ class DeadLetterFilesTest {
     TaskRef task = RowDeadLetters.task(settings, 5, 3, 1);
     RowDeadLetters letters = new RowDeadLetters(settings, task, SCHEMA, new ManualClock());
     SfException reason = new SfException(ErrorCode.VALUE_INVALID, "no");
-    letters.add(new GenericInternalRow(new Object[] {7L}), 1, null, reason);
+    letters.add(new GenericInternalRow(new Object[] {7L}), 1, 0, null, reason);
     assertOwnersOnly(dir);
     assertTrue(letters.event().isEmpty(), "reported before the task has committed");
     letters.commit();

@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.questdbsf.fixture.ManualClock;
 import org.questdbsf.spark.Await;
 import org.questdbsf.spark.report.ExecutorId;
+import org.questdbsf.spark.report.IdDigest;
 import org.questdbsf.spark.report.SlotStatus;
 import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.spark.report.Verdict;
@@ -90,11 +91,18 @@ class LedgerKeeperTest {
   }
 
   private void attempt(long batch, String offsets, Long rows) throws Exception {
+    attempt(batch, offsets, 1, rows, null);
+  }
+
+  private void attempt(long batch, String offsets, long plannedAt, Long rows, IdDigest ids)
+      throws Exception {
     Path log = Files.createDirectories(checkpoint.resolve("offsets"));
     clock.pass(TimeUnit.SECONDS.toNanos(1));
-    Files.writeString(log.resolve("" + batch), "v1\n" + clock.epochMillis() + "\n" + offsets);
-    keeper.attempted(batch, null);
-    keeper.attempted(batch, rows);
+    String settings =
+        "{\"batchTimestampMs\":%s,\"conf\":%s}".formatted(plannedAt, clock.epochMillis());
+    Files.writeString(log.resolve("" + batch), "v1\n" + settings + "\n" + offsets);
+    keeper.attempted(batch, null, null);
+    keeper.attempted(batch, rows, ids);
     state();
   }
 
@@ -307,6 +315,26 @@ class LedgerKeeperTest {
     attempt(5, "b", 10L);
     start();
     attempt(batch, offsets, rows);
+    assertWarned(warning);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "1, 5, 2, 7,",
+    "2, 5, 2, 7, planned anew",
+    "1, 6, 2, 7, other times",
+    "1, 5, 2, 8, other ids",
+    "1, 5, 0, 0,"
+  })
+  void equalOffsetsAndCountsDoNotHideAChange(
+      long plannedAt, long groups, long letters, long destinations, String warning)
+      throws Exception {
+    start();
+    attempt(4, "a", 1, 10L, new IdDigest(5, 2, 7));
+    start();
+    attempt(4, "a", 1, null, null);
+    start();
+    attempt(4, "a", plannedAt, 10L, new IdDigest(groups, letters, destinations));
     assertWarned(warning);
   }
 

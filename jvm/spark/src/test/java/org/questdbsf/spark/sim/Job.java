@@ -188,7 +188,7 @@ final class Job {
       world.post(state -> state.serverAnswered(write));
     }
     if (isStream()) {
-      keeper.attempted(checkpoint.nextBatch, null);
+      keeper.attempted(checkpoint.nextBatch, null, null);
     }
     world.post(
         state -> state.batchBegan(write, isStream() ? checkpoint.nextBatch : WriteSpec.NO_BATCH));

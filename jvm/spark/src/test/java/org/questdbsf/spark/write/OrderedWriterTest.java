@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.io.IOException;
 import java.util.Map;
+import java.util.Set;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.types.StructType;
@@ -24,7 +25,8 @@ class OrderedWriterTest {
           },
           SfOptions.of(
               Map.of("addr", "127.0.0.1:1", "table", "t", "timestamp", "ts", "exactly_once", "on")),
-          StructType.fromDDL("v double, ts timestamp"));
+          StructType.fromDDL("v double, ts timestamp"),
+          Set.of());
 
   private void add(Long time, Double value) throws IOException {
     ordered.write(new GenericInternalRow(new Object[] {value, time}));
@@ -46,14 +48,5 @@ class OrderedWriterTest {
     Errors.of(ErrorCode.SPARK_UNSUPPORTED, () -> add(1L, 3.0), "column 'ts'");
     Errors.of(ErrorCode.SPARK_UNSUPPORTED, () -> add(2L, 1.0), "column 'v'");
     assertEquals(1, passed);
-  }
-
-  @Test
-  void eachSourceHasItsOwnOrderAndComesOnce() throws IOException {
-    ordered.beginSource(1);
-    add(2L, 2.0);
-    ordered.beginSource(0);
-    add(1L, 2.0);
-    Errors.of(ErrorCode.SPARK_UNSUPPORTED, () -> ordered.beginSource(1), "partition 1");
   }
 }

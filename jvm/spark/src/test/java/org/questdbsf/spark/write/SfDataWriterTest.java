@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.order.OrderFile;
+import org.questdbsf.order.Stamp;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.slot.dir.SlotDirectory;
 import org.questdbsf.slot.io.DiskIo;
@@ -36,6 +39,7 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.Planned;
 import org.questdbsf.spark.plan.SchemaCheck;
+import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.spark.report.RunId;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.SlotStatus;
@@ -172,6 +176,29 @@ class SfDataWriterTest {
     assertEquals(2500 - last.rows(), write.undeliveredRows());
     parts.forEach(part -> write.commit(acknowledged(report.snapshot(), part)));
     assertEquals(0, write.undeliveredRows());
+  }
+
+  @Test
+  void eachFurtherSlotOfATaskComesLaterAlsoIfAnotherTaskHasUsedItsFirst() throws Exception {
+    LaneSettings settings =
+        Planned.stream("q", Planned.store(dir, "symbols", "sym", "max_symbols_per_slot", "1000"));
+    for (int task = 0; task < 2; task++) {
+      SfDataWriter writer = writer(settings);
+      writer.stampWith(new Stamp(TaskSlots.driverBegan(), Stamp.STEP_MICROS, 0));
+      for (long n = 0; n < 2500; n++) {
+        writer.write(row(task * 2500 + n));
+      }
+      List<Long> places = new ArrayList<>();
+      for (TaskReport.Part part : commit(writer).output().parts()) {
+        places.add(
+            OrderFile.read(dir.resolve(part.slot()), DiskIo.PRODUCTION)
+                .floorEntry(part.lastFsn())
+                .getValue()
+                .began());
+      }
+      assertTrue(places.size() > 1, places::toString);
+      assertEquals(places.stream().distinct().sorted().toList(), places);
+    }
   }
 
   private static TaskReport acknowledged(Snapshot old, TaskReport.Part part) {

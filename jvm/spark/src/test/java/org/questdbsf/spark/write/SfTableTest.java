@@ -74,7 +74,13 @@ class SfTableTest {
     return table
         .newWriteBuilder(
             info,
-            new WritePlan(Answer.YES, Optional.of(List.of()), Optional::empty, append, Set.of()))
+            new WritePlan(
+                Answer.YES,
+                Optional.of(List.of()),
+                Optional::empty,
+                append,
+                Set.of(),
+                Optional::empty))
         .build();
   }
 
