@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 import re
+import warnings
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any
@@ -17,6 +18,7 @@ from questdb_sf.spark._session import connector, context_of
 
 if TYPE_CHECKING:
     from pyspark.sql import DataFrame, DataFrameReader, SparkSession
+    from pyspark.sql.types import StructType
 
 _KAFKA_EARLIEST = -2
 _SCHEME = r"^[^/]*/+"
@@ -44,6 +46,8 @@ class Repair:
         options: SinkOptions | Mapping[str, Any],
     ) -> None:
         self._spark, self._checkpoint = spark, os.fspath(checkpoint)
+        self._logged_times: dict[str, int] = {}
+        self._logged_folders: set[str] = set()
         texts = {name: _text(value) for name, value in dict(options).items() if value is not None}
         create = connector(context_of(spark, "Repair"), "repair.StreamRepair")
         with _own_errors():
@@ -82,11 +86,17 @@ class Repair:
         if "logOffset" not in end:
             raise _other_source(source, "files")
         log = self._spark.read.json(self._log(source), "batchId LONG, timestamp LONG, path STRING")
+        folders = log.where(log.batchId <= end["logOffset"]).selectExpr(
+            "regexp_replace(path, '[^/]*$', '')"
+        )
+        self._logged_folders |= {unquote(folder) for (folder,) in folders.distinct().collect()}
         log = log.where(
             log.batchId.between(start["logOffset"] + 1 if start else 0, end["logOffset"])
         )
         # A compacted log repeats the earlier entries.
-        return [unquote(entry.path) for entry in sorted(set(log.collect()))]
+        entries = sorted(set(log.collect()))
+        self._logged_times |= {unquote(entry.path): entry.timestamp for entry in entries}
+        return [unquote(entry.path) for entry in entries]
 
     def read(
         self, reader: DataFrameReader, files: list[str], base_path: str | None = None
@@ -96,31 +106,20 @@ class Repair:
         :param reader: has the format, the schema and the options of the stream's source
         :param files: the result of :meth:`files`
         :param base_path: the folder that the stream reads; by default the one above all folders like ``site=oslo``
+        :raises ~questdb_sf.errors.QuestDBSfError: if the type of a folder's column is in doubt
         """
-        from pyspark.sql import functions as sql
-
         if not files:
             return reader.load([])
-        rows = reader.load([*map(_without_globs, files)], basePath=base_path or _base(files))
-        if not self._java.needsOrder():
-            return rows
-        names = json.dumps([re.sub(_SCHEME, "", file) for file in files])
-        places = self._spark.range(1).select(
-            sql.posexplode(sql.from_json(sql.lit(names), "ARRAY<STRING>"))
-        )
-        path = sql.expr("url_decode(replace(_metadata.file_path, '+', '%2B'))")
-        own = {
-            "_sf_file": sql.regexp_replace(path, _SCHEME, ""),
-            "_sf_split": sql.col("_metadata.file_block_start"),
-            "_sf_row": sql.monotonically_increasing_id(),
-        }
-        return (
-            rows.withColumns(own)
-            .join(sql.broadcast(places.toDF("_sf_place", "_sf_file")), "_sf_file", "left")
-            .repartition(1)
-            .sortWithinPartitions("_sf_place", *own)
-            .drop("_sf_place", *own)
-        )
+        rows = self._scan(reader, files, os.fspath(base_path or _base(files)))
+        times = {file: self._logged_times[file] for file in files if file in self._logged_times}
+        # A copy from an archive has a new time too, so this is no reason to refuse.
+        if changed := self._java.changedFiles(times):
+            warnings.warn(
+                f"{len(changed)} of the files were modified after the stream had found them, such as {changed[0]}. "
+                "The repair writes what they hold now, so make sure that they have their old content.",
+                stacklevel=2,
+            )
+        return self._in_order(rows, files) if self._java.needsOrder() else rows
 
     def write(self, rows: DataFrame) -> None:
         """Stores the rows that the table lacks.
@@ -129,7 +128,64 @@ class Repair:
         :raises ~questdb_sf.errors.QuestDBSfError: if the repair could double rows, or a write fails
         """
         with _own_errors():
-            self._java.write(rows._jdf)
+            doubts = self._java.write(rows._jdf)
+        for doubt in doubts:
+            warnings.warn(doubt, stacklevel=2)
+
+    def _scan(self, reader: DataFrameReader, files: list[str], base: str) -> DataFrame:
+        """Gives the folders' columns the stream's types. From these files alone, ``site=007`` might become 7."""
+        from pyspark.sql.types import StructType
+
+        paths = [*map(_without_globs, files)]
+        rows = reader.load(paths, basePath=base)
+        levels = _levels(self._java.qualified(base), self._logged_folders)
+        if not levels:
+            return rows
+        declared = _declared_schema(reader)
+        schema = rows.schema.jsonValue()
+        for field in schema["fields"]:
+            is_declared = field["name"].lower() in map(str.lower, declared.names)
+            if field["name"] in levels and not is_declared:
+                glob, folders = levels[field["name"]]
+                with _own_errors():
+                    field["type"] = json.loads(self._java.folderType(glob, sorted(folders)))
+        if schema == rows.schema.jsonValue():
+            return rows
+        try:
+            return reader.load(paths, schema=StructType.fromJson(schema))
+        finally:
+            if declared:  # the caller may use the reader for another source
+                reader.schema(declared)
+
+    def _in_order(self, rows: DataFrame, files: list[str]) -> DataFrame:
+        """Sorts the rows of a scan into one task, where ``input_file_name()`` and ``_metadata`` still work."""
+        from pyspark.sql import DataFrame
+        from pyspark.sql import functions as sql
+
+        names = json.dumps([re.sub(_SCHEME, "", file) for file in files])
+        places = self._spark.range(1).select(
+            sql.posexplode(sql.from_json(sql.lit(names), "ARRAY<STRING>")).alias(
+                "_sf_place", "_sf_path"
+            )
+        )
+        block = {
+            "_sf_file": sql.input_file_name(),
+            "_sf_start": sql.input_file_block_start(),
+            "_sf_length": sql.input_file_block_length(),
+        }
+        own = block | {"_sf_row": sql.monotonically_increasing_id()}
+        path = sql.regexp_replace(
+            sql.expr("url_decode(replace(_sf_file, '+', '%2B'))"), _SCHEME, ""
+        )
+        ordered = (
+            rows.withColumns(own)
+            # A join by a column's name would hide _metadata.
+            .join(sql.broadcast(places), path == sql.col("_sf_path"), "left")
+            .repartition(1)
+            .sortWithinPartitions("_sf_place", *own)
+        )
+        named = DataFrame(self._java.withInputFile(ordered._jdf, *block), rows.sparkSession)
+        return named.drop(*places.columns, *own)
 
     def _offsets(self, source: int) -> Any:
         with _own_errors():
@@ -147,6 +203,33 @@ def _base(files: Iterable[str]) -> str:
             break
         shared.append(names[0])
     return "/".join(shared) + "/"
+
+
+def _levels(base: str, folders: Iterable[str]) -> dict[str, tuple[str, set[str]]]:
+    """For each column of the folders below ``base``: a glob for its folders, and their names."""
+    base = base.rstrip("/") + "/"
+    prefix = re.sub(_SCHEME, "", base)
+    levels: dict[str, tuple[str, set[str]]] = {}
+    for folder in folders:
+        path = re.sub(_SCHEME, "", folder)
+        if not path.startswith(prefix):
+            continue
+        for depth, name in enumerate(path.removeprefix(prefix).split("/")):
+            column, _, value = name.partition("=")
+            if value:
+                glob = f"{_without_globs(base)}{depth * '*/'}{_without_globs(column)}=?*"
+                levels.setdefault(unquote(column), (glob, set()))[1].add(name)
+    return levels
+
+
+def _declared_schema(reader: DataFrameReader) -> StructType:
+    from pyspark.errors import AnalysisException
+    from pyspark.sql.types import StructType
+
+    try:
+        return reader.load([]).schema
+    except AnalysisException:  # the reader infers its schema from the files
+        return StructType()
 
 
 def _without_globs(path: str) -> str:

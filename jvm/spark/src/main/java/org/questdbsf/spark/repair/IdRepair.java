@@ -1,8 +1,6 @@
 package org.questdbsf.spark.repair;
 
 import java.util.List;
-import java.util.Set;
-import java.util.UUID;
 import java.util.stream.Stream;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
@@ -15,52 +13,31 @@ import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.metadata.RecordedTypes;
-import org.questdbsf.metadata.ServerTables;
-import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.write.NullIds;
-import org.slf4j.Logger;
 
 /**
- * Repairs one table of a stream with {@code exactly_once}. The rows first go to a scratch table
- * like it, because only the sink can tell which rows fit and at which times they are stored. The
- * {@link MissingRows} are then copied from there.
+ * Repairs one table of a stream with {@code exactly_once}. The rows go to a {@link Scratch} table,
+ * and the {@link MissingRows} are copied from there.
  */
 final class IdRepair {
-  private static final Logger LOG = EscapingLogger.of(IdRepair.class);
-
-  /** Beside those of the connection, the options that hold for rows which are converted already. */
-  private static final Set<SfOption> FOR_COPY =
-      Set.of(
-          SfOption.TABLE,
-          SfOption.COMMIT_ON,
-          SfOption.MAX_CONNECTIONS,
-          SfOption.ATOMIC_MAX_BYTES,
-          SfOption.ON_ROW_ERROR,
-          SfOption.DEAD_LETTER_DIR,
-          SfOption.DEAD_LETTER_DIR_IS_PERSISTENT,
-          SfOption.MAX_DEAD_LETTER_ROWS);
-
   private final RepairIo io;
   private final LostBatches batches;
   private final SfOptions options;
-  private final ServerTables server;
-  private final String scratch = "questdb_sf_repair_" + UUID.randomUUID().toString().substring(24);
+  private final Variation variation;
   private String tableField; // null unless the messages have rows of other tables too
 
   /** Takes the options of a batch write to the table. */
-  IdRepair(RepairIo io, LostBatches batches, SfOptions options) {
+  IdRepair(RepairIo io, LostBatches batches, Variation variation, SfOptions options) {
     this.io = io;
     this.batches = batches;
     this.options =
         options.createsTable() ? options.with(SfOption.DEDUP_KEYS, TableSpec.ROW_ID) : options;
-    this.server = io.server();
+    this.variation = variation;
   }
 
   /**
@@ -76,32 +53,26 @@ final class IdRepair {
     Dataset<Row> rows = given.select(functions.col("*"), nullIds());
     checkOrCreateTable(rows);
     TableDescription table =
-        server
-            .describe(options.get(SfOption.TABLE))
+        io.describe(options)
             .filter(found -> found.dedupKeys().size() == 2 && NullIds.isAmong(found.dedupKeys()))
             .orElseThrow(
                 () ->
                     mismatch(
                         "it lacks the keys of exactly_once=on. Run the stream, whose error says how"
                             + " to add them"));
-    server.execute("CREATE TABLE %s (LIKE %s)".formatted(scratch, Sql.identifier(table.name())));
-    try {
-      RecordedTypes.copy(server, table, scratch);
+    try (Scratch scratch = new Scratch(io, options, table)) {
+      scratch.create();
       if (tableField != null) {
-        server.execute(
-            "ALTER TABLE %s ADD COLUMN %s VARCHAR".formatted(scratch, Sql.identifier(tableField)));
-        server.awaitApplied(scratch);
+        scratch.addText(tableField);
       }
       io.write(
           rows,
           SaveMode.Overwrite,
-          options
-              .with(SfOption.TABLE, scratch)
+          scratch
+              .options()
               .with(SfOption.ALLOW_TRUNCATE, "on")
               .with(SfOption.PARTITION_OVERWRITE_MODE, "static"));
-      copyMissing(table);
-    } finally {
-      dropScratch();
+      copyMissing(scratch, table.name(), scratch.columns(given, variation.columns()));
     }
   }
 
@@ -125,10 +96,6 @@ final class IdRepair {
         parsed);
   }
 
-  static Column column(String name) {
-    return functions.col("`" + name.replace("`", "``") + "`");
-  }
-
   private Column nullIds() {
     Metadata metadata =
         new MetadataBuilder()
@@ -138,59 +105,57 @@ final class IdRepair {
     return functions.expr("CAST(NULL AS STRING)").as(TableSpec.ROW_ID, metadata);
   }
 
-  private void copyMissing(TableDescription table) {
-    SfOptions copy = forCopy(table);
-    Dataset<Row> wanted = io.read(copy.with(SfOption.TABLE, scratch));
+  private void copyMissing(Scratch scratch, String table, List<String> compared) {
+    Dataset<Row> wanted = scratch.read();
     if (tableField != null) {
-      Column name = functions.lower(functions.lit(table.name()));
-      wanted = wanted.where(functions.lower(column(tableField)).equalTo(name)).drop(tableField);
+      Column name = functions.lower(functions.lit(table));
+      wanted =
+          wanted.where(functions.lower(RepairIo.column(tableField)).equalTo(name)).drop(tableField);
     }
-    Column time = column(table.designated().orElseThrow());
-    Row span = wanted.agg(functions.min(time), functions.max(time)).first();
-    if (span.isNullAt(0)) {
+    Dataset<Row> stored = scratch.storedAround(wanted).orElse(null);
+    if (stored == null) {
       return;
     }
-    Dataset<Row> stored = io.read(copy).where(time.between(span.get(0), span.get(1)));
-    MissingRows missing = new MissingRows(wanted, stored, batches.first(), batches.last());
-    MissingRows.Times times = missing.times();
-    if (times.withSurplus() > 0) {
+    MissingRows missing =
+        new MissingRows(wanted, stored, compared, letters(scratch, table), batches);
+    MissingRows.Findings found = missing.findings();
+    judge(found);
+    if (found.timesToFill() > 0) {
+      scratch.copy(missing.rows());
+    }
+  }
+
+  private MissingRows.Letters letters(Scratch scratch, String table) {
+    List<String> refused = io.lettersOf(scratch.options()).ids(null);
+    if (refused.isEmpty()) {
+      return new MissingRows.Letters(List.of(), refused);
+    }
+    // A message's letter may hold rows of several tables, but their high halves differ.
+    return new MissingRows.Letters(
+        io.lettersOf(batches).ids(tableField == null ? table : null), refused);
+  }
+
+  private void judge(MissingRows.Findings found) {
+    if (found.timesWithSurplus() > 0) {
       throw mismatch(
           ("at %s times it has more rows of the micro-batches %s to %s than the repair was given."
                   + " Read all their input, and transform it as the stream did")
-              .formatted(times.withSurplus(), batches.first(), batches.last()));
+              .formatted(found.timesWithSurplus(), batches.first(), batches.last()));
     }
-    if (times.partlyLost() > 0) {
-      io.write(missing.ofPartlyLostTimes(), SaveMode.Append, copy.with(SfOption.ATOMIC, "on"));
+    boolean twinsMayDiffer = !variation.stamps().equals(variation.columns());
+    long inDoubt = found.timesInDoubt() + (twinsMayDiffer ? found.timesWithTwins() : 0);
+    if (inDoubt > 0) {
+      throw mismatch(
+          ("at %s times its surviving rows differ from the given ones, so it is unknown which rows"
+                  + " are lost. Use the stream's input, transformations and dead_letter_dir, or"
+                  + " replace those times as `questdb-sf manual rerunning` shows")
+              .formatted(inDoubt));
     }
-    if (times.whollyLost() > 0) {
-      io.write(missing.ofWhollyLostTimes(), SaveMode.Append, copy);
-    }
-    server.awaitApplied(table.name());
-  }
-
-  private SfOptions forCopy(TableDescription table) {
-    SfOptions copy = options;
-    for (SfOption option : SfOption.values()) {
-      if (option.connectKey().isEmpty() && !FOR_COPY.contains(option)) {
-        copy = copy.without(option);
-      }
-    }
-    if (table.columns().containsValue("CHAR")) { // a read shows its zero as null
-      copy = copy.with(SfOption.NULLS_CHAR, "zero");
-    }
-    return copy.with(SfOption.RECORD_TYPES, "off")
-        .with(SfOption.TIMESTAMP, table.designated().orElseThrow());
-  }
-
-  /** Never throws, which would hide the outcome of the repair. */
-  private void dropScratch() {
-    String drop = "DROP TABLE IF EXISTS " + scratch;
-    try {
-      var found = server.describe(scratch);
-      server.query(drop);
-      found.ifPresent(dropped -> RecordedTypes.forget(server, dropped));
-    } catch (SfException e) {
-      LOG.warn("The repair may have left a table ({}). Run: {}", e.getMessage(), drop);
+    if (found.timesChanged() > 0) {
+      io.warn(
+          ("At %s times, the surviving rows of %s differ from the given ones, and stay as they are."
+                  + " If the input or the transformations have changed, check the restored rows.")
+              .formatted(found.timesChanged(), options.target()));
     }
   }
 

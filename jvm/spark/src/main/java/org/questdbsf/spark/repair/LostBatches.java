@@ -8,9 +8,12 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.FileSystem;
@@ -30,6 +33,12 @@ import org.questdbsf.spark.report.Json;
  * record, and a later repair that would begin among those batches begins with the first of them.
  */
 final class LostBatches {
+  /** What to do about batches that cannot be repaired. */
+  static final String REPLACE_THEM =
+      "Compute the affected times anew, and replace them as `questdb-sf manual rerunning` shows.";
+
+  private static final Pattern LETTER = Pattern.compile("(?:rows|frame)-(.{36})-(\\d{1,18})-.*");
+
   private final ObjectMapper json = new ObjectMapper();
   private final Configuration conf;
   private final FileSystem files;
@@ -40,6 +49,7 @@ final class LostBatches {
   private final long last;
   private final JsonNode start; // has the batch and the offsets, as an alarm's file does
   private final List<String> ends;
+  private final Instant lastTime;
 
   LostBatches(String checkpoint, String alarmFile, SfOptions options, Configuration conf)
       throws IOException {
@@ -60,7 +70,10 @@ final class LostBatches {
               + " stream.");
     }
     this.start = widened(alarm);
-    this.ends = text(below("offsets/" + last)).lines().skip(2).toList(); // a version and settings
+    List<String> lines = text(below("offsets/" + last)).lines().toList();
+    this.ends = lines.subList(2, lines.size()); // after a version and the settings
+    this.lastTime =
+        Instant.ofEpochMilli(json.readTree(lines.get(1)).path("batchTimestampMs").asLong());
     this.idOwner = findIdOwner(options);
   }
 
@@ -73,8 +86,8 @@ final class LostBatches {
     if (inForeachBatch.contains(true) && inForeachBatch.contains(false)) {
       throw OptionRules.unsupported(
           "Cannot repair a stream that has changed between foreachBatch and the streaming sink"
-              + " since the loss, because its sender_id has changed the row ids. Compute the"
-              + " affected times anew, and replace them as `questdb-sf manual rerunning` shows.");
+              + " since the loss, because its sender_id has changed the row ids. "
+              + REPLACE_THEM);
     }
     return inForeachBatch.contains(true) ? EnclosingBatch.idOwner(queryId, options) : queryId;
   }
@@ -128,6 +141,21 @@ final class LostBatches {
 
   long last() {
     return last;
+  }
+
+  /** What {@code current_timestamp()} was in the last batch. */
+  Instant lastTime() {
+    return lastTime;
+  }
+
+  /** Whether a file of dead letters with this name is from one of the batches. */
+  boolean haveLetter(String name) {
+    Matcher parts = LETTER.matcher(name);
+    if (!parts.matches() || !parts.group(1).equals(queryId)) {
+      return false;
+    }
+    long batch = Long.parseLong(parts.group(2));
+    return first() <= batch && batch <= last;
   }
 
   /** A source's offsets before and after the batches, as a JSON array. Null is its beginning. */

@@ -2,40 +2,68 @@ package org.questdbsf.spark.repair;
 
 import static org.apache.spark.sql.functions.expr;
 
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Encoders;
 import org.apache.spark.sql.Row;
+import org.apache.spark.sql.functions;
 import org.questdbsf.admission.TableSpec;
 
 /**
  * Finds what a table lacks of a stream's micro-batches, and gives those rows ids.
  *
- * <p>The old ids cannot be computed again, because Spark forgets where old micro-batches ended.
- * Values cannot be compared either, because a column may be random. But the high half of an id
- * stands for the stream and the time, and the low half names the micro-batch. So the survivors of
- * each time can be counted, apart from the rows of other batches and other writers.
+ * <p>The old ids cannot be computed again, because Spark forgets where old micro-batches ended. But
+ * the high half of an id stands for the stream and the time, and the low half names the
+ * micro-batch. So the survivors of each time are known, apart from the rows of other batches and
+ * other writers. With {@code json_column}, a high half stands for one position in equal messages.
  *
- * <p>A time with all its rows is left alone. The rows of any other time take the ids of its
- * survivors, and new ids when those run out. A new id has the last micro-batch and a position from
- * 2^31 on, so the next repair counts it, and no dead letter of the stream has it.
+ * <p>Each survivor is paired with a given row that has its values. The given rows that remain are
+ * missing, and the survivors that remain are <em>strangers</em>. A time with as many strangers as
+ * missing rows has lost nothing, and is left alone.
  *
- * <p>With {@code json_column}, a high half stands for one position in equal messages. Such rows
- * have one time, and are counted as the rows of a time are.
+ * <p>The row of a corrected letter stands for no given row, because its original is refused again.
+ * The ids in the stream's letters tell those rows. But if a time has more letters than are refused
+ * now, some of them fit a widened column; and if it has fewer, some files are gone. Then its
+ * strangers are <em>presumed</em> to be letters, if there are enough refused rows for that.
+ *
+ * <p>No survivor is replaced. A new id has the last micro-batch and a position from 2^31 on, so the
+ * next repair counts it, and no dead letter of the stream has it.
  */
 final class MissingRows {
   private static final String HIGH = "substr(sf_row_id, 1, 18)";
   private static final String BATCH =
       "bigint(conv(replace(substr(sf_row_id, 20, 9), '-', ''), 16, 10))";
   private static final String POSITION = "bigint(conv(substr(sf_row_id, 29), 16, 10))";
-  private static final String RANK = "row_number() OVER (PARTITION BY _sf_high ORDER BY sf_row_id)";
-  private static final String PARTLY_LOST = "_sf_kept < _sf_wanted";
-  private static final String WHOLLY_LOST = "_sf_kept IS NULL";
+  private static final String OF_TIME = " OVER (PARTITION BY _sf_high) ";
+  private static final String ADDS = "wanted > kept AND (strangers = 0 OR presumed)";
 
-  /** How many times are in each state. */
-  record Times(long withSurplus, long partlyLost, long whollyLost) {}
+  /**
+   * The ids in dead letters.
+   *
+   * @param saved those of the stream
+   * @param refused those of the repair
+   */
+  record Letters(List<String> saved, List<String> refused) {}
+
+  /**
+   * What the comparison has found.
+   *
+   * @param timesWithSurplus have more survivors than given rows
+   * @param timesInDoubt may lack rows, but their strangers hide which
+   * @param timesChanged lack no row, but have strangers
+   * @param timesWithTwins lack some of several rows that are equal in the compared columns
+   */
+  record Findings(
+      long timesWithSurplus,
+      long timesInDoubt,
+      long timesChanged,
+      long timesWithTwins,
+      long timesToFill) {}
 
   private final Dataset<Row> wanted;
-  private final Dataset<Row> survivors;
-  private final Dataset<Row> counts;
+  private final Dataset<Row> groups; // a row for each time and set of values
   private final long last;
 
   /**
@@ -43,54 +71,112 @@ final class MissingRows {
    *
    * @param rows all rows of the micro-batches, with distinct ids that have the stream's high halves
    * @param stored the table's rows of those times
+   * @param compared the columns that the repair computes as the stream did
    */
-  MissingRows(Dataset<Row> rows, Dataset<Row> stored, long first, long last) {
-    this.last = last;
-    this.wanted = rows.withColumn("_sf_high", expr(HIGH));
-    this.survivors =
-        stored.where(expr(BATCH).between(first, last)).selectExpr("sf_row_id", HIGH + " _sf_high");
-    Dataset<Row> kept =
-        survivors
-            .groupBy("_sf_high")
-            .agg(expr("count(*) _sf_kept"), expr("max(" + POSITION + ") _sf_position"));
-    this.counts =
-        wanted.groupBy("_sf_high").agg(expr("count(*) _sf_wanted")).join(kept, "_sf_high", "left");
-  }
-
-  Times times() {
-    Row found =
-        counts
+  MissingRows(
+      Dataset<Row> rows,
+      Dataset<Row> stored,
+      List<String> compared,
+      Letters letters,
+      LostBatches batches) {
+    this.last = batches.last();
+    Column values = hash(compared);
+    this.wanted = rows.withColumn("_sf_high", expr(HIGH)).withColumn("_sf_values", values);
+    Dataset<Row> saved = ids(letters.saved());
+    Dataset<Row> survivors =
+        stored
+            .where(expr(BATCH).between(batches.first(), last))
+            .select(expr("sf_row_id"), values.as("_sf_values"))
+            .join(saved.selectExpr("sf_row_id", "true listed"), TableSpec.ROW_ID, "left");
+    Dataset<Row> all =
+        kind(wanted.select("sf_row_id", "_sf_values"), "wanted")
+            .unionByName(kind(survivors, "stored"), true)
+            .unionByName(kind(saved, "saved"), true)
+            .unionByName(kind(ids(letters.refused()), "refused"), true);
+    this.groups =
+        all.groupBy(expr(HIGH).as("_sf_high"), expr("_sf_values"))
+            .agg(
+                expr("count_if(kind = 'wanted') wanted"),
+                expr("count_if(kind = 'stored') stored"),
+                expr("count_if(kind = 'saved') saved"),
+                expr("count_if(kind = 'refused') refused"),
+                expr("count(listed) listed"),
+                expr("max(if(kind = 'stored', " + POSITION + ", 0)) place"))
+            .selectExpr("*", "sum(saved - refused)" + OF_TIME + "extra_letters")
+            .selectExpr("*", "stored - if(extra_letters > 0, 0, listed) kept")
             .selectExpr(
-                "count_if(_sf_kept > _sf_wanted)",
-                "count_if(" + PARTLY_LOST + ")",
-                "count_if(" + WHOLLY_LOST + ")")
+                "*",
+                "sum(wanted)" + OF_TIME + "given",
+                "sum(greatest(kept - wanted, 0))" + OF_TIME + "strangers",
+                "sum(greatest(wanted - kept, 0))" + OF_TIME + "missing",
+                "sum(refused - (stored - kept))" + OF_TIME + "open_letters",
+                "max(place)" + OF_TIME + "_sf_position")
+            .where("given > 0")
+            .selectExpr(
+                "*", "extra_letters != 0 AND strangers BETWEEN 1 AND open_letters presumed");
+  }
+
+  /** Spark's hash skips nulls, so it would not tell which column has a value. */
+  private static Column hash(List<String> columns) {
+    return functions.xxhash64(
+        columns.stream()
+            .map(RepairIo::column)
+            .flatMap(column -> Stream.of(column, column.isNull()))
+            .toArray(Column[]::new));
+  }
+
+  private Dataset<Row> ids(List<String> ids) {
+    return wanted.sparkSession().createDataset(ids, Encoders.STRING()).toDF(TableSpec.ROW_ID);
+  }
+
+  private static Dataset<Row> kind(Dataset<Row> rows, String kind) {
+    return rows.withColumn("kind", functions.lit(kind));
+  }
+
+  Findings findings() {
+    Row times =
+        groups
+            .groupBy("_sf_high")
+            .agg(
+                any("NOT presumed AND strangers > missing", "surplus"),
+                any("NOT presumed AND strangers > 0 AND strangers < missing", "unclear"),
+                any("NOT presumed AND strangers > 0 AND strangers = missing", "changed"),
+                any("presumed AND missing > 0", "presumed"),
+                any("kept > 0 AND wanted > 0", "paired"),
+                any("kept > 0 AND " + ADDS, "twins"),
+                any(ADDS, "adds"))
+            .selectExpr(
+                "count_if(surplus)",
+                // A presumption needs evidence that all other survivors get their old values.
+                "count_if(unclear) + if(any(paired) AND NOT any(changed), 0, count_if(presumed))",
+                "count_if(changed)",
+                "count_if(twins)",
+                "count_if(adds)")
             .first();
-    return new Times(found.getLong(0), found.getLong(1), found.getLong(2));
+    return new Findings(
+        times.getLong(0), times.getLong(1), times.getLong(2), times.getLong(3), times.getLong(4));
   }
 
-  /** A row may take the id of another survivor than its own, so these need one transaction. */
-  Dataset<Row> ofPartlyLostTimes() {
-    Dataset<Row> ids = survivors.selectExpr("_sf_high", RANK + " _sf_rank", "sf_row_id _sf_old");
-    return identified(
-        ranked(PARTLY_LOST).join(ids, new String[] {"_sf_high", "_sf_rank"}, "left"),
-        "coalesce(_sf_old, " + newId() + ")");
+  private static Column any(String condition, String name) {
+    return expr("any(" + condition + ")").as(name);
   }
 
-  Dataset<Row> ofWhollyLostTimes() {
-    return identified(ranked(WHOLLY_LOST), newId());
+  Dataset<Row> rows() {
+    Dataset<Row> lacking =
+        groups.where(ADDS).selectExpr("_sf_high", "_sf_values", "kept _sf_kept", "_sf_position");
+    String id =
+        "format_string('%%s-%04x-%04x%%08x', _sf_high, greatest(_sf_position, %s) + _sf_rank)"
+            .formatted(last >>> Short.SIZE, last & 0xFFFF, Integer.MAX_VALUE);
+    return wanted
+        .join(lacking, new String[] {"_sf_high", "_sf_values"})
+        .withColumn("_sf_rank", rankIn("_sf_high, _sf_values"))
+        .where("_sf_rank > _sf_kept")
+        .withColumn("_sf_rank", rankIn("_sf_high"))
+        .withColumn(TableSpec.ROW_ID, expr(id))
+        .drop("_sf_high", "_sf_values", "_sf_rank", "_sf_kept", "_sf_position");
   }
 
-  private Dataset<Row> ranked(String state) {
-    return wanted.join(counts.where(state), "_sf_high").withColumn("_sf_rank", expr(RANK));
-  }
-
-  private String newId() {
-    return "format_string('%%s-%04x-%04x%%08x', _sf_high, greatest(_sf_position, %s) + _sf_rank)"
-        .formatted(last >>> Short.SIZE, last & 0xFFFF, Integer.MAX_VALUE);
-  }
-
-  private static Dataset<Row> identified(Dataset<Row> rows, String id) {
-    return rows.withColumn(TableSpec.ROW_ID, expr(id))
-        .drop("_sf_high", "_sf_rank", "_sf_old", "_sf_kept", "_sf_wanted", "_sf_position");
+  private static Column rankIn(String group) {
+    return expr("row_number() OVER (PARTITION BY " + group + " ORDER BY sf_row_id)");
   }
 }

@@ -1,21 +1,33 @@
 package org.questdbsf.spark.repair;
 
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SaveMode;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.functions;
 import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.options.DerivedOptions;
 import org.questdbsf.spark.options.ReadOptions;
+import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 
-/** Reads and writes with options that are derived from a stream's. */
+/** Reads and writes with options that are derived from a stream's, and collects warnings. */
 final class RepairIo {
   private static final String FORMAT = "questdb-sf";
 
   private final SparkSession session;
   private final Map<String, String> ofStream;
+  private final Set<String> warnings = new LinkedHashSet<>();
 
   RepairIo(SparkSession session, Map<String, String> ofStream) {
     this.session = session;
@@ -26,14 +38,62 @@ final class RepairIo {
     return new ServerTables(ReadOptions.connectionOf(SfOptions.of(ofStream)).connectSettings());
   }
 
-  /** Reads from the primary, because a replica may lack rows that have survived. */
+  /**
+   * Waits for the table's log first, since a server that replays it shows older columns and keys.
+   */
+  Optional<TableDescription> describe(SfOptions options) {
+    ServerTables server = server();
+    server.awaitApplied(options.get(SfOption.TABLE));
+    return server.describe(options.get(SfOption.TABLE));
+  }
+
+  /** Reads from the primary and waits for its log, since a survivor that is unseen is doubled. */
   Dataset<Row> read(SfOptions options) {
     Map<String, String> all = DerivedOptions.encode(ofStream, options);
     all.keySet().removeIf("path"::equalsIgnoreCase);
-    return session.read().format(FORMAT).options(all).option("target", "primary").load();
+    return session
+        .read()
+        .format(FORMAT)
+        .options(all)
+        .option("target", "primary")
+        .option("wait_for_wal", "on")
+        .load();
   }
 
   void write(Dataset<Row> rows, SaveMode mode, SfOptions options) {
     rows.write().format(FORMAT).mode(mode).options(DerivedOptions.encode(ofStream, options)).save();
+  }
+
+  /** The stream's own letters of some micro-batches. */
+  SavedLetters lettersOf(LostBatches batches) {
+    return letters(SfOptions.of(ofStream), batches::haveLetter);
+  }
+
+  /** The letters of a write that has a directory to itself. */
+  SavedLetters lettersOf(SfOptions write) {
+    return letters(write, name -> true);
+  }
+
+  private SavedLetters letters(SfOptions options, Predicate<String> names) {
+    String dir = options.text(SfOption.DEAD_LETTER_DIR).orElse(null);
+    return new SavedLetters(dir, names, Sessions.hadoop(session), this::warn);
+  }
+
+  void warn(String warning) {
+    warnings.add(warning);
+  }
+
+  List<String> takeWarnings() {
+    List<String> taken = new ArrayList<>(warnings);
+    warnings.clear();
+    return taken;
+  }
+
+  static Column column(String name) {
+    return functions.col(quoted(name));
+  }
+
+  static String quoted(String name) {
+    return "`" + name.replace("`", "``") + "`";
   }
 }

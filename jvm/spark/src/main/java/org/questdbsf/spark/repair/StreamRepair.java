@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
@@ -18,6 +19,7 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.Wait;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
+import org.questdbsf.spark.internals.FileScans;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
@@ -36,6 +38,7 @@ public final class StreamRepair {
   private final SfOptions options;
   private final LostBatches batches;
   private final RepairIo io;
+  private final SourceFiles files;
 
   /** Reads the checkpoint, and asks no server. Takes the options of the stream's sink. */
   public StreamRepair(
@@ -44,11 +47,12 @@ public final class StreamRepair {
     this.io = new RepairIo(session, new HashMap<>(given));
     try {
       this.batches = new LostBatches(checkpoint, alarmFile, options, Sessions.hadoop(session));
+      this.files = new SourceFiles(Sessions.hadoop(session), batches.lastTime());
       if (batches.keepState()) {
         throw OptionRules.unsupported(
             "Cannot repair a stream that keeps state: without its earlier input, partial results"
-                + " would replace whole ones. Compute the affected times anew, and replace them as"
-                + " `questdb-sf manual rerunning` shows.");
+                + " would replace whole ones. "
+                + LostBatches.REPLACE_THEM);
       }
     } catch (IOException e) {
       throw unusable(e);
@@ -65,51 +69,128 @@ public final class StreamRepair {
     return !options.on(SfOption.EXACTLY_ONCE) && !options.isSet(SfOption.VERSION_COLUMN);
   }
 
-  /** Takes all rows of the batches, as the stream gave them to its sink. */
-  public void write(Dataset<Row> rows) throws InterruptedException {
-    requireSameTimes(rows);
-    SfOptions batch = forBatch(rows);
-    if (options.on(SfOption.EXACTLY_ONCE)) {
-      requireSameMessages(rows);
-      writeByIds(rows, batch);
-    } else {
-      io.write(rows, SaveMode.Append, batch.with(SfOption.REQUIRE_DEDUP, "on"));
-      batch.text(SfOption.TABLE).ifPresent(io.server()::awaitApplied);
-    }
+  /** Makes {@code input_file_name()} and its kin give the values of three columns. */
+  public Dataset<Row> withInputFile(Dataset<Row> rows, String file, String start, String length) {
+    return rows.where(
+        FileScans.announcing(functions.col(file), functions.col(start), functions.col(length)));
   }
 
-  private void writeByIds(Dataset<Row> rows, SfOptions batch) throws InterruptedException {
+  /** A path with its file system, as the stream's log has it. */
+  public String qualified(String path) throws IOException {
+    return files.qualified(path);
+  }
+
+  /** As {@code SourceFiles.folderType}, in Spark's JSON. */
+  public String folderType(String glob, List<String> read) throws IOException {
+    return files.folderType(glob, read).json();
+  }
+
+  /** Takes the times of files as the stream has logged them, and returns those with another. */
+  public List<String> changedFiles(Map<String, ? extends Number> logged) throws IOException {
+    return files.changed(logged);
+  }
+
+  /** Takes all rows of the batches, as the stream gave them to its sink. Returns warnings. */
+  public List<String> write(Dataset<Row> rows) throws InterruptedException {
+    SfOptions batch = forBatch(rows);
+    Variation variation =
+        new Variation(rows, new FlatSchema(batch, rows.schema()), batches.lastTime());
+    requireSameRows(variation);
+    if (options.on(SfOption.EXACTLY_ONCE)) {
+      writeByIds(rows, batch, variation);
+    } else {
+      writeByKeys(rows, batch.with(SfOption.REQUIRE_DEDUP, "on"), variation);
+    }
+    if (!variation.columns().isEmpty() || variation.inMessages()) {
+      io.warn(
+          "%s differ in each run, so the rows that the repair wrote to %s have other values there than the stream gave them."
+              .formatted(
+                  variation.inMessages() ? "The messages" : "The columns " + variation.columns(),
+                  options.target()));
+    }
+    if (io.lettersOf(batches).replayed().exist()) {
+      io.warn(
+          "Dead letters of the micro-batches %s to %s were replayed. If %s lacks their rows, replay them again as `questdb-sf manual losses` shows."
+              .formatted(batches.first(), batches.last(), options.target()));
+    }
+    return io.takeWarnings();
+  }
+
+  private void writeByKeys(Dataset<Row> rows, SfOptions batch, Variation variation) {
+    SavedLetters replayed = io.lettersOf(batches).replayed();
+    boolean mayChangeSurvivors = !variation.columns().isEmpty() || replayed.exist();
+    // In one scratch table, the rows of several tables would replace each other.
+    if (mayChangeSurvivors && !messagesNameTables(rows)) {
+      forEachTable(rows, batch, (one, own) -> new KeyRepair(io, variation, replayed, one).run(own));
+      return;
+    }
+    if (batch.list(SfOption.DEDUP_KEYS).stream().anyMatch(variation::inColumn)) {
+      throw wouldDouble("the rows get other keys whenever they are computed");
+    }
+    io.write(rows, SaveMode.Append, batch);
+    batch.text(SfOption.TABLE).ifPresent(io.server()::awaitApplied);
+  }
+
+  private void writeByIds(Dataset<Row> rows, SfOptions batch, Variation variation)
+      throws InterruptedException {
+    if (variation.inMessages()) { // an id stands for the text of its message
+      throw wouldDouble("the messages differ whenever they are computed");
+    }
     try {
       awaitSlots();
       batches.record();
     } catch (IOException e) {
       throw unusable(e);
     }
-    Column target = column(rows, SfOption.TABLE_COLUMN).orElse(null);
-    if (!batch.isSet(SfOption.TABLE_COLUMN)) {
-      new IdRepair(io, batches, batch).run(rows);
-      return;
-    }
-    if (target == null) {
-      writeToTablesOfMessages(rows, batch);
-      return;
-    }
-    Column folded = functions.lower(target);
-    Dataset<Row> tables = rows.where(target.isNotNull()).groupBy(folded).agg(functions.min(target));
-    for (Row table : tables.collectAsList()) {
-      SfOptions one = batch.without(SfOption.TABLE_COLUMN).with(SfOption.TABLE, table.getString(1));
-      new IdRepair(io, batches, one).run(rows.where(folded.equalTo(table.get(0))).drop(target));
+    if (messagesNameTables(rows)) {
+      writeToTablesOfMessages(rows, batch, variation);
+    } else {
+      forEachTable(rows, batch, (one, own) -> new IdRepair(io, batches, variation, one).run(own));
     }
   }
 
-  private void writeToTablesOfMessages(Dataset<Row> rows, SfOptions batch) {
+  private boolean messagesNameTables(Dataset<Row> rows) {
+    return options.isSet(SfOption.TABLE_COLUMN) && column(rows, SfOption.TABLE_COLUMN).isEmpty();
+  }
+
+  private void forEachTable(
+      Dataset<Row> rows, SfOptions batch, BiConsumer<SfOptions, Dataset<Row>> repair) {
+    if (!batch.isSet(SfOption.TABLE_COLUMN)) {
+      repair.accept(batch, rows);
+      return;
+    }
+    Column target = column(rows, SfOption.TABLE_COLUMN).orElseThrow();
+    Column folded = functions.lower(target);
+    Dataset<Row> tables = rows.where(target.isNotNull()).groupBy(folded).agg(functions.min(target));
+    for (Row table : tables.collectAsList()) {
+      Dataset<Row> own = rows.where(folded.equalTo(table.get(0)));
+      String name = table.getString(1);
+      if (isTableName(name)) {
+        repair.accept(
+            batch.without(SfOption.TABLE_COLUMN).with(SfOption.TABLE, name), own.drop(target));
+      } else {
+        io.write(own, SaveMode.Append, batch); // refuses these rows as the stream did
+      }
+    }
+  }
+
+  private boolean isTableName(String name) {
+    try {
+      Names.table(name, options.number(SfOption.MAX_NAME_LEN).orElseThrow().intValue());
+      return true;
+    } catch (SfException e) {
+      return false;
+    }
+  }
+
+  private void writeToTablesOfMessages(Dataset<Row> rows, SfOptions batch, Variation variation) {
     FlatSchema flat = new FlatSchema(batch, rows.schema());
     SchemaCheck.precheck(flat.options(), flat.schema()); // table_column may name no field either
     String field = flat.options().get(SfOption.TABLE_COLUMN);
     for (String table :
         new MessageTables(batch, Sessions.zone()).in(rows, message(rows).orElseThrow())) {
       SfOptions one = batch.without(SfOption.TABLE_COLUMN).with(SfOption.TABLE, table);
-      new IdRepair(io, batches, one).namedBy(field).run(rows);
+      new IdRepair(io, batches, variation, one).namedBy(field).run(rows);
     }
   }
 
@@ -132,39 +213,33 @@ public final class StreamRepair {
         : batch;
   }
 
-  /**
-   * The time is part of every key, so a row with a new time would be stored beside its old copy.
-   */
-  private void requireSameTimes(Dataset<Row> rows) {
-    if (column(rows, SfOption.TIMESTAMP).filter(time -> varies(rows, time)).isPresent()) {
+  private void requireSameRows(Variation variation) {
+    if (variation.inRowCount()) {
       throw OptionRules.unsupported(
-          ("Cannot repair %s: the rows get other times whenever they are computed, as with"
-                  + " current_timestamp(), so those that have survived would be doubled. Nothing"
-                  + " was written. Find the missing rows by their other columns.")
-              .formatted(options.target()));
+          ("Cannot repair %s: the transformations keep other rows than they did in the stream, as a"
+                  + " filter on current_timestamp() or rand() does. Nothing was written. Give the"
+                  + " filter fixed bounds; the last micro-batch began at %s.")
+              .formatted(options.target(), batches.lastTime()));
+    }
+    if (variation.inColumnOf(SfOption.TIMESTAMP)) { // the time is part of every key
+      throw wouldDouble(
+          "the rows get other times whenever they are computed, as with current_timestamp()");
+    }
+    if (variation.inColumnOf(SfOption.TABLE_COLUMN)) {
+      throw wouldDouble("the rows name other tables than they did in the stream");
     }
   }
 
-  /** An id stands for the text of its message, so survivors are found only by that text. */
-  private void requireSameMessages(Dataset<Row> rows) {
-    if (message(rows).filter(text -> varies(rows, text)).isPresent()) {
-      throw OptionRules.unsupported(
-          ("Cannot repair %s: the messages differ whenever they are computed, so the rows that have"
-               + " survived would be doubled. Nothing was written. Find the missing rows by their"
-               + " columns.")
-              .formatted(options.target()));
-    }
-  }
-
-  private static boolean varies(Dataset<Row> rows, Column column) {
-    Column digest = functions.max(functions.xxhash64(column));
-    return !rows.agg(digest).first().equals(rows.agg(digest).first());
+  private SfException wouldDouble(String why) {
+    return OptionRules.unsupported(
+        "Cannot repair %s: %s, so the rows that have survived would be doubled. Nothing was written. Find the missing rows by their other columns."
+            .formatted(options.target(), why));
   }
 
   private Optional<Column> message(Dataset<Row> rows) {
     return new FlatSchema(options, rows.schema())
         .message()
-        .map(found -> IdRepair.column(found.column().name()));
+        .map(found -> RepairIo.column(found.column().name()));
   }
 
   /** A row that left its slot after the repair would be stored beside the repair's copy. */
