@@ -101,20 +101,36 @@ public final class ServerTables {
    * @throws SfException TABLE_SUSPENDED
    */
   public void awaitApplied(String name) {
-    run(
-        (sql, host) -> {
-          Optional<TableEntry> entry = TableCache.of(sql, host).entry(name);
-          if (entry.isPresent()) {
-            awaitApplied(sql, host, entry.get().name(), TIMEOUT_MILLIS);
-          }
-          return entry;
-        });
+    awaitTransaction(name, Long.MAX_VALUE);
   }
 
   /** As {@link #awaitApplied(String)}, on one server and for a name as that server spells it. */
   public static void awaitApplied(SqlOverHttp sql, Endpoint host, String table, long timeoutMillis)
       throws SqlFailure, InterruptedException {
-    WalProgress progress = WalProgress.await(sql, host, table, timeoutMillis);
+    awaitTransaction(sql, host, table, Long.MAX_VALUE, timeoutMillis);
+  }
+
+  /** As {@link #awaitApplied(String)}, but waits for no transaction after this one. */
+  public void awaitTransaction(String name, long transaction) {
+    run(
+        (sql, host) -> {
+          Optional<TableEntry> entry = TableCache.of(sql, host).entry(name);
+          if (entry.isPresent()) {
+            awaitTransaction(sql, host, entry.get().name(), transaction, TIMEOUT_MILLIS);
+          }
+          return entry;
+        });
+  }
+
+  /**
+   * Waits until a table has applied a transaction, or its whole log if that is shorter.
+   *
+   * @throws SfException TABLE_SUSPENDED
+   */
+  public static void awaitTransaction(
+      SqlOverHttp sql, Endpoint host, String table, long transaction, long timeoutMillis)
+      throws SqlFailure, InterruptedException {
+    WalProgress progress = WalProgress.await(sql, host, table, timeoutMillis, false, transaction);
     if (progress == WalProgress.APPLIED) {
       return;
     }

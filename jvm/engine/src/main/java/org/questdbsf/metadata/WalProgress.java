@@ -44,9 +44,16 @@ public enum WalProgress {
   static WalProgress await(
       SqlOverHttp sql, Endpoint host, String table, long timeoutMillis, boolean inAll)
       throws SqlFailure, InterruptedException {
+    return await(sql, host, table, timeoutMillis, inAll, Long.MAX_VALUE);
+  }
+
+  /** Waits for no transaction after {@code last}. */
+  static WalProgress await(
+      SqlOverHttp sql, Endpoint host, String table, long timeoutMillis, boolean inAll, long last)
+      throws SqlFailure, InterruptedException {
     Clock clock = sql.context().clock();
     long applied = -1;
-    long target = Long.MAX_VALUE;
+    long target = last;
     for (long idle = 0, pause = 5; timeoutMillis == 0 || idle <= timeoutMillis; pause += 5) {
       long asked = clock.nanoTime();
       SqlResult wal = position(sql, host, table);

@@ -1,13 +1,15 @@
 package org.questdbsf.read;
 
 import java.io.Serializable;
+import java.util.Map;
 
 /**
  * What all cursors of one read share.
  *
  * @param identity the identity that the table must have; null if one cursor reads all rows, so that
  *     it may take whichever table has the name when it begins
- * @param seen the table as the driver has just seen it, which saves that cursor a question; or null
+ * @param seen the table as the driver has just seen it; or null
+ * @param floors for each table behind the read, the last transaction that every query must see
  * @param awaitsWal whether a cursor must first wait for the log of the table with that identity
  * @param rowBytes the expected width of a row; 0 if it is unknown
  * @param maxBatchRows the most rows in one batch
@@ -16,6 +18,7 @@ import java.io.Serializable;
 public record CursorSettings(
     String identity,
     TableVersion seen,
+    Map<String, Long> floors,
     boolean awaitsWal,
     long rowBytes,
     int maxBatchRows,
@@ -23,11 +26,13 @@ public record CursorSettings(
     implements Serializable {
   /** The same settings for the table with this identity. */
   public CursorSettings ofTable(String other) {
-    return new CursorSettings(other, seen, awaitsWal, rowBytes, maxBatchRows, compressionLevel);
+    return new CursorSettings(
+        other, seen, floors, awaitsWal, rowBytes, maxBatchRows, compressionLevel);
   }
 
   /** The settings for a cursor that runs long after planning. */
-  public CursorSettings later(boolean awaits) {
-    return new CursorSettings(identity, null, awaits, rowBytes, maxBatchRows, compressionLevel);
+  public CursorSettings later(boolean awaits, Map<String, Long> newFloors) {
+    return new CursorSettings(
+        identity, null, newFloors, awaits, rowBytes, maxBatchRows, compressionLevel);
   }
 }

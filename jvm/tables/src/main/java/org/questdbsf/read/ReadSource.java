@@ -1,7 +1,6 @@
 package org.questdbsf.read;
 
 import java.io.Serializable;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -45,8 +44,16 @@ public record ReadSource(String name, String from, List<String> tables) implemen
   private static final Pattern ONE_VALUE = Pattern.compile(" *+filter: [^'=]++='[^']*+'");
 
   private static final String BY_NAME =
-      "SELECT view_name, view_sql FROM views() WHERE lower(view_name) IN %1$s UNION ALL SELECT"
-          + " name, null FROM wal_tables() WHERE writerTxn < sequencerTxn AND lower(name) IN %1$s";
+      "SELECT view_name, view_sql, 0L applied, 0L logged FROM views() WHERE lower(view_name) IN"
+          + " %1$s UNION ALL SELECT name, null, writerTxn, sequencerTxn FROM wal_tables() WHERE"
+          + " lower(name) IN %1$s";
+
+  /**
+   * A source as a read finds it.
+   *
+   * @param floors see {@link CursorSettings}; empty for a view or a query that was not waited for
+   */
+  public record Current(TableState state, Map<String, Long> floors) {}
 
   /**
    * A table or a view.
@@ -73,59 +80,77 @@ public record ReadSource(String name, String from, List<String> tables) implemen
    * @param waits whether to wait for acknowledged changes, which may also add a column or an index
    * @throws SfException TABLE_MISSING or TABLE_SUSPENDED
    */
-  public TableState current(SqlOverHttp sql, Endpoint host, boolean waits)
+  public Current current(SqlOverHttp sql, Endpoint host, boolean waits)
       throws SqlFailure, InterruptedException {
     if (name == null) {
-      if (waits) {
-        awaitApplied(sql, host);
-      }
+      Map<String, Long> floors = waits ? awaitApplied(sql, host) : Map.of();
       SqlResult header = sql.queryAside(host, "SELECT * FROM " + from + " LIMIT 0");
       Map<String, String> types = new LinkedHashMap<>();
       for (int i = 0; i < header.columns().size(); i++) {
         types.put(header.columns().get(i), header.types().get(i));
       }
-      return TableState.of(TableDescription.ofQuery(types), null);
+      return new Current(TableState.of(TableDescription.ofQuery(types), null), floors);
     }
-    TableState state = TableCache.of(sql, host).current(name);
+    String key = Names.fold(name);
+    long now = sql.context().clock().nanoTime();
+    var need = new TableCache.Need(TableCache.Purpose.READ, now, now, Set.of());
+    TableCache.Lookup lookup = TableCache.of(sql, host).lookUp(List.of(key), need);
+    TableState state = lookup.tables().get(key).orThrow();
     if (state.table() == null) {
       throw new SfException(
           ErrorCode.TABLE_MISSING,
           "table '%s' does not exist on %s; correct the name, or set query for a SELECT."
               .formatted(name, host));
     }
-    if (waits && state.table().kind() == TableDescription.Kind.VIEW) {
-      awaitApplied(sql, host);
-    } else if (waits && !state.settled()) {
-      ServerTables.awaitApplied(sql, host, state.table().name(), ServerTables.TIMEOUT_MILLIS);
-    } else {
-      return state;
+    if (state.table().kind() == TableDescription.Kind.VIEW) {
+      if (!waits) {
+        return new Current(state, Map.of());
+      }
+      Map<String, Long> floors = awaitApplied(sql, host);
+      return new Current(current(sql, host, false).state(), floors);
     }
-    return current(sql, host, false);
+    String table = state.table().name();
+    TableCache.Log log = lookup.logs().get(key);
+    if (waits && !state.settled()) {
+      ServerTables.awaitApplied(sql, host, table, ServerTables.TIMEOUT_MILLIS);
+      state = current(sql, host, false).state();
+    }
+    long floor = waits ? log.logged() : log.applied();
+    return new Current(state, floor > 0 ? Map.of(table, floor) : Map.of());
   }
 
   /**
    * Waits until the tables behind this source have applied all that is acknowledged by now.
    *
+   * @return the last of these transactions, by table
    * @throws SfException TABLE_SUSPENDED
    */
-  public void awaitApplied(SqlOverHttp sql, Endpoint host) throws SqlFailure, InterruptedException {
-    for (String table : resolve(sql, host).lagging()) {
-      ServerTables.awaitApplied(sql, host, table, ServerTables.TIMEOUT_MILLIS);
+  public Map<String, Long> awaitApplied(SqlOverHttp sql, Endpoint host)
+      throws SqlFailure, InterruptedException {
+    Resolved behind = resolve(sql, host);
+    for (Map.Entry<String, Long> logged : behind.logged().entrySet()) {
+      if (behind.applied().get(logged.getKey()) < logged.getValue()) {
+        ServerTables.awaitApplied(sql, host, logged.getKey(), ServerTables.TIMEOUT_MILLIS);
+      }
     }
+    return behind.logged();
   }
 
   /**
    * Checks a query or any kind of view before it is read: warns if its rows are stale, and refuses
    * it if they may be wrong.
    *
+   * @return the last transaction that each table behind it shows
    * @throws SfException QUERY_FAILED
    */
-  public void check(SqlOverHttp sql, Endpoint host) throws SqlFailure, InterruptedException {
-    Map<String, String> behind = resolve(sql, host).queries();
-    warnIfInvalid(sql, host, behind.keySet());
-    if (WITH.matcher(from + " " + String.join(" ", behind.values())).find()) {
+  public Map<String, Long> check(SqlOverHttp sql, Endpoint host)
+      throws SqlFailure, InterruptedException {
+    Resolved behind = resolve(sql, host);
+    warnIfInvalid(sql, host, behind.queries().keySet());
+    if (WITH.matcher(from + " " + String.join(" ", behind.queries().values())).find()) {
       checkPlan(sql, host);
     }
+    return behind.applied();
   }
 
   private static void warnIfInvalid(SqlOverHttp sql, Endpoint host, Set<String> names)
@@ -187,13 +212,15 @@ public record ReadSource(String name, String from, List<String> tables) implemen
    * What is behind a source.
    *
    * @param queries the names of {@link #throughViews}, each with its view's query or an empty text
-   * @param lagging those tables whose log is not applied, as the server spells them
+   * @param applied how many transactions each table has applied, by the server's spelling
+   * @param logged how many its log has
    */
-  private record Resolved(Map<String, String> queries, List<String> lagging) {}
+  private record Resolved(
+      Map<String, String> queries, Map<String, Long> applied, Map<String, Long> logged) {}
 
   /** Asks by name, once for each level of views, so that other tables add nothing to the answer. */
   private Resolved resolve(SqlOverHttp sql, Endpoint host) throws SqlFailure, InterruptedException {
-    Resolved all = new Resolved(new HashMap<>(), new ArrayList<>());
+    Resolved all = new Resolved(new HashMap<>(), new HashMap<>(), new HashMap<>());
     Set<String> open = new TreeSet<>(tables);
     while (!open.isEmpty()) {
       String query = BY_NAME.formatted(listOf(open));
@@ -204,7 +231,8 @@ public record ReadSource(String name, String from, List<String> tables) implemen
           all.queries().put(Names.fold(found), view);
           open.addAll(QueryText.of(view).tables());
         } else {
-          all.lagging().add(found);
+          all.applied().put(found, (Long) row.get(2));
+          all.logged().put(found, (Long) row.get(3));
         }
       }
       open.removeAll(all.queries().keySet());

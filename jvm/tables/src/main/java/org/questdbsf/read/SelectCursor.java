@@ -6,6 +6,7 @@ import java.util.Map;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.net.Backoff;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.Endpoint;
@@ -61,6 +62,7 @@ public final class SelectCursor implements AutoCloseable {
   private final BatchSize batchSize;
   private final ReadServers servers;
   private final ReadPosition position;
+  private final ReadFloors floors;
   private final Backoff backoff;
   private final List<ResultType> expected = new ArrayList<>();
 
@@ -105,6 +107,7 @@ public final class SelectCursor implements AutoCloseable {
     this.servers = servers;
     int timeColumn = select.table() == null ? -1 : this.select.designatedIndex();
     this.position = new ReadPosition(timeColumn, select.descending());
+    this.floors = new ReadFloors(settings.floors());
     this.backoff = servers.retry().backoff();
     types.forEach(type -> expected.add(resultType(type)));
     if (types.isEmpty()) {
@@ -207,17 +210,19 @@ public final class SelectCursor implements AutoCloseable {
     rowsAtStart = position.rows();
     skipping = position.rowsAtTime() > 0;
     query = new RunningQuery(servers, connect(), zstd, bytes -> bytesRead += bytes);
+    ServerTables server = servers.only(host).tables();
     if (identity != null || position.isOrdered()) {
       boolean anyTable = settings.identity() == null && rowsAtStart == 0;
-      boolean seen = anyTable && resumes == 0 && settings.seen() != null;
-      TableVersion now = seen ? settings.seen() : query.version(select.table());
-      if (settings.awaitsWal() && rowsAtStart == 0 && now.applied() < now.logged()) {
-        servers.only(host).tables().awaitApplied(select.table());
-        now = query.version(select.table());
-      }
+      boolean wholeLog = settings.awaitsWal() && rowsAtStart == 0;
+      TableVersion now = floors.await(select.table(), wholeLog, query, server);
       identity = anyTable ? now.identity() : identity;
       checkIdentity(now);
+      if (rowsAtStart > 0 && now.applied() < version.applied()) {
+        throw cannotContinue("the server has lost transactions that this read had seen");
+      }
       version = skipping ? version : now;
+    } else {
+      floors.awaitAll(query, server);
     }
     long far = servers.sql().server().host(host).roundTripMillis() * WINDOW_PER_MILLI;
     long window = position.isOrdered() ? Math.max(WINDOW, Math.min(far, MAX_WINDOW)) : MAX_WINDOW;

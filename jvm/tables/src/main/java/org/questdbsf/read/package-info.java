@@ -6,8 +6,8 @@
  * TableFeatures}, {@link org.questdbsf.read.StoredRows}, and {@link org.questdbsf.read.ReadPlan},
  * which makes a {@link org.questdbsf.read.Select} for each range. Running one: {@link
  * org.questdbsf.read.SelectCursor} with {@code ReadServers}, {@code RunningQuery}, {@code
- * TableVersion}, {@code BatchSize} and {@code ReadPosition}. {@code ScanRuns} lets the cursors of a
- * repeated read agree on a table.
+ * TableVersion}, {@code ReadFloors}, {@code BatchSize} and {@code ReadPosition}. {@code ScanRuns}
+ * lets the cursors of a repeated read agree on a table.
  *
  * <p>Must not depend on: anything that only writes use.
  */

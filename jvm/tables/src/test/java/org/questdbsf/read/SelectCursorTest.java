@@ -24,6 +24,7 @@ import org.questdbsf.convert.ColumnType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.WithTestServer;
+import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.qwp.LittleEndian;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.result.ResultBatch;
@@ -37,6 +38,7 @@ class SelectCursorTest extends WithTestServer {
   private String options = "reconnect_initial_backoff_millis=1;";
   private String addresses = "127.0.0.1:" + server.port();
   private String identity;
+  private Map<String, Long> floors = Map.of();
   private long rowBytes = 1;
   private Runnable cancellation = () -> {};
 
@@ -68,7 +70,7 @@ class SelectCursorTest extends WithTestServer {
   private SelectCursor open(Select select, QwpType... types) {
     SenderConfig config = SenderConfig.parse("ws::addr=" + addresses + ";" + options);
     List<ColumnType> planned = List.of(types).stream().map(ColumnType::of).toList();
-    var settings = new CursorSettings(identity, null, false, rowBytes, 16_384, 0);
+    var settings = new CursorSettings(identity, null, floors, false, rowBytes, 16_384, 0);
     var servers = ReadServers.of(config, null, cancellation, EngineContext.shared());
     cursors.add(new SelectCursor(settings, select, planned, null, servers));
     return cursors.get(cursors.size() - 1);
@@ -136,6 +138,48 @@ class SelectCursorTest extends WithTestServer {
     assertEquals(ErrorCode.READ_INTERRUPTED, failure(cursor));
     identity = "that of another table";
     assertEquals(ErrorCode.READ_INTERRUPTED, assertThrows(SfException.class, open()::next).code());
+  }
+
+  /** A suspended table with a transaction in its log looks like one that a crash has put back. */
+  @Test
+  void noKindOfQueryRunsBelowItsFloorAndNoneWaitsForMore() throws Exception {
+    create(3, "x");
+    server.sql("ALTER TABLE " + table + " SUSPEND WAL");
+    server.sql("INSERT INTO " + table + " VALUES (4, 4)");
+    Select rows = select("ts", false, -1, "x");
+    Select query = new Select(null, List.of("x"), table, null, null, null, null, false, -1);
+    floors = Map.of(table, 2L);
+    for (Select select : List.of(rows, query, rows.aggregated(List.of("sum(x)"), ""))) {
+      assertEquals(ErrorCode.TABLE_SUSPENDED, failure(open(select, QwpType.LONG)));
+    }
+    floors = Map.of(table, 1L);
+    assertEquals(upTo(3), rest(open(), List.of()));
+    assertEquals(upTo(3), rest(open(query, QwpType.LONG), List.of()));
+    server.sql("ALTER TABLE " + table + " RESUME WAL");
+    floors = Map.of(table, 2L);
+    assertEquals(upTo(4), rest(open(), List.of()));
+  }
+
+  @Test
+  void planningFindsTheFloorsOfTablesViewsAndQueries() {
+    create(3, "x");
+    insertOldRow();
+    String view = table + "_view";
+    server.sql("CREATE VIEW %s AS (SELECT x FROM %s)".formatted(view, table));
+    var tables =
+        new ServerTables(SenderConfig.parse("ws::addr=" + addresses + ";").connectSettings());
+    ReadSource plain = ReadSource.named(table);
+    for (ReadSource source : List.of(plain, ReadSource.named(view), ReadSource.query(view))) {
+      assertEquals(
+          2L, tables.run((sql, host) -> source.current(sql, host, true)).floors().get(table));
+      assertEquals(2L, tables.run(source::check).get(table));
+    }
+    server.sql("ALTER TABLE " + table + " SUSPEND WAL");
+    server.sql("INSERT INTO " + table + " VALUES (4, 4)");
+    assertEquals(
+        2L, tables.run((sql, host) -> plain.current(sql, host, false)).floors().get(table));
+    server.sql("DROP VIEW " + view);
+    server.sql("DROP TABLE " + table);
   }
 
   @Test

@@ -200,7 +200,10 @@ public final class SqlOverHttp {
         : retried(endpoint, () -> locked(endpoint, kept(endpoint), statements));
   }
 
-  private <T> T retried(Endpoint endpoint, Statements<T> statements)
+  /**
+   * Runs statements with this client's patience. After a passing failure, all of them run again.
+   */
+  public <T> T retried(Endpoint endpoint, Statements<T> statements)
       throws SqlFailure, InterruptedException {
     if (retry.equals(Retry.NEVER)) {
       return statements.run();

@@ -1,5 +1,6 @@
 package org.questdbsf.spark.read;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -67,7 +68,7 @@ public final class ReadScan
   private static final long SIZED_ROWS = 10_000;
 
   /** What the scan has seen; {@code stored} is null if it has one task whatever the table holds. */
-  private record Planned(Look look, StoredRows stored) {}
+  private record Planned(Look look, StoredRows stored, Map<String, Long> floors) {}
 
   /**
    * What was pushed.
@@ -227,6 +228,7 @@ public final class ReadScan
         new CursorSettings(
             isCut() ? made.look().shape().identity() : null,
             seen(),
+            made.floors(),
             false,
             table.raised(this::rowBytes),
             options.maxBatchRows(),
@@ -256,7 +258,7 @@ public final class ReadScan
         .tables()
         .run(
             (sql, host) -> {
-              TableDescription now = table.source().current(sql, host, false).table();
+              TableDescription now = table.source().current(sql, host, false).state().table();
               table.checkUnchanged(sql, host, now, used);
               return now.identity();
             });
@@ -346,17 +348,18 @@ public final class ReadScan
       throws SqlFailure, InterruptedException {
     TableDescription now = look.shape();
     table.checkUnchanged(sql, host, now, used);
+    Map<String, Long> floors = new HashMap<>(look.floors());
     if (now.kind() != TableDescription.Kind.TABLE) {
-      table.source().check(sql, host);
+      table.source().check(sql, host).forEach(floors::putIfAbsent);
     }
     if (now.name() == null || (isOneRow() && !aggregates.hasDoubts()) || filter.keepsNone()) {
-      return new Planned(look, null);
+      return new Planned(look, null, floors);
     }
     if (look.stored() != null) {
-      return new Planned(look, look.stored());
+      return new Planned(look, look.stored(), floors);
     }
     TableLayout layout = TableLayout.of(sql, host, now.name(), false);
-    return new Planned(look, ReadTable.storedRows(options, host, now, layout));
+    return new Planned(look, ReadTable.storedRows(options, host, now, layout), floors);
   }
 
   private boolean hasSmallLimit() {

@@ -54,8 +54,14 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
    *
    * @param stored null unless it was asked for
    * @param execution the id of the SQL execution that waited for the WAL; null outside of one
+   * @param floors see {@link ReadSource.Current}
    */
-  record Look(Endpoint host, TableDescription shape, StoredRows stored, String execution) {}
+  record Look(
+      Endpoint host,
+      TableDescription shape,
+      StoredRows stored,
+      String execution,
+      Map<String, Long> floors) {}
 
   private final Function<SfException, RuntimeException> forSpark;
   private final ReadOptions options;
@@ -168,12 +174,12 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
       throws SqlFailure, InterruptedException {
     TableState state;
     try {
-      state = source.current(sql, host, options.on(ReadOption.WAIT_FOR_WAL));
+      state = source.current(sql, host, options.on(ReadOption.WAIT_FOR_WAL)).state();
     } catch (SfException e) {
       if (e.code() != ErrorCode.TABLE_SUSPENDED) {
         throw e;
       }
-      state = source.current(sql, host, false); // it still has a schema; its scans fail
+      state = source.current(sql, host, false).state(); // it still has a schema; its scans fail
     }
     Map<String, RecordedType> types = options.usesRecordedTypes() ? state.recorded() : Map.of();
     return new Loaded(
@@ -205,12 +211,13 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
     return serverOf(ofScan)
         .run(
             (sql, host) -> {
-              TableDescription now = shapeOf(source.current(sql, host, waits).table());
+              ReadSource.Current current = source.current(sql, host, waits);
+              TableDescription now = shapeOf(current.state().table());
               StoredRows stored =
                   examine && now.isOnDisk()
                       ? storedRows(ofScan, host, now, TableLayout.of(sql, host, now.name(), true))
                       : null;
-              return new Look(host, now, stored, execution);
+              return new Look(host, now, stored, execution, current.floors());
             });
   }
 

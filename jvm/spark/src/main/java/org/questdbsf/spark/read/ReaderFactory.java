@@ -63,17 +63,11 @@ record ReaderFactory(
     boolean fresh = execution != null && execution.equals(task.getLocalProperty(EXECUTION_ID));
     boolean waits = waitsForWal && !fresh;
     boolean oneOfMany = settings.identity() != null; // its cursor asks about the table anyway
+    Map<String, Long> floors = settings.floors();
     if (waits && !oneOfMany) {
-      servers
-          .tables()
-          .run(
-              (sql, host) -> {
-                source.awaitApplied(sql, host);
-                return host;
-              });
+      floors = servers.tables().run(source::awaitApplied);
     }
-    CursorSettings own =
-        fresh && task.attemptNumber() == 0 ? settings : settings.later(waits && oneOfMany);
+    CursorSettings own = fresh ? settings : settings.later(waits && oneOfMany, floors);
     ReadPartition range = (ReadPartition) partition;
     ScanRuns shared = oneOfMany ? ScanRuns.find(runs).orElse(null) : null;
     if (shared == null) {

@@ -1,0 +1,50 @@
+package org.questdbsf.read;
+
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.questdbsf.metadata.ServerTables;
+
+/**
+ * The transactions that each query of a cursor must see. For one thread.
+ *
+ * <p>After a crash, a server in the adaptive commit mode puts its tables back, and answers queries
+ * while it replays their logs. A task that first connects after the crash sees no failure. So each
+ * query is preceded by a look at its tables on its own connection, which another crash would end.
+ * Only the floor is awaited, so that neither a feed nor a later suspension holds the read up.
+ */
+final class ReadFloors {
+  private final Map<String, Long> floors = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+
+  /** Takes those of the {@link CursorSettings}. */
+  ReadFloors(Map<String, Long> planned) {
+    floors.putAll(planned);
+    floors.values().removeIf(floor -> floor <= 0);
+  }
+
+  /** Waits until each table has reached its floor. */
+  void awaitAll(RunningQuery query, ServerTables server)
+      throws QueryInterrupted, InterruptedException {
+    for (String table : List.copyOf(floors.keySet())) {
+      await(table, false, query, server);
+    }
+  }
+
+  /**
+   * Returns a table's version once it has reached its floor, and makes that version the floor.
+   *
+   * @param wholeLog whether to wait for all that the log holds now
+   */
+  TableVersion await(String table, boolean wholeLog, RunningQuery query, ServerTables server)
+      throws QueryInterrupted, InterruptedException {
+    TableVersion now = query.version(table);
+    // A table that has taken the name since may have a shorter log.
+    long floor = wholeLog ? now.logged() : Math.min(now.logged(), floors.getOrDefault(table, -1L));
+    if (now.applied() < floor) {
+      server.awaitTransaction(table, floor);
+      now = query.version(table);
+    }
+    floors.put(table, now.applied());
+    return now;
+  }
+}
