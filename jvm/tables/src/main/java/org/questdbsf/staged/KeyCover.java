@@ -13,7 +13,7 @@ import org.questdbsf.staged.server.TimeRanges;
 /** Finds out whether an upsert of the new rows would leave none of the old ones. */
 record KeyCover(StagingSql db, TableDescription table, TableDescription staging, NewRows rows) {
   /** A server holds the keys of so many rows in memory at once. */
-  private static final long SLICE_ROWS = 250_000;
+  static final long SLICE_ROWS = 250_000;
 
   /** Rows with one time cannot be cut. Beyond this many, the old rows are removed instead. */
   private static final long MAX_SLICE_ROWS = 1_000_000;
@@ -22,7 +22,7 @@ record KeyCover(StagingSql db, TableDescription table, TableDescription staging,
    * Whether each old row of these times has a key of its own, and a new row has that key. A table
    * has equal keys if it got its keys after its rows.
    *
-   * @param values as for {@link NewRows#insert}
+   * @param values as for {@link RowCopy#send}
    */
   boolean holds(TimeRanges times, long old, UnaryOperator<String> values)
       throws SqlFailure, InterruptedException {
@@ -54,12 +54,17 @@ record KeyCover(StagingSql db, TableDescription table, TableDescription staging,
   boolean keepsApart(TimeRanges times, UnaryOperator<String> values)
       throws SqlFailure, InterruptedException {
     for (TimeRanges slice : db.slices(staging, times, rows.count(), SLICE_ROWS)) {
-      long staged = isTooLarge(slice) ? -1 : countKeys(slice, NewRows::value);
+      long staged = countKeys(slice);
       if (staged < 0 || countKeys(slice, values) != staged) {
         return false;
       }
     }
     return true;
+  }
+
+  /** How many different keys the new rows of a slice have; -1 if they are too many to count. */
+  long countKeys(TimeRanges slice) throws SqlFailure, InterruptedException {
+    return isTooLarge(slice) ? -1 : countKeys(slice, NewRows::value);
   }
 
   private long countKeys(TimeRanges slice, UnaryOperator<String> values)

@@ -180,14 +180,22 @@ final class Leftovers {
     if (table == null) {
       return;
     }
+    if (claim.begun()) { // the crash that ended the write may have put both tables back
+      db.awaitApplied(other.staging());
+      db.awaitApplied(table.name());
+      table = db.findAtFloor(table.name()).orElse(table);
+    }
     if (claim.begun()
         && claim.identity().equals(table.identity())
-        && db.find(other.staging()).filter(staging -> staging.keepsColumnsOf(table)).isPresent()) {
+        && canFill(table, claim.rows())) {
+      RowCopy copy = new RowCopy(db, claim.rows(), table, taken);
       long present = db.count(table, claim.times());
       if (present == 0 || present != claim.before()) {
-        fill(table, claim, taken);
+        fill(copy, claim.times());
       }
-      if (present == 0 && db.awaitApplied(table.name())) {
+      if (present == 0
+          && db.awaitApplied(table.name())
+          && copy.hasArrived(claim.times(), db.count(table, claim.times()))) {
         db.discard(other.backup());
         db.discard(other.staging());
       }
@@ -199,15 +207,23 @@ final class Leftovers {
     }
   }
 
-  private void fill(TableDescription table, Claim claim, String taken)
+  private boolean canFill(TableDescription table, NewRows rows)
       throws SqlFailure, InterruptedException {
-    for (TimeRanges part : claim.rows().parts(claim.times())) {
+    return db.findAtFloor(rows.staging())
+            .filter(staging -> staging.keepsColumnsOf(table))
+            .isPresent()
+        && rows.areStaged(db, table);
+  }
+
+  private void fill(RowCopy copy, TimeRanges times) throws SqlFailure, InterruptedException {
+    TableDescription table = copy.into();
+    for (TimeRanges part : copy.rows().parts(times)) {
       if (db.count(table, part) == 0) {
         LOG.warn(
             "An earlier write left table '{}' without rows {}; its new rows are inserted now.",
             table.name(),
             part);
-        claim.rows().fill(db, table, part, taken);
+        copy.fill(part);
       }
     }
   }
@@ -297,7 +313,8 @@ final class Leftovers {
    */
   private boolean isObsolete(String name, TimeRanges replaced)
       throws SqlFailure, InterruptedException {
-    TableDescription table = db.find(name).orElse(null);
+    db.awaitApplied(name); // a crash may have brought the hidden column back
+    TableDescription table = db.findAtFloor(name).orElse(null);
     return table != null
         && (table.columns().containsKey(Numbering.COLUMN)
             || ((replaced.equals(TimeRanges.all()) || db.count(table, TimeRanges.all()) == 0)

@@ -5,9 +5,7 @@ import static org.questdbsf.staged.server.StagingSql.statement;
 
 import java.time.Instant;
 import java.util.List;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
-import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.server.StagingSql;
@@ -55,49 +53,8 @@ record NewRows(
     return count == 0 ? List.of() : times.cutAt(cuts);
   }
 
-  /**
-   * The statement that copies these rows within some times.
-   *
-   * @param claim the table without which it must fail; see {@link RangeLock}
-   */
-  String insert(TableDescription into, TimeRanges times, String claim) {
-    return insert(into, times, claim, NewRows::value);
-  }
-
-  /** Takes a function from a column's name to the SQL of its new value. */
-  String insert(
-      TableDescription into, TimeRanges times, String claim, UnaryOperator<String> values) {
-    List<String> columns = into.columns().keySet().stream().map(Sql::identifier).toList();
-    return "INSERT ATOMIC INTO %s (%s) SELECT %s FROM %s(SELECT * FROM %s) s"
-        .formatted(
-            identifier(into.name()),
-            String.join(",", columns),
-            into.columns().keySet().stream().map(values).collect(Collectors.joining(",")),
-            claim == null ? "" : statement("(SELECT 1 FROM %s LIMIT 1) c CROSS JOIN ", claim),
-            from(into, times));
-  }
-
-  /** Copies one part into times that are empty, which is how a lost answer is made up for. */
-  void fill(StagingSql db, TableDescription into, TimeRanges part, String claim)
-      throws SqlFailure, InterruptedException {
-    try {
-      db.slow(insert(into, part, claim));
-    } catch (SqlFailure e) {
-      if (!e.mayHaveRun()) {
-        throw e;
-      }
-      db.awaitInsertsFrom(staging);
-      long found = db.count(into, part);
-      List<String> keys = into.dedupKeys().stream().map(NewRows::value).toList();
-      String rows = from(into, part);
-      if (found == 0
-          || found
-              != db.count(
-                  keys.isEmpty()
-                      ? rows
-                      : "(SELECT DISTINCT " + String.join(",", keys) + " FROM " + rows + ")")) {
-        throw e;
-      }
-    }
+  /** Whether the staging table still has them all. Under a TTL, a count cannot tell. */
+  boolean areStaged(StagingSql db, TableDescription table) throws SqlFailure, InterruptedException {
+    return table.ttl().isPresent() || db.count(from(table, TimeRanges.all())) >= count;
   }
 }

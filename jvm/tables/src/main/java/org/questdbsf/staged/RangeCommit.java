@@ -112,14 +112,19 @@ final class RangeCommit {
     List<String> rebuilt = views.before(Views.Change.ADDS, times.and(staging.span()));
     watch(read.within(times));
     TableDescription table = staging.widenTarget();
-    boolean once = sendUpsert(rows.insert(table, times, names.ready(), upserted));
+    RowCopy copy = new RowCopy(db, rows, table, names.ready());
+    boolean once = sendUpsert(copy);
     LogWindow.Verdict verdict;
     try {
       verdict =
           window == null
               ? LogWindow.Verdict.HARMLESS
               : once ? window.afterUpsert(times, before, rows.count()) : LogWindow.Verdict.UNPROVEN;
-      verify(table, once ? 1 : 2);
+      copy.requireLogged(logged);
+      verify(copy, once ? 1 : 2);
+      if (!rows.areStaged(db, table)) { // the old rows would make up the table's count
+        throw new SfException(ErrorCode.TABLE_MISMATCH, Staging.LOST);
+      }
     } catch (SqlFailure e) {
       throw unverified(StagingSql.code(e), e.describe(), e);
     } catch (SfException e) {
@@ -130,9 +135,9 @@ final class RangeCommit {
   }
 
   /** An upsert may run twice. Returns false if it may have. */
-  private boolean sendUpsert(String upsert) throws SqlFailure, InterruptedException {
+  private boolean sendUpsert(RowCopy copy) throws SqlFailure, InterruptedException {
     try {
-      db.slow(upsert);
+      copy.send(claim.times(), upserted);
       return true;
     } catch (SqlFailure lost) {
       if (!lost.mayHaveRun()) {
@@ -141,18 +146,21 @@ final class RangeCommit {
     }
     try {
       db.awaitInsertsFrom(names.staging());
-      db.slow(upsert);
+      copy.send(claim.times(), upserted);
       return false;
     } catch (SqlFailure e) {
       throw unverified(StagingSql.code(e), e.describe(), e);
+    } catch (SfException e) {
+      throw unverified(e.code(), e.detail(), e);
     }
   }
 
   private SfException unverified(ErrorCode code, String why, Exception cause) {
+    remains.now(Remains.Kind.TABLES);
     return new SfException(
         code,
-        "the upsert of the rows %s of table '%s' is not confirmed: %s. No row was removed. Look at these rows, and run the write again if they are the old ones."
-            .formatted(claim.times(), target.name(), why.replaceFirst("\\.$", "")),
+        "the upsert of the rows %s of table '%s' is not confirmed: %s. No row was removed. Look at these rows, and run the write again if they are the old ones. Table '%s' keeps the new ones."
+            .formatted(claim.times(), target.name(), why.replaceFirst("\\.$", ""), names.staging()),
         cause);
   }
 
@@ -183,6 +191,7 @@ final class RangeCommit {
     if (staging != null) {
       staging.requireUnexpired(claim.rows(), times);
       staging.requireWritable(claim.rows(), partitions);
+      staging.requireWhole(claim.rows());
     }
     target.requireRunning();
     List<String> rebuilt =
@@ -194,7 +203,7 @@ final class RangeCommit {
     TableDescription table = staging == null ? target.table() : staging.widenTarget();
     if (staging != null && before > 0 && db.release().mayHavePolicies()) {
       // A login that lacks this grant must learn of it before the rows are gone.
-      db.slow(statement("INSERT INTO %1$s SELECT * FROM %1$s WHERE false", table.name()));
+      db.atFloors(statement("INSERT INTO %1$s SELECT * FROM %1$s WHERE false", table.name()));
     }
     TimeRanges beyond = partitions.and(times.not());
     TimeRanges watched = read.within(times).or(beyond);
@@ -209,10 +218,11 @@ final class RangeCommit {
         verdict = remove(removal, partitions, watched);
       }
       remains.now(Remains.Kind.ROWS_AND_CLAIM);
+      RowCopy copy = new RowCopy(db, claim.rows(), table, names.ready());
       for (TimeRanges part : claim.rows().parts(times)) {
-        claim.rows().fill(db, table, part, names.ready());
+        copy.fill(part);
       }
-      verify(table, claim.rows().parts(times).size() + (before == 0 ? 0 : 1));
+      verify(copy, claim.rows().parts(times).size() + (before == 0 ? 0 : 1));
     } catch (SqlFailure e) {
       if (!isUnfinished() || lease.wasLost()) {
         throw e;
@@ -246,7 +256,7 @@ final class RangeCommit {
           }
           dropped[0] = watched.isEmpty() ? 0 : db.count(table, partitions);
           long deadline = lease.deadline(claim, wasLate);
-          // The last look waits for nothing, or a long log would use up the deadline.
+          // The last look waits for no new transaction, or a long log would use up the deadline.
           if (!watched.isEmpty()
               && db.count(statement("%s WHERE ", table.name()) + watched.sql(table)) != rows) {
             throw beyond.isEmpty() ? target.unchanged(ReadRows.WRITTEN) : intruded(watched);
@@ -255,7 +265,7 @@ final class RangeCommit {
         });
     LogWindow.Verdict verdict =
         window == null ? LogWindow.Verdict.HARMLESS : window.afterRemoval(watched, dropped[0]);
-    removal.confirm(logged);
+    removal.confirm(logged, before);
     return verdict;
   }
 
@@ -284,12 +294,12 @@ final class RangeCommit {
    *
    * @param own how many transactions this write may have made since the last check
    */
-  private void verify(TableDescription table, int own) throws SqlFailure, InterruptedException {
+  private void verify(RowCopy copy, int own) throws SqlFailure, InterruptedException {
+    TableDescription table = copy.into();
     long sent = claim.rows().count();
     long found = db.count(table, claim.times());
-    boolean mayShrink = !table.dedupKeys().isEmpty() || table.ttl().isPresent();
+    copy.confirm(claim.times(), found);
     if ((found > sent && db.logged(table.name()) - logged <= own)
-        || (found < sent && !mayShrink)
         || !db.require(table.name()).identity().equals(table.identity())) {
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
@@ -331,12 +341,20 @@ final class RangeCommit {
     staging.requireWritable(rows, TimeRanges.none());
     TableDescription table = staging.widenTarget();
     List<TimeRanges> parts = atomic ? List.of(TimeRanges.all()) : rows.parts(TimeRanges.all());
+    RowCopy copy = new RowCopy(db, rows, table, names.ready());
+    staging.requireWhole(rows);
+    logged = db.logged(table.name());
+    // The claim's count is older than the lease. Under keys, each old row may become a new one.
+    before = table.dedupKeys().isEmpty() ? visible(table) : 0;
     int done = 0;
     try {
       for (; done < parts.size(); done++) {
-        db.slow(rows.insert(table, parts.get(done), names.ready()));
+        copy.send(parts.get(done), NewRows::value);
       }
-    } catch (SqlFailure | InterruptedException e) {
+    } catch (SqlFailure | InterruptedException | SfException e) {
+      if (done == 0 && e instanceof SfException unsent) {
+        throw unsent;
+      }
       if (done == 0 && e instanceof SqlFailure refused && !refused.mayHaveRun()) {
         throw refused;
       }
@@ -358,5 +376,29 @@ final class RangeCommit {
               .formatted(table.name(), e.getMessage(), rows.count(), names.staging()),
           e);
     }
+    confirmAppend(copy);
+  }
+
+  /** A table that applies nothing has the rows in its log, and shows them when it is resumed. */
+  private void confirmAppend(RowCopy copy) {
+    try {
+      copy.requireLogged(logged);
+      if (db.awaitApplied(target.name())) {
+        copy.confirm(claim.times(), visible(copy.into()) - before);
+      }
+    } catch (SqlFailure | InterruptedException | SfException e) {
+      StagingSql.keepInterrupt(e);
+      remains.now(Remains.Kind.ROWS_AND_CLAIM);
+      throw new SfException(
+          ErrorCode.OUTCOME_UNKNOWN,
+          "the append of %s rows to table '%s' is not confirmed (%s). Compare the table with table '%s', which keeps the rows, and drop that one."
+              .formatted(copy.rows().count(), target.name(), e.getMessage(), names.staging()),
+          e);
+    }
+  }
+
+  /** Counts the rows of the claim's times, also in a table that is suspended. */
+  private long visible(TableDescription table) throws SqlFailure, InterruptedException {
+    return db.count(statement("%s WHERE ", table.name()) + claim.times().sql(table));
   }
 }

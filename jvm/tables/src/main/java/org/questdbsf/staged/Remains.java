@@ -15,7 +15,10 @@ final class Remains {
      * The table may lack rows. The new ones stay, with the claim by which a later write ends it.
      */
     ROWS_AND_CLAIM,
-    /** A swap is under way. Its tables stay, and their names tell a later write how far it came. */
+    /**
+     * A swap is under way, or an upsert is not confirmed. The tables stay without a claim, and
+     * their names tell a later write how far a swap came.
+     */
     TABLES
   }
 

@@ -8,6 +8,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.Wait;
+import org.questdbsf.staged.server.RowSample;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 
@@ -36,6 +37,7 @@ final class Removal {
   private final TimeRanges partitions;
   private final Remains remains;
   private boolean truncates;
+  private RowSample oldest; // null if the table has no log, and so is changed at once
 
   Removal(StagingSql db, TableDescription table, TimeRanges partitions, Remains remains) {
     this.db = db;
@@ -51,13 +53,14 @@ final class Removal {
 
   /** Returns when the server has logged the removal in time, and no other try can follow it. */
   void run(Check check) throws SqlFailure, InterruptedException {
+    oldest = table.walEnabled() ? RowSample.of(db, table, partitions) : null;
     int late = 0;
     Remains.Kind before = remains.kind();
     for (Wait wait = db.poll(); late < MAX_LOGGED; ) {
       long deadline = check.deadline(late > 0);
       remains.now(Remains.Kind.ROWS_AND_CLAIM);
       try {
-        db.once().slow(statementUntil(deadline));
+        db.sendOnce(statementUntil(deadline));
         if (truncates || db.nowMicros() < deadline || isEmpty()) {
           return;
         }
@@ -80,11 +83,19 @@ final class Removal {
         "the server did not take the removal in time, in %s tries".formatted(MAX_LOGGED));
   }
 
+  /**
+   * In a table of nanoseconds, {@code now()} has micro- or nanoseconds, depending on the server's
+   * release. No time in microseconds comes near a hundred times the deadline, so the size tells.
+   */
   private String statementUntil(long deadline) {
-    return truncates
-        ? statement("TRUNCATE TABLE %s", table.name())
-        : statement("ALTER TABLE %s DROP PARTITION WHERE ", table.name())
-            + "%s AND cast(now() AS long) < %s".formatted(partitions.sql(table), deadline);
+    if (truncates) {
+      return statement("TRUNCATE TABLE %s", table.name());
+    }
+    String inTime =
+        "%1$s < %4$s AND (%1$s < %2$s OR %1$s > %3$s)"
+            .formatted("cast(now() AS long)", deadline, 100 * deadline, 1000 * deadline);
+    return statement("ALTER TABLE %s DROP PARTITION WHERE ", table.name())
+        + "%s AND %s".formatted(partitions.sql(table), inTime);
   }
 
   /** The server has turned the statement away unrun. */
@@ -113,13 +124,20 @@ final class Removal {
   }
 
   /**
-   * Waits for the removal. Rows that are there afterwards must have come afterwards.
+   * Waits for the removal. Rows that are there afterwards must have come afterwards: another writer
+   * must have had a transaction, and old rows must be gone.
    *
    * @param logged the length of the table's log before the last try
+   * @param before how many rows the partitions had
    */
-  void confirm(long logged) throws SqlFailure, InterruptedException {
+  void confirm(long logged, long before) throws SqlFailure, InterruptedException {
     try {
-      if (isEmpty() || db.logged(table.name()) > logged + 1) {
+      long left = db.count(table, partitions);
+      if (left == 0) {
+        return;
+      }
+      boolean othersWrote = db.logged(table.name()) > logged + 1;
+      if (othersWrote && (left < before || oldest.isGone(db))) {
         return;
       }
     } catch (SfException e) {

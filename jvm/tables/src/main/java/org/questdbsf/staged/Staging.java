@@ -33,6 +33,8 @@ final class Staging {
   /** A server holds a transaction in memory while it merges it. */
   private static final long TRANSACTION_BYTES = 512L << 20;
 
+  static final String LOST = "the server has lost rows of the staging table";
+
   private final StagingSql db;
   private final StagingTables names;
   private final String name;
@@ -51,11 +53,11 @@ final class Staging {
     this.target = target;
     this.names = names;
     this.name = names.staging();
-    db.create(
-        name,
-        create == null
-            ? statement("CREATE TABLE %s (LIKE %s)", name, target.table().name())
-            : create);
+    if (create == null) {
+      db.createLike(name, target.table().name());
+    } else {
+      db.create(name, create);
+    }
     this.created = db.require(name);
     if (target.table() != null) {
       RecordedTypes.copy(db.server(), target.table(), name);
@@ -93,7 +95,7 @@ final class Staging {
     if (!db.awaitApplied(of)) {
       throw target.unchanged("the server did not apply the new rows (see its log)");
     }
-    return db.find(of)
+    return db.findAtFloor(of)
         .filter(now -> !of.equals(name) || now.identity().equals(created.identity()))
         .orElseThrow(() -> target.unchanged("its staging table was dropped"));
   }
@@ -162,6 +164,13 @@ final class Staging {
   /** From the first of the {@link #rows} to the last. */
   TimeRanges span() {
     return span;
+  }
+
+  /** Refuses to go on if rows have left the staging table's log, as in a power cut. */
+  void requireWhole(NewRows rows) throws SqlFailure, InterruptedException {
+    if (!rows.areStaged(db, table)) {
+      throw target.unchanged(LOST);
+    }
   }
 
   /** Refuses rows that are not within the times which the write replaces. */
@@ -251,18 +260,30 @@ final class Staging {
    * Returns a table with just these rows and no hidden column: this one if it can be, or a copy.
    */
   TableDescription finished(NewRows rows) throws SqlFailure, InterruptedException {
+    requireWhole(rows);
     if (complete) {
       return numbering == Numbering.NONE ? table : unnumbered(name);
     }
-    db.create(names.copy(), statement("CREATE TABLE %s (LIKE %s)", names.copy(), name));
+    db.createLike(names.copy(), name);
     TableDescription copy = unnumbered(names.copy());
     recordTypes(copy.name());
+    RowCopy filling = new RowCopy(db, rows, copy, null);
     for (TimeRanges part : rows.parts(TimeRanges.all())) {
-      rows.fill(db, copy, part, null);
+      filling.fill(part);
     }
     requireApplied(copy.name());
+    if (!copy.columns().keySet().containsAll(ownColumns())
+        || !filling.hasArrived(span, db.count(copy, span))) {
+      throw target.unchanged("the server did not copy all of the new rows (see its log)");
+    }
     db.discard(name);
     return copy;
+  }
+
+  private List<String> ownColumns() {
+    return table.columns().keySet().stream()
+        .filter(column -> !column.equals(Numbering.COLUMN))
+        .toList();
   }
 
   /**
@@ -284,7 +305,7 @@ final class Staging {
       }
     }
     db.requireApplied(name);
-    table = db.require(name);
+    table = db.untilSteady(identifier(name), () -> db.require(name));
     return new NewRows(name, List.of(), false, db.count(table, TimeRanges.all()), rows.cuts());
   }
 

@@ -134,11 +134,12 @@ public final class TableOverwrite {
    */
   void backUp() throws SqlFailure, InterruptedException {
     TableDescription table = target.table();
-    db.slow(
+    String copy =
         statement(
                 "CREATE TABLE %s AS (SELECT * FROM %s) TIMESTAMP(%s)",
                 names.backup(), table.name(), table.designated().orElseThrow())
-            + " PARTITION BY %s BYPASS WAL".formatted(table.partitionBy()));
+            + " PARTITION BY %s BYPASS WAL".formatted(table.partitionBy());
+    db.createFrom(table.name(), names.backup(), () -> db.atFloors(copy));
   }
 
   /**
@@ -220,6 +221,8 @@ public final class TableOverwrite {
       if (change.isPresent()) {
         return Optional.of(new Changed(new Party(old, now.id()), change.get()));
       }
+      db.awaitApplied(
+          names.table()); // after a crash, the new rows show only when they are replayed
       db.discard(old);
     } catch (SqlFailure | InterruptedException | SfException e) {
       StagingSql.keepInterrupt(e);
@@ -241,7 +244,7 @@ public final class TableOverwrite {
    */
   private void settleLateTable(String late) {
     try {
-      if (db.awaitApplied(late) && db.rows(statement("SELECT 1 FROM %s LIMIT 1", late)).isEmpty()) {
+      if (db.awaitApplied(late) && db.slow(statement("SELECT 1 FROM %s LIMIT 1", late)).isEmpty()) {
         db.drop(late);
         return;
       }

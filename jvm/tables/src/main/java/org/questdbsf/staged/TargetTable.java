@@ -9,6 +9,7 @@ import java.util.regex.Pattern;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.server.Partitions;
@@ -38,7 +39,7 @@ final class TargetTable {
   static TargetTable existing(StagingSql db, String given) throws SqlFailure, InterruptedException {
     String name = db.require(given).name();
     absent(db, name).requireApplied(); // LIKE does not see an ALTER that is still in the log
-    return new TargetTable(db, name, db.require(name));
+    return db.untilSteady(Sql.identifier(name), () -> new TargetTable(db, name, db.require(name)));
   }
 
   static TargetTable absent(StagingSql db, String name) throws SqlFailure, InterruptedException {
@@ -97,8 +98,7 @@ final class TargetTable {
   /** Throws if the table has another definition by now, or applies nothing. */
   void requireSame() throws SqlFailure, InterruptedException {
     requireApplied();
-    TableDescription now = db.find(name).orElse(null);
-    if (isAltered(now)) {
+    if (db.untilSteady(Sql.identifier(name), () -> isAltered(db.find(name).orElse(null)))) {
       throw unchanged(ALTERED);
     }
   }

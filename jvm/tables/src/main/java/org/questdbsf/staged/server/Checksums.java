@@ -36,13 +36,11 @@ public record Checksums(
       throws SqlFailure, InterruptedException {
     String query =
         ("SELECT cast(timestamp_floor('%s', s.%s) AS long), count(),"
-                + " sum(cast(concat('0x', md5(concat(%s))) AS long256)) FROM %s s WHERE ")
+                + " sum(cast(concat('0x', %s) AS long256)) FROM %s s WHERE ")
             .formatted(
                 unit.stride(),
                 identifier(table.designated().orElseThrow()),
-                table.columns().entrySet().stream()
-                    .map(Checksums::asText)
-                    .collect(Collectors.joining(",',',")),
+                hash(table),
                 identifier(table.name()));
     Map<Instant, BigInteger> sums = new HashMap<>();
     for (TimeRanges slice : db.slices(table, times, db.count(table, times), SLICE_ROWS)) {
@@ -53,6 +51,13 @@ public record Checksums(
       }
     }
     return new Checksums(table, times, unit, sums);
+  }
+
+  /** The SQL for a hash of one row, in a query that calls the table {@code s}. */
+  static String hash(TableDescription table) {
+    return table.columns().entrySet().stream()
+        .map(Checksums::asText)
+        .collect(Collectors.joining(",',',", "md5(concat(", "))"));
   }
 
   /** The length tells an empty text from a null. */

@@ -29,21 +29,20 @@ record SavedHistory(StagingSql db, TableDescription view) {
     if (rows == 0) {
       return 0;
     }
-    String time = view.designated().orElseThrow();
     TableDescription saved = table(warnings);
-    Instant oldest =
-        TimeRanges.time(
-            db.number(statement("SELECT cast(s.%s AS long) FROM %s s LIMIT 1", time, view.name())),
-            view);
+    Instant oldest = db.timeOfRow(view, TimeRanges.all(), 0).orElse(baseStart);
     // An earlier DELETE has cut this bucket, and has saved it while it was whole.
     boolean isRest = db.count(saved, TimeRanges.of(oldest, baseStart)) > 0;
     TimeRanges wanted = times.and(TimeRanges.of(isRest ? baseStart : oldest, null));
     List<String> columns = view.columns().keySet().stream().map(Sql::identifier).toList();
     String select = "SELECT s.%s FROM ".formatted(String.join(",s.", columns));
     String where = " s WHERE " + wanted.sql(view);
-    db.slow(
+    db.atFloors(
         "INSERT ATOMIC INTO %s (%s) ".formatted(identifier(name()), String.join(",", columns))
-            + (select + identifier(view.name()) + where)
+            + (select
+                + db.floors().guard(view.name())
+                + statement("(SELECT * FROM %s)", view.name())
+                + where)
             + (db.count(saved, wanted) == 0
                 ? ""
                 : " EXCEPT " + select + identifier(name()) + where));

@@ -31,8 +31,9 @@ import org.questdbsf.runtime.Wait;
  * The SQL of a staged write, on its one host. Blocking and interruptible.
  *
  * @param timeoutMillis how long the server may apply nothing, or not answer; 0 for no limit
+ * @param floors what its statements must see of the tables that it has waited for
  */
-public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis) {
+public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, LogFloors floors) {
   /** How long a swap or a cleanup waits for the server. After that, the next write recovers. */
   private static final long BRIEF_MILLIS = 10_000;
 
@@ -46,6 +47,11 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis) {
   /** The first and the last time of the rows in one {@link Partitions#grain}. */
   public record Span(Instant first, Instant last) {}
 
+  /** Begins without floors. */
+  public StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis) {
+    this(sql, host, timeoutMillis, new LogFloors());
+  }
+
   /** Fills a statement with quoted names. */
   public static String statement(String template, String... names) {
     return template.formatted(Stream.of(names).map(Sql::identifier).toArray());
@@ -53,7 +59,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis) {
 
   /** Returns these statements without a second try after a refusal or an outage. */
   public StagingSql once() {
-    return new StagingSql(sql.with(Retry.NEVER), host, timeoutMillis);
+    return new StagingSql(sql.with(Retry.NEVER), host, timeoutMillis, floors);
   }
 
   /** Returns these statements with little patience for an outage. */
@@ -62,16 +68,70 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis) {
         sql.with(
             Retry.within(timeoutMillis > 0 ? Math.min(timeoutMillis, BRIEF_MILLIS) : BRIEF_MILLIS)),
         host,
-        timeoutMillis);
+        timeoutMillis,
+        floors);
   }
 
   public List<List<Object>> rows(String query) throws SqlFailure, InterruptedException {
     return sql.query(host, query).rows();
   }
 
-  /** Runs a statement that reads or changes rows. A change is never repeated. */
-  public List<List<Object>> slow(String statement) throws SqlFailure, InterruptedException {
-    return sql.answeredWithin(SLOW_MILLIS).queryAside(host, statement).rows();
+  /** Runs a query that reads rows, on tables that are at their floors. */
+  public List<List<Object>> slow(String query) throws SqlFailure, InterruptedException {
+    return untilSteady(query, () -> atFloors(query));
+  }
+
+  /**
+   * Runs a statement once its tables are at their floors. A change that may have run is not
+   * repeated.
+   */
+  public List<List<Object>> atFloors(String statement) throws SqlFailure, InterruptedException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return afterReplay(statement, () -> sendOnce(statement));
+      } catch (SqlFailure e) {
+        // A table that was put back may also lack a column.
+        boolean cameEarly =
+            e.isStatementError() && (LogFloors.isOfGuard(e) || awaitReplay(statement));
+        if (!cameEarly || attempt == ATTEMPTS) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  /**
+   * Waits out passing failures. Each may have been a crash, so each try first looks at the logs.
+   */
+  private <T> T afterReplay(String statement, SqlOverHttp.Statements<T> oneTry)
+      throws SqlFailure, InterruptedException {
+    return sql.retried(
+        host,
+        () -> {
+          awaitReplay(statement);
+          return oneTry.run();
+        });
+  }
+
+  /** Sends a statement that may be slow. It waits for nothing, and does not try again. */
+  public List<List<Object>> sendOnce(String statement) throws SqlFailure, InterruptedException {
+    return sql.with(Retry.NEVER).answeredWithin(SLOW_MILLIS).queryAside(host, statement).rows();
+  }
+
+  /** See {@link LogFloors#awaitReplay}. */
+  private boolean awaitReplay(String statement) throws SqlFailure, InterruptedException {
+    return floors.awaitReplay(this, statement);
+  }
+
+  /** Repeats some work if a table that a statement names is below its floor afterwards. */
+  public <T> T untilSteady(String statement, SqlOverHttp.Statements<T> work)
+      throws SqlFailure, InterruptedException {
+    while (true) {
+      T result = work.run();
+      if (!awaitReplay(statement)) {
+        return result;
+      }
+    }
   }
 
   /** Runs a change that may run twice, again if its answer is lost. */
@@ -87,9 +147,15 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis) {
   /** Runs a change. If its answer is lost, it runs again unless it has had its effect. */
   public void until(SqlOverHttp.Statements<Boolean> done, String statement)
       throws SqlFailure, InterruptedException {
+    sendUntil(done, () -> rows(statement));
+  }
+
+  private static void sendUntil(
+      SqlOverHttp.Statements<Boolean> done, SqlOverHttp.Statements<?> change)
+      throws SqlFailure, InterruptedException {
     for (int attempt = 1; ; attempt++) {
       try {
-        rows(statement);
+        change.run();
         return;
       } catch (SqlFailure e) {
         if (!e.mayHaveRun() || attempt == ATTEMPTS) {
@@ -105,6 +171,29 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis) {
   /** Creates a table under a name that nobody else uses. */
   public void create(String table, String statement) throws SqlFailure, InterruptedException {
     until(() -> find(table).isPresent(), statement);
+  }
+
+  /** Creates a table with the definition that another has at its floor. */
+  public void createLike(String table, String model) throws SqlFailure, InterruptedException {
+    String like = statement("CREATE TABLE %s (LIKE %s)", table, model);
+    createFrom(
+        model,
+        table,
+        () -> {
+          sendUntil(
+              () -> find(table).isPresent(), () -> afterReplay(like, () -> once().rows(like)));
+          return table;
+        });
+  }
+
+  /** Makes a table from another, and anew if a crash has put that other one back meanwhile. */
+  public void createFrom(String source, String table, SqlOverHttp.Statements<?> creation)
+      throws SqlFailure, InterruptedException {
+    creation.run();
+    while (awaitReplay(identifier(source))) {
+      drop(table);
+      creation.run();
+    }
   }
 
   public void drop(String table) throws SqlFailure, InterruptedException {
@@ -142,6 +231,13 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis) {
     return TableCache.of(sql, host).describe(table);
   }
 
+  /** As {@link #find}, with the columns and keys that the table has at its floor. */
+  public Optional<TableDescription> findAtFloor(String table)
+      throws SqlFailure, InterruptedException {
+    String name = identifier(table);
+    return untilSteady(name, () -> afterReplay(name, () -> once().find(table)));
+  }
+
   /** Describes a table, or throws TABLE_MISSING. */
   public TableDescription require(String table) throws SqlFailure, InterruptedException {
     return find(table)
@@ -155,12 +251,12 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis) {
 
   /** Waits for what a table's log holds now. Returns false if it is suspended, or is stuck. */
   public boolean awaitApplied(String table) throws SqlFailure, InterruptedException {
-    return WalProgress.await(sql, host, table, timeoutMillis) == WalProgress.APPLIED;
+    return floors.awaitApplied(this, table);
   }
 
   /** As {@link #awaitApplied}, but throws TABLE_SUSPENDED. */
   public void requireApplied(String table) throws SqlFailure, InterruptedException {
-    ServerTables.awaitApplied(sql, host, table, timeoutMillis);
+    floors.requireApplied(this, table);
   }
 
   /** The writers' transactions after one, for a FROM clause. A rename belongs to no writer. */
@@ -188,8 +284,13 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis) {
     if (times.isEmpty()) {
       return 0;
     }
-    requireApplied(table.name());
-    return count(statement("%s WHERE ", table.name()) + times.sql(table));
+    String query = statement("SELECT count() FROM %s WHERE ", table.name()) + times.sql(table);
+    SqlOverHttp.Statements<Long> count =
+        () -> {
+          requireApplied(table.name());
+          return sum(sendOnce(query));
+        };
+    return untilSteady(query, () -> sql.retried(host, count));
   }
 
   /** The grains that have rows, in a FROM clause that calls the table {@code s}. */
@@ -250,7 +351,11 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis) {
   }
 
   public long count(String from) throws SqlFailure, InterruptedException {
-    return slow("SELECT count() FROM " + from).stream().mapToLong(row -> (Long) row.get(0)).sum();
+    return sum(slow("SELECT count() FROM " + from));
+  }
+
+  private static long sum(List<List<Object>> counts) {
+    return counts.stream().mapToLong(row -> (Long) row.get(0)).sum();
   }
 
   /** An insert goes on when its client is gone, and commits just after it leaves this list. */

@@ -1,0 +1,137 @@
+package org.questdbsf.staged;
+
+import static org.questdbsf.metadata.Sql.identifier;
+import static org.questdbsf.staged.server.StagingSql.statement;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.server.Partitions;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+
+/**
+ * Copies staged rows into a table, and shows that they are there. A server's OK does not say how
+ * many rows it has copied.
+ *
+ * @param claim the table without which a copy must fail, or null; see {@link RangeLock}
+ */
+record RowCopy(StagingSql db, NewRows rows, TableDescription into, String claim) {
+  /**
+   * Copies the rows of some times in one transaction.
+   *
+   * @param values a function from a column's name to the SQL of its new value
+   */
+  void send(TimeRanges times, UnaryOperator<String> values)
+      throws SqlFailure, InterruptedException {
+    db.atFloors(
+        "INSERT ATOMIC INTO %s (%s) SELECT %s FROM %s%s(SELECT * FROM %s) s"
+            .formatted(
+                identifier(into.name()),
+                columns(Sql::identifier),
+                columns(values),
+                db.floors().guard(rows.staging()),
+                claim == null ? "" : statement("(SELECT 1 FROM %s LIMIT 1) c CROSS JOIN ", claim),
+                rows.from(into, times)));
+  }
+
+  private String columns(UnaryOperator<String> asSql) {
+    return into.columns().keySet().stream().map(asSql).collect(Collectors.joining(","));
+  }
+
+  /** Copies one part into times that are empty, which is how a lost answer is made up for. */
+  void fill(TimeRanges part) throws SqlFailure, InterruptedException {
+    try {
+      send(part, NewRows::value);
+    } catch (SqlFailure e) {
+      if (!e.mayHaveRun()) {
+        throw e;
+      }
+      db.awaitInsertsFrom(rows.staging());
+      long found = db.count(into, part);
+      if (found == 0 || found != staged(part, into.dedupKeys())) {
+        throw e;
+      }
+    }
+  }
+
+  /**
+   * Throws unless the table's log has grown. Of rows that replace others, a count shows nothing.
+   */
+  void requireLogged(long before) throws SqlFailure, InterruptedException {
+    if (into.walEnabled() && db.logged(into.name()) <= before) {
+      throw new SfException(
+          ErrorCode.TABLE_MISMATCH, "the server took the insert, but the table's log lacks it");
+    }
+  }
+
+  /** Throws unless {@link #hasArrived}. */
+  void confirm(TimeRanges times, long found) throws SqlFailure, InterruptedException {
+    if (!hasArrived(times, found)) {
+      throw new SfException(
+          ErrorCode.TABLE_MISMATCH,
+          "the server has lost rows, or another writer has changed them meanwhile (%s rows were inserted, and %s are there)"
+              .formatted(rows.count(), found));
+    }
+  }
+
+  /**
+   * Whether the table has all rows, apart from those that its keys merge or its TTL removes.
+   *
+   * @param times all rows are within these
+   * @param found how many of the table's rows in these times can be the new ones
+   */
+  boolean hasArrived(TimeRanges times, long found) throws SqlFailure, InterruptedException {
+    if (found >= rows.count()) {
+      return true;
+    }
+    TimeRanges expired = expired();
+    TimeRanges live = times.and(expired.not());
+    long present = expired.overlaps(times) ? db.count(into, live) : found;
+    return present >= fewestRows(live) && rows.areStaged(db, into);
+  }
+
+  private TimeRanges expired() throws SqlFailure, InterruptedException {
+    if (into.ttl().isEmpty()) {
+      return TimeRanges.none();
+    }
+    Optional<Instant> newest = db.newest(into, TimeRanges.all());
+    return newest.isEmpty() ? TimeRanges.none() : new Partitions(db, into).expired(newest.get());
+  }
+
+  /** The fewest rows that the copy leaves in these times. */
+  private long fewestRows(TimeRanges times) throws SqlFailure, InterruptedException {
+    if (into.dedupKeys().isEmpty()) {
+      return staged(times, List.of());
+    }
+    TableDescription staging = db.require(rows.staging());
+    // The copies of a restamped row may lie in different slices.
+    List<TimeRanges> slices =
+        rows.restamped()
+            ? List.of(times)
+            : db.slices(staging, times, rows.count(), KeyCover.SLICE_ROWS);
+    KeyCover keys = new KeyCover(db, into, staging, rows);
+    long fewest = 0;
+    for (TimeRanges slice : slices) {
+      long distinct = keys.countKeys(slice);
+      fewest += distinct >= 0 ? distinct : staged(slice, List.of(into.designated().orElseThrow()));
+    }
+    return fewest;
+  }
+
+  /**
+   * Counts the staged rows of some times that differ in these columns, or all if there are none.
+   */
+  private long staged(TimeRanges times, List<String> keys) throws SqlFailure, InterruptedException {
+    String from = rows.from(into, times);
+    String list = keys.stream().map(NewRows::value).collect(Collectors.joining(","));
+    return db.count(keys.isEmpty() ? from : "(SELECT DISTINCT %s FROM %s)".formatted(list, from));
+  }
+}

@@ -1,0 +1,71 @@
+package org.questdbsf.staged.server;
+
+import static org.questdbsf.metadata.Sql.identifier;
+
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+
+/**
+ * The oldest rows of some times. They show whether a removal has worked where a count cannot,
+ * because a feed has added more rows since than were removed.
+ *
+ * @param hash the SQL for the hash of a row
+ * @param rows the time and the hash of each
+ */
+public record RowSample(TableDescription table, String hash, List<List<Object>> rows) {
+  private static final int ROWS = 16;
+
+  /** Reads the rows. If the server cannot hash them, the sample goes by their times alone. */
+  public static RowSample of(StagingSql db, TableDescription table, TimeRanges times)
+      throws SqlFailure, InterruptedException {
+    try {
+      return of(db, table, times, Checksums.hash(table));
+    } catch (SqlFailure e) {
+      if (!e.isPermanent() && e.httpStatus() != 500) {
+        throw e;
+      }
+      return of(db, table, times, "'no hash'");
+    }
+  }
+
+  private static RowSample of(StagingSql db, TableDescription table, TimeRanges times, String hash)
+      throws SqlFailure, InterruptedException {
+    return new RowSample(table, hash, db.slow(select(table, hash, times) + " LIMIT " + ROWS));
+  }
+
+  private static String select(TableDescription table, String hash, TimeRanges times) {
+    return "SELECT cast(s.%s AS long) sampled_time, %s sampled_hash FROM %s s WHERE %s"
+        .formatted(
+            identifier(table.designated().orElseThrow()),
+            hash,
+            identifier(table.name()),
+            times.sql(table));
+  }
+
+  /**
+   * Whether one of its times has lost rows, or none of its rows is left. Fewer changed rows prove
+   * nothing, because another writer may have replaced them by their keys.
+   */
+  public boolean isGone(StagingSql db) throws SqlFailure, InterruptedException {
+    Map<Long, Long> counts =
+        rows.stream()
+            .collect(Collectors.groupingBy(row -> (Long) row.get(0), Collectors.counting()));
+    String hashes =
+        rows.stream().map(row -> Sql.literal((String) row.get(1))).collect(Collectors.joining(","));
+    long left = 0;
+    for (Map.Entry<Long, Long> count : counts.entrySet()) {
+      long time = count.getKey();
+      TimeRanges at = TimeRanges.of(TimeRanges.time(time, table), TimeRanges.time(time + 1, table));
+      if (db.count(table, at) < count.getValue()) {
+        return true;
+      }
+      left +=
+          db.count("(%s) WHERE sampled_hash IN (%s)".formatted(select(table, hash, at), hashes));
+    }
+    return left == 0;
+  }
+}
