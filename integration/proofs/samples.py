@@ -74,7 +74,8 @@ SAMPLES = {
         "heap_end_vs_warm",
     ),
     "reruns": Sample(
-        "--sequences 4 --server-kills 1 --driver-kills 1 --scenarios 2 --stalls 2 --polled-rows 10000 --seed 1",
+        "--sequences 4 --server-kills 1 --driver-kills 1 --scenarios 2 --stalls 2 --replays 2"
+        " --polled-rows 10000 --seed 1",
         "interrupted",
     ),
     "clusters": Sample("--scenario kafka-real-time", "scenarios"),

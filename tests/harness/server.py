@@ -84,6 +84,10 @@ class ServerProcess(QuestDb, ABC):
         """Sets the arguments for the next start."""
         self._arguments = arguments
 
+    def change_settings(self, **variables: str) -> None:
+        """Sets ``QDB_...`` variables for the next start."""
+        self._settings |= variables
+
     def _argument(self, name: str) -> str | None:
         """Returns the value of the first option that starts with ``name``."""
         for given, value in self._options():

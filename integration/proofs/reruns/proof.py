@@ -10,7 +10,10 @@ The proof then replaces days of tables with views, TTLs, parallel jobs and feeds
 statement returns, unless it has history; then it must keep that and be named in a warning. Manual, timer, joined and
 limited views also meet an imitation of QuestDB 10.4, and tables one of partitions of minutes. For ``stalls``, a second
 driver is stopped with SIGSTOP at each step while its retry runs, and the statement that was on its way arrives
-afterwards. Last, a reader polls a day of ten million rows while each path replaces it.
+afterwards. For ``replays``, a crash at each step puts the tables back by some transactions, as the adaptive commit mode
+does. Each job must be exact, or fail with nothing lost and be exact when it runs again.
+
+Last, a reader polls a day of ten million rows while each path replaces it.
 """
 
 from __future__ import annotations
@@ -29,12 +32,14 @@ from pathlib import Path
 from integration.proofs.reruns.application import Application
 from integration.proofs.reruns.generator import Generator
 from integration.proofs.reruns.live import Live
+from integration.proofs.reruns.replays import AT_ONCE, replays
 from integration.proofs.reruns.sequence import Sequence
 from integration.proofs.reruns.stalls import VOLUME, stalls
-from integration.proofs.reruns.steps import STALLS, STEPS, Step
+from integration.proofs.reruns.steps import REPLAYS, STALLS, STEPS, Step
 from integration.proofs.reruns.views import ViewKinds
 from integration.proofs.runner import Run, seeded
 from tests.harness import class_archives, servers
+from tests.harness.adaptive import KEEPS_LOGS, SavePoints
 from tests.harness.reports import say
 from tests.harness.standalone import Standalone
 from tests.harness.waiting import eventually
@@ -152,6 +157,25 @@ def _finish(sequence: Sequence, job: Future[None]) -> None:
         sequence.attempt(Sequence.finish)
 
 
+def put_back(work: Path, options: argparse.Namespace) -> Counter[str]:
+    """Runs the replays, on a server that keeps its logs."""
+    steps = [step for step in REPLAYS if re.search(options.steps, str(step))]
+    chosen = random.Random(options.seed).sample(steps, min(options.replays, len(steps)))
+    if not chosen:
+        return Counter()
+    (work / VOLUME).mkdir(parents=True)
+    volume = {"QDB_CAIRO_VOLUMES": f"{VOLUME} -> {work / VOLUME}"}
+    with servers.new_server(
+        work / "root", environment=SHORT_LIVED_SERVER | KEEPS_LOGS | volume
+    ) as server:
+        spark = Application(work, f"local[{AT_ONCE}]", server.addr)
+        try:
+            saved = SavePoints(server, work / "saved")
+            return replays(server, spark, saved, sorted(chosen, key=steps.index))
+        finally:
+            spark.kill()
+
+
 def polled(work: Path, rows: int) -> dict[str, float]:
     """Times both paths, on a server with its usual settings and a driver that has done nothing else."""
     with servers.new_server(work / "timed") as server:
@@ -175,10 +199,18 @@ def arguments(parser: argparse.ArgumentParser) -> None:
         "--scenarios", type=int, default=99, help="with views, feeds and parallel jobs"
     )
     parser.add_argument("--stalls", type=int, default=99, help="the most steps to freeze a job at")
+    parser.add_argument(
+        "--replays", type=int, default=999, help="the most steps to put tables back at"
+    )
+    parser.add_argument("--only-replays", action="store_true", help="run no other part")
     parser.add_argument("--polled-rows", type=int, default=10_000_000, help="of the timed day")
 
 
 def obstacle(options: argparse.Namespace) -> str | None:
+    if options.only_replays:
+        if options.replays and any(re.search(options.steps, str(step)) for step in REPLAYS):
+            return None
+        return f"give a replay, and one of the steps {', '.join(map(str, REPLAYS))}"
     if options.sequences and not plan(options):
         return f"give a sequence, a kill, and one of the steps {', '.join(map(str, STEPS))}"
     return None
@@ -187,8 +219,11 @@ def obstacle(options: argparse.Namespace) -> str | None:
 def prove(run: Run) -> None:
     options, verdict = run.options, run.verdict
     class_archives.use_in_children()
-    verdict.add(dict.fromkeys(("sequences", "kills", "stalls", "views_like_10_4"), 0))
+    verdict.add(dict.fromkeys(("sequences", "kills", "stalls", "replays", "views_like_10_4"), 0))
     verdict.none_of(*WRONG)
+    verdict.add(put_back(run.work / "replays", options))
+    if options.only_replays:
+        return
     with ExitStack() as stack:  # The timed part has the machine to itself.
         reruns = Reruns(stack, run.work, options)
         verdict.add(reruns.run(plan(options)))

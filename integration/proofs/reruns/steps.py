@@ -16,6 +16,12 @@ PATTERNS = {
     "create": r"CREATE TABLE .*_staging_[0-9a-f]+\W",
     "number": r"ALTER TABLE .*_staging_.* ADD COLUMN",
     "tasks": ACK,
+    "read": r"GET /read",
+    "count new": r"SELECT _staged_row",
+    "count old": r'SELECT count\(\) FROM "[a-z0-9]+" WHERE',
+    "find days": r"SELECT .*timestamp_floor",
+    "compare keys": r"SELECT .* INTERSECT",
+    "take over": r"RENAME TABLE .*_taken",
     "claim": r"CREATE TABLE .*_ready",
     "back up": r"CREATE TABLE .*_backup",
     "announce": r"INSERT INTO .*_ready",
@@ -48,6 +54,24 @@ _ONLY_FROZEN = {
     "range": (*_OF_KIND["range"], "announce"),
     "upsert": ("claim", "insert"),
     "in place": ("back up", "remove", "insert"),
+}
+_ONLY_PUT_BACK = {
+    "upsert": ("tasks", "claim", "insert", "drop staging"),
+    "new table": ("drop column", "second rename"),
+}
+_UNNOTICED = {
+    "range": ("count new", "count old", "remove", "insert"),
+    "upsert": ("count new", "compare keys", "insert"),
+    "dynamic": ("find days", "insert"),
+    "append": ("count new", "insert"),
+    "full": ("create", "count new", "first rename"),
+    "in place": ("back up", "insert"),
+    "new table": ("count new",),
+    "delete": ("count old", "remove"),
+    "own rows": ("read",),
+    "aggregate": ("read",),
+    "view": ("read",),
+    "recovery": ("take over", "insert"),
 }
 
 
@@ -83,10 +107,30 @@ STALLS = [
     if (step.kind, step.name) != ("full", "insert")
 ]
 """Where a job is frozen."""
+REPLAYS = [
+    *(
+        step
+        for step in _steps(_OF_KIND | _ONLY_FROZEN | _ONLY_PUT_BACK)
+        if (step.kind, step.name) != ("full", "insert")
+    ),
+    *(Step(kind, "unnoticed", name) for kind, names in _UNNOTICED.items() for name in names),
+    *_steps({"recovery": ("insert",)}),
+]
+"""Where a crash puts the server's tables back."""
+
+
+def said_in(data: bytes) -> str:
+    """Returns the statement, the start of another request, :data:`ACK`, or nothing."""
+    if data.startswith(b"GET /exec"):
+        return parse_qs(urlsplit(data.split()[1].decode()).query)["query"][0]
+    if data.startswith(b"GET /"):
+        return f"GET {data.split()[1].decode()}"
+    is_unmasked_binary_frame = data[0] == 0x82 and data[1:2] < b"\x80"
+    return ACK if is_unmasked_binary_frame else ""
 
 
 class Gate(Relay):
-    """Shows ``watch`` each statement and each :data:`ACK`. From ``step`` on, nothing passes until :meth:`release`."""
+    """Shows ``watch`` what :func:`said_in` finds. From ``step`` on, nothing passes until :meth:`release`."""
 
     def __init__(
         self, server: QuestDb, watch: Callable[[str], None], freezes: bool = False
@@ -108,11 +152,7 @@ class Gate(Relay):
         self._released.set()
 
     def _pass(self, data: bytes) -> bytes:
-        step, said = self.step, ""
-        if data.startswith(b"GET /exec"):
-            said = parse_qs(urlsplit(data.split()[1].decode()).query)["query"][0]
-        elif data[0] == 0x82 and data[1:2] < b"\x80":  # a binary frame without a client's mask
-            said = ACK
+        step, said = self.step, said_in(data)
         if said and not (step and self.reached.is_set()):
             self._watch(said)
             if step and re.match(PATTERNS[step.name], said):
