@@ -95,6 +95,10 @@ fit: build ## write every pair of source type and column type through every way 
 combinations: build ## run streams with every pair of the usual choices through an outage and a repeated batch; SERVER=real; ARGS="--seed 7 --only job_03"
 	@$(PROVE)
 
+plans: build ## write joins, windows and other queries under a cluster's settings, and compare with Parquet; SERVER=real; ARGS="--seed 7 --only q35_12", "--jar FILE"
+	@tools/setup.sh spark 3.5 wheel 3.5
+	@$(PROVE)
+
 reads: build ## compare reads of many kinds of table, TPC-H, TPC-DS and Spark's SQL tests with Parquet; SERVER=real; ARGS="--spark 3.5 --parts tpcds --queries q64"
 	@tools/setup.sh maven spark 3.5 wheel 3.5
 	@tools/install.sh build/venvs/3.5/bin/python -r tools/requirements-reads.txt

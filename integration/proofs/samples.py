@@ -44,6 +44,7 @@ SAMPLES = {
     "drops": Sample("--rounds 12 --seed 1", "rows"),
     "fit": Sample("--cases 30 --seed 1", "ways"),
     "combinations": Sample("--jobs 4 --seed 1", "jobs"),
+    "plans": Sample("--only _00 --seed 1", "queries"),
     "reads": Sample(
         "--spark 3.5 --parts parquet,tpch,tpcds,sql_tests,names --queries q42,inner-join,version"
         " --cases 20 --seed 1",

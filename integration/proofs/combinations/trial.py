@@ -35,6 +35,12 @@ def settings(addr: str) -> dict[str, str]:
     }
 
 
+def forget_commit(checkpoint: Path, batch: int) -> None:
+    """Makes a stopped stream repeat its last micro-batch."""
+    (checkpoint / f"commits/{batch}").unlink()
+    (checkpoint / f"commits/.{batch}.crc").unlink(missing_ok=True)
+
+
 @dataclass(frozen=True)
 class Setup:
     """What all jobs share. Jobs write to ``addr``, which is out of reach within ``outage()``."""
@@ -130,9 +136,8 @@ class Trial:
     def repeat(self, changed: Job | None = None) -> None:
         """Restarts as if the driver had died just before its last commit. The rows now fall to other tasks."""
         self.stop()
-        last, commits = self._fed - 1, self.work / "checkpoint/commits"
-        (commits / str(last)).unlink()
-        (commits / f".{last}.crc").unlink(missing_ok=True)
+        last = self._fed - 1
+        forget_commit(self.work / "checkpoint", last)
         self._write(last)
         self._start(changed or self.job)
 

@@ -1,0 +1,1 @@
+"""``make plans``: the sink below the plans that Spark makes on a cluster."""
