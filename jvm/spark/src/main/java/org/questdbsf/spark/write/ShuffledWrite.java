@@ -1,5 +1,6 @@
 package org.questdbsf.spark.write;
 
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -37,9 +38,12 @@ public record ShuffledWrite(
     implements RequiresDistributionAndOrdering {
 
   /**
-   * Adds a shuffle and a sort on which the write's result depends, and which its tasks check. Spark
-   * may leave out a shuffle that a join has made already, and protects the distribution from its
-   * adaptive execution only at the root of the plan. So nothing may be put above this shuffle.
+   * Adds a shuffle and a sort on which the write's result depends, and which its tasks check.
+   *
+   * <p>Spark leaves out a shuffle that a join has made already, and adaptive execution may then
+   * change that join. Spark restores the distribution only at the root of the plan, and Spark 3.5
+   * does so after the sort. So nothing may be put above this shuffle, and its keys end with a null,
+   * which no join has and which changes no hash.
    *
    * @param keys empty to bring all rows to one task
    */
@@ -59,7 +63,9 @@ public record ShuffledWrite(
     int parallelism = table.session().sparkContext().defaultParallelism();
     write.expect(new Arrangement(paths, parallelism, random));
     int tasks = TinyTasks.writersOfOwnShuffle(table.options()).orElse(parallelism);
-    return new ShuffledWrite(write, List.copyOf(keys), List.copyOf(order), tasks);
+    List<Expression> unlikeAnyJoin = new ArrayList<>(keys);
+    unlikeAnyJoin.add(Expressions.literal(null));
+    return new ShuffledWrite(write, unlikeAnyJoin, List.copyOf(order), tasks);
   }
 
   /**
