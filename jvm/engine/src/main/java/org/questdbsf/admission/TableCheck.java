@@ -509,10 +509,9 @@ public final class TableCheck implements AdmissionCheck {
     }
     if (spec.mustBeChecked()) {
       String problem =
-          ("cannot be checked through SQL: %s; give the user access to SQL and set sql_path (now"
-                  + " %s) to its path, or remove exactly_once, create_table, on_missing_table,"
-                  + " require_dedup and update_keys, which need it")
-              .formatted(e.describe(), sql.path());
+          ("cannot be checked through SQL: %s (path: %s); %s, or remove exactly_once, create_table,"
+                  + " on_missing_table, require_dedup and update_keys, which need it")
+              .formatted(e.describe(), sql.path(), e.advice());
       throw AdmissionDenied.of(true, ErrorCode.TABLE_MISMATCH, endpoint, spec.table(), problem, e);
     }
   }

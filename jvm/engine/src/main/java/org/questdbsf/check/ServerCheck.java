@@ -1,5 +1,6 @@
 package org.questdbsf.check;
 
+import java.net.ConnectException;
 import java.util.List;
 import java.util.Optional;
 import java.util.StringJoiner;
@@ -17,6 +18,7 @@ import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Credentials;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.TlsContexts;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.sql.SqlResult;
@@ -67,7 +69,9 @@ public final class ServerCheck {
       return true;
     } catch (ConnectFailure failure) {
       report.error(about, failure.getMessage(), advice(failure, probe));
-      return failure.httpStatus() != 0 && !failure.isOfProxy() && !failure.isOfHostName();
+      // SQL would only repeat the refusal of a login. A 403 may concern writes alone.
+      boolean mayServeSql = failure.httpStatus() != 0 && failure.httpStatus() != 401;
+      return mayServeSql && !failure.isOfProxy() && !failure.isOfHostName();
     }
   }
 
@@ -126,10 +130,14 @@ public final class ServerCheck {
           ? "this port answers without TLS; use ws:: instead of wss::, or the port that has TLS"
           : "this port speaks TLS; use wss:: (tls=on)";
     }
-    return settings.tls()
+    if (TlsContexts.isOutOfDate(failure)) {
+      return "renew the server's certificate, or correct this host's clock";
+    }
+    boolean portIsClosed = failure.getCause() instanceof ConnectException;
+    return settings.tls() && !portIsClosed
         ? "check host, port and tls_roots; if a proxy asks for a client certificate, check"
             + " client_cert too"
-        : "check host and port, and that the server is running; use wss:: if it has TLS";
+        : "check host and port, and that the server is running";
   }
 
   private boolean queryVersion(Endpoint endpoint) throws InterruptedException {
@@ -153,7 +161,7 @@ public final class ServerCheck {
       report.warning(
           about,
           failure.getMessage() + ". Version and tables cannot be checked",
-          failure.isNoSql() ? "give the user access to /exec, or set sql_path to where it is" : "");
+          failure.isNoSql() ? failure.advice() : "");
       return false;
     }
   }

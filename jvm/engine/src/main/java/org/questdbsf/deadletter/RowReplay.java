@@ -113,12 +113,7 @@ public final class RowReplay implements AutoCloseable {
   }
 
   private LetterEncoder lookUp(String name) throws InterruptedException {
-    SfException error =
-        new SfException(
-            ErrorCode.TABLE_MISSING,
-            "table "
-                + name
-                + " cannot be looked up; give the user access to /exec, or set sql_path");
+    SfException error = null;
     for (Endpoint endpoint : config.endpoints()) {
       TableCheck check = new TableCheck(sql);
       check.require(TableSpec.builder(name).build());
@@ -144,7 +139,19 @@ public final class RowReplay implements AutoCloseable {
         }
       }
     }
-    throw error;
+    throw error == null ? withoutSql(name) : error;
+  }
+
+  /** A table passes unchecked where there is no SQL, so only another statement tells the cause. */
+  private SfException withoutSql(String name) throws InterruptedException {
+    String problem = "table " + name + " cannot be looked up";
+    try {
+      sql.query(config.endpoints().get(0), "SELECT build()");
+      problem += "; give the user access to the table through SQL";
+    } catch (SqlFailure e) {
+      problem += ": " + e.describe() + "; " + (e.isNoSql() ? e.advice() : "run the replay again");
+    }
+    return new SfException(ErrorCode.TABLE_MISSING, problem);
   }
 
   private void send(String name, List<Letter> letters) throws InterruptedException {

@@ -179,10 +179,12 @@ public final class ServerTables {
       throw new SfException(ErrorCode.CONNECT_FAILED, "interrupted while asking " + hosts, e);
     } catch (ConnectFailure e) {
       boolean denied = e.kind() == ConnectFailure.Kind.AUTH;
-      String advice =
-          denied
-              ? "Check username and password, or token, and the user's permissions"
-              : "Check addr, tls and sql_path, and that the server is running";
+      String advice = "Check addr, and that the server is running";
+      if (denied) {
+        advice = "Check username and password, or token, and the user's permissions";
+      } else if (e.getCause() instanceof SqlFailure cause && cause.isNoSql()) {
+        advice = "Check addr and sql_path";
+      }
       throw new SfException(
           denied ? ErrorCode.AUTH_FAILED : ErrorCode.CONNECT_FAILED,
           "no server answered the SQL: %s. %s.".formatted(e.getMessage(), advice),

@@ -356,9 +356,12 @@ public abstract class HttpExchange<T, E extends Exception>
     }
   }
 
-  /** A TLS server answers plain text with an alert, or not at all. */
+  /**
+   * A TLS server answers plain text with an alert, or not at all. So does a dead server's proxy.
+   */
   private String tlsHint() {
-    return settings.tls() ? "" : "; if this port speaks TLS, use wss:: (tls=on)";
+    boolean schemeIsRight = settings.tls() || server.host(endpoint).hasWorked();
+    return schemeIsRight ? "" : "; if this port speaks TLS, use wss:: (tls=on)";
   }
 
   /** Fails the exchange after a socket, TLS or codec error. */

@@ -13,7 +13,9 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateException;
+import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateFactory;
+import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -29,7 +31,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.questdbsf.runtime.UserText;
 
 /** Builds TLS contexts and handlers from {@link TlsSettings}, using the JDK provider. */
-final class TlsContexts {
+public final class TlsContexts {
   private static final int JKS_MAGIC = 0xfeedfeed;
   private static final byte DER_SEQUENCE = 0x30;
   private static final int MAX_FILE_BYTES = 4 << 20;
@@ -73,6 +75,17 @@ final class TlsContexts {
     return handler;
   }
 
+  /** Whether a handshake has failed because a certificate has expired, or is not valid yet. */
+  public static boolean isOutOfDate(Throwable failure) {
+    for (Throwable t = failure; t != null; t = t.getCause()) {
+      if (t instanceof CertificateExpiredException
+          || t instanceof CertificateNotYetValidException) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Describes a handshake failure for display. */
   static String describe(Throwable failure) {
     Throwable certificate = null;
@@ -80,6 +93,11 @@ final class TlsContexts {
     for (Throwable t = failure; t != null; t = t.getCause()) {
       certificate = t instanceof CertificateException ? t : certificate;
       last = t;
+    }
+    if (isOutOfDate(failure)) {
+      return "the server's certificate has expired or is not valid yet ("
+          + Channels.describe(last)
+          + "); renew it, or correct this host's clock";
     }
     return certificate == null
         ? Channels.describe(failure)

@@ -188,6 +188,33 @@ class TlsTest {
   }
 
   @Test
+  void anExpiredCertificateIsToBeRenewed() throws Exception {
+    String store = Files.copy(dir.resolve("good.p12"), dir.resolve("expired.p12")).toString();
+    keytool(
+        "-genkeypair",
+        "-alias",
+        "old",
+        "-signer",
+        "k",
+        "-keyalg",
+        "EC",
+        "-dname",
+        "CN=localhost",
+        "-startdate",
+        "-9d",
+        "-validity",
+        "1",
+        "-keystore",
+        store,
+        "-storepass",
+        PASSWORD);
+    keytool("-delete", "-alias", "k", "-keystore", store, "-storepass", PASSWORD);
+    String message = failureOf("expired", "localhost", roots("good.pem")).getMessage();
+    assertTrue(message.contains("renew it"), message);
+    assertFalse(message.contains("tls_"), message);
+  }
+
+  @Test
   void aPortWithTlsIsNamed() throws Exception {
     byte[] alert = {0x15, 3, 3, 0, 2, 2, 10};
     ConnectFailure failure;

@@ -171,6 +171,15 @@ public final class SqlFailure extends Exception {
     return source == Source.NO_SQL;
   }
 
+  /** What to do if this user {@linkplain #isNoSql has no SQL}, as a clause. */
+  public String advice() {
+    return switch (httpStatus) {
+      case UNAUTHORIZED -> "check that SQL accepts the username and password, or the token";
+      case FORBIDDEN -> "give the user access to SQL";
+      default -> "set sql_path to where the server takes SQL";
+    };
+  }
+
   /** Whether the request got no response at all. */
   public boolean isUnanswered() {
     return source == Source.TRANSPORT
