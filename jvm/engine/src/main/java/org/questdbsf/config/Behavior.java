@@ -7,6 +7,11 @@ public enum Behavior {
 
   /** Frames that do not fit their table become dead letters, if a sink exists. Off: they halt. */
   DROP_BAD_ROWS,
+  /**
+   * A large row that could halt its slot waits until a server tells its cap, so that the caller can
+   * catch the refusal. Off: the slot takes the row.
+   */
+  LARGE_ROWS_AWAIT_CAP,
 
   /** The first refused credential halts. Off: only three rounds of refusals by all hosts do. */
   HALT_ON_FIRST_AUTH_FAILURE,

@@ -8,6 +8,7 @@ public enum ConfigPreset {
   ENGINE(
       Behavior.APPEND_DEADLINE,
       Behavior.DROP_BAD_ROWS,
+      Behavior.LARGE_ROWS_AWAIT_CAP,
       Behavior.HALT_ON_FIRST_AUTH_FAILURE,
       Behavior.HALT_ON_WRONG_PORT,
       Behavior.HALT_ON_PROTOCOL_CLOSE,

@@ -161,8 +161,13 @@ public final class Outbox {
     return !progress.connectedOnce() && serverCap() == 0;
   }
 
-  /** Whether a segment holds a frame of one row, and the send loop would judge it by its size. */
+  /** Whether the send loop may be left to judge a frame of one row by its size. */
   public boolean takesUnjudged(long bytes) {
+    boolean couldHalt =
+        context.errorPolicy().of(Category.SCHEMA_MISMATCH, Retryability.PERMANENT) != Policy.DROP;
+    if (couldHalt && context.config().preset().has(Behavior.LARGE_ROWS_AWAIT_CAP)) {
+      return false;
+    }
     return bytes > FrameSizeLimit.DEFAULT_LIMIT && bytes <= segmentLimit();
   }
 

@@ -180,13 +180,38 @@ class LargeRowsTest {
     }
   }
 
-  /** Writes rows 0 to 3 while no upgrade succeeds. Rows 1 and 2 are large. */
-  private static Sender writeUnseen(
+  private static Sender openUnseen(
       Recorder script, ScriptServer server, Path directory, String more) throws Exception {
     script.upgrades = connection -> Upgrade.refuse(503);
     String keys =
         KEYS.replace("retry=on", "retry=async") + "sf_dir=" + directory + ";sf_min_free_bytes=0;";
-    Sender sender = Senders.builder(server.address(), keys + more).build();
+    return Senders.builder(server.address(), keys + more).build();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"on_server_error=halt;", "on_schema_error=halt;"})
+  void aLargeRowThatCouldHaltTheSlotIsRefusedToItsCaller(String policy, @TempDir Path directory)
+      throws Exception {
+    Recorder script = Recorder.accepting();
+    try (ScriptServer server = new ScriptServer(script);
+        Sender sender =
+            openUnseen(script, server, directory, policy + "sf_append_deadline_millis=200;")) {
+      row(sender, 0, 10).atNow();
+      assertEquals(
+          ErrorCode.BACKPRESSURE_TIMEOUT,
+          assertThrows(SfException.class, row(sender, 1, 400_000)::atNow).code());
+      sender.cancelRow();
+      script.upgrades = connection -> Upgrade.accept(CAP, "300000");
+      row(sender, 2, 10).atNow();
+      assertTrue(sender.drain(30_000));
+      assertEquals(List.of(0L, 2L), script.database.all("wide"));
+    }
+  }
+
+  /** Writes rows 0 to 3 while no upgrade succeeds. Rows 1 and 2 are large. */
+  private static Sender writeUnseen(Recorder script, ScriptServer server, Path directory)
+      throws Exception {
+    Sender sender = openUnseen(script, server, directory, "");
     int n = 0;
     for (int text : List.of(10, 200_000, 400_000, 10)) {
       row(sender, n++, text).atNow();
@@ -204,7 +229,7 @@ class LargeRowsTest {
       throws Exception {
     Recorder script = Recorder.accepting();
     try (ScriptServer server = new ScriptServer(script);
-        Sender sender = writeUnseen(script, server, directory, "")) {
+        Sender sender = writeUnseen(script, server, directory)) {
       if (flushInOutage) {
         sender.flush();
       }
@@ -221,8 +246,11 @@ class LargeRowsTest {
       throws Exception {
     Recorder script = Recorder.accepting();
     try (ScriptServer server = new ScriptServer(script)) {
-      try (Sender sender = writeUnseen(script, server, directory, "on_server_error=halt;")) {
+      try (Sender sender = writeUnseen(script, server, directory)) {
         sender.flush();
+        sender.discard();
+      }
+      try (Sender sender = openUnseen(script, server, directory, "on_server_error=halt;")) {
         script.upgrades = connection -> Upgrade.accept(CAP, "300000");
         assertEquals(
             ErrorCode.FRAME_TOO_LARGE,
