@@ -6,6 +6,7 @@ import contextlib
 import errno
 import os
 import re
+import shlex
 import subprocess
 import sys
 from pathlib import Path
@@ -135,3 +136,8 @@ def temporary_directories() -> set[Path]:
     """Where the engine may have put its temporary files."""
     named = (os.environ.get(name) for name in ("TMPDIR", "TMP", "TEMP"))
     return {Path(directory).resolve() for directory in (*named, "/tmp") if directory}
+
+
+def quoted(path: str | Path) -> str:
+    """A path as one word of a command that the user may paste into a shell."""
+    return f'"{path}"' if WINDOWS else shlex.quote(str(path))

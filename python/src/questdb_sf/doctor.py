@@ -5,7 +5,6 @@ from __future__ import annotations
 import importlib.metadata
 import os
 import re
-import shlex
 import shutil
 import stat
 import subprocess
@@ -20,6 +19,7 @@ from typing import Any
 from questdb_sf import _platform, frames, slots
 from questdb_sf._engine import commands, hadoop, jar
 from questdb_sf._engine.jar import MIN_JAVA
+from questdb_sf._platform import quoted
 from questdb_sf._text import times
 from questdb_sf.errors import ErrorCode, SetupError
 from questdb_sf.slots import _obstacles, _side_files
@@ -272,7 +272,7 @@ def _slot_findings(slot: Path, report: slots.SlotReport, pending: str) -> list[F
         return [Finding(ACTION, name, f"cannot be read: {report.reason}", todo)]
     if _is_quarantined(report):
         what = f"is quarantined; its {pending} will not be sent"
-        todo = f"questdb-sf slots extract {slot} FILE, then delete it"
+        todo = f"questdb-sf slots extract {quoted(slot)} FILE, then delete it"
         return [Finding(WARNING, name, what, todo)]
     if (
         report.countable
@@ -290,18 +290,18 @@ def _slot_findings(slot: Path, report: slots.SlotReport, pending: str) -> list[F
         and _side_files.holder(slot)[0] is None
     ):
         what = f"{pending} pending; whether a process holds the slot is unknown on this system"
-        todo = f"see whether one has it open: lsof {shlex.quote(str(slot / '.lock'))}"
+        todo = f"see whether one has it open: lsof {quoted(slot / '.lock')}"
         return [*_missing(report), Finding(WARNING, name, what, todo)]
     if report.newer and (waiting or report.verdict == slots.REFUSED):
         what = f"has a newer format ({report.newer}) and cannot be sent; {pending} pending"
-        todo = f"drain it with the program that wrote it; questdb-sf slots extract {slot} FILE saves its rows"
+        todo = f"drain it with the program that wrote it; questdb-sf slots extract {quoted(slot)} FILE saves its rows"
         return [Finding(ACTION, name, what, todo)]
     if report.verdict == slots.REFUSED:
-        todo = f"questdb-sf slots extract {slot} FILE, then questdb-sf slots repair {slot}"
+        todo = f"questdb-sf slots extract {quoted(slot)} FILE, then questdb-sf slots repair {quoted(slot)}"
         return [Finding(ACTION, name, f"is refused: {report.reason}", todo)]
     if report.failed is not None:
         what = f"failed with {pending} pending: {report.failed or '(no reason given)'}"
-        todo = f"fix the cause, then questdb-sf slots clear-failed {slot}"
+        todo = f"fix the cause, then questdb-sf slots clear-failed {quoted(slot)}"
         return [Finding(ACTION, name, what, todo)]
     if waiting and report.verdict == slots.BLOCKED and not _obstacles.halt(slot):
         what, _, todo = str(report.reason).rpartition("; ")
@@ -318,7 +318,7 @@ def _unfit(slot: Path, report: slots.SlotReport, pending: str) -> Finding | None
         return None
     what = f"is halted with {pending} pending, by rows that do not fit their table: {error}"
     stop = f"stop PID {report.pid or '?'}, which holds the slot; " if report.held else ""
-    drain = f"questdb-sf slots drain {shlex.quote(str(slot))}"
+    drain = f"questdb-sf slots drain {quoted(slot)}"
     todo = (
         f"{stop}with a connect string in QDB_CLIENT_CONF, either fix the table and run `{drain}`, or run "
         f"`{drain} --dead-letters`, which moves those rows to {slot.parent / '.rejected'} and sends the others"
@@ -368,7 +368,7 @@ def _waiting(slot: Path, report: slots.SlotReport, pending: str) -> Finding:
     what = (
         f"{pending} pending and no process holds the slot; last written {minutes:.0f} minutes ago"
     )
-    drain = f"questdb-sf slots drain {slot} with a connect string in QDB_CLIENT_CONF"
+    drain = f"questdb-sf slots drain {quoted(slot)} with a connect string in QDB_CLIENT_CONF"
     error = _side_files.read_text(slot / ".last_error")
     last_error = f"; last error: {error}" if error else ""
     if not target:
@@ -387,7 +387,8 @@ def _rejected(root: Path) -> list[Finding]:
     if not kept:
         return []
     what = f"{len(kept)} frames were refused or did not fit their table, and were saved here with the reasons"
-    todo = f"questdb-sf dlq list {root}; when the cause is fixed, questdb-sf dlq replay {root} --to HOST:PORT"
+    place = quoted(root)
+    todo = f"questdb-sf dlq list {place}; when the cause is fixed, questdb-sf dlq replay {place} --to HOST:PORT"
     return [Finding(WARNING, ".rejected", what, todo)]
 
 

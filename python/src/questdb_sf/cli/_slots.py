@@ -12,6 +12,7 @@ from pathlib import Path
 
 from questdb_sf import doctor, frames, slot_commands, slots
 from questdb_sf._engine import commands
+from questdb_sf._platform import quoted
 from questdb_sf._text import saved
 from questdb_sf._text.output import print_table, say, say_row
 from questdb_sf._text.times import TIMESTAMP, readable
@@ -54,7 +55,7 @@ def _print_outage(slot: Path, report: slots.SlotReport) -> None:
     if outage and (report.held or report.waiting):
         say(
             f"outage     {report.slot} recorded an outage of {outage.get('host', 'its server')}; "
-            f"run questdb-sf doctor {slot.resolve().parent}"
+            f"run questdb-sf doctor {quoted(slot.resolve().parent)}"
         )
 
 
@@ -174,11 +175,14 @@ def repair(options: argparse.Namespace) -> int:
         if plan.aside or plan.cut:
             say("the original files are kept in the slot as .corrupt", file=sys.stderr)
         if slots.inspect(options.slot).failed is not None:
-            say(f"to allow sending: questdb-sf slots clear-failed {options.slot}", file=sys.stderr)
+            say(
+                f"to allow sending: questdb-sf slots clear-failed {quoted(options.slot)}",
+                file=sys.stderr,
+            )
         return 0
     say(
-        f"Nothing was changed. First save the readable frames: questdb-sf slots extract {options.slot} FILE. Then run "
-        "this again with --yes.",
+        f"Nothing was changed. First save the readable frames: questdb-sf slots extract {quoted(options.slot)} "
+        "FILE. Then run this again with --yes.",
         file=sys.stderr,
     )
     return 1

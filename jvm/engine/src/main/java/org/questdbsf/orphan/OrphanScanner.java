@@ -12,6 +12,7 @@ import org.questdbsf.config.Behavior;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShellWord;
 import org.questdbsf.slot.dir.SlotDirectory;
 import org.questdbsf.slot.dir.SlotInfo;
 import org.questdbsf.slot.io.DiskIo;
@@ -120,7 +121,10 @@ public final class OrphanScanner {
       }
       if (slot.failed()) {
         failed++;
-        warnOnce(slot, "it failed earlier (see its .failed file)", RETRY_ADVICE + slot.directory());
+        warnOnce(
+            slot,
+            "it failed earlier (see its .failed file)",
+            RETRY_ADVICE + ShellWord.of(slot.directory().toString()));
         continue;
       }
       if (slot.locked()) {
@@ -133,7 +137,7 @@ public final class OrphanScanner {
         candidates.add(orphan);
       } else {
         stranded++;
-        warnOnce(slot, orphan.mismatch(), DRAIN_ADVICE + slot.directory());
+        warnOnce(slot, orphan.mismatch(), DRAIN_ADVICE + ShellWord.of(slot.directory().toString()));
       }
     }
     return new Scan(

@@ -18,6 +18,7 @@ import javax.annotation.concurrent.GuardedBy;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShellWord;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.orphan.OrphanScanner.Orphan;
 import org.questdbsf.orphan.WaitingRows;
@@ -240,17 +241,14 @@ final class SlotWatch {
             : user.equals("token") ? "token=TOKEN;" : "";
     return "QDB_CLIENT_CONF=%s questdb-sf slots drain %s%s"
         .formatted(
-            quoted("%s::addr=%s;%s%s".formatted(ours && own.tls() ? "wss" : "ws", addr, id, login)),
+            ShellWord.of(
+                "%s::addr=%s;%s%s".formatted(ours && own.tls() ? "wss" : "ws", addr, id, login)),
             orphan.target().isPresent() ? "" : "--any-target ",
-            quoted(slot.directory().toString()));
+            ShellWord.of(slot.directory().toString()));
   }
 
   private static String addr(List<Endpoint> hosts) {
     return hosts.stream().map(Endpoint::toString).collect(Collectors.joining(","));
-  }
-
-  private static String quoted(String word) {
-    return word.matches("[\\w./-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
   }
 
   /** Lists all slots, unless {@code sf_dir} cannot be read. May block on the disk. */
