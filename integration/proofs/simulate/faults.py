@@ -1,4 +1,4 @@
-"""The faults that the driver's simulation must find. Release 0.6.0 had the first five.
+"""The faults that the driver's simulation must find. Release 0.6.0 had the first five, and 0.7.0 the last ten.
 
 A fault replaces a snippet that occurs exactly once in a source file. If you change that code, update the snippet here.
 """
@@ -24,7 +24,7 @@ DRIVER_FAULTS = (
     fault(
         "await_visible forgets the table of an evicted write",
         "state/QueryTable",
-        "evictedTables.addAll(query.writtenTables());",
+        "ofCaller.addAll(query.writtenTables());",
         "",
     ),
     fault(
@@ -35,9 +35,9 @@ DRIVER_FAULTS = (
     ),
     fault(
         "await_visible judges dead letters by the latest rows",
-        "state/HealthRules",
-        "if (query.totals.isMost()) {",
-        "if (live.stream().anyMatch(to -> to.drops.isMost())) {",
+        "state/DropRules",
+        "if (counted(query.totals).isMost()) {",
+        "if (latest.stream().anyMatch(to -> to.drops.isMost())) {",
     ),
     fault(
         "an adopted backlog counts only with its dropped rows",
@@ -74,5 +74,55 @@ DRIVER_FAULTS = (
         "state/QueryTable",
         "writes.remove(old.id(), old);",
         "",
+    ),
+    fault(
+        "a stream ignores what other writes know of its server",
+        "state/HealthRules",
+        "own.or(servers)",
+        "own",
+    ),
+    fault("an audit fails in silence", "state/HealthRules", ".or(found.audit())", ""),
+    fault(
+        "only the last table of a foreachBatch counts",
+        "state/LastWrites",
+        "old.batch < batch - 1",
+        "true",
+    ),
+    fault(
+        "await_visible asks with the last login",
+        "state/WrittenTables",
+        "new Key(login.endpoints(), login.credentials())",
+        "new Key(login.endpoints(), null)",
+    ),
+    fault(
+        "await_visible passes a feed that has broken",
+        "state/Visibility",
+        "hopeless.or(latestRows)",
+        "hopeless",
+    ),
+    fault(
+        "a refused login counts as an answer",
+        "state/ServerTroubles",
+        "if (found.isOk()) {",
+        "if (found.isOk() || OF_LOGIN.matcher(found.cause()).find()) {",
+    ),
+    fault("a batch that waits has no age", "state/QueryState", "health.batchWaits()", "false"),
+    fault(
+        "a stream misses the writes of its other threads",
+        "state/DriverState",
+        "if (stream == null) {",
+        "if (stream == null || stream.newest != null) {",
+    ),
+    fault(
+        "await_visible fails after a catch-up",
+        "state/DropRules",
+        "totals.withoutExpired()",
+        "totals",
+    ),
+    fault(
+        "await_visible raises twice for the same letters",
+        "state/QueryState",
+        "health.drops.goodRowsFlow()",
+        "false",
     ),
 )

@@ -151,6 +151,36 @@ def batch_writes(spark: Any, server: QuestDb, gateway: Gateway, work: Path) -> N
     assert server.count("loaded") == 150
 
 
+def foreach_batch(spark: Any, server: QuestDb, gateway: Gateway, work: Path) -> None:
+    options = keyed(gateway.addr, work / "slots", "store", table="each", sender_id="each")
+    stream = feed(work / "source", 1).stream(spark).writeStream.trigger(availableNow=True)
+    stream.foreachBatch(lambda b, _: b.write.format("questdb-sf").mode("append").save(**options))
+    with outage(gateway):
+        query = stream.start(checkpointLocation=str(work / "checkpoint"))
+        query.awaitTermination()
+        assert_not_visible(query, 1, "50 rows wait on disk", "reconnecting")
+        assert_not_visible(spark, 1, "50 rows wait on disk")
+    await_visible(query)
+    assert server.count("each") == 50
+
+
+def two_clients(spark: Any, server: QuestDb, gateway: Gateway, work: Path) -> None:
+    def write(client: Any, value: int) -> None:
+        frame = client.range(5).selectExpr(f"id + {value} AS v", "timestamp_seconds(id) ts")
+        writer = frame.write.format("questdb-sf").mode("append")
+        writer.options(on_row_error="dead_letter", dead_letter_dir=str(work))
+        writer.save("shared", addr=gateway.addr, timestamp="ts")
+
+    server.sql("CREATE TABLE shared (v INT, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL")
+    other = type(spark)(spark.client._builder)
+    write(spark, 2**40)
+    write(other, 0)
+    await_visible(other)
+    assert_not_visible(spark, 300, "dropping")
+    write(spark, 0)
+    await_visible(spark)
+
+
 def main(work: Path, port: int) -> None:
     from pyspark.sql import SparkSession
 
@@ -158,7 +188,14 @@ def main(work: Path, port: int) -> None:
     server.port = port
     spark = configure(SparkSession.builder.remote("local[2]")).getOrCreate()
     with Gateway(server) as gateway:
-        for part in (ack_stream, stream_that_fails_at_once, store_stream, batch_writes):
+        for part in (
+            ack_stream,
+            stream_that_fails_at_once,
+            store_stream,
+            batch_writes,
+            foreach_batch,
+            two_clients,
+        ):
             part(spark, server, gateway, work / part.__name__)
     spark.stop()
 

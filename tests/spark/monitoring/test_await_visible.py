@@ -3,15 +3,19 @@
 from __future__ import annotations
 
 import re
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from datetime import timedelta
 from pathlib import Path
 from typing import Any
+from urllib.parse import unquote_plus
 
 import pytest
 
 from questdb_sf import cli
 from questdb_sf.errors import ConfigError, DeliveryError, QuestDBSfError
 from questdb_sf.spark import await_visible, counters
+from tests.harness.gateway import Gateway
 from tests.harness.relay import Relay
 from tests.harness.server import ServerProcess
 from tests.harness.spark import feed, finish, keyed, write_stream
@@ -22,6 +26,11 @@ pytestmark = pytest.mark.spark
 def write(spark: Any, first: int, options: dict[str, Any]) -> None:
     frame = spark.range(first, first + 5, 1, 1).selectExpr("id", "timestamp_seconds(id) ts")
     frame.write.format("questdb-sf").mode("append").save(**options)
+
+
+def create_suspended(server: ServerProcess, name: str) -> None:
+    server.sql(f"CREATE TABLE {name} (id LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL")
+    server.sql(f"ALTER TABLE {name} SUSPEND WAL")
 
 
 def test_a_batch_write_in_an_outage_and_to_a_suspended_table(
@@ -102,6 +111,74 @@ def test_a_run_of_mostly_dead_letters_raises_with_a_command_that_sends_them(
     server.await_applied("t")
     assert cli.main(re.search(r"(dlq replay .*)\.$", str(raised.value))[1].split()) == 0
     server.assert_rows("t", "v", [[227 - n] for n in range(150)])
+
+
+def test_a_stream_answers_for_its_threads_and_for_no_other_write(
+    spark: Any, server: ServerProcess, tmp_path: Path, table: str
+) -> None:
+    options = {"addr": server.addr, "timestamp": "ts"}
+    for name in (table, "unrelated"):
+        create_suspended(server, name)
+
+    def save(rows: Any) -> None:
+        writer = rows.select("id", "ts").write.format("questdb-sf").mode("append")
+        with suppress(Exception):
+            writer.save("absent", **options)
+        writer.save(table, **options)
+        write(spark, 0, options | {"table": "unrelated"})
+
+    stream = feed(tmp_path / "in", 1).stream(spark).writeStream.trigger(availableNow=True)
+    with ThreadPoolExecutor(1) as pool:
+        stream.foreachBatch(lambda rows, _: pool.submit(save, rows).result())
+        query = stream.start(checkpointLocation=str(tmp_path / "checkpoint"))
+        with pytest.raises(DeliveryError, match=f"suspended .*{table}"):
+            await_visible(query)
+    with pytest.raises(DeliveryError, match=f"suspended .*{table}"):
+        await_visible(spark, table=table)
+    server.sql(f"ALTER TABLE {table} RESUME WAL")
+    await_visible(query)
+    assert server.count(table) == counters(query).rows_written == 50
+    assert "TABLE_MISSING" in counters(query).health
+
+
+def test_a_stream_answers_for_a_frame_that_its_thread_builds_anew(
+    spark: Any, server: ServerProcess, tmp_path: Path, table: str
+) -> None:
+    options = {"addr": server.addr, "timestamp": "ts", "table": table}
+    for name in (table, "unrelated"):
+        create_suspended(server, name)
+    stream = feed(tmp_path / "in", 1).stream(spark).writeStream.trigger(availableNow=True)
+    with ThreadPoolExecutor(1) as pool:
+        stream.foreachBatch(lambda *_: pool.submit(write, spark, 0, options).result())
+        query = stream.start(checkpointLocation=str(tmp_path / "checkpoint"))
+        with pytest.raises(DeliveryError, match=f"suspended .*{table}"):
+            await_visible(query)
+    write(spark, 0, options | {"table": "unrelated"})
+    server.sql(f"ALTER TABLE {table} RESUME WAL")
+    await_visible(query)
+    assert server.count(table) == 5
+
+
+def test_a_refused_login_rests_and_counts_until_the_next_write(
+    spark: Any, server: ServerProcess, table: str
+) -> None:
+    options = {"timestamp": "ts", "table": table, "create_table": "on"}
+    questions = []
+
+    def refuse(request: str) -> int:
+        questions.append(request)
+        return 401
+
+    with Gateway(server) as gateway:
+        write(spark, 0, options | {"addr": gateway.addr})
+        gateway.status = refuse
+        gateway.cut()
+        with pytest.raises(DeliveryError, match="401"):
+            await_visible(spark, 0.5, table=table)
+        assert sum("SELECT name, suspended," in unquote_plus(one) for one in questions) in (1, 2)
+        write(spark, 5, options | {"addr": server.addr})
+        await_visible(spark, 30, table=table)
+    assert server.count(table) == 10
 
 
 def test_a_failed_stream_raises_with_its_cause(

@@ -30,7 +30,7 @@ def await_visible(
 
     :param written: a stream, for all rows that it has committed, including those that its earlier runs have left on
         disk. If the stream ends by itself, as with ``availableNow``, this first waits for its end. Or a session, for
-        the rows of the application's batch writes.
+        the rows of the application's batch writes; through Spark Connect, of that session's own.
     :param timeout: the longest wait, in seconds
     :param table: with a session, the one table whose writes count
     :raises ~questdb_sf.errors.DeliveryError: ``ROWS_NOT_VISIBLE`` with the write's health and its cure: after the

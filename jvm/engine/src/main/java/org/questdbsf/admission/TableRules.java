@@ -86,10 +86,7 @@ public final class TableRules {
   public void checkTime(long micros, long keptFrom) {
     state.readOnly().check(micros);
     if (micros < keptFrom) {
-      throw invalid(
-          ("time %s is older than the table's TTL allows (%s): the server would acknowledge the row"
-                  + " and discard it. Filter such rows, or raise the TTL")
-              .formatted(instant(micros), instant(keptFrom)));
+      throw invalid("time " + RetentionFloor.reason(instant(micros), instant(keptFrom)));
     }
   }
 

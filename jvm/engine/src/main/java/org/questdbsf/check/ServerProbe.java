@@ -68,6 +68,15 @@ public final class ServerProbe {
     return Optional.of(new Unreachable(hosts.get(hosts.size() - 1).toString(), round.describe()));
   }
 
+  /** Why each server has refused the login; empty if the probe has ended otherwise. */
+  public Optional<Unreachable> refusal() {
+    if (connected || !round.only(Kind.AUTH)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Unreachable(round.failures().get(0).endpoint().toString(), round.describe()));
+  }
+
   /** The servers that have failed, with their causes. */
   public HostRound failures() {
     return round;

@@ -28,6 +28,9 @@ public final class SenderCounters {
   /** Those of {@link #rowsDropped} that a table's TTL has discarded. No dead letter has them. */
   public final LongAdder rowsExpired = new LongAdder();
 
+  /** Those of {@link #rowsDropped} that became dead letters because a TTL would discard them. */
+  public final LongAdder lettersExpired = new LongAdder();
+
   public final LongAdder rowsWritten = new LongAdder();
   public final LongAdder framesWritten = new LongAdder();
   public final LongAdder bytesWritten = new LongAdder();

@@ -265,6 +265,9 @@ final class FrameConverter {
 
   private void dropped(long fsn, BitSet rows, SenderError error) {
     history.droppedRows(fsn).or(rows);
+    if (RetentionFloor.isReason(error.message())) {
+      context.counters.lettersExpired.add(rows.cardinality());
+    }
     context.counters.rowsDropped.add(rows.cardinality());
     context.report(error);
   }

@@ -161,6 +161,11 @@ public final class SqlFailure extends Exception {
     return isNoSql() && afterSuccess;
   }
 
+  /** Whether the server does not accept the secret. Many such attempts may lock an account. */
+  public boolean isRefusedLogin() {
+    return httpStatus == UNAUTHORIZED;
+  }
+
   /** Whether the login lacks a grant. */
   public boolean isDenied() {
     return httpStatus == FORBIDDEN || isStatementError() && reason().contains("Access denied");

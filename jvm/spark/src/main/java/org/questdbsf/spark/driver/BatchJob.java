@@ -83,7 +83,10 @@ public final class BatchJob {
       SparkSession session, QueryRegistry registry, WriteRun run, StagedWrite staged) {
     SparkContext context = session.sparkContext();
     BatchJob begun = new BatchJob(context, registry, run, staged);
-    run.enclosingStream = begun.streamId;
+    run.enclosing = owningBatch();
+    if (begun.streamId == null) {
+      run.caller = registry.callers.current(SparkSession.active());
+    }
     registry.register(session, run);
     run.batchBegins(context);
     context.setLocalProperty(WRITE_ID, run.queryId());
@@ -106,6 +109,15 @@ public final class BatchJob {
     }
     long batch = microBatch(SparkSession.active().sparkContext());
     return batch == WriteSpec.NO_BATCH ? null : new EnclosingBatch(Streams.current(), batch);
+  }
+
+  /** The micro-batch that answers for this thread's write: that of its rows, or of the thread. */
+  @Nullable
+  static EnclosingBatch owningBatch() {
+    EnclosingBatch ofThread = enclosingBatch();
+    return Streams.batchOfStatement(SparkSession.active())
+        .map(batch -> new EnclosingBatch(batch.stream().id().toString(), batch.number()))
+        .orElse(ofThread);
   }
 
   /** Empty if the stream has moved on: a pool's thread keeps the batch in which it was created. */

@@ -83,7 +83,7 @@ public final class BatchLookup {
       LOG.debug("The tasks will look up their tables on {}: {}", host, e.describe());
       long now = clock.nanoTime();
       silence = Math.min(Math.max(2 * silence, COST_FACTOR * (now - asked)), MAX_SILENCE_NANOS);
-      silentUntil = now + silence;
+      silentUntil = now + (e.isRefusedLogin() ? MAX_SILENCE_NANOS : silence);
       return null;
     }
   }

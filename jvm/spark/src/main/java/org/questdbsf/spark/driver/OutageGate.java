@@ -20,6 +20,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.Backoff;
+import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.LogContext;
@@ -100,12 +101,9 @@ public final class OutageGate implements AutoCloseable {
   }
 
   private final class Watched implements ServerWatch.Stream {
-    @Nullable private Instant since; // of the outage
-    private int attempts;
-
     @Override
-    public ServerProbe probe() {
-      return new ServerProbe(config.connectSettings());
+    public ConnectSettings settings() {
+      return config.connectSettings();
     }
 
     @Override
@@ -128,20 +126,12 @@ public final class OutageGate implements AutoCloseable {
     }
 
     @Override
-    public void attempted(@Nullable Unreachable unreachable) {
-      lost = unreachable != null;
-      if (unreachable == null) {
-        since = null;
-        attempts = 0;
+    public void attempted(Health found, boolean refused) {
+      lost = !found.isOk() && !refused; // or each micro-batch would try the login again
+      if (found.isOk()) {
         run.post(DriverState::serverAnswered);
-        return;
-      }
-      since = since == null ? clock.now() : since;
-      attempts++;
-      if (needsWatch() && (remoteTasksRun() || hasRoute) && !routeless) {
-        var kind = SenderState.Kind.RECONNECTING;
-        var health = new Health(kind, since, unreachable.cause(), unreachable.host(), attempts);
-        run.post((driver, write) -> driver.driverFailed(write, health, false));
+      } else if (needsWatch() && (remoteTasksRun() || hasRoute) && !routeless) {
+        run.post((driver, write) -> driver.driverFailed(write, found, false));
       }
     }
   }
@@ -245,7 +235,13 @@ public final class OutageGate implements AutoCloseable {
     long nextNote = began;
     long nextAsk = began;
     for (int attempts = 1; ; attempts++) {
-      Unreachable unreachable = ServerProbe.outage(config.connectSettings()).orElse(null);
+      ServerProbe probe = new ServerProbe(config.connectSettings());
+      probe.hold().ifPresent(ServerProbe.Held::close);
+      Unreachable unreachable = probe.outage().orElse(null);
+      if (unreachable == null && probe.refusal().isPresent()) {
+        passRefused(probe.refusal().get(), since, attempts);
+        return;
+      }
       if (unreachable == null) {
         routeless = false;
         break;
@@ -295,6 +291,14 @@ public final class OutageGate implements AutoCloseable {
     }
     lost = false;
     run.post(DriverState::serverAnswered);
+  }
+
+  /** The tasks decide whether a refused login ends the write. Until then, it is not well. */
+  private void passRefused(Unreachable refusal, Instant since, int attempts) {
+    lost = false;
+    var health =
+        new Health(SenderState.Kind.RECONNECTING, since, refusal.cause(), refusal.host(), attempts);
+    run.post((driver, write) -> driver.driverFailed(write, health, true));
   }
 
   private long millisLeft(long waitedNanos, SenderState state) {

@@ -10,6 +10,7 @@ import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.annotation.Nullable;
 import org.apache.spark.SparkContext;
@@ -27,9 +28,11 @@ import org.apache.spark.sql.streaming.StreamingQueryListener;
 import org.questdbsf.error.SfException;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.LruMap;
 import org.questdbsf.runtime.PerContext;
 import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.internals.Sessions;
+import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.ui.QueryStatus;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.EnclosingBatch;
@@ -57,8 +60,10 @@ import org.questdbsf.spark.state.WriteSpec;
 public final class QueryRegistry implements AutoCloseable {
   private static final PerContext<QueryRegistry> SHARED =
       PerContext.with(engine -> new QueryRegistry(engine.clock(), QueryRegistry::applicationId));
+  private static final int MAX_EARLY_REFUSALS = 16;
 
   final DriverLoop loop;
+  final Callers callers = new Callers();
 
   /** Of the streams that the state keeps, and of those whose end Spark has yet to announce. */
   final List<StreamWatch> watches = new CopyOnWriteArrayList<>();
@@ -67,6 +72,11 @@ public final class QueryRegistry implements AutoCloseable {
   private final HandlerList handlers;
   private final AtomicLong runNumbers = new AtomicLong();
   private final Map<UUID, RowIdClaims> claimsByRun = new ConcurrentHashMap<>();
+
+  /** By run and table, the refused writes of a {@code foreachBatch} that has no watch yet. */
+  private final Map<UUID, Map<String, Consumer<StreamWatch>>> earlyRefusals =
+      new ConcurrentHashMap<>();
+
   private final Listener listener = new Listener();
   private final Set<SparkContext> listening =
       Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
@@ -145,7 +155,10 @@ public final class QueryRegistry implements AutoCloseable {
   public void register(SparkSession session, WriteRun run) {
     WriteSpec spec = run.spec();
     if (spec.kind() == WriteSpec.Kind.BATCH) {
-      loop.await(state -> run.state = state.writeBegan(null, spec));
+      loop.await(state -> run.register(state, null));
+      List<String> unknownStreams =
+          Streams.idsInBatch(session).stream().filter(id -> watchOf(id, null).isEmpty()).toList();
+      run.post((state, write) -> state.beganDuring(write, unknownStreams));
       return;
     }
     UUID runId =
@@ -159,12 +172,15 @@ public final class QueryRegistry implements AutoCloseable {
   private synchronized StreamWatch join(SparkSession session, WriteRun run, @Nullable UUID runId) {
     Optional<StreamWatch> known = watchOf(run.shownAs(), runId).filter(StreamWatch::takesWrites);
     if (known.isPresent()) {
-      loop.await(state -> run.state = state.writeBegan(known.get().query, run.spec()));
+      loop.await(state -> run.register(state, known.get().query));
       return known.get();
     }
     watches.forEach(StreamWatch::poll);
     StreamWatch watch = new StreamWatch(this, session, run, runId);
     watches.add(watch);
+    Optional.ofNullable(runId)
+        .map(earlyRefusals::remove)
+        .ifPresent(byTable -> byTable.values().forEach(refusal -> refusal.accept(watch)));
     return watch;
   }
 
@@ -190,8 +206,32 @@ public final class QueryRegistry implements AutoCloseable {
   public void refused(String queryId, boolean isStream, SfOptions options, SfException error) {
     WriteSpec.Kind kind = isStream ? WriteSpec.Kind.SINK : WriteSpec.Kind.BATCH;
     var spec =
-        new WriteSpec(new RunId(queryId, 0), queryId, kind, options, null, WriteSpec.Lanes.NONE);
+        new WriteSpec(
+            new RunId(queryId, nextRunNumber()),
+            queryId,
+            kind,
+            options,
+            null,
+            WriteSpec.Lanes.NONE);
     loop.post(state -> state.writeRefused(spec, error.getMessage()));
+    EnclosingBatch batch = isStream ? null : BatchJob.owningBatch();
+    BatchJob.streamAt(batch)
+        .ifPresent(stream -> refusedIn(stream, batch, spec, error.getMessage()));
+  }
+
+  /** The user's function may catch the error, and the stream's health must still show it. */
+  private synchronized void refusedIn(
+      StreamingQuery stream, EnclosingBatch batch, WriteSpec spec, String cause) {
+    Consumer<StreamWatch> refusal =
+        watch -> loop.post(state -> state.writeRefused(watch.query, spec, batch.number(), cause));
+    Optional<StreamWatch> known = watchOf(batch.streamId(), stream.runId());
+    known.ifPresent(refusal);
+    if (known.isEmpty()) {
+      listenToExecutors(stream.sparkSession().sparkContext());
+      earlyRefusals
+          .computeIfAbsent(stream.runId(), run -> new LruMap<>(MAX_EARLY_REFUSALS))
+          .put(spec.options().target(), refusal);
+    }
   }
 
   public void receive(ReadWait read) {
@@ -290,6 +330,7 @@ public final class QueryRegistry implements AutoCloseable {
             .ifPresent(watch -> loop.post(state -> state.streamRestarted(watch.query)));
       } else if (event instanceof StreamingQueryListener.QueryTerminatedEvent end) {
         claimsByRun.remove(end.runId());
+        earlyRefusals.remove(end.runId());
         watchOf(end.id().toString(), end.runId())
             .filter(watch -> !watch.ended)
             .ifPresent(watch -> watch.end(FailureCause.trace(end.json())));
@@ -316,6 +357,7 @@ public final class QueryRegistry implements AutoCloseable {
       }
       watches.forEach(watch -> watch.ended = true);
       claimsByRun.clear();
+      earlyRefusals.clear();
     }
   }
 

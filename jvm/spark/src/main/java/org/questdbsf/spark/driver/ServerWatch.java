@@ -1,13 +1,17 @@
 package org.questdbsf.spark.driver;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import javax.annotation.Nullable;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.questdbsf.check.ServerProbe;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Server;
+import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.Threads;
+import org.questdbsf.spark.report.Health;
+import org.questdbsf.status.SenderState;
 
 /**
  * Notices that the server goes away when no task would report it: between two micro-batches, and on
@@ -21,8 +25,7 @@ final class ServerWatch {
 
   /** A stream that is watched for. */
   interface Stream {
-    /** Returns a new probe with the stream's settings. */
-    ServerProbe probe();
+    ConnectSettings settings();
 
     /** Whether the watch should connect now, if it has no connection. */
     boolean needsWatch();
@@ -33,11 +36,17 @@ final class ServerWatch {
     /** Learns that the connection has closed. */
     void lost();
 
-    /** Receives the result of each attempt: null if a server has answered. */
-    void attempted(@Nullable ServerProbe.Unreachable unreachable);
+    /**
+     * Receives the result of each attempt: OK if a server has accepted the login.
+     *
+     * @param refused whether the servers answer, and refuse the login
+     */
+    void attempted(Health found, boolean refused);
   }
 
   private final List<Stream> streams = new CopyOnWriteArrayList<>();
+  private final AtomicInteger refusals = new AtomicInteger(); // of the login, in a row
+  private volatile Health found = Health.OK;
   private Thread thread; // runs while there are streams
 
   /** The watch of the server that these settings lead to. */
@@ -49,6 +58,7 @@ final class ServerWatch {
   synchronized void add(Stream stream) {
     streams.add(stream);
     if (streams.size() == 1) {
+      found = Health.OK;
       thread = Threads.daemon("questdb-sf-watch", this::run);
       thread.start();
     }
@@ -67,7 +77,7 @@ final class ServerWatch {
         EngineContext.shared().clock().sleep(pause);
         Stream needy = streams.stream().filter(Stream::needsWatch).findFirst().orElse(null);
         if (needy != null) {
-          pause = hold(needy.probe()) ? PAUSE_MILLIS : Math.min(2 * pause, MAX_PAUSE_MILLIS);
+          pause = hold(needy.settings()) ? PAUSE_MILLIS : Math.min(2 * pause, MAX_PAUSE_MILLIS);
         }
       }
     } catch (InterruptedException e) {
@@ -80,12 +90,33 @@ final class ServerWatch {
     return !streams.isEmpty();
   }
 
-  /** Connects, and waits until the connection closes. Returns false if there was none. */
-  private boolean hold(ServerProbe probe) throws InterruptedException {
+  private Health failed(ServerProbe.Unreachable why, Clock clock) {
+    Health before = found;
+    Instant since = before.isOk() ? clock.now() : before.since();
+    return new Health(
+        SenderState.Kind.RECONNECTING, since, why.cause(), why.host(), before.attempts() + 1);
+  }
+
+  /**
+   * Connects, and waits until the connection closes or a refused login has rested. Returns false in
+   * an outage.
+   */
+  private boolean hold(ConnectSettings settings) throws InterruptedException {
+    Clock clock = EngineContext.shared().clock();
+    ServerProbe probe = new ServerProbe(settings);
+    LoginRest rest = new LoginRest(settings.credentials(), refusals.get(), clock);
     try (ServerProbe.Held connection = probe.hold().orElse(null)) {
-      streams.forEach(stream -> stream.attempted(probe.outage().orElse(null)));
+      boolean refused = probe.refusal().isPresent();
+      Health now =
+          probe.refusal().or(probe::outage).map(why -> failed(why, clock)).orElse(Health.OK);
+      found = now;
+      refusals.updateAndGet(earlier -> refused ? earlier + 1 : 0);
+      streams.forEach(stream -> stream.attempted(now, refused));
+      while (refused && !rest.isOver() && hasStreams()) {
+        clock.sleep(PAUSE_MILLIS);
+      }
       if (connection == null) {
-        return false;
+        return refused;
       }
       boolean over = false;
       while (!over) {

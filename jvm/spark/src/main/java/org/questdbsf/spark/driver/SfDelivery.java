@@ -48,6 +48,6 @@ public final class SfDelivery {
    */
   public static void awaitVisible(SparkSession spark, String table, Duration timeout)
       throws InterruptedException {
-    new VisibilityWait(QueryRegistry.shared(), timeout).forBatches(table);
+    new VisibilityWait(QueryRegistry.shared(), timeout).forBatches(spark, table);
   }
 }

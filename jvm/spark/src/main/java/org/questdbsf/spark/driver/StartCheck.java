@@ -29,6 +29,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TableState;
+import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -53,7 +54,9 @@ import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.TaskSlots;
+import org.questdbsf.spark.report.Health;
 import org.questdbsf.staged.TableOverwrite;
+import org.questdbsf.status.SenderState;
 import org.slf4j.Logger;
 
 /**
@@ -472,5 +475,16 @@ public final class StartCheck {
     tableState = PlanPreview.UNKNOWN;
     note = denied.getMessage();
     warnings.add(note + " The check is repeated before rows are sent.");
+  }
+
+  /** If the checks have failed for their login, tells the streams that use the same login. */
+  public void shareRefusedLogin(SfException failure, QueryRegistry registry) {
+    if (failure.code() == ErrorCode.AUTH_FAILED && config != null) {
+      var refused =
+          new Health(
+              SenderState.Kind.RECONNECTING, registry.clock().now(), failure.getMessage(), null, 0);
+      ConnectSettings login = config.connectSettings();
+      registry.loop.post(state -> state.serverTried(login, refused));
+    }
   }
 }

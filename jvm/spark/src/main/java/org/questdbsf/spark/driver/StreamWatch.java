@@ -17,10 +17,8 @@ import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.streaming.SourceProgress;
 import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.streaming.StreamingQueryProgress;
-import org.questdbsf.check.ServerProbe;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.net.ConnectSettings;
-import org.questdbsf.net.Endpoint;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.Streams;
@@ -34,6 +32,7 @@ import org.questdbsf.spark.ledger.ServerAudits;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.report.FailureCause;
+import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.IdDigest;
 import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.spark.state.Advice;
@@ -48,6 +47,7 @@ import org.slf4j.Logger;
 final class StreamWatch {
   private static final Logger LOG = EscapingLogger.of(StreamWatch.class);
   private static final int MAX_SERVERS = 16;
+  private static final int MAX_LOGINS = 2;
 
   final long beganNanos;
   final SlotLookout lookout;
@@ -63,7 +63,7 @@ final class StreamWatch {
   private final SparkContext context;
   private final QueryStatus status;
   @Nullable private final LedgerKeeper keeper;
-  private final Map<List<Endpoint>, Reconnects> servers = new ConcurrentHashMap<>();
+  private final Map<ServerWatch, Reconnects> servers = new ConcurrentHashMap<>();
   private volatile boolean batchRan;
 
   /** Registers the stream and its first write, on the stream's thread. */
@@ -90,7 +90,7 @@ final class StreamWatch {
               Findings found = keeper == null ? Findings.NO_LEDGER : keeper.findings();
               QueryState stream =
                   state.streamBegan(first.spec(), status.name(), keeper, found, this::show);
-              first.state = state.writeBegan(stream, first.spec());
+              first.register(state, stream);
               return stream;
             });
     this.lookout = new SlotLookout(registry, context, query, runId);
@@ -147,7 +147,7 @@ final class StreamWatch {
     if (newest.options().on(SfOption.EXACTLY_ONCE)) {
       keeper.checkRowIds();
     }
-    keeper.open(CompletableFuture.allOf(closing), BatchJob.microBatch(context), isNew);
+    keeper.open(CompletableFuture.allOf(closing), newest.microBatch(context), isNew);
   }
 
   /** Whether this is that run of the stream, as far as both are known. */
@@ -175,15 +175,23 @@ final class StreamWatch {
     if (keeper != null && run.settings().staged() == null) {
       ConnectSettings settings = run.settings().config().connectSettings();
       keeper.writesTo(settings, run.stream != null);
-      if (!servers.containsKey(settings.endpoints()) && servers.size() < MAX_SERVERS) {
-        Reconnects reconnects = new Reconnects(settings);
-        servers.put(settings.endpoints(), reconnects);
+      Reconnects reconnects = new Reconnects(settings);
+      if (hasRoomFor(settings) && servers.putIfAbsent(reconnects.watch, reconnects) == null) {
         reconnects.watch.add(reconnects);
       }
     }
     if (run.spec().hasSlots()) {
       lookout.lookFor(run.spec());
     }
+  }
+
+  /** Each watch holds a connection, and a job may get a new token for each write. */
+  private boolean hasRoomFor(ConnectSettings settings) {
+    long logins =
+        servers.values().stream()
+            .filter(known -> known.settings.endpoints().equals(settings.endpoints()))
+            .count();
+    return servers.size() < MAX_SERVERS && logins < MAX_LOGINS;
   }
 
   /** Call this on the stream's thread, before the tasks of a write. */
@@ -195,7 +203,7 @@ final class StreamWatch {
 
   /** Call this on the stream's thread, with the write's rows if all its tasks have finished. */
   void recordAttempt(WriteRun run, @Nullable Long rows, @Nullable IdDigest ids) {
-    long batch = BatchJob.microBatch(context);
+    long batch = run.microBatch(context);
     SfOptions options = run.options();
     if (keeper != null && run.stream != null) {
       keeper.attempted(batch, rows, ids);
@@ -221,7 +229,7 @@ final class StreamWatch {
     return true;
   }
 
-  private void takeProgress() {
+  void takeProgress() {
     status.query().map(StreamingQuery::lastProgress).ifPresent(this::progress);
   }
 
@@ -261,10 +269,15 @@ final class StreamWatch {
         .map(death -> Advice.failed(death.at(), FailureCause.of(death.trace()), true));
   }
 
-  /** Reports an end or a restart. The user's program learns of both before Spark's listeners do. */
+  /**
+   * Reports a running batch, an end or a restart. The user's program learns of them before Spark's
+   * listeners do.
+   */
   void poll() {
     boolean stopped = status.stopped(); // before the failure, which Spark sets first
     if (!ended) {
+      boolean inBatch = status.query().filter(Streams::isInBatch).isPresent();
+      registry.loop.post(state -> state.streamIsInBatch(query, inBatch));
       Optional<Verdict> failure = status.query().flatMap(StreamWatch::failureOf);
       if (stopped || failure.isPresent()) {
         registry.loop.post(state -> state.streamStopped(query, failure.orElse(Verdict.OK)));
@@ -306,6 +319,7 @@ final class StreamWatch {
     final ServerWatch watch;
     private final ConnectSettings settings;
     private volatile boolean wasAway;
+    private volatile boolean hasRoute = context.isLocal();
 
     Reconnects(ConnectSettings settings) {
       this.settings = settings;
@@ -313,8 +327,8 @@ final class StreamWatch {
     }
 
     @Override
-    public ServerProbe probe() {
-      return new ServerProbe(settings);
+    public ConnectSettings settings() {
+      return settings;
     }
 
     @Override
@@ -330,14 +344,19 @@ final class StreamWatch {
     @Override
     public void lost() {
       wasAway = true;
+      hasRoute = true;
     }
 
     @Override
-    public void attempted(ServerProbe.Unreachable unreachable) {
-      if (unreachable == null && wasAway) {
+    public void attempted(Health found, boolean refused) {
+      if (found.isOk() && wasAway) {
         keeper.reconnected();
       }
-      wasAway = unreachable != null;
+      wasAway = !found.isOk();
+      if (found.isOk() || refused || hasRoute) {
+        poll();
+        registry.loop.post(state -> state.serverTried(settings, found));
+      }
     }
   }
 }

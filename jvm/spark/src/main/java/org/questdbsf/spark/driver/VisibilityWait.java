@@ -36,6 +36,7 @@ import org.questdbsf.spark.report.Amounts;
 import org.questdbsf.spark.report.RunId;
 import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.spark.state.Advice;
+import org.questdbsf.spark.state.Caller;
 import org.questdbsf.spark.state.QuerySnapshot;
 import org.questdbsf.spark.state.QueryState;
 import org.questdbsf.spark.state.QueryTable;
@@ -58,6 +59,7 @@ public final class VisibilityWait {
   private final long timeoutMillis;
   private final Wait wait;
   private final Map<RunId, Thread> looks = new HashMap<>();
+
   private boolean impatient;
   private String subject;
   private Supplier<List<QueryState>> queries = List::of;
@@ -90,7 +92,7 @@ public final class VisibilityWait {
     try {
       VisibilityWait wait = new VisibilityWait(QueryRegistry.shared(), Duration.ofMillis(millis));
       if (stream.isEmpty()) {
-        wait.forBatches(table.isEmpty() ? null : table);
+        wait.forBatches(SparkSession.active(), table.isEmpty() ? null : table);
       } else {
         wait.forStream(stream, Streams.find(SparkSession.active(), stream));
       }
@@ -117,7 +119,7 @@ public final class VisibilityWait {
     VisibilityWait wait = new VisibilityWait(QueryRegistry.shared(), Duration.ofMinutes(1));
     wait.impatient = true;
     try {
-      wait.forBatches(table);
+      wait.forBatches(SparkSession.active(), table);
     } catch (SfException e) {
       LOG.info("The write has committed, but {}", e.detail());
     }
@@ -139,6 +141,8 @@ public final class VisibilityWait {
       if (query.isPresent()) {
         refuseIfInDoubt(query.get());
       }
+      awaitWritesDuring(
+          id, query.map(StreamingQuery::sparkSession).orElseGet(SparkSession::active));
       return;
     }
     settle(id, false); // an alarm's file may have been deleted just now
@@ -146,6 +150,8 @@ public final class VisibilityWait {
       pause("its ledger has not been read");
       settle(id, false);
     }
+    registry.watchOf(id, null).ifPresent(StreamWatch::takeProgress);
+    awaitWrites();
     long cut = registry.loop.ask(state -> clock.nanoTime());
     awaitAcknowledged(cut);
     awaitApplied(List.of());
@@ -155,26 +161,47 @@ public final class VisibilityWait {
     awaitAcknowledged(cut); // with the findings of the audit
   }
 
+  /**
+   * A frame that another thread builds anew has no trace of its stream. If no write is known to be
+   * a stream's own, the caller's batch writes during its micro-batches are taken for the stream's.
+   */
+  private void awaitWritesDuring(String streamId, SparkSession session)
+      throws InterruptedException {
+    Caller caller = registry.callers.current(session);
+    List<QueryState> writes =
+        registry.loop.ask(state -> state.queries().unconfirmedDuring(streamId, caller));
+    queries = () -> writes;
+    awaitWrites();
+    awaitAcknowledged(clock.nanoTime());
+    awaitApplied(List.of());
+  }
+
   /** Takes a table's name, or none for all tables. */
-  void forBatches(@Nullable String table) throws InterruptedException {
-    QueryTable.Unconfirmed writes = registry.loop.ask(state -> state.queries().unconfirmed(table));
+  void forBatches(SparkSession session, @Nullable String table) throws InterruptedException {
+    Caller caller = registry.callers.current(session);
+    QueryTable.Unconfirmed writes =
+        registry.loop.ask(state -> state.queries().unconfirmed(caller, table));
     if (table != null && !writes.isKnown()) {
       throw new SfException(
           ErrorCode.CONFIG_INVALID_VALUE,
-          "await_visible: no recent batch write of this application went to table '%s'. Correct the name, or pass a stream's query."
-              .formatted(table));
+          "await_visible: no recent batch write of this %s went to table '%s'. Correct the name, or pass a stream's query."
+              .formatted(caller.equals(Caller.APPLICATION) ? "application" : "session", table));
     }
     queries = writes::queries;
     subject =
         writes.queries().size() == 1
             ? "the batch write to " + snapshots().get(0).target()
             : "the batch writes";
-    while (snapshots().stream().anyMatch(QuerySnapshot::running)) {
-      pause("a write has not finished");
-    }
+    awaitWrites();
     awaitAcknowledged(clock.nanoTime());
     awaitApplied(writes.evicted());
     registry.loop.post(state -> state.queries().confirmed(writes));
+  }
+
+  private void awaitWrites() throws InterruptedException {
+    while (snapshots().stream().anyMatch(query -> query.visibility().writing())) {
+      pause("a write has not finished");
+    }
   }
 
   private List<QuerySnapshot> snapshots() {
@@ -195,11 +222,14 @@ public final class VisibilityWait {
             .filter(WriteSpec::hasSlots)
             .forEach(this::lookSoon);
       }
-      List<QuerySnapshot> now = snapshots();
-      Verdict hopeless =
-          Visibility.worst(now, impatient ? Visibility::verdict : Visibility::hopeless);
-      if (hopeless.needsAttention()) {
-        throw error(hopeless, null);
+      List<QueryState> awaited = queries.get();
+      List<QuerySnapshot> now = registry.snapshots(awaited);
+      Verdict failure =
+          Visibility.worst(now, impatient ? Visibility::verdict : rows -> rows.failure(cut));
+      if (failure.state() == Verdict.State.DROPPING && !impatient) {
+        throw error(failure, raiseDrops(awaited, now, cut));
+      } else if (failure.needsAttention()) {
+        throw error(failure, null);
       }
       Optional<String> obstacle =
           now.stream().flatMap(query -> query.visibility().obstacle(cut).stream()).findFirst();
@@ -208,6 +238,20 @@ public final class VisibilityWait {
       }
       pause(obstacle.get());
     }
+  }
+
+  /** Records whose dropped rows the error is about, and names their tables if there are several. */
+  @Nullable
+  private String raiseDrops(List<QueryState> awaited, List<QuerySnapshot> now, long cut) {
+    Set<String> tables = new TreeSet<>();
+    for (int i = 0; i < awaited.size(); i++) {
+      QueryState query = awaited.get(i);
+      if (now.get(i).visibility().failure(cut).state() == Verdict.State.DROPPING) {
+        tables.add(now.get(i).target());
+        registry.loop.post(state -> state.queries().dropsWereRaised(query));
+      }
+    }
+    return tables.size() == 1 ? null : "most rows for " + tables + " were dropped";
   }
 
   /** The job of a look may wait for a core, so the look runs beside this wait. */
@@ -260,39 +304,37 @@ public final class VisibilityWait {
 
   private void awaitApplied(List<WrittenTables.OnServer> evicted) throws InterruptedException {
     List<QueryState> known = queries.get();
-    for (var server : registry.loop.ask(state -> state.queries().tables(known, evicted))) {
+    List<WrittenTables.OnServer> all =
+        registry.loop.ask(state -> state.queries().tables(known, evicted));
+    LogPositions logs = new LogPositions(all, this::sql, clock);
+    for (var server : all) {
       List<Endpoint> best = sql(server).server().byHealth(server.login().endpoints()).subList(0, 1);
       for (Endpoint host : server.hosts().isEmpty() ? best : server.hosts()) {
-        awaitApplied(server, host);
+        awaitApplied(server, host, logs);
       }
     }
   }
 
   /** Waits for what the logs hold at the first look, so that a live feed does not prolong it. */
-  private void awaitApplied(WrittenTables.OnServer server, Endpoint host)
+  private void awaitApplied(WrittenTables.OnServer server, Endpoint host, LogPositions logs)
       throws InterruptedException {
     Map<String, Long> targets = new HashMap<>();
     while (true) {
       Set<String> behind = new TreeSet<>();
       try {
-        String logs = "SELECT name, suspended, writerTxn, sequencerTxn FROM wal_tables()";
-        for (List<Object> row : sql(server).lookUp(host, logs, true).rows()) {
-          String name = (String) row.get(0);
+        for (LogPositions.Position log : logs.of(server, host)) {
+          String name = log.table();
           if (server.covers(name)) {
-            if (Boolean.TRUE.equals(row.get(1))) {
+            if (log.suspended()) {
               throw error(Advice.suspended(clock.now(), List.of(name)), null);
             }
-            if ((Long) row.get(2) < targets.merge(name, (Long) row.get(3), Math::min)) {
+            if (log.applied() < targets.merge(name, log.logged(), Math::min)) {
               behind.add(name);
             }
           }
         }
       } catch (SqlFailure e) {
-        String why = host + " does not say whether it shows them: " + e.describe();
-        if (impatient || e.isNoSql() && !e.isWithdrawn()) {
-          throw error(verdict(), why);
-        }
-        pause(why);
+        pauseAfter(e, server, host);
         continue;
       }
       if (behind.isEmpty()) {
@@ -300,6 +342,25 @@ public final class VisibilityWait {
       }
       pause("QuestDB has acknowledged them, and is still applying the log of " + behind);
     }
+  }
+
+  /** Waits after a question has failed, or ends the call. */
+  private void pauseAfter(SqlFailure failure, WrittenTables.OnServer server, Endpoint host)
+      throws InterruptedException {
+    String why = host + " does not say whether it shows them: " + failure.describe();
+    boolean neverHadSql = failure.isNoSql() && !failure.isWithdrawn();
+    if (impatient) {
+      throw error(verdict(), why);
+    }
+    if (!neverHadSql && !wait.isOver()) {
+      wait.pause();
+      return;
+    }
+    if (failure.isNoSql()) {
+      List<QueryState> awaited = queries.get();
+      registry.loop.post(state -> state.queries().refusalWasRaised(awaited, server.login()));
+    }
+    throw neverHadSql ? error(verdict(), why) : timedOut(why);
   }
 
   /** The keeper of the newest run. A restart during the wait stops the earlier keeper. */
@@ -325,9 +386,13 @@ public final class VisibilityWait {
 
   private void pause(String why) throws InterruptedException {
     if (wait.isOver()) {
-      throw error(verdict(), "after " + Amounts.seconds(timeoutMillis) + ", " + why);
+      throw timedOut(why);
     }
     wait.pause();
+  }
+
+  private SfException timedOut(String why) {
+    return error(verdict(), "after " + Amounts.seconds(timeoutMillis) + ", " + why);
   }
 
   private SfException error(Verdict now, @Nullable String why) {

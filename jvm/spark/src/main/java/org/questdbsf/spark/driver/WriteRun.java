@@ -22,6 +22,7 @@ import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.internals.HookWarnings;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.EnclosingBatch;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.spark.report.BatchPlace;
@@ -29,8 +30,10 @@ import org.questdbsf.spark.report.IdDigest;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfCustomMetrics;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.state.Caller;
 import org.questdbsf.spark.state.DriverState;
 import org.questdbsf.spark.state.QuerySnapshot;
+import org.questdbsf.spark.state.QueryState;
 import org.questdbsf.spark.state.WriteSpec;
 import org.questdbsf.spark.state.WriteState;
 import org.slf4j.Logger;
@@ -51,8 +54,11 @@ public final class WriteRun {
 
   @Nullable final Stream stream;
 
-  /** The id of the stream whose {@code foreachBatch} makes this write. */
-  @Nullable String enclosingStream;
+  /** The micro-batch whose {@code foreachBatch} makes this write, on whichever thread. */
+  @Nullable EnclosingBatch enclosing;
+
+  /** Whose session waits for this write; absent on a stream's own thread. */
+  @Nullable Caller caller;
 
   @Nullable StreamWatch watch;
   @Nullable RowIdClaims claims;
@@ -102,9 +108,20 @@ public final class WriteRun {
   }
 
   WriteSpec spec() {
-    WriteSpec.Kind kind =
-        enclosingStream == null ? WriteSpec.Kind.BATCH : WriteSpec.Kind.FOREACH_BATCH;
+    WriteSpec.Kind kind = enclosing == null ? WriteSpec.Kind.BATCH : WriteSpec.Kind.FOREACH_BATCH;
     return WriteSpec.of(shownAs(), stream == null ? kind : WriteSpec.Kind.SINK, settings, lanes);
+  }
+
+  /** Call this on the loop's thread. */
+  void register(DriverState driver, @Nullable QueryState ofStream) {
+    state =
+        caller == null
+            ? driver.writeBegan(ofStream, spec())
+            : driver.batchWriteBegan(ofStream, spec(), caller);
+  }
+
+  long microBatch(SparkContext context) {
+    return enclosing == null ? BatchJob.microBatch(context) : enclosing.number();
   }
 
   /** Queues an event about this write. Any thread. */
@@ -139,7 +156,7 @@ public final class WriteRun {
     if (watch != null) {
       watch.batchBegins(this);
     }
-    long batch = BatchJob.microBatch(context);
+    long batch = microBatch(context);
     post((driver, write) -> driver.batchBegan(write, batch));
     announceHooks();
   }
@@ -197,7 +214,8 @@ public final class WriteRun {
 
   /** Makes the gate before the first batch. */
   public OutageGate openGate(SparkSession session) {
-    gate = new OutageGate(session, this, watch == null ? null : shownAs());
+    // On another thread than its stream's, a write waits and fails as any batch write does.
+    gate = new OutageGate(session, this, watch == null || caller != null ? null : shownAs());
     return gate;
   }
 
@@ -295,7 +313,7 @@ public final class WriteRun {
    */
   public TableDigests digests(ConnectionBudget budget) {
     boolean repeats =
-        enclosingStream != null && settings.staged() == null && settings.times() != null;
+        settings.enclosing() != null && settings.staged() == null && settings.times() != null;
     try {
       if (!budget.hasSpare() && !TaskSlots.isLocal()) {
         return null;
@@ -311,7 +329,7 @@ public final class WriteRun {
 
   /** The id under which users ask for its counters. */
   public String shownAs() {
-    return enclosingStream == null ? queryId() : enclosingStream;
+    return enclosing == null ? queryId() : enclosing.streamId();
   }
 
   @Override

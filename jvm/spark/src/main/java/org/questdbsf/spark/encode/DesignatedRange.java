@@ -83,9 +83,8 @@ public final class DesignatedRange {
     if (micros < floor) {
       refused = micros;
       throw FieldWriters.invalid(
-          ("designated timestamp %s is older than the table's TTL allows (%s): the server would"
-                  + " acknowledge the row and discard it. Filter such rows, or raise the TTL")
-              .formatted(instant(time), instant(floor * unitsInMicro)));
+          "designated timestamp "
+              + RetentionFloor.reason(instant(time), instant(floor * unitsInMicro)));
     }
   }
 

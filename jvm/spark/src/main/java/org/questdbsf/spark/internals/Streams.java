@@ -1,5 +1,6 @@
 package org.questdbsf.spark.internals;
 
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -8,6 +9,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
+import org.apache.spark.sql.execution.QueryExecution;
 import org.apache.spark.sql.streaming.OutputMode;
 import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.streaming.StreamingQueryStatus;
@@ -26,6 +28,75 @@ public final class Streams {
     StreamingQueryStatus status = query.status();
     boolean rests = IDLE.contains(status.message()) && !status.isTriggerActive();
     return query.isActive() && (endsByItself(query) || query.lastProgress() == null && !rests);
+  }
+
+  /** Whether a stream has found input, and has not finished its micro-batch. */
+  public static boolean isInBatch(StreamingQuery query) {
+    StreamingQueryStatus status = query.status();
+    return status.isTriggerActive() && status.isDataAvailable();
+  }
+
+  /** The ids of the streams that are {@linkplain #isInBatch in a micro-batch}. */
+  public static List<String> idsInBatch(SparkSession session) {
+    return batches(session).stream()
+        .map(Batch::stream)
+        .filter(Streams::isInBatch)
+        .map(stream -> stream.id().toString())
+        .toList();
+  }
+
+  /** A running stream with its newest micro-batch, and the copy of the session that runs it. */
+  public record Batch(StreamingQuery stream, long number, Object session) {}
+
+  /** The micro-batch that runs in this session, which is then a stream's own copy. */
+  public static Optional<Batch> batchIn(SparkSession session) {
+    return batches(session).stream().filter(batch -> batch.session == session).findFirst();
+  }
+
+  /**
+   * The micro-batch whose rows this thread's statement reads, on whichever thread. The frame that
+   * {@code foreachBatch} gets has the stream's copy of the session. A statement of another session,
+   * as with Spark Connect, has that copy in a leaf of its plan.
+   */
+  public static Optional<Batch> batchOfStatement(SparkSession session) {
+    List<Batch> batches = batches(session);
+    if (batches.isEmpty()) {
+      return Optional.empty();
+    }
+    List<Object> origins = Hook.STATEMENT.attempt(() -> originsOfLeaves(session)).orElse(List.of());
+    return Stream.concat(Stream.of(session), origins.stream())
+        .flatMap(origin -> batches.stream().filter(batch -> batch.session == origin))
+        .findFirst();
+  }
+
+  private static List<Object> originsOfLeaves(SparkSession session)
+      throws ReflectiveOperationException {
+    List<Object> origins = new ArrayList<>();
+    QueryExecution running = PlanLookup.running(session);
+    if (running != null) {
+      for (LogicalPlan node : Trees.nodes(running.analyzed())) {
+        if (node.nodeName().equals("LogicalRDD")) {
+          origins.addAll(Scala.list(Scala.call(node, "otherCopyArgs"), Object.class));
+        }
+      }
+    }
+    return origins;
+  }
+
+  private static List<Batch> batches(SparkSession session) {
+    Optional<Collection<?>> all = active(session).map(Map::values);
+    return all.orElseGet(() -> ofOwnAndDefault(session)).stream()
+        .flatMap(one -> Hook.STREAM.attempt(() -> batchOf((StreamingQuery) one)).stream())
+        .toList();
+  }
+
+  private static Batch batchOf(StreamingQuery stream) throws ReflectiveOperationException {
+    Object plan = Scala.call(execution(stream), "lastExecution");
+    if (plan == null) {
+      return null;
+    }
+    return new Batch(
+        stream, (Long) Scala.call(plan, "currentBatchId"), Scala.call(plan, "sparkSession"));
   }
 
   /** Whether this thread runs a stream. The JVM need not have a session. */

@@ -11,6 +11,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.annotation.Nullable;
 import org.questdbsf.admission.Receipts;
+import org.questdbsf.admission.RetentionFloor;
 import org.questdbsf.admission.SuspendedTables;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.config.Policy;
@@ -173,7 +174,9 @@ final class Adopter implements DrainListener, AutoCloseable {
       LOG.warn("Slot {}: {}", slot, error.describe());
     }
     count(SfMetric.SERVER_ERRORS, error.status() >= 0 ? 1 : 0);
-    count(SfMetric.ROWS_DROPPED, error.policy() == Policy.DROP ? error.rows() : 0);
+    if (error.policy() == Policy.DROP) {
+      countDropped(error);
+    }
     if (error.policy() == Policy.HALT) {
       ended.add(slot);
     }
@@ -204,6 +207,12 @@ final class Adopter implements DrainListener, AutoCloseable {
   private void warn(String text) {
     Instant at = engine.clock().now();
     enqueue(queryId -> SfEvent.ofWarning(at, queryId, text));
+  }
+
+  private synchronized void countDropped(SenderError error) {
+    counts.add(SfMetric.ROWS_DROPPED, error.rows());
+    counts.addExpiredRows(
+        RetentionFloor.isReason(String.valueOf(error.message())) ? error.rows() : 0);
   }
 
   private synchronized void count(SfMetric metric, long more) {

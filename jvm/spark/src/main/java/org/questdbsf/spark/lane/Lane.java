@@ -247,6 +247,7 @@ public final class Lane {
     totals.add(SfMetric.CONNECTION_WAIT_MILLIS, counts.connectionWaitMillis());
     totals.add(SfMetric.SERVER_ERRORS, counts.serverErrors());
     totals.add(SfMetric.ROWS_DROPPED, counts.rowsDropped());
+    totals.addExpiredRows(counts.rowsExpired.sum() + counts.lettersExpired.sum());
     totals.add(SfMetric.BACKPRESSURE_STALLS, sender.backpressureStalls());
     totals.add(SfMetric.ERROR_NOTIFICATIONS_DROPPED, counts.errorNotificationsDropped());
   }

@@ -11,6 +11,7 @@ import javax.annotation.Nullable;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.admission.RetentionFloor;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.ErrorCode;
@@ -62,6 +63,7 @@ public final class RowDeadLetters {
   private DeadLetterFile file;
   private String committedPath;
   private long rows;
+  private long expiredRows;
   private int source; // the partition that the rows come from
   private SfException first;
 
@@ -123,6 +125,7 @@ public final class RowDeadLetters {
     }
     first = rows == 0 ? reason : first;
     rows += count;
+    expiredRows += RetentionFloor.isReason(reason.detail()) ? count : 0;
   }
 
   private static String fileName(String attempt) {
@@ -203,6 +206,11 @@ public final class RowDeadLetters {
 
   public long rows() {
     return rows;
+  }
+
+  /** How many of the rows were too old for their table's TTL. */
+  public long expiredRows() {
+    return expiredRows;
   }
 
   /** The report about the committed file; empty if there is none. */

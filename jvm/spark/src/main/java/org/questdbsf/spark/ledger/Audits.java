@@ -30,9 +30,24 @@ public interface Audits {
    * The outcome of an audit of all marks.
    *
    * @param failure why some server was not asked
-   * @param lasting whether another attempt would fail too
    */
-  record Outcome(Result result, Set<String> suspended, @Nullable String failure, boolean lasting) {}
+  record Outcome(Result result, Set<String> suspended, @Nullable Failure failure) {}
+
+  /** Why an audit has failed. */
+  record Failure(Kind kind, String cause) {
+    /** Of the failures of several servers, the first kind in this order decides on the retry. */
+    public enum Kind {
+      LOGIN_REFUSED,
+      /** The server is away or busy. */
+      PASSING,
+      /** The server refuses a statement, or its answer cannot be read. */
+      REFUSED,
+      /** SQL has never served this login. */
+      NO_SQL,
+      /** The user has set {@code sql_path=off}. */
+      TURNED_OFF
+    }
+  }
 
   /**
    * Learns how to reach some hosts.

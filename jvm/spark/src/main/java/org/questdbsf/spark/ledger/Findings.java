@@ -12,18 +12,22 @@ import org.questdbsf.spark.report.Verdict;
  * @param alarm OK if no alarm stands
  * @param suspended the tables that the stream wrote to last, as far as they are suspended
  * @param unfound the slots of earlier runs that no executor has looked at
+ * @param earlierSlots the slots in which earlier runs may have left rows
  * @param tables some of the tables that the stream wrote to last, in this run or before
  * @param audited whether a server has answered an audit
+ * @param audit unknown while the audits keep failing, and otherwise OK
  */
 public record Findings(
     Verdict alarm,
     Set<String> suspended,
     @Nullable Instant suspendedSince,
     List<SlotUse> unfound,
+    List<SlotUse> earlierSlots,
     Set<String> tables,
-    boolean audited) {
+    boolean audited,
+    Verdict audit) {
   public static final Findings NONE =
-      new Findings(Verdict.OK, Set.of(), null, List.of(), Set.of(), false);
+      new Findings(Verdict.OK, Set.of(), null, List.of(), List.of(), Set.of(), false, Verdict.OK);
 
   /** Of a stream that keeps no ledger. */
   public static final Findings NO_LEDGER =
@@ -32,6 +36,8 @@ public record Findings(
           Set.of(),
           null,
           List.of(),
+          List.of(),
           Set.of(),
-          false);
+          false,
+          Verdict.OK);
 }

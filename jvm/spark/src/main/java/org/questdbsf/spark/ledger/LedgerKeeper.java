@@ -35,7 +35,7 @@ public final class LedgerKeeper implements LedgerInput {
   private static final long SAVE_MILLIS = 200;
   private static final long AUDIT_MILLIS = 1000;
   private static final long ROUTINE_AUDIT_MILLIS = 300_000;
-  private static final long MAX_RETRY_MILLIS = 60_000;
+  private static final long UNANSWERED_POLL_MILLIS = 30_000;
   private static final long SOON_MILLIS = 10_000;
   private static final long POLL_MILLIS = 2000;
   private static final int MAX_EARLY_LOOKS = 1024;
@@ -69,9 +69,11 @@ public final class LedgerKeeper implements LedgerInput {
   private final Alarms alarms;
   private final List<UnfoundSlots> unfound = new ArrayList<>();
   private final RowIdCheck rowIds;
+  private final FailedAudits failedAudits = new FailedAudits();
   private final Map<List<String>, SeenSlots> earlyLooks = new LruMap<>(MAX_EARLY_LOOKS);
   private Ledger ledger = new Ledger(List.of(), List.of(), 0, 0);
   private List<SlotUse> slots = List.of();
+  private List<SlotUse> earlierSlots = List.of();
   private boolean loaded;
   private boolean awaitsLateAudit;
   private boolean changed;
@@ -81,9 +83,7 @@ public final class LedgerKeeper implements LedgerInput {
   private Set<String> suspended = Set.of();
   @Nullable private Instant suspendedSince;
   private boolean audited;
-  private int failedAudits;
   private int auditsWithoutTable;
-  @Nullable private String auditFailure;
 
   /**
    * Creates a keeper that does nothing until {@link #open}.
@@ -233,6 +233,7 @@ public final class LedgerKeeper implements LedgerInput {
     if (stored.undelivered() < first && !stored.slots().isEmpty()) {
       addUnfound(ledger.startOf(stored.undelivered()), stored.slots());
     }
+    earlierSlots = unfoundSlots();
     poll.within(POLL_MILLIS);
     audit.within(0);
   }
@@ -379,7 +380,7 @@ public final class LedgerKeeper implements LedgerInput {
   public void reconnected() {
     tasks.run(
         () -> {
-          failedAudits = 0;
+          failedAudits.reconnected();
           auditsWithoutTable = 0;
           audit.soon(AUDIT_MILLIS);
         });
@@ -400,7 +401,7 @@ public final class LedgerKeeper implements LedgerInput {
     List<Mark> marks = ledger.marks();
     List<Mark> newest = ledger.newestMarks();
     if (marks.isEmpty() || lacksHistory()) {
-      auditFailure = lacksHistory() ? "its files have not been read" : null;
+      failedAudits.record(null, clock.epochMillis());
       awaitsLateAudit = false;
       return;
     }
@@ -408,20 +409,19 @@ public final class LedgerKeeper implements LedgerInput {
     Audits.Result result = outcome.result();
     ledger.apply(result).ifPresent(batch -> alarms.raise(loss(marks, result, batch)));
     saveSoon(0);
-    auditFailure = outcome.failure();
+    failedAudits.record(outcome.failure(), clock.epochMillis());
     awaitsLateAudit = false;
-    audited |= auditFailure == null;
-    if (auditFailure == null) {
-      failedAudits = 0;
-      setSuspended(outcome.suspended());
+    if (outcome.failure() == null) {
+      audited = true;
+      setSuspended(outcome.suspended(), POLL_MILLIS);
     }
-    if (outcome.lasting()) {
+    if (failedAudits.isLasting()) {
       tasks.logOnce(
           "The ledger cannot be checked without SQL, so a loss of rows on the server goes"
               + " unnoticed: "
-              + auditFailure);
-    } else if (auditFailure != null) {
-      audit.within(Math.min(MAX_RETRY_MILLIS, AUDIT_MILLIS << Math.min(failedAudits++, 10)));
+              + failedAudits.cause());
+    } else if (outcome.failure() != null) {
+      audit.within(failedAudits.retryMillis());
     } else if (newest.stream().anyMatch(result::isUndecided)
         && auditsWithoutTable < AUDITS_OF_MISSING_TABLE) {
       audit.within(AUDIT_MILLIS << auditsWithoutTable++);
@@ -437,19 +437,23 @@ public final class LedgerKeeper implements LedgerInput {
     return new Alarm(Verdict.State.LOST, clock.epochMillis(), cause, ledger.startOf(batch));
   }
 
-  private void setSuspended(Set<String> tables) {
+  private void setSuspended(Set<String> tables, long pollMillis) {
     suspended = tables;
     suspendedSince =
         suspended.isEmpty() ? null : Objects.requireNonNullElseGet(suspendedSince, clock::now);
     if (!suspended.isEmpty()) {
-      resumption.within(POLL_MILLIS);
+      resumption.within(pollMillis);
     }
   }
 
   /** Goes on after the stream's end, but then only while the server answers. */
   private void askWhetherResumed() throws InterruptedException {
     Set<String> answer = servers.suspended(ledger.newestMarks());
-    setSuspended(answer != null ? answer : ended ? Set.of() : suspended);
+    if (answer != null) {
+      setSuspended(answer, POLL_MILLIS);
+    } else { // the login may be refused
+      setSuspended(ended ? Set.of() : suspended, UNANSWERED_POLL_MILLIS);
+    }
   }
 
   /** Looks at what sends no event: the alarms' files, and the wait for executors. */
@@ -507,6 +511,10 @@ public final class LedgerKeeper implements LedgerInput {
     sequence++; // after a failure, the next attempt spares the copy that is whole
   }
 
+  private List<SlotUse> unfoundSlots() {
+    return unfound.stream().flatMap(some -> some.slots().stream()).toList();
+  }
+
   private void publish() {
     Findings now =
         new Findings(
@@ -518,9 +526,11 @@ public final class LedgerKeeper implements LedgerInput {
                         : Verdict.OK),
             suspended,
             suspended.isEmpty() ? null : suspendedSince,
-            unfound.stream().flatMap(some -> some.slots().stream()).toList(),
+            unfoundSlots(),
+            earlierSlots,
             ledger.newestMarks().stream().map(Mark::table).collect(Collectors.toSet()),
-            audited);
+            audited,
+            failedAudits.verdict(ended));
     if (!now.equals(findings)) {
       findings = now;
       onChange.run();
@@ -541,12 +551,13 @@ public final class LedgerKeeper implements LedgerInput {
               if (!loaded) {
                 save.now();
               }
-              if (audits || isUnread() || audit.isDueWithin(SOON_MILLIS)) {
+              boolean due = audits || isUnread() || audit.isDueWithin(SOON_MILLIS);
+              if (due && !failedAudits.loginRests(clock.epochMillis())) {
                 audit.now();
               }
               poll.now();
               save.now();
-              answer.set(auditFailure);
+              answer.set(lacksHistory() ? "its files have not been read" : failedAudits.cause());
             })
         .thenApply(ran -> answer.get());
   }

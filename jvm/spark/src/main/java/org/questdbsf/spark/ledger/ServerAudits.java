@@ -1,5 +1,7 @@
 package org.questdbsf.spark.ledger;
 
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -24,6 +26,7 @@ public final class ServerAudits implements Audits {
   private final Map<String, LogAudit> byHost = new HashMap<>();
   private final Map<String, Mark.Identity> identities = new HashMap<>();
   private final Set<String> tried = new HashSet<>();
+  private final Set<String> withoutSql = new HashSet<>();
   @Nullable private String onlyServer;
 
   @Override
@@ -31,6 +34,9 @@ public final class ServerAudits implements Audits {
     SqlOverHttp sql = new SqlOverHttp(settings);
     for (Endpoint host : settings.endpoints()) {
       byHost.put(host.toString(), new LogAudit(sql, host));
+      if (settings.sqlPath().equals(ConnectSettings.SQL_OFF)) {
+        withoutSql.add(host.toString());
+      }
     }
     onlyServer = all ? sql.server().byHealth(settings.endpoints()).get(0).toString() : null;
   }
@@ -51,8 +57,7 @@ public final class ServerAudits implements Audits {
   public Outcome audit(List<Mark> marks, List<Mark> newest) throws InterruptedException {
     Audits.Result result = new Audits.Result();
     Set<String> suspended = new TreeSet<>();
-    String failure = null;
-    boolean lasting = true;
+    List<Failure> failures = new ArrayList<>();
     String writesTo = newest.isEmpty() ? null : hostOf(newest.get(0));
     for (Map.Entry<String, List<Mark>> group : byHost(marks).entrySet()) {
       tried.add(group.getKey());
@@ -66,14 +71,27 @@ public final class ServerAudits implements Audits {
           judge(writesTo, group.getValue(), newest, true, result);
         }
       } catch (SqlFailure e) {
-        failure = group.getKey() + ": " + e.describe();
-        lasting &= e.isNoSql() && !e.isWithdrawn();
-      } catch (SfException e) {
-        failure = e.getMessage(); // as when only the executors have the secret
-        lasting = false;
+        failures.add(new Failure(kindOf(group.getKey(), e), group.getKey() + ": " + e.describe()));
+      } catch (SfException e) { // as when only the executors have the secret
+        failures.add(new Failure(Failure.Kind.PASSING, e.getMessage()));
+      } catch (RuntimeException e) {
+        LOG.debug("The answer to an audit cannot be read.", e);
+        failures.add(new Failure(Failure.Kind.REFUSED, group.getKey() + ": " + e));
       }
     }
-    return new Outcome(result, suspended, failure, failure != null && lasting);
+    return new Outcome(
+        result, suspended, failures.stream().min(Comparator.comparing(Failure::kind)).orElse(null));
+  }
+
+  private Failure.Kind kindOf(String host, SqlFailure failure) {
+    if (withoutSql.contains(host)) {
+      return Failure.Kind.TURNED_OFF;
+    } else if (failure.isNoSql() && !failure.isWithdrawn()) {
+      return Failure.Kind.NO_SQL;
+    } else if (failure.isRefusedLogin()) {
+      return Failure.Kind.LOGIN_REFUSED;
+    }
+    return failure.isPermanent() ? Failure.Kind.REFUSED : Failure.Kind.PASSING;
   }
 
   /**

@@ -9,6 +9,12 @@ import javax.annotation.Nullable;
  * @param rows its unacknowledged rows as of the last report
  */
 public record SlotUse(String host, @Nullable String disk, String slot, long rows) {
+  /** Whether this is that slot, whose disk another host may have by now. */
+  public boolean isSameOrMoved(SlotUse other) {
+    boolean sameDisk = disk != null && disk.equals(other.disk);
+    return isSame(other) || sameDisk && slot.equals(other.slot);
+  }
+
   boolean isSame(SlotUse other) {
     return host.equals(other.host) && slot.equals(other.slot);
   }

@@ -7,7 +7,20 @@ import java.util.Arrays;
 public final class MetricValues implements Serializable {
   private static final long serialVersionUID = 1L;
 
-  private final long[] values = new long[SfMetric.values().length];
+  /** The index of {@link #expiredRows}, which travels with the counters but is no metric. */
+  private static final int EXPIRED = SfMetric.values().length;
+
+  private final long[] values = new long[EXPIRED + 1];
+
+  /** How many of the dropped rows were too old for their table's TTL. */
+  public long expiredRows() {
+    return values[EXPIRED];
+  }
+
+  public MetricValues addExpiredRows(long rows) {
+    values[EXPIRED] += rows;
+    return this;
+  }
 
   public long get(SfMetric metric) {
     return values[metric.ordinal()];
@@ -42,7 +55,7 @@ public final class MetricValues implements Serializable {
     for (SfMetric metric : SfMetric.values()) {
       counters.add(metric, metric.kind() == SfMetric.Kind.COUNTER ? get(metric) : 0);
     }
-    return counters;
+    return counters.addExpiredRows(expiredRows());
   }
 
   public MetricValues copy() {

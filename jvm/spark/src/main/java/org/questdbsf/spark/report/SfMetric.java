@@ -99,7 +99,7 @@ public enum SfMetric {
   OLDEST_UNACKED_MILLIS(
       "milliseconds",
       Kind.GAUGE,
-      "Age of the oldest unacknowledged frame, or of a batch that waits on the driver."),
+      "Age of the oldest unacknowledged frame, or of a batch that waits for the server."),
   UNDELIVERED_ROWS(
       "rows",
       Kind.GAUGE,

@@ -23,20 +23,33 @@ public record TaskReport(Output output, Snapshot snapshot, List<SfEvent> events,
    * @param parts the rows by lane, in the order of writing
    * @param bytes the encoded size of the rows
    * @param rowsDropped rows written to the dead letters instead
+   * @param rowsExpired how many of the dropped rows were too old for their table's TTL
    * @param tombstones rows that were skipped because their JSON message was null
    * @param totalRows all rows of the task, written or dropped, which {@link #since} keeps
    */
   public record Output(
-      List<Part> parts, long rows, long bytes, long rowsDropped, long tombstones, long totalRows)
+      List<Part> parts,
+      long rows,
+      long bytes,
+      long rowsDropped,
+      long rowsExpired,
+      long tombstones,
+      long totalRows)
       implements Serializable {
     public static final Output NONE = new Output(List.of(), 0, 0, 0);
 
     public Output(List<Part> parts, long rows, long bytes, long rowsDropped) {
-      this(parts, rows, bytes, rowsDropped, 0);
+      this(parts, rows, bytes, rowsDropped, 0, 0);
     }
 
-    public Output(List<Part> parts, long rows, long bytes, long rowsDropped, long tombstones) {
-      this(parts, rows, bytes, rowsDropped, tombstones, rows + rowsDropped);
+    public Output(
+        List<Part> parts,
+        long rows,
+        long bytes,
+        long rowsDropped,
+        long rowsExpired,
+        long tombstones) {
+      this(parts, rows, bytes, rowsDropped, rowsExpired, tombstones, rows + rowsDropped);
     }
 
     /** Returns this output with all its parts, but only the counts that an earlier one lacks. */
@@ -46,6 +59,7 @@ public record TaskReport(Output output, Snapshot snapshot, List<SfEvent> events,
           rows - earlier.rows,
           bytes - earlier.bytes,
           rowsDropped - earlier.rowsDropped,
+          rowsExpired - earlier.rowsExpired,
           tombstones - earlier.tombstones,
           totalRows);
     }
@@ -55,7 +69,7 @@ public record TaskReport(Output output, Snapshot snapshot, List<SfEvent> events,
       counters.add(SfMetric.ROWS_WRITTEN, rows);
       counters.add(SfMetric.ROWS_OFFERED, rows + rowsDropped);
       counters.add(SfMetric.BYTES_WRITTEN, bytes);
-      counters.add(SfMetric.ROWS_DROPPED, rowsDropped);
+      counters.add(SfMetric.ROWS_DROPPED, rowsDropped).addExpiredRows(rowsExpired);
       counters.add(SfMetric.TOMBSTONES_SKIPPED, tombstones);
     }
   }

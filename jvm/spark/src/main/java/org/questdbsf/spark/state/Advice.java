@@ -139,7 +139,16 @@ public final class Advice {
   }
 
   static Verdict dropping(
-      Instant since, String rows, @Nullable String lastReason, WriteSpec write) {
+      Instant since, String rows, DropTotals drops, @Nullable String lastReason, WriteSpec write) {
+    if (drops.expired() > drops.bad()) { // a replay would be refused for the same reason
+      String which = drops.bad() == 0 ? "because" : "mostly because";
+      return Verdict.of(
+          State.DROPPING,
+          since,
+          "%s were dropped, %s they are older than the table's TTL allows.".formatted(rows, which),
+          "A catch-up through old rows needs no action. Otherwise correct the rows' times, or raise"
+              + " the TTL.");
+    }
     SenderConfig config = write.settings().config();
     return Verdict.of(
         State.DROPPING,

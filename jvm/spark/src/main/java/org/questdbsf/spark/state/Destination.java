@@ -56,6 +56,9 @@ final class Destination {
   DropShare drops = new DropShare();
   DropTotals totals = DropTotals.NONE;
 
+  /** The dead letters of the totals for which {@code await_visible} has raised. */
+  long raisedLetters;
+
   /** What the checks at the start found, and what the driver last found while rows waited. */
   Health healthAtStart = Health.OK;
 
@@ -133,6 +136,16 @@ final class Destination {
         && query.health.live.stream()
             .filter(other -> other != this && other.links.containsKey(executor))
             .allMatch(other -> other.links.get(executor).health.isOk());
+  }
+
+  /** An answer during the write outdates the outage at its start, also for idle executors. */
+  void writeEnded() {
+    runningWrites--;
+    boolean answered =
+        links.values().stream().anyMatch(link -> link.answers > 0 && link.health.isOk());
+    if (runningWrites == 0 && answered) {
+      endOutageAtStart();
+    }
   }
 
   private void endOutageAtStart() {

@@ -15,6 +15,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import javax.annotation.Nullable;
 import org.questdbsf.admission.Receipts.Receipt;
+import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.spark.ledger.BatchStart;
 import org.questdbsf.spark.ledger.Findings;
@@ -54,6 +55,7 @@ public final class DriverState {
   final QueryTable table = new QueryTable(this);
   final MetricValues counters = new MetricValues();
   final SlotTable slots = new SlotTable(this::touch);
+  final ServerTroubles servers = new ServerTroubles();
   Moment now = new Moment(Instant.EPOCH, 0);
   @Nullable String application;
 
@@ -140,9 +142,38 @@ public final class DriverState {
 
   /** Registers a write: the sink or a write of a stream, or else a query of its own. */
   public WriteState writeBegan(@Nullable QueryState stream, WriteSpec spec) {
+    return register(stream, spec, Caller.APPLICATION);
+  }
+
+  /**
+   * Registers a write that its session's {@code await_visible} covers.
+   *
+   * <p>If another thread writes the rows of a {@code foreachBatch}, both the stream and the session
+   * answer for the write. The stream shows it. For the session it gets a twin, which is judged like
+   * any batch write, but is not listed and announces nothing.
+   */
+  public WriteState batchWriteBegan(@Nullable QueryState stream, WriteSpec spec, Caller caller) {
+    table.excuseRaisedFailures(caller);
+    WriteState ofSession = register(null, spec.asBatchWrite(), caller);
+    if (stream == null) {
+      return ofSession;
+    }
+    ofSession.query.isTwin = true;
+    WriteState write = writeBegan(stream, spec);
+    write.twin = ofSession;
+    return write;
+  }
+
+  /** A batch write has begun while these streams, of which no write is known, ran a micro-batch. */
+  public void beganDuring(WriteState write, List<String> streamIds) {
+    write.query.possibleStreams = streamIds;
+  }
+
+  private WriteState register(@Nullable QueryState stream, WriteSpec spec, Caller caller) {
     final WriteState previousRun = table.writes.get(spec.run().queryId());
     QueryState query =
         stream != null ? stream : table.add(spec.queryId(), new QueryState(this, spec, null, null));
+    query.caller = caller;
     LaneGroup group = table.groups.computeIfAbsent(spec.lanesKey(), LaneGroup::new);
     if (!query.destinations.containsKey(group.key)) {
       query.inherit(new Destination(group, query));
@@ -156,7 +187,10 @@ public final class DriverState {
       group.warnedSlots.clear();
     }
     group.users.remove(destination);
-    group.users.forEach(user -> user.superseded |= user.query.isStream() == query.isStream());
+    group.users.stream()
+        .filter(
+            user -> user.query.isStream() == query.isStream() && user.query.caller.equals(caller))
+        .forEach(user -> user.superseded = true);
     group.users.add(destination);
     destination.superseded = false;
 
@@ -170,7 +204,9 @@ public final class DriverState {
       touch(stream).add(write);
       destination.batch = stream.stream.openBatch;
     }
-    wrote(write, List.of(), spec.options().text(SfOption.TABLE).stream().toList());
+    if (spec.kind() != WriteSpec.Kind.FOREACH_BATCH || spec.stores()) {
+      wrote(write, List.of(), spec.options().text(SfOption.TABLE).stream().toList());
+    }
     table.closeTroublesBefore(query);
     return write;
   }
@@ -213,6 +249,11 @@ public final class DriverState {
     keep(query.end);
   }
 
+  /** A write of a {@code foreachBatch} was refused at its start. */
+  public void writeRefused(QueryState stream, WriteSpec spec, long batch, String cause) {
+    touch(stream).lastWrites.ended(spec, batch, Advice.failed(now.instant(), cause, true));
+  }
+
   /** The tasks of a micro-batch or of a batch write are about to start. */
   public void batchBegan(WriteState write, long batch) {
     write.batch = batch;
@@ -234,7 +275,10 @@ public final class DriverState {
       stream.tasksCommitted(write, reports);
     }
     write.destination.tasksRun = false;
-    wrote(write, List.of(), tables);
+    if (!reports.isEmpty()) { // a foreachBatch does not answer for a table that it failed to write
+      wrote(write, List.of(), tables);
+      wrote(write, List.of(), write.spec.options().text(SfOption.TABLE).stream().toList());
+    }
     reports.forEach(report -> merge(write, report));
     if (!touch(write).healthOnDriver.isOk()
         && reports.stream().anyMatch(report -> report.output().rows() > 0)) {
@@ -245,6 +289,9 @@ public final class DriverState {
   private static void wrote(
       WriteState write, Collection<Endpoint> hosts, Collection<String> tables) {
     write.destination.query.tables.add(write.login, hosts, tables);
+    if (write.twin != null) {
+      wrote(write.twin, hosts, tables);
+    }
   }
 
   /** Takes a report from between two commits. */
@@ -264,12 +311,22 @@ public final class DriverState {
     LaneGroup group = own.group;
     MetricValues gain = write.gain(snapshot);
     report.output().addTo(gain);
-    own.query.count(write, snapshot.executor(), gain);
-    slots.adoptions(snapshot).forEach((adoption, rows) -> own.query.adopt(own, adoption, rows));
+    List<WriteState> writes = write.twin == null ? List.of(write) : List.of(write, write.twin);
+    Map<SlotTable.Adoption, Long> adoptions = slots.adoptions(snapshot);
+    for (WriteState counting : writes) {
+      Destination to = touch(counting);
+      to.query.count(counting, snapshot.executor(), gain);
+      adoptions.forEach((adoption, rows) -> to.query.adopt(to, adoption, rows));
+      report.events().forEach(to.query::noteDrop);
+    }
     orders.take(report);
 
     boolean removed = isRemoved(snapshot.executor());
+    Health before = group.health(snapshot.executor());
     boolean isNewest = !removed && group.accept(snapshot, now);
+    if (isNewest) {
+      learnOfServer(write, before, snapshot.health(), gain);
+    }
     if (isNewest && snapshot.surveyed()) {
       slots.surveyed(group, snapshot);
     } else if (!isNewest && report.output().equals(TaskReport.Output.NONE)) {
@@ -285,10 +342,12 @@ public final class DriverState {
         destination.report(group.reports.get(snapshot.executor()).snapshot(), gain);
       }
       if (!write.spec.isStaged()) {
-        wrote(
-            destination.newest,
-            snapshot.receipts().stream().map(Receipt::host).toList(),
-            snapshot.receipts().stream().map(Receipt::table).toList());
+        if (!snapshot.receipts().isEmpty()) {
+          wrote(
+              destination == own ? write : destination.newest,
+              snapshot.receipts().stream().map(Receipt::host).toList(),
+              snapshot.receipts().stream().map(Receipt::table).toList());
+        }
         if (stream != null) {
           stream.receipts(snapshot, now);
         }
@@ -308,8 +367,24 @@ public final class DriverState {
         && own.query == write.query) {
       own.query.stream.listed(write, snapshot, slots);
     }
-    report.events().forEach(own.query::noteDrop);
+
     report.events().forEach(this::emit);
+  }
+
+  /** A lane that pauses between two attempts repeats its health, which is no new finding. */
+  private void learnOfServer(WriteState write, Health before, Health found, MetricValues gain) {
+    boolean failed = found.kind() == SenderState.Kind.RECONNECTING && !found.equals(before);
+    long answers = gain.get(SfMetric.FRAMES_ACKED) + gain.get(SfMetric.RECONNECTS_SUCCEEDED);
+    if (failed || found.isOk() && answers > 0) {
+      serverTried(write.login, found);
+    }
+  }
+
+  /** Tells all streams how an attempt to reach a server has ended. */
+  public void serverTried(ConnectSettings login, Health found) {
+    if (servers.attempted(login, found, now)) {
+      table.active().stream().filter(QueryState::isStream).forEach(changed::add);
+    }
   }
 
   /** Adds to a counter of the driver itself. */
@@ -323,6 +398,9 @@ public final class DriverState {
   /** An attempt of the driver to reach a server has failed. */
   public void driverFailed(WriteState write, Health health, boolean holdsBatch) {
     touch(write).driverFailed(health, holdsBatch);
+    if (holdsBatch) { // otherwise the driver may merely lack a route
+      serverTried(write.login, health);
+    }
     counted(write.id(), SfMetric.RECONNECT_ATTEMPTS, holdsBatch ? 1 : 0);
   }
 
@@ -334,6 +412,7 @@ public final class DriverState {
 
   /** The driver, or an executor that the driver asked, has reached a server. */
   public void serverAnswered(WriteState write) {
+    serverTried(write.login, Health.OK);
     touch(write).serverAnswered();
   }
 
@@ -382,6 +461,14 @@ public final class DriverState {
   /** No read waits at the end of a trigger, although a dead executor cannot say so. */
   public void triggerEnded(QueryState stream) {
     touch(stream).reads.clear();
+    stream.stream.inBatch = false;
+  }
+
+  /** Takes from a stream's status whether Spark runs a micro-batch. */
+  public void streamIsInBatch(QueryState stream, boolean inBatch) {
+    if (stream.stream.inBatch != inBatch) {
+      touch(stream).inBatch = inBatch;
+    }
   }
 
   /** A read of a stream waits for its server, or has stopped waiting. */
@@ -405,7 +492,12 @@ public final class DriverState {
     }
   }
 
+  /** Takes what a ledger has found, and logs when its audits begin to fail. */
   public void ledgerFound(QueryState stream, Findings findings) {
+    Verdict audit = findings.audit();
+    if (audit.state() == Verdict.State.UNKNOWN && stream.findings().audit().equals(Verdict.OK)) {
+      output.log(stream.spec.queryId(), ": it is " + audit.health());
+    }
     touch(stream).findings = findings;
   }
 
@@ -441,17 +533,30 @@ public final class DriverState {
   /** A batch write, perhaps in {@code foreachBatch}, has ENDED or FAILED. */
   public void writeEnded(
       WriteState write, SfEvent.Kind kind, String cause, @Nullable WriteSummary summary) {
-    QueryState query = write.query;
-    touch(write).runningWrites -= write.destination.query == query ? 1 : 0;
-    write.destination.tasksRun = false;
     SfEvent end = announceEnd(write, kind, cause, summary);
-    if (kind == SfEvent.Kind.FAILED) {
+    close(write, end);
+    if (write.twin != null) {
+      close(write.twin, end);
+    }
+  }
+
+  private void close(WriteState write, SfEvent end) {
+    QueryState query = write.query;
+    touch(write).tasksRun = false;
+    if (write.destination.query == query) { // otherwise the stream has restarted
+      write.destination.writeEnded();
+    }
+    if (end.kind() == SfEvent.Kind.FAILED) {
       write.failure = Advice.failed(end.at(), end.message(), query.isStream());
+      query.excuseDropsOf(write);
     }
     if (query.stream == null) {
       query.failure = write.failure;
       table.ended(query, end);
     } else {
+      query.stream.runningWrites.remove(write);
+      query.stream.lastWrites.ended(
+          write.spec, Math.min(write.batch, query.stream.openBatch), write.failure);
       table.ended(write);
     }
   }

@@ -20,11 +20,23 @@ final class DropShare {
     double share;
     long seen;
 
-    void add(long dropped, long of) {
+    /** The rows of the last report that had drops. */
+    DropTotals lastDrops = DropTotals.NONE;
+
+    /** The rows since the share was last at most a half. */
+    DropTotals streak = DropTotals.NONE;
+
+    void add(long dropped, long expired, long of) {
       if (of > 0) {
         seen += of;
         double weight = Math.min(1, (double) of / Math.min(seen, MIN_ROWS));
         share += weight * ((double) dropped / of - share);
+        var rows = new DropTotals(of, dropped, expired);
+        lastDrops = dropped > 0 ? rows : lastDrops;
+        streak = share > 0.5 ? streak.plus(rows) : DropTotals.NONE;
+        if (dropped < of) {
+          streak = streak.withoutExpired(); // the feed has caught up with the TTL
+        }
       }
     }
   }
@@ -35,6 +47,8 @@ final class DropShare {
   private long droppedByTasks;
   private long unjudgedRows;
   private long unjudgedDrops;
+  private long expiredByTasks;
+  private long unjudgedExpired;
 
   /** The rows of adopted slots that are still being sent. */
   long adopted;
@@ -44,6 +58,9 @@ final class DropShare {
     long unwritten = gain.get(SfMetric.ROWS_OFFERED) - gain.get(SfMetric.ROWS_WRITTEN);
     offered += gain.get(SfMetric.ROWS_OFFERED);
     droppedByTasks += unwritten;
+    long expired = Math.min(unwritten, gain.expiredRows());
+    expiredByTasks += expired;
+    unjudgedExpired += gain.expiredRows() - expired;
     unjudgedRows += gain.get(SfMetric.ROWS_WRITTEN) + inherited;
     unjudgedDrops += gain.get(SfMetric.ROWS_DROPPED) - unwritten;
   }
@@ -55,7 +72,8 @@ final class DropShare {
 
   /** Updates the share. Takes the committed rows that still wait. */
   void settle(long waiting, boolean adopterSends, boolean tasksRun) {
-    byTasks.add(droppedByTasks, offered);
+    byTasks.add(droppedByTasks, expiredByTasks, offered);
+    expiredByTasks = 0;
     offered = 0;
     droppedByTasks = 0;
     adopted = adopterSends ? adopted : 0;
@@ -63,10 +81,22 @@ final class DropShare {
     if (settled > 0
         && (2 * unjudgedDrops <= settled || !tasksRun && 2 * unjudgedDrops > unjudgedRows)) {
       long dropped = Math.min(unjudgedDrops, settled);
-      byLanes.add(dropped, settled);
+      long expired = Math.min(unjudgedExpired, dropped);
+      byLanes.add(dropped, expired, settled);
       unjudgedRows -= settled;
       unjudgedDrops = Math.min(unjudgedDrops - dropped, unjudgedRows);
+      unjudgedExpired = Math.min(unjudgedExpired - expired, unjudgedDrops);
     }
+  }
+
+  /** The latest rows, as far back as most were dropped. The rows of a catch-up are left out. */
+  DropTotals streak() {
+    return byTasks.streak.plus(byLanes.streak);
+  }
+
+  /** Shows whether the latest drops were for their age. */
+  DropTotals lastDrops() {
+    return byTasks.share >= byLanes.share ? byTasks.lastDrops : byLanes.lastDrops;
   }
 
   /** From 0 to 100. */

@@ -3,14 +3,42 @@ package org.questdbsf.spark.state;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfMetric;
 
-/** The rows of a whole run, those of earlier runs that it has taken over included. */
-record DropTotals(long rows, long dropped) {
-  static final DropTotals NONE = new DropTotals(0, 0);
+/**
+ * Counts some rows, such as those of a run with the rows that it has taken over from earlier runs.
+ *
+ * @param expired how many of the dropped rows were too old for their table's TTL
+ */
+record DropTotals(long rows, long dropped, long expired) {
+  static final DropTotals NONE = new DropTotals(0, 0, 0);
 
   DropTotals plus(MetricValues gain, long inherited) {
-    return new DropTotals(
-        rows + gain.get(SfMetric.ROWS_OFFERED) + inherited,
-        dropped + gain.get(SfMetric.ROWS_DROPPED));
+    return plus(
+        new DropTotals(
+            gain.get(SfMetric.ROWS_OFFERED) + inherited,
+            gain.get(SfMetric.ROWS_DROPPED),
+            gain.expiredRows()));
+  }
+
+  DropTotals plus(DropTotals more) {
+    return new DropTotals(rows + more.rows, dropped + more.dropped, expired + more.expired);
+  }
+
+  /** The rows that were dropped for another reason than their age. */
+  long bad() {
+    return Math.max(0, dropped - expired);
+  }
+
+  long kept() {
+    return rows - dropped;
+  }
+
+  DropTotals withoutBad(long count) {
+    long gone = Math.min(count, bad());
+    return new DropTotals(rows - gone, dropped - gone, expired);
+  }
+
+  DropTotals withoutExpired() {
+    return new DropTotals(kept() + bad(), bad(), 0);
   }
 
   boolean isMost() {

@@ -32,7 +32,14 @@ final class HealthRules {
   /** The verdict on connections and slots alone. */
   final Verdict lanes;
 
+  /** The verdict without what other writes have found. */
+  final Verdict own;
+
+  /** What any write or watch has found of the servers that a stream has work for. */
+  final Verdict servers;
+
   final Verdict verdict;
+  final DropRules drops;
 
   private final QueryState query;
   private final Moment now;
@@ -48,13 +55,20 @@ final class HealthRules {
     this.slots =
         driver.slots.of(live.stream().map(destination -> destination.group).toList()).stream()
             .filter(slot -> slot.isOwn() || !driver.table.anyStreamSends(slot.slot()))
+            .map(slot -> query.stream == null ? slot : query.stream.claim(slot))
             .toList();
     this.stranded = slots.stream().filter(slot -> !slot.isUndelivered()).toList();
     this.surveyed = query.stream == null || query.stream.unsurveyed(driver.slots).isEmpty();
     this.orphans = Advice.orphaned(slots, query.spec.options());
     this.lanes = worst(live.stream().map(this::ofConnections)).or(orphans);
-    this.verdict =
-        lanes.or(query.stream == null ? query.failure : ofStream(query.stream)).or(ofRows());
+    this.own = lanes.or(query.stream == null ? query.failure : ofStream(query.stream)).or(ofRows());
+    List<Destination> inUse =
+        query.destinations.values().stream()
+            .filter(to -> isRecent(to) || live.contains(to))
+            .toList();
+    this.drops = new DropRules(query, inUse);
+    this.servers = worst(inUse.stream().map(to -> ofServer(to, driver)));
+    this.verdict = own.needsAttention() ? own : own.or(servers);
   }
 
   static Verdict worst(Stream<Verdict> verdicts) {
@@ -76,6 +90,24 @@ final class HealthRules {
     return destination.newest.query == query
         && query.stream != null
         && destination.batch >= query.newest.destination.batch - 1;
+  }
+
+  private Verdict ofServer(Destination to, DriverState driver) {
+    // A run checks its server when it begins, which outdates earlier findings.
+    Health known = driver.servers.of(to.newest.login, query.began, now);
+    if (known.isOk() || query.stream == null) {
+      return Verdict.OK;
+    }
+    boolean hasWork =
+        query.hasUnfinishedBatch()
+            || driver.slots.of(List.of(to.group)).stream().anyMatch(WaitingSlot::isUndelivered);
+    return hasWork ? Advice.of(known, "", to.newest.spec, null) : Verdict.OK;
+  }
+
+  /** Whether a batch cannot end before a server answers. */
+  boolean batchWaits() {
+    return query.hasUnfinishedBatch()
+        && Stream.of(lanes, own, servers).anyMatch(part -> part.state().isOfConnection());
   }
 
   /** The driver's own attempts count before the first report, and while a batch is held back. */
@@ -116,15 +148,19 @@ final class HealthRules {
             && !found.audited()
             && !query.newest.destination.hasAnswers()
             && slots.stream().noneMatch(WaitingSlot::isUndelivered);
+    // A stop interrupts the writes of the open micro-batch, which is no failure.
+    Verdict caught =
+        stream.lastWrites.failureBefore(query.running ? Long.MAX_VALUE : stream.openBatch);
     return query
         .failure
-        .or(query.running ? query.newest.failure : Verdict.OK) // foreachBatch has caught the error
+        .or(caught)
         .or(found.alarm())
         .or(worst(stream.reads.values().stream().map(Advice::of)))
         .or(
             found.suspended().isEmpty()
                 ? Verdict.OK
                 : Advice.suspended(found.suspendedSince(), found.suspended()))
+        .or(found.audit())
         .or(searching ? NOT_SURVEYED : Verdict.OK)
         .or(untried ? Verdict.NO_ROWS_YET : Verdict.OK);
   }
@@ -140,16 +176,7 @@ final class HealthRules {
             .toList();
     List<Destination> dropping = live.stream().filter(to -> to.drops.isMost()).toList();
     return lasting(Verdict.State.SUSPENDED, suspended, since -> Advice.suspended(since, tables))
-        .or(
-            lasting(
-                Verdict.State.DROPPING,
-                dropping,
-                since ->
-                    dropping(
-                        since,
-                        dropping.get(0).drops.percent()
-                            + "% of the latest rows"
-                            + forTable(dropping.get(0)))))
+        .or(lasting(Verdict.State.DROPPING, dropping, since -> dropping(since, dropping.get(0))))
         .or(lasting(Verdict.State.STRANDED, stranded, since -> Advice.stranded(since, stranded)));
   }
 
@@ -161,8 +188,10 @@ final class HealthRules {
     return words.apply(query.troubleSince.computeIfAbsent(state, key -> now.instant()));
   }
 
-  private Verdict dropping(Instant since, String rows) {
-    return Advice.dropping(since, rows, query.lastDropReason, query.lastDropper);
+  private Verdict dropping(Instant since, Destination to) {
+    String rows = to.drops.percent() + "% of the latest rows" + query.forTable(to);
+    return Advice.dropping(
+        since, rows, to.drops.lastDrops(), query.lastDropReason, query.lastDropper);
   }
 
   /**
@@ -180,7 +209,8 @@ final class HealthRules {
     boolean halted =
         lanes.state() == Verdict.State.HALTED
             && live.stream().anyMatch(to -> to.group.gauge(SfMetric.FAILED_SLOTS, now) > 0);
-    if (shown.state() == Verdict.State.FAILED || halted && !query.isSuperseded()) {
+    boolean failed = query.failure.needsAttention() && shown.state() == Verdict.State.FAILED;
+    if (failed || halted && !query.isSuperseded()) {
       return shown;
     } else if (query.findings().alarm().state() == Verdict.State.LOST) {
       return query.findings().alarm();
@@ -195,27 +225,22 @@ final class HealthRules {
     return live.stream().anyMatch(to -> to.tasksRun) ? query.droppedBeforeTasks : mostlyDropped();
   }
 
-  /** Judges by the run's totals, which are complete once the rows of earlier runs are sent. */
   Verdict mostlyDropped() {
+    return dropsCount() ? drops.ofRun() : Verdict.OK;
+  }
+
+  Verdict latestDropped() {
+    return dropsCount() ? drops.ofLatestRows() : Verdict.OK;
+  }
+
+  /** The totals are complete once the rows of earlier runs are sent. */
+  private boolean dropsCount() {
     boolean over =
         query.stream == null
             ? query.isSuperseded() || query.failure.needsAttention()
             : query.stream.restarted;
-    if (over || !surveyed || slots.stream().anyMatch(slot -> slot.isOwn() && !slot.isCommitted())) {
-      return Verdict.OK;
-    }
-    if (query.totals.isMost()) {
-      return dropping(query.began.instant(), query.totals.describe());
-    }
-    // One table of a foreachBatch may lose all its rows while the others outnumber them.
-    return live.stream()
-        .filter(to -> !to.newest.spec.isStaged() && to.totals.isMost())
-        .findFirst()
-        .map(to -> dropping(query.began.instant(), to.totals.describe() + forTable(to)))
-        .orElse(Verdict.OK);
-  }
-
-  private String forTable(Destination to) {
-    return query.destinations.size() == 1 ? "" : " for " + to.newest.spec.options().target();
+    return !over
+        && surveyed
+        && slots.stream().noneMatch(slot -> slot.isOwn() && !slot.isCommitted());
   }
 }

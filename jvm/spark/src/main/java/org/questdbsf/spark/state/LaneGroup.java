@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.spark.report.ExecutorId;
+import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.MetricSum;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.SlotStatus;
@@ -47,6 +48,11 @@ final class LaneGroup {
   /** The users that still answer for the lanes. */
   List<Destination> owners() {
     return users.stream().filter(user -> user.query.running || !user.superseded).toList();
+  }
+
+  Health health(ExecutorId executor) {
+    LastReport last = reports.get(executor);
+    return last == null ? Health.OK : last.snapshot.health();
   }
 
   List<SlotStatus> openLanes(ExecutorId executor) {

@@ -12,10 +12,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import javax.annotation.Nullable;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.spark.options.CommitOn;
@@ -126,8 +128,9 @@ public record QuerySnapshot(
           .forEach(
               slot -> sum.add("", TimeUnit.NANOSECONDS.toMillis(now.nanos() - slot.sinceNanos())));
       destinations.stream()
-          .filter(to -> to.heldSince != null)
-          .forEach(to -> sum.add("", Duration.between(to.heldSince, now.instant()).toMillis()));
+          .flatMap(to -> Stream.of(to.heldSince, to.query.waitsSince))
+          .filter(Objects::nonNull)
+          .forEach(since -> sum.add("", Duration.between(since, now.instant()).toMillis()));
     }
     return sum.value();
   }

@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -60,8 +61,30 @@ public final class QueryState {
   /** Whether a later query with this name and target has begun, as with a new checkpoint. */
   boolean replaced;
 
-  /** Whether {@code await_visible} has seen the rows of this batch write. */
+  /**
+   * Whether {@code await_visible} has seen the rows of this batch write, or has given up on them.
+   */
   boolean confirmed;
+
+  /** Who has made this batch write. */
+  Caller caller = Caller.APPLICATION;
+
+  /** Whether this batch write exists only for its session's wait, while a stream shows it. */
+  boolean isTwin;
+
+  /** The totals for which {@code await_visible} has raised, until they are excused. */
+  @Nullable DropTotals raised;
+
+  /**
+   * Whether {@code await_visible} has raised because the server refuses SQL to this write's login.
+   */
+  boolean refusalWasRaised;
+
+  /** The streams that may have made this batch write on another thread, by their ids. */
+  List<String> possibleStreams = List.of();
+
+  /** Since when an unfinished batch has waited for a server. */
+  @Nullable Instant waitsSince;
 
   /** As of the last event about the query. */
   HealthRules health;
@@ -72,6 +95,8 @@ public final class QueryState {
   private Set<String> announcedOrphans = Set.of();
   @Nullable private Verdict.State announced;
   private boolean lanesWereAnnounced;
+  private boolean outageWasAnnounced;
+  private boolean serversWereAnnounced;
 
   QueryState(
       DriverState driver, WriteSpec first, @Nullable String name, @Nullable StreamState stream) {
@@ -94,6 +119,23 @@ public final class QueryState {
     destinations.values().forEach(destination -> destination.tasksRun = false);
   }
 
+  boolean hasUnfinishedBatch() {
+    return running
+        && (stream == null
+            || stream.inBatch
+            || !stream.runningWrites.isEmpty()
+            || destinations.values().stream().anyMatch(to -> to.tasksRun));
+  }
+
+  /** See {@link Visibility#writing}. A {@code foreachBatch} need not wait for its threads. */
+  boolean isWriting() {
+    if (stream == null) {
+      return running;
+    }
+    return stream.runningWrites.stream()
+        .anyMatch(write -> !running || write.batch < stream.openBatch);
+  }
+
   Findings findings() {
     return stream == null ? Findings.NONE : stream.findings;
   }
@@ -104,6 +146,7 @@ public final class QueryState {
     destination.query = this;
     destination.drops = new DropShare();
     destination.totals = DropTotals.NONE;
+    destination.raisedLetters = 0;
     List<WaitingSlot> waiting = driver.slots.of(List.of(destination.group));
     countRows(destination, new MetricValues(), WaitingSlot.rows(waiting, WaitingSlot::isCommitted));
   }
@@ -126,7 +169,9 @@ public final class QueryState {
   void count(WriteState write, @Nullable ExecutorId executor, MetricValues gain) {
     write.counters.add(gain);
     counters.add(gain);
-    driver.counters.add(gain);
+    if (!isTwin) {
+      driver.counters.add(gain);
+    }
     if (executor != null) {
       byExecutor.computeIfAbsent(executor, key -> new MetricValues()).add(gain);
     }
@@ -140,6 +185,32 @@ public final class QueryState {
   private void countRows(Destination destination, MetricValues gain, long inherited) {
     destination.count(gain, inherited);
     totals = totals.plus(gain, inherited);
+  }
+
+  /** {@code await_visible} has raised for the rows that were dropped so far. */
+  void dropsWereRaised() {
+    raised = totals;
+    destinations.values().forEach(to -> to.raisedLetters = to.totals.bad());
+  }
+
+  /** Takes the drops for which {@code await_visible} has raised out of the totals. */
+  void excuseRaisedDrops() {
+    totals = totals.withoutBad(raised.bad()).withoutExpired();
+    for (Destination to : destinations.values()) {
+      to.totals = to.totals.withoutBad(to.raisedLetters).withoutExpired();
+      to.raisedLetters = 0;
+    }
+    raised = null;
+    droppedBeforeTasks = Verdict.OK;
+    judge();
+  }
+
+  /** The caller of a failed write has had its error, so the write's dead letters fail no wait. */
+  void excuseDropsOf(WriteState failed) {
+    long letters = DropTotals.NONE.plus(failed.counters, 0).bad();
+    totals = totals.withoutBad(letters);
+    failed.destination.totals = failed.destination.totals.withoutBad(letters);
+    droppedBeforeTasks = Verdict.OK;
   }
 
   /** Keeps the reason if an event is about dropped rows. Another log line names their file. */
@@ -170,12 +241,18 @@ public final class QueryState {
           destination.tasksRun);
     }
     judge();
+    waitsSince =
+        health.batchWaits() ? Objects.requireNonNullElse(waitsSince, driver.now.instant()) : null;
+    if (raised != null && stream != null && running && health.drops.goodRowsFlow()) {
+      excuseRaisedDrops();
+    }
     if (newest == null || destinations.isEmpty()) {
       return; // refused, evicted or restarted
     }
-    if (!isSuperseded()) {
+    if (!isSuperseded() && !isTwin) {
       announceSlots();
       announceVerdict();
+      announceServers();
     }
     if (stream != null) {
       stream.record(health.slots, health.surveyed);
@@ -212,7 +289,7 @@ public final class QueryState {
 
   /** Makes the last event agree with the verdict. Lanes and failures have their own events. */
   private void announceVerdict() {
-    Verdict verdict = health.verdict;
+    Verdict verdict = health.own;
     if (verdict.state() != Verdict.State.FAILED) {
       Verdict.State before = announced;
       announced =
@@ -221,6 +298,17 @@ public final class QueryState {
         announce(verdict);
       }
       lanesWereAnnounced = false;
+    }
+  }
+
+  /** Announces an outage that only others have found, and its end. */
+  private void announceServers() {
+    boolean shown = !health.verdict.equals(health.own);
+    if (shown && !outageWasAnnounced) {
+      announce(health.verdict);
+      serversWereAnnounced = true;
+    } else if (serversWereAnnounced && !health.verdict.needsAttention()) {
+      announce(health.verdict);
     }
   }
 
@@ -246,7 +334,12 @@ public final class QueryState {
   /** Announces the health of an executor, or of the driver's connection. */
   void announceLanes(
       WriteState write, @Nullable ExecutorId from, String text, @Nullable String logged) {
+    if (isTwin) {
+      return;
+    }
     lanesWereAnnounced = true;
+    serversWereAnnounced = false;
+    outageWasAnnounced = text.startsWith(Verdict.State.RECONNECTING.word());
     if (logged != null) {
       driver.output.log(spec.queryId(), logged);
     }
@@ -305,6 +398,11 @@ public final class QueryState {
     return destinations.size() <= 1
         ? spec.options().target()
         : names(write -> Stream.of(write.options().target()), ", ");
+  }
+
+  /** Names a destination in a message, if the query has several. */
+  String forTable(Destination to) {
+    return destinations.size() == 1 ? "" : " for " + to.newest.spec.options().target();
   }
 
   /** Lists a property of all destinations, for display. */

@@ -13,6 +13,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import javax.annotation.Nullable;
+import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.runtime.LruMap;
 import org.questdbsf.spark.ledger.SlotUse;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
@@ -29,6 +31,7 @@ public final class QueryTable {
   private static final int MAX_HISTORY = 256;
 
   private static final int MAX_LISTED_HISTORY = 20;
+  private static final int MAX_CALLERS = 4096;
 
   /** The prefix of a refused write's key. Only the tab and the gauge show such a write. */
   static final String REFUSED = "refused ";
@@ -41,6 +44,7 @@ public final class QueryTable {
    * @param isKnown whether any batch write went to the table
    */
   public record Unconfirmed(
+      Caller caller,
       @Nullable String table,
       List<QueryState> queries,
       List<WrittenTables.OnServer> evicted,
@@ -52,7 +56,7 @@ public final class QueryTable {
   final Map<String, LaneGroup> groups = new LinkedHashMap<>();
   private final Set<QueryState> endedQueries = new LinkedHashSet<>();
   private final Set<WriteState> endedWrites = new LinkedHashSet<>();
-  private final WrittenTables evictedTables = new WrittenTables();
+  private final Map<Caller, WrittenTables> evictedTables = new LruMap<>(MAX_CALLERS);
   private long evictions;
   private final DriverState driver;
 
@@ -111,7 +115,7 @@ public final class QueryTable {
   }
 
   void applicationChanged() {
-    evictedTables.remove(null);
+    evictedTables.clear();
     queries.values().forEach(QueryState::stop);
     endedQueries.addAll(queries.values());
     for (LaneGroup group : groups.values()) {
@@ -138,11 +142,13 @@ public final class QueryTable {
 
   private void evict(QueryState query) {
     if (query.isUnconfirmed() && Objects.equals(driver.application, query.application)) {
-      evictedTables.addAll(query.writtenTables());
+      WrittenTables ofCaller =
+          evictedTables.computeIfAbsent(query.caller, key -> new WrittenTables());
+      ofCaller.addAll(query.writtenTables());
       evictions++;
       if (query.spec.stores()) { // a wait for one table must find the rows in the shared lanes
         query.newest.destination.group.owners().stream()
-            .filter(heir -> !heir.query.isStream())
+            .filter(heir -> !heir.query.isStream() && heir.query.caller.equals(query.caller))
             .forEach(heir -> heir.query.tables.addAll(query.writtenTables()));
       }
     }
@@ -202,6 +208,7 @@ public final class QueryTable {
     int room = withHistory ? MAX_LISTED_HISTORY : 0;
     for (QueryState query : newestFirst) {
       if (Objects.equals(driver.application, query.application)
+          && !query.isTwin
           && (query.isCurrent() || room-- > 0)) {
         listed.merge(
             query.spec.queryId(),
@@ -236,18 +243,21 @@ public final class QueryTable {
         driver.now);
   }
 
-  /** The application's batch writes to one table, or to all tables. */
-  public Unconfirmed unconfirmed(@Nullable String table) {
+  /** A caller's batch writes to one table, or to all tables. */
+  public Unconfirmed unconfirmed(Caller caller, @Nullable String table) {
     List<QueryState> known =
         queries.values().stream()
             .filter(
                 query ->
                     Objects.equals(driver.application, query.application)
                         && !query.isStream()
+                        && caller.covers(query.caller)
                         && !query.tables.copy(table).isEmpty())
             .toList();
-    List<WrittenTables.OnServer> evicted = evictedTables.copy(table);
+    List<WrittenTables.OnServer> evicted =
+        evictedTables(caller).flatMap(tables -> tables.copy(table).stream()).toList();
     return new Unconfirmed(
+        caller,
         table,
         known.stream().filter(QueryState::isUnconfirmed).toList(),
         evicted,
@@ -255,15 +265,55 @@ public final class QueryTable {
         !known.isEmpty() || !evicted.isEmpty());
   }
 
+  /** A caller's unconfirmed batch writes that began during the micro-batches of a stream. */
+  public List<QueryState> unconfirmedDuring(String streamId, Caller caller) {
+    return unconfirmed(caller, null).queries.stream()
+        .filter(query -> query.possibleStreams.contains(streamId))
+        .toList();
+  }
+
+  private Stream<WrittenTables> evictedTables(Caller caller) {
+    return evictedTables.entrySet().stream()
+        .filter(entry -> caller.covers(entry.getKey()))
+        .map(Map.Entry::getValue);
+  }
+
+  /** {@code await_visible} has raised for the dropped rows of a query. */
+  public void dropsWereRaised(QueryState query) {
+    query.dropsWereRaised();
+  }
+
+  /** {@code await_visible} has raised because a login may not ask about its tables. */
+  public void refusalWasRaised(List<QueryState> awaited, ConnectSettings refused) {
+    for (QueryState query : awaited) {
+      ConnectSettings login = query.newest.login;
+      query.refusalWasRaised |=
+          login.endpoints().equals(refused.endpoints())
+              && login.credentials().equals(refused.credentials());
+    }
+  }
+
+  /** A caller that writes again has dealt with the final failures for which its wait has raised. */
+  void excuseRaisedFailures(Caller caller) {
+    for (QueryState query : queries.values()) {
+      if (!query.isStream() && query.caller.equals(caller)) {
+        query.confirmed |= query.refusalWasRaised;
+        if (query.raised != null) {
+          query.excuseRaisedDrops();
+        }
+      }
+    }
+  }
+
   /** {@code await_visible} has seen the rows. */
   public void confirmed(Unconfirmed seen) {
     seen.queries.forEach(query -> query.confirmed = true);
     if (seen.evictions == evictions) {
-      evictedTables.remove(seen.table);
+      evictedTables(seen.caller).forEach(tables -> tables.remove(seen.table));
     }
   }
 
-  /** The tables of some queries together with further tables, by server. */
+  /** The tables of some queries together with further tables, by server and login. */
   public List<WrittenTables.OnServer> tables(
       List<QueryState> some, List<WrittenTables.OnServer> further) {
     WrittenTables all = new WrittenTables();

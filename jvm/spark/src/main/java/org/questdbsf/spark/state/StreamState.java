@@ -3,6 +3,7 @@ package org.questdbsf.spark.state;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -54,6 +55,13 @@ final class StreamState {
   final Consumer<Verdict> display;
   Findings findings;
   boolean restarted;
+  final LastWrites lastWrites = new LastWrites();
+
+  /** The writes of a {@code foreachBatch} that have not ended. */
+  final Set<WriteState> runningWrites = new HashSet<>();
+
+  /** Whether Spark runs a micro-batch, which may not have reached its write yet. */
+  boolean inBatch;
 
   /** Spark has committed all earlier batches. */
   long openBatch;
@@ -76,6 +84,9 @@ final class StreamState {
   }
 
   void add(WriteState write) {
+    if (write.spec.kind() == WriteSpec.Kind.FOREACH_BATCH) {
+      runningWrites.add(write);
+    }
     if (write.spec.hasSlots()) {
       surveys.computeIfAbsent(write.spec.slotFamily(), key -> new Survey()).destination =
           write.destination;
@@ -106,6 +117,15 @@ final class StreamState {
   /** The newest destination of each {@code sf_dir} and {@code sender_id}. */
   List<Destination> onDisk() {
     return surveys.values().stream().map(survey -> survey.destination).toList();
+  }
+
+  /** Makes a stranded slot the stream's own if its ledger names it, whatever its sender_id. */
+  WaitingSlot claim(WaitingSlot slot) {
+    boolean claimed =
+        !slot.isOwn()
+            && findings.earlierSlots().stream().anyMatch(slot.use()::isSameOrMoved)
+            && onDisk().stream().noneMatch(to -> to.newest.spec.sends(slot.slot()));
+    return claimed ? slot.asOwn() : slot;
   }
 
   /** Takes an executor's list of {@code sf_dir}. */
@@ -179,6 +199,8 @@ final class StreamState {
       if (slot.isOwn()) {
         first = Math.min(first, slot.batch());
         inUse.put(slot.place(), slot.use());
+      } else if (findings.alarm().state() == Verdict.State.UNKNOWN) {
+        first = Math.min(first, 0); // the unread ledger may name this slot
       }
     }
     if (ledger != null

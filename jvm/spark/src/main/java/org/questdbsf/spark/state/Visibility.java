@@ -19,6 +19,8 @@ import org.questdbsf.spark.report.Verdict;
  * @param lanes the verdict on connections and slots alone
  * @param verdict the verdict that the error of a wait shows
  * @param hopeless the trouble that no wait can end; OK if there is none
+ * @param latestRows not OK if many of the latest rows were dropped
+ * @param writing whether a write has not ended, and belongs to no micro-batch that still runs
  */
 public record Visibility(
     List<WaitingSlot> slots,
@@ -26,7 +28,9 @@ public record Visibility(
     @Nullable String unknown,
     Verdict lanes,
     Verdict verdict,
-    Verdict hopeless) {
+    Verdict hopeless,
+    Verdict latestRows,
+    boolean writing) {
 
   static Visibility of(QueryState query, SlotTable table) {
     HealthRules health = query.health;
@@ -44,7 +48,9 @@ public record Visibility(
         unknown,
         health.lanes,
         health.ofWait(),
-        health.hopeless());
+        health.hopeless(),
+        health.latestDropped(),
+        query.isWriting());
   }
 
   static List<WaitingSlot> withUnfound(List<WaitingSlot> known, List<SlotUse> unfound) {
@@ -69,6 +75,11 @@ public record Visibility(
   /** The worst of one verdict of several queries. */
   public static Verdict worst(List<QuerySnapshot> queries, Function<Visibility, Verdict> which) {
     return HealthRules.worst(queries.stream().map(QuerySnapshot::visibility).map(which));
+  }
+
+  /** What fails a wait for the rows that were committed by this time; OK if nothing does. */
+  public Verdict failure(long nanos) {
+    return hasRowsBefore(nanos) ? hopeless : hopeless.or(latestRows);
   }
 
   /** Why the rows that were committed by this time are not known to be acknowledged. */

@@ -64,6 +64,11 @@ public record WaitingSlot(
     return stranding == null || stranding.own();
   }
 
+  WaitingSlot asOwn() {
+    var own = new SlotStatus.Stranding(true, stranding.reason(), stranding.command());
+    return new WaitingSlot(executor, disk, slot, rows, batch, sinceNanos, orphanedAt, own);
+  }
+
   SlotUse use() {
     return new SlotUse(executor.host(), disk, slot, rows);
   }

@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import javax.annotation.Nullable;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.slot.dir.SlotInfo;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -61,6 +62,15 @@ public record WriteSpec(
   /** Identifies the slots that one survey covers. */
   public List<String> slotFamily() {
     return List.of(options.get(SfOption.SF_DIR), settings.senderId());
+  }
+
+  /** Identifies the table, whatever the write's other options. */
+  List<String> table() {
+    return List.of(options.text(SfOption.ADDR).orElse(""), Names.fold(options.target()));
+  }
+
+  WriteSpec asBatchWrite() {
+    return new WriteSpec(run, run.queryId(), Kind.BATCH, options, settings, lanes);
   }
 
   boolean stores() {

@@ -31,6 +31,9 @@ public final class WriteState {
 
   Verdict failure = Verdict.OK;
 
+  /** This write as its session's wait sees it; see {@link DriverState#batchWriteBegan}. */
+  @Nullable WriteState twin;
+
   /** An executor continues the series of a stream's previous run until it gets a new task. */
   WriteState(
       WriteSpec spec, QueryState query, Destination destination, @Nullable WriteState previousRun) {

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import javax.annotation.Nullable;
 import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.net.Credentials;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.qwp.Names;
 
@@ -16,11 +17,14 @@ public final class WrittenTables {
   /** Beyond so many tables of a server, the wait covers all tables there. */
   private static final int MAX_TABLES = 10_000;
 
+  /** A job may get a new token for each write. The newest login then takes over from the oldest. */
+  private static final int MAX_LOGINS = 64;
+
   /** Stands for all tables. No table has this name. */
   private static final String ALL = "*";
 
   /**
-   * The tables behind one {@code addr}.
+   * The tables that one login has written behind one {@code addr}.
    *
    * @param hosts empty if no receipt has named a host
    * @param tables in lower case
@@ -31,17 +35,25 @@ public final class WrittenTables {
     }
   }
 
-  private final Map<List<Endpoint>, OnServer> servers = new LinkedHashMap<>();
+  private record Key(List<Endpoint> addr, Credentials login) {}
+
+  private final Map<Key, OnServer> servers = new LinkedHashMap<>();
 
   void add(ConnectSettings login, Collection<Endpoint> hosts, Collection<String> tables) {
     OnServer server =
         servers.merge(
-            login.endpoints(),
+            new Key(login.endpoints(), login.credentials()),
             new OnServer(login, new HashSet<>(), new HashSet<>()),
             (known, empty) -> new OnServer(login, known.hosts, known.tables));
     hosts.stream().filter(login.endpoints()::contains).forEach(server.hosts::add);
     tables.forEach(
         table -> server.tables.add(server.tables.size() < MAX_TABLES ? Names.fold(table) : ALL));
+    List<Key> logins =
+        servers.keySet().stream().filter(key -> key.addr.equals(login.endpoints())).toList();
+    if (logins.size() > MAX_LOGINS) {
+      OnServer oldest = servers.remove(logins.get(0));
+      add(login, oldest.hosts, oldest.tables);
+    }
   }
 
   void addAll(List<OnServer> others) {

@@ -502,7 +502,9 @@ final class SfDataWriter implements DataWriter<InternalRow> {
 
   private TaskReport.Output output() {
     long dropped = deadLetters == null ? 0 : deadLetters.rows();
-    return new TaskReport.Output(List.copyOf(parts), written, bytes(), dropped, tombstones);
+    long expired = deadLetters == null ? 0 : deadLetters.expiredRows();
+    return new TaskReport.Output(
+        List.copyOf(parts), written, bytes(), dropped, expired, tombstones);
   }
 
   /** Never throws, so the cause of the abort is not hidden. */

@@ -181,6 +181,7 @@ public final class SfWrite implements SinkWrite {
       throw interrupted(e);
     } catch (SfException refusal) {
       SfException e = staged == null ? refusal : staged.forUser(refusal);
+      check.shareRefusedLogin(e, registry);
       if (unregistered) {
         registry.refused(
             queryId,

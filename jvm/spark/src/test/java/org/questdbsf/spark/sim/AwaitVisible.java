@@ -1,9 +1,12 @@
 package org.questdbsf.spark.sim;
 
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import javax.annotation.Nullable;
 import org.questdbsf.spark.report.Verdict;
+import org.questdbsf.spark.state.Caller;
 import org.questdbsf.spark.state.QuerySnapshot;
 import org.questdbsf.spark.state.QueryState;
 import org.questdbsf.spark.state.QueryTable;
@@ -20,20 +23,35 @@ final class AwaitVisible {
   private final Job job;
   private List<QueryState> queries = List.of();
   private int pauses;
+
+  /** The jobs whose rows the call covers: one, or all with writes of the session. */
+  private List<Job> jobs;
+
   @Nullable private String timeout;
 
   AwaitVisible(World world, Job job) {
     this.world = world;
     this.job = job;
+    this.jobs = List.of(job);
   }
 
   /** Has the oracle judge the outcome. Returns the obstacle if the time has run out. */
   Optional<String> call() {
     world.note("await", job);
-    List<Rows> due = job.rows.stream().filter(rows -> rows.committed).toList();
+    if (!job.isStream() && world.oneIn(2)) {
+      jobs =
+          world.jobs.stream()
+              .filter(other -> other.queryId != null && other.isOfSession())
+              .toList();
+    }
+    Map<Job, List<Rows>> due = new LinkedHashMap<>();
+    jobs.forEach(one -> due.put(one, one.rows.stream().filter(rows -> rows.committed).toList()));
     if (job.isStream() ? forStream() : forBatches()) {
       world.note("await returned");
-      world.oracle.checkVisible(job, due);
+      due.forEach(world.oracle::checkRowsVisible);
+      if (job.isStream()) {
+        world.oracle.checkStreamWhole(job, due.get(job));
+      }
     }
     return Optional.ofNullable(timeout);
   }
@@ -56,8 +74,9 @@ final class AwaitVisible {
   }
 
   private boolean forBatches() {
+    String table = jobs.size() == 1 ? job.routes.get(0).table : null;
     QueryTable.Unconfirmed writes =
-        world.ask(state -> state.queries().unconfirmed(job.routes.get(0).table));
+        world.ask(state -> state.queries().unconfirmed(Caller.APPLICATION, table));
     queries = writes.queries();
     boolean visible = acknowledged(world.clock.nanoTime()) && applied(writes.evicted());
     if (visible) {
@@ -69,13 +88,17 @@ final class AwaitVisible {
   private boolean acknowledged(long cut) {
     while (true) {
       if (pauses > 0 || world.oneIn(2)) { // a look runs beside the wait
-        job.look(queries);
+        jobs.forEach(one -> one.look(queries));
       }
       List<QuerySnapshot> now = world.ask(state -> queries.stream().map(state::snapshot).toList());
-      Verdict hopeless = Visibility.worst(now, Visibility::hopeless);
+      Verdict hopeless = Visibility.worst(now, rows -> rows.failure(cut));
       if (hopeless.needsAttention()) {
         world.note("await raised", hopeless.health());
-        world.oracle.checkRaised(job, hopeless);
+        world.oracle.checkRaised(jobs, hopeless);
+        if (hopeless.state() == Verdict.State.DROPPING && job.isStream()) {
+          world.post(state -> state.queries().dropsWereRaised(queries.get(0)));
+          job.lettersWereRaised();
+        }
         return false;
       }
       Optional<String> obstacle =
@@ -88,9 +111,9 @@ final class AwaitVisible {
 
   private boolean applied(List<WrittenTables.OnServer> evicted) {
     for (var server : world.ask(state -> state.queries().tables(queries, evicted))) {
-      for (Route route : job.routes) {
-        if (server.covers(route.table)) {
-          if (!world.isServerUp() || route.suspended) {
+      for (Route route : jobs.stream().flatMap(one -> one.routes.stream()).toList()) {
+        if (server.covers(route.table) && route.isListedFor(server.login())) {
+          if (!world.accepts(route.job) || route.suspended) {
             return false;
           }
           route.apply();

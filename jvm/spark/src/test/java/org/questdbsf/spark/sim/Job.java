@@ -9,10 +9,13 @@ import javax.annotation.Nullable;
 import org.questdbsf.spark.ledger.BatchStart;
 import org.questdbsf.spark.ledger.LedgerKeeper;
 import org.questdbsf.spark.report.ExecutorId;
+import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.RunId;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.report.Verdict;
+import org.questdbsf.spark.state.Caller;
+import org.questdbsf.spark.state.DriverState;
 import org.questdbsf.spark.state.QueryState;
 import org.questdbsf.spark.state.WriteSpec;
 import org.questdbsf.spark.state.WriteState;
@@ -25,6 +28,11 @@ final class Job {
   final String id;
   final WriteSpec.Kind kind;
   final boolean stores;
+  final String login;
+
+  /** Whether a {@code foreachBatch} writes from other threads than its stream's. */
+  final boolean usesPool;
+
   final List<Route> routes = new ArrayList<>();
   final List<Rows> rows = new ArrayList<>();
   final Checkpoint checkpoint;
@@ -35,11 +43,24 @@ final class Job {
   boolean running;
   boolean failed;
   boolean hadBadBatch;
+  boolean hadExpiredBatch;
+
+  /** The rows of a micro-batch that has begun, and that has no core yet. */
+  int queuedRows;
+
+  /** The dead letters of this run that the user knows of from {@code await_visible}. */
+  long raisedLetters;
+
+  /** Whether a batch was bad, and the user has not both heard of it and seen good rows follow. */
+  boolean hasOpenBadBatch;
+
+  private boolean raisedSinceBadBatch;
 
   /** The rows that this run has written or taken over, and those that its tasks have dropped. */
   long rowsOfRun;
 
   long droppedByTasks;
+  long expiredByTasks;
   long writtenInRun;
 
   /** The rows that were sent in this run, and that a received report has counted. */
@@ -61,6 +82,8 @@ final class Job {
     this.id = id;
     this.kind = world.pick(List.of(WriteSpec.Kind.values()));
     this.stores = !world.oneIn(3);
+    this.login = world.pick(List.of("sales", "payroll"));
+    this.usesPool = kind == WriteSpec.Kind.FOREACH_BATCH && world.oneIn(2);
     this.checkpoint = new Checkpoint(world);
     routes.add(new Route(this, id + "1"));
     if (kind == WriteSpec.Kind.FOREACH_BATCH && world.oneIn(2)) {
@@ -70,6 +93,21 @@ final class Job {
 
   boolean isStream() {
     return kind != WriteSpec.Kind.BATCH;
+  }
+
+  boolean isOfSession() {
+    return !isStream() || usesPool;
+  }
+
+  /** Begins a micro-batch while the tasks of another job hold all cores. */
+  void queueBatch() {
+    queuedRows = 20;
+    world.post(state -> state.streamIsInBatch(stream, true));
+  }
+
+  void lettersWereRaised() {
+    raisedSinceBadBatch = true;
+    raisedLetters = droppedByTasks + counted.stream().mapToLong(sent -> sent.refused).sum();
   }
 
   /** Starts a sink without input, or else runs one batch. */
@@ -84,6 +122,12 @@ final class Job {
         register(route);
         world.oracle.check(this);
       }
+      if (kind == WriteSpec.Kind.FOREACH_BATCH
+          && world.draws(Fault.CAUGHT_ERROR)
+          && world.oneIn(3)) {
+        failAndCatch(route);
+        continue;
+      }
       if (!beginTasks()) {
         endWrite(SfEvent.Kind.FAILED);
         end("the server stayed away");
@@ -91,13 +135,30 @@ final class Job {
       }
       batch.addAll(runTasks(route));
       endWrite(SfEvent.Kind.ENDED);
+      route.skippedRows = 0;
     }
     batch.forEach(written -> written.committed = true);
     if (isStream()) {
       var start = new BatchStart(checkpoint.nextBatch++, "now", List.of());
       var next = new BatchStart(checkpoint.nextBatch, null, List.of());
       world.post(state -> state.batchCommitted(stream, start, next));
+      world.post(state -> state.triggerEnded(stream));
+      queuedRows = 0;
     }
+  }
+
+  private void failAndCatch(Route route) {
+    world.note("error caught", route.table);
+    world.post(state -> state.batchBegan(write, checkpoint.nextBatch));
+    world.post(state -> state.writeEnded(write, SfEvent.Kind.FAILED, "a task has failed", null));
+    route.skippedRows = 20;
+    route.lettersAtEnd = 0;
+  }
+
+  private WriteState writeBegan(DriverState state) {
+    return isOfSession()
+        ? state.batchWriteBegan(stream, spec, Caller.APPLICATION)
+        : state.writeBegan(stream, spec);
   }
 
   private void register(Route route) {
@@ -111,9 +172,9 @@ final class Job {
     if (isStream() && !running) {
       beginRun();
     } else {
-      write = world.ask(state -> state.writeBegan(stream, spec));
+      write = world.ask(this::writeBegan);
     }
-    world.post(state -> state.writeChecked(write, spec, "started", world.connection.cause()));
+    world.post(state -> state.writeChecked(write, spec, "started", world.attempt(this).cause()));
     if (isStream() && world.oneIn(2)) {
       look();
     }
@@ -144,7 +205,7 @@ final class Job {
         state -> {
           stream =
               state.streamBegan(spec, id, keeper, keeper.findings(), shown -> displayed = shown);
-          write = state.writeBegan(stream, spec);
+          write = writeBegan(state);
         });
     keeper.writesTo(spec.settings().config().connectSettings(), kind == WriteSpec.Kind.SINK);
   }
@@ -161,9 +222,16 @@ final class Job {
     rowsOfRun = rows.stream().filter(old -> !old.reported).mapToLong(old -> old.count).sum();
     rows.forEach(old -> old.reported &= old.receiptSaved);
     droppedByTasks = 0;
+    expiredByTasks = 0;
     writtenInRun = 0;
     counted.clear();
-    routes.forEach(route -> route.droppedLastBatch = false);
+    raisedLetters = 0;
+    queuedRows = 0;
+    for (Route route : routes) {
+      route.droppedLastBatch = false;
+      route.skippedRows = 0;
+      route.lettersAtEnd = 0;
+    }
   }
 
   void driverKilled() {
@@ -177,8 +245,8 @@ final class Job {
 
   /** With {@code ack}, the driver holds a batch back in an outage. Returns false if it gives up. */
   private boolean beginTasks() {
-    if (!stores && !world.isServerUp()) {
-      world.post(state -> state.driverFailed(write, world.connection, true));
+    if (!stores && !world.accepts(this)) {
+      world.post(state -> state.driverFailed(write, world.attempt(this), true));
       world.oracle.requireAlarm(this, "a batch is held back");
       if (world.oneIn(3)) {
         world.post(state -> state.batchReleased(write, 1));
@@ -197,15 +265,19 @@ final class Job {
 
   private List<Rows> runTasks(Route route) {
     boolean bad = world.draws(Fault.BAD_BATCH) && world.oneIn(3);
-    boolean unfit = bad && world.oneIn(2);
+    boolean expired = !bad && world.draws(Fault.EXPIRED_BATCH) && world.oneIn(3);
+    boolean unfit = expired || bad && world.oneIn(2);
+    hadExpiredBatch |= expired;
     hadBadBatch |= bad;
+    hasOpenBadBatch |= bad;
     int count = world.oneIn(2) ? 20 : 1000;
     int refused = bad ? count : world.draws(Fault.FEW_BAD_ROWS) ? count / 10 : 0;
     List<Rows> written = new ArrayList<>();
     List<Pool.Message> messages = new ArrayList<>();
     do {
       Pool pool = pool(route, world.executorOn(world.pick(World.HOSTS)), spec.run());
-      var output = new TaskReport.Output(List.of(), 0, 0, count);
+      world.whileTaskHoldsCores(this, pool);
+      var output = new TaskReport.Output(List.of(), 0, 0, count, expired ? count : 0, 0);
       if (!unfit) {
         Rows task = new Rows(route, count, refused);
         written.add(task);
@@ -213,7 +285,7 @@ final class Job {
       }
       world.note("task", output, refused);
       messages.add(pool.report(output, false));
-      rowsOfRun += count;
+      rowsOfRun += expired ? 0 : count;
     } while (world.oneIn(3));
     rows.addAll(written);
     world.whileTasksRun(this);
@@ -223,8 +295,19 @@ final class Job {
     messages.forEach(world::received);
     writtenInRun += (long) count * written.size();
     route.droppedLastBatch = unfit;
+    raisedSinceBadBatch &= !bad;
+    boolean allTablesHaveNewRows = routes.size() == 1 && !stores && !unfit;
+    if (raisedSinceBadBatch && allTablesHaveNewRows) {
+      hasOpenBadBatch = false;
+    }
+    long dropped = unfit ? (long) count * messages.size() : 0;
+    route.lettersAtEnd = unfit ? route.lettersAtEnd + dropped : 0;
+    if (expired) {
+      expiredByTasks += dropped;
+    } else {
+      droppedByTasks += dropped;
+    }
     if (unfit) {
-      droppedByTasks += (long) count * messages.size();
       world.oracle.requireAlarm(this, "a batch was dropped");
     }
     return written;
@@ -257,6 +340,7 @@ final class Job {
   void serverReturned() {
     if (running) {
       keeper.reconnected();
+      world.post(state -> state.serverTried(routes.get(0).login(), Health.OK));
     }
     if (running && kind == WriteSpec.Kind.SINK) {
       world.post(state -> state.serverAnswered(write));
@@ -284,7 +368,10 @@ final class Job {
           routes.stream()
               .filter(own -> own.table.equals(reporter.settings().plan().table()))
               .findFirst()
-              .orElseThrow();
+              .orElse(null);
+      if (route == null) {
+        continue; // another job's write
+      }
       for (ExecutorId executor : world.executors.values()) {
         world.deliver(pool(route, executor, reporter.run()).report(TaskReport.Output.NONE, true));
       }
@@ -298,6 +385,6 @@ final class Job {
 
   @Override
   public String toString() {
-    return id + " " + kind + (stores ? " store" : " ack");
+    return id + " " + kind + (stores ? " store" : " ack") + (usesPool ? " pool " : " ") + login;
   }
 }

@@ -39,8 +39,11 @@ final class ModelAudits implements Audits {
   public Outcome audit(List<Mark> marks, List<Mark> newest) {
     asked = true;
     Result result = new Result();
-    if (!world.isServerUp()) {
-      return new Outcome(result, Set.of(), "connection refused", false);
+    if (!world.accepts(routes.get(0).job)) {
+      var kind = world.isServerUp() ? Failure.Kind.LOGIN_REFUSED : Failure.Kind.PASSING;
+      return failed(kind, "no connection");
+    } else if (world.refusesAudits) {
+      return failed(Failure.Kind.REFUSED, "Invalid column");
     }
     for (Mark mark : marks) {
       if (isInLog(mark)) {
@@ -49,7 +52,11 @@ final class ModelAudits implements Audits {
         result.lost().add(mark);
       }
     }
-    return new Outcome(result, suspended(newest), null, false);
+    return new Outcome(result, suspended(newest), null);
+  }
+
+  private static Outcome failed(Failure.Kind kind, String cause) {
+    return new Outcome(new Result(), Set.of(), new Failure(kind, cause));
   }
 
   private boolean isInLog(Mark mark) {
@@ -64,7 +71,7 @@ final class ModelAudits implements Audits {
   @Override
   @Nullable
   public Set<String> suspended(List<Mark> marks) {
-    if (!world.isServerUp()) {
+    if (!world.accepts(routes.get(0).job)) {
       return null;
     }
     return marks.stream()

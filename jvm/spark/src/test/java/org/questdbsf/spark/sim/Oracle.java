@@ -54,6 +54,24 @@ final class Oracle {
     forbid(!verdict(job).needsAttention(), Count.FALSE_GREEN, "no alarm although " + cause, job);
   }
 
+  /** A lane has told the driver three seconds ago that this login gets no connection. */
+  void checkQueued(Job job, String failingLogin) {
+    if (job.queuedRows > 0 && job.login.equals(failingLogin)) {
+      requireAlarm(job, "queued rows cannot reach their table");
+      checkAge(job, 3000);
+    }
+    check(job);
+  }
+
+  void checkAge(Job job, long waitedMillis) {
+    long age = snapshot(job).map(query -> query.get(SfMetric.OLDEST_UNACKED_MILLIS)).orElse(0L);
+    forbid(age < waitedMillis, Count.FALSE_GREEN, "waiting rows have no age", job);
+  }
+
+  private static boolean hasSkippedRows(Job job) {
+    return job.routes.stream().anyMatch(route -> route.skippedRows > 0);
+  }
+
   /** What must hold at any moment, however late the reports are. */
   void check(Job job) {
     if (job.queryId == null) {
@@ -65,6 +83,7 @@ final class Oracle {
     forbid(!hadCause(job, verdict), Count.FALSE_ALARMS, "no cause", verdict.health());
     if (verdict.state() == Verdict.State.OK) {
       forbid(job.failed, Count.FALSE_GREEN, "ok after a failure", job);
+      forbid(hasSkippedRows(job), Count.FALSE_GREEN, "ok while a table lacks its last batch", job);
       forbid(
           job.isStream() && job.routes.stream().anyMatch(route -> route.droppedLastBatch),
           Count.FALSE_GREEN,
@@ -92,11 +111,12 @@ final class Oracle {
   private boolean hadCause(Job job, Verdict verdict) {
     return switch (verdict.state()) {
       case OK, UNKNOWN -> true;
-      case FAILED -> job.failed;
+      case FAILED -> job.failed || hasSkippedRows(job);
       case LOST -> job.rows.stream().anyMatch(rows -> rows.lost);
-      case DROPPING -> job.hadBadBatch;
+      case DROPPING -> job.hadBadBatch || job.hadExpiredBatch;
       case SUSPENDED -> job.routes.stream().anyMatch(route -> route.wasSuspended);
-      case RECONNECTING -> world.reached.contains("server down");
+      case RECONNECTING ->
+          world.reached.contains("server down") || world.reached.contains("refused " + job.login);
       case ORPHANED -> job.stores && (world.reached.contains("removed") || job.runs > 1);
       default -> false;
     };
@@ -121,7 +141,7 @@ final class Oracle {
           job);
       forbid(
           job.running
-              && world.isServerUp()
+              && world.accepts(job)
               && job.rows.stream().anyMatch(rows -> rows.isKnownLoss() && rows.reportedBeforeLoss),
           Count.FALSE_GREEN,
           "ok after a loss",
@@ -143,10 +163,15 @@ final class Oracle {
     boolean orphans =
         job.routes.stream().anyMatch(route -> route.slots.stream().anyMatch(route::isOrphan));
     return switch (verdict.state()) {
-      case UNKNOWN -> world.storageFails || orphans || world.executors.isEmpty();
+      case UNKNOWN ->
+          world.storageFails
+              || orphans
+              || world.executors.isEmpty()
+              || world.refusesAudits
+              || !world.accepts(job);
       case SUSPENDED ->
-          !world.isServerUp() || job.routes.stream().anyMatch(route -> route.suspended);
-      case RECONNECTING -> !world.isServerUp() || !hasSeenRecovery(job);
+          !world.accepts(job) || job.routes.stream().anyMatch(route -> route.suspended);
+      case RECONNECTING -> !world.accepts(job) || !hasSeenRecovery(job);
       case ORPHANED -> orphans;
       default -> true;
     };
@@ -178,7 +203,7 @@ final class Oracle {
             .mapToLong(rows -> rows.refused)
             .sum();
     forbid(
-        query.get(SfMetric.ROWS_DROPPED) > refused + job.droppedByTasks,
+        query.get(SfMetric.ROWS_DROPPED) > refused + job.droppedByTasks + job.expiredByTasks,
         Count.DISAGREEING,
         "rows_dropped",
         job);
@@ -192,7 +217,7 @@ final class Oracle {
   }
 
   /** {@code await_visible} has returned for the rows that were committed at its call. */
-  void checkVisible(Job job, List<Rows> due) {
+  void checkRowsVisible(Job job, List<Rows> due) {
     for (Rows rows : due) {
       forbid(rows.waits(), Count.FALSE_GREEN, "returned with rows on disk", rows);
       forbid(
@@ -200,22 +225,52 @@ final class Oracle {
           Count.FALSE_GREEN,
           "returned with invisible rows",
           rows);
-      forbid(
-          job.isStream() && rows.isKnownLoss(), Count.FALSE_GREEN, "returned after a loss", rows);
-    }
-    if (job.isStream()) {
-      forbid(job.failed, Count.FALSE_GREEN, "returned after a failure", job);
-      forbid(job.checkpoint.unread, Count.FALSE_GREEN, "returned with an unread ledger", job);
-      long dropped =
-          job.droppedByTasks
-              + due.stream().filter(job.counted::contains).mapToLong(rows -> rows.refused).sum();
-      forbid(
-          2 * dropped > job.rowsOfRun, Count.FALSE_GREEN, "returned with most rows dropped", job);
     }
   }
 
-  void checkRaised(Job job, Verdict verdict) {
-    forbid(!hadCause(job, verdict), Count.FALSE_ALARMS, "raised without a cause", verdict.health());
+  /** The same for the further promises of a stream. */
+  void checkStreamWhole(Job job, List<Rows> due) {
+    forbid(
+        due.stream().anyMatch(Rows::isKnownLoss), Count.FALSE_GREEN, "returned after a loss", job);
+    forbid(job.failed, Count.FALSE_GREEN, "returned after a failure", job);
+    forbid(job.checkpoint.unread, Count.FALSE_GREEN, "returned with an unread ledger", job);
+    long dropped =
+        job.droppedByTasks
+            + due.stream().filter(job.counted::contains).mapToLong(rows -> rows.refused).sum();
+    forbid(
+        2 * (dropped - job.raisedLetters) > job.rowsOfRun,
+        Count.FALSE_GREEN,
+        "returned with most rows dropped",
+        job);
+    forbid(
+        job.routes.stream().anyMatch(route -> route.lettersAtEnd >= 200),
+        Count.FALSE_GREEN,
+        "returned although a table lacks its last hundreds of rows",
+        job);
+  }
+
+  void checkRaised(List<Job> jobs, Verdict verdict) {
+    boolean lacksRows =
+        switch (verdict.state()) {
+          case FAILED -> jobs.stream().anyMatch(job -> job.failed);
+          case DROPPING -> jobs.size() > 1 || lacksCurrentRows(jobs.get(0));
+          default -> true;
+        };
+    forbid(
+        !lacksRows || jobs.stream().noneMatch(job -> hadCause(job, verdict)),
+        Count.FALSE_ALARMS,
+        "raised without a cause",
+        verdict.health());
+  }
+
+  /**
+   * False for a stream whose tables lack only the expired rows of a catch-up, or letters that are
+   * dealt with.
+   */
+  private static boolean lacksCurrentRows(Job job) {
+    return !job.isStream()
+        || job.hasOpenBadBatch
+        || job.routes.stream().anyMatch(route -> route.droppedLastBatch);
   }
 
   void checkFinalWait(Job job, Optional<String> timeout) {

@@ -22,6 +22,13 @@ final class Pool {
 
   final List<Route.Slot> adopted = new ArrayList<>();
   final List<Rows> sent = new ArrayList<>();
+
+  /** Whether a task waits for a connection, before its next frame. */
+  boolean taskWaits;
+
+  /** Of such tasks, in the current series. */
+  int reconnects;
+
   private final World world;
   private final Route route;
   private final ExecutorId executor;
@@ -63,6 +70,7 @@ final class Pool {
       user = run;
       series = world.nextNumber();
       seriesStart = countedRows;
+      reconnects = 0;
     }
   }
 
@@ -98,7 +106,7 @@ final class Pool {
 
   /** Sends the rows of one task, if the server is up. */
   void send() {
-    if (!world.isServerUp() || !hasRows()) {
+    if (!world.accepts(route.job) || !hasRows()) {
       return;
     }
     boolean ofLane = adopted.isEmpty() || lane != null && !lane.waiting.isEmpty() && world.oneIn(2);
@@ -126,13 +134,13 @@ final class Pool {
   }
 
   void drain() {
-    while (world.isServerUp() && hasRows()) {
+    while (world.accepts(route.job) && hasRows()) {
       send();
     }
   }
 
   boolean seesSuspension() {
-    return route.suspended && world.isServerUp() && !sent.isEmpty();
+    return route.suspended && world.accepts(route.job) && !sent.isEmpty();
   }
 
   Message report(TaskReport.Output output, boolean lists) {
@@ -143,6 +151,7 @@ final class Pool {
     MetricValues metrics =
         new MetricValues()
             .add(SfMetric.FRAMES_ACKED, counted.size())
+            .add(SfMetric.RECONNECTS_SUCCEEDED, reconnects)
             .add(SfMetric.ROWS_DROPPED, counted.stream().mapToLong(rows -> rows.refused).sum())
             .add(SfMetric.UNACKED_FRAMES, published - acked + adopted.size())
             .add(SfMetric.DRAINERS_ACTIVE, adopted.size())
@@ -163,7 +172,7 @@ final class Pool {
             series,
             world.nextNumber(),
             metrics,
-            hasRows() ? world.connection : Health.OK,
+            hasRows() || taskWaits ? world.attempt(route.job) : Health.OK,
             executor.host() + route.table,
             slots,
             true,

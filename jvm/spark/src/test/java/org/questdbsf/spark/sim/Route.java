@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.Planned;
 
@@ -51,20 +52,43 @@ final class Route {
   /** Whether the tasks of this run's last batch have dropped all rows. */
   boolean droppedLastBatch;
 
+  /** The rows of the last write, if the user's function has caught its error. No table has them. */
+  int skippedRows;
+
+  /** The dead letters that this run's tasks have made since they last wrote a row. */
+  long lettersAtEnd;
+
   Route(Job job, String table) {
     this.job = job;
     this.table = table;
-    this.settings = settings(table, job.stores);
+    this.settings = settings(table, job.stores, job.login);
   }
 
-  static LaneSettings settings(String table, boolean stores) {
+  static LaneSettings settings(String table, boolean stores, String login) {
     return SETTINGS.computeIfAbsent(
-        table + stores,
+        table + stores + login,
         key ->
             stores
                 ? Planned.batch(
-                    table, "table", table, "commit_on", "store", "sf_dir", "/sf/" + table)
-                : Planned.batch(table, "table", table, "commit_on", "ack"));
+                    table,
+                    "table",
+                    table,
+                    "commit_on",
+                    "store",
+                    "sf_dir",
+                    "/sf/" + table,
+                    "token",
+                    login)
+                : Planned.batch(table, "table", table, "commit_on", "ack", "token", login));
+  }
+
+  /** A table is granted only to the login that writes it. */
+  boolean isListedFor(ConnectSettings login) {
+    return login.credentials().equals(login().credentials());
+  }
+
+  ConnectSettings login() {
+    return settings.config().connectSettings();
   }
 
   void apply() {

@@ -19,7 +19,7 @@ import org.questdbsf.spark.state.WriteState;
 /** Batch writes, or the writes of one {@code foreachBatch}, to a table of no job. Some fail. */
 final class UnrelatedWrites {
   private final World world;
-  private final LaneSettings settings = Route.settings("other", false);
+  private final LaneSettings settings = Route.settings("other", false, "other");
   private final WriteSpec.Kind kind;
   @Nullable private QueryState stream;
 

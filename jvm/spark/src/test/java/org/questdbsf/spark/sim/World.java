@@ -1,5 +1,6 @@
 package org.questdbsf.spark.sim;
 
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -48,9 +49,10 @@ final class World implements Scheduler, DriverState.Output {
   /** The kinds of step that have happened. */
   final Set<String> reached = new HashSet<>();
 
-  Health connection = Health.OK;
+  private Health connection = Health.OK;
   long serverStartNanos;
   boolean storageFails;
+  boolean refusesAudits;
 
   private final SplittableRandom random;
   private final List<Fault> faults = new ArrayList<>();
@@ -62,6 +64,8 @@ final class World implements Scheduler, DriverState.Output {
   private DriverState driver = new DriverState(this);
   private long storageTrustedAt;
   private long numbers;
+  @Nullable private String refusedLogin;
+  private Instant refusedSince;
 
   World(long seed, @Nullable StringBuilder trace) {
     this.random = new SplittableRandom(seed);
@@ -73,7 +77,7 @@ final class World implements Scheduler, DriverState.Output {
     Stream.of(Fault.values()).filter(fault -> oneIn(3)).forEach(faults::add);
     do {
       jobs.add(new Job(this, Character.toString('a' + jobs.size())));
-    } while (jobs.size() < 3 && oneIn(3));
+    } while (jobs.size() < 3 && oneIn(2));
     HOSTS.forEach(this::executorOn);
     int steps = 5 + random.nextInt(35);
     int floodAt = oneIn(100) ? random.nextInt(steps) : -1;
@@ -123,6 +127,29 @@ final class World implements Scheduler, DriverState.Output {
     pass(oneIn(2) ? 1 : 1500);
   }
 
+  /** Other streams queue behind a task, which then loses its server. Only its lane can tell. */
+  void whileTaskHoldsCores(Job job, Pool pool) {
+    if (!draws(Fault.BUSY_CORES) || !oneIn(3)) {
+      return;
+    }
+    List<Job> queued = jobs.stream().filter(other -> other != job && other.running).toList();
+    queued.forEach(Job::queueBatch);
+    if (oneIn(2)) {
+      stopServer();
+    } else {
+      refuseLogin(job);
+    }
+    note("cores held", job, queued);
+    pool.taskWaits = true;
+    deliver(pool.report(TaskReport.Output.NONE, false));
+    pass(3000);
+    queued.forEach(other -> oracle.checkQueued(other, isServerUp() ? job.login : other.login));
+    oracle.checkAge(job, 3000);
+    pool.taskWaits = false;
+    startServer();
+    pool.reconnects++;
+  }
+
   void whileTasksRun(Job job) {
     while (oneIn(3)) {
       background(job);
@@ -156,6 +183,14 @@ final class World implements Scheduler, DriverState.Output {
           startServer();
         }
       }
+      case REFUSED_LOGIN -> {
+        if (refusedLogin == null) {
+          refuseLogin(job);
+        } else {
+          startServer();
+        }
+      }
+      case REFUSED_AUDIT -> refusesAudits = !refusesAudits;
       case RESTORE -> restore(job);
       case FAILING_STORAGE -> failStorage(!storageFails);
       case SUSPENDED_TABLE -> {
@@ -195,6 +230,27 @@ final class World implements Scheduler, DriverState.Output {
     return connection.isOk();
   }
 
+  boolean accepts(Job job) {
+    return isServerUp() && !job.login.equals(refusedLogin);
+  }
+
+  /** What a new attempt to connect finds. */
+  Health attempt(Job job) {
+    if (accepts(job)) {
+      return Health.OK;
+    }
+    Instant since = isServerUp() ? refusedSince : connection.since();
+    String cause = isServerUp() ? "HTTP 401" : connection.cause();
+    return new Health(SenderState.Kind.RECONNECTING, since, cause, "db:9000", (int) nextNumber());
+  }
+
+  private void refuseLogin(Job job) {
+    startServer();
+    note("refused " + job.login);
+    refusedLogin = job.login;
+    refusedSince = clock.now();
+  }
+
   private void stopServer() {
     if (isServerUp()) {
       note("server down");
@@ -202,8 +258,10 @@ final class World implements Scheduler, DriverState.Output {
     }
   }
 
+  /** Ends an outage, and the refusal of a login. */
   void startServer() {
-    if (!isServerUp()) {
+    if (!isServerUp() || refusedLogin != null) {
+      refusedLogin = null;
       note("server up");
       serverStartNanos = clock.nanoTime();
       connection = Health.OK;
@@ -286,6 +344,7 @@ final class World implements Scheduler, DriverState.Output {
     faults.clear();
     startServer();
     failStorage(false);
+    refusesAudits = false;
     HOSTS.forEach(this::executorOn);
     for (Job job : jobs) {
       job.routes.forEach(route -> route.suspended = false);

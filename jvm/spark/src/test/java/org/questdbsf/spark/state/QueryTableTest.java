@@ -175,9 +175,11 @@ class QueryTableTest {
     driver.end(first);
     writeElsewhere();
     assertNull(driver.find("first"));
-    var unconfirmed = driver.ask(state -> state.queries().unconfirmed(null));
+    var unconfirmed = driver.ask(state -> state.queries().unconfirmed(Caller.APPLICATION, null));
     assertEquals(Set.of("t"), unconfirmed.evicted().get(0).tables());
     driver.post(state -> state.queries().confirmed(unconfirmed));
-    assertEquals(List.of(), driver.ask(state -> state.queries().unconfirmed(null)).evicted());
+    assertEquals(
+        List.of(),
+        driver.ask(state -> state.queries().unconfirmed(Caller.APPLICATION, null)).evicted());
   }
 }

@@ -87,6 +87,11 @@ public final class Reports {
     return this;
   }
 
+  Reports expired(long written, long expired) {
+    output = new TaskReport.Output(List.of(), written, 0, expired, expired, 0);
+    return this;
+  }
+
   public TaskReport build(SfEvent... events) {
     var snapshot =
         new Snapshot(

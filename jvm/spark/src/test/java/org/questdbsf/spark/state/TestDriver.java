@@ -101,6 +101,12 @@ public final class TestDriver implements DriverState.Output {
     return write;
   }
 
+  Write beginFor(Caller caller, LaneSettings settings) {
+    var spec =
+        WriteSpec.of(settings.queryId(), WriteSpec.Kind.BATCH, settings, WriteSpec.Lanes.NONE);
+    return new Write(ask(driver -> driver.batchWriteBegan(null, spec, caller)));
+  }
+
   Write beginInForeachBatch(String stream, LaneSettings settings) {
     return begin(
         find(stream),

@@ -58,7 +58,7 @@ class TabPageTest {
         Map.of(SfMetric.UNDELIVERED_ROWS, undelivered),
         executors,
         verdict,
-        new Visibility(List.of(), true, null, verdict, verdict, verdict));
+        new Visibility(List.of(), true, null, verdict, verdict, verdict, verdict, false));
   }
 
   private static QuerySnapshot failed(String id, int seconds) {

@@ -1,0 +1,82 @@
+package org.questdbsf.spark.state;
+
+import java.util.List;
+import org.questdbsf.spark.report.Verdict;
+
+/**
+ * Says when dropped rows fail {@code await_visible}: if they are most of a run, or most of a
+ * table's latest rows and many. Rows that a stream's TTL took count only until current rows follow.
+ * Dead letters for which the call has raised count only until good rows flow.
+ */
+final class DropRules {
+  /** Fewer dropped rows at the end of a good run are no sign of a broken feed. */
+  private static final int MIN_STREAK = 100;
+
+  private final QueryState query;
+
+  /** The destinations that have the latest rows of each table. */
+  private final List<Destination> latest;
+
+  /** Takes the destinations that are in use. */
+  DropRules(QueryState query, List<Destination> inUse) {
+    this.query = query;
+    this.latest =
+        inUse.stream()
+            .filter(to -> !to.newest.failure.needsAttention())
+            .filter(to -> inUse.stream().noneMatch(later -> replaces(later, to)))
+            .toList();
+  }
+
+  /** A {@code foreachBatch} gets a new destination when a table's columns change. */
+  private static boolean replaces(Destination later, Destination earlier) {
+    return later.batch > earlier.batch
+        && later.totals.rows() > 0
+        && later.newest.spec.table().equals(earlier.newest.spec.table());
+  }
+
+  /** The verdict on the totals of the run. */
+  Verdict ofRun() {
+    if (counted(query.totals).isMost()) {
+      return dropping(counted(query.totals), counted(query.totals).describe());
+    }
+    // One table of a foreachBatch may lose all its rows while the others outnumber them.
+    for (Destination to : latest) {
+      DropTotals rows = counted(to.totals);
+      if (!to.newest.spec.isStaged() && rows.isMost()) {
+        return dropping(rows, rows.describe() + query.forTable(to));
+      }
+    }
+    return Verdict.OK;
+  }
+
+  private DropTotals counted(DropTotals totals) {
+    return query.isStream() ? totals.withoutExpired() : totals;
+  }
+
+  /** The verdict on a stream's latest rows. Rows that still wait may change it. */
+  Verdict ofLatestRows() {
+    for (Destination to : latest) {
+      DropTotals streak = to.drops.streak();
+      boolean many =
+          streak.dropped() >= MIN_STREAK || streak.expired() > Math.max(0, to.totals.kept());
+      if (query.isStream() && streak.isMost() && many) {
+        return dropping(
+            streak,
+            "%s of the latest %s rows%s"
+                .formatted(streak.dropped(), streak.rows(), query.forTable(to)));
+      }
+    }
+    return Verdict.OK;
+  }
+
+  boolean goodRowsFlow() {
+    return !latest.isEmpty()
+        && latest.stream()
+            .allMatch(to -> to.totals.rows() == 0 || to.totals.kept() > 0 && !to.drops.isMost());
+  }
+
+  private Verdict dropping(DropTotals rows, String words) {
+    return Advice.dropping(
+        query.began.instant(), words, rows, query.lastDropReason, query.lastDropper);
+  }
+}

@@ -1,0 +1,31 @@
+package org.questdbsf.spark.state;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.questdbsf.spark.report.Verdict;
+
+/**
+ * How the last write to each table of a {@code foreachBatch} has ended. The user's function may
+ * catch an error, so the stream goes on although a table gets no rows.
+ */
+final class LastWrites {
+  private record Outcome(long write, long batch, Verdict failure) {}
+
+  private final Map<List<String>, Outcome> byTable = new LinkedHashMap<>();
+
+  /** Takes OK for a success. A failure may be reported after the retry that has mended it. */
+  void ended(WriteSpec write, long batch, Verdict failure) {
+    byTable.values().removeIf(old -> old.batch < batch - 1);
+    byTable.merge(
+        write.table(),
+        new Outcome(write.run().number(), batch, failure),
+        (known, next) -> next.write < known.write ? known : next);
+  }
+
+  /** The first failure in the micro-batches before this one; OK if there is none. */
+  Verdict failureBefore(long batch) {
+    return HealthRules.worst(
+        byTable.values().stream().filter(last -> last.batch < batch).map(Outcome::failure));
+  }
+}

@@ -1,0 +1,75 @@
+package org.questdbsf.spark.state;
+
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.net.TlsSettings;
+import org.questdbsf.runtime.LruMap;
+import org.questdbsf.spark.report.Health;
+
+/**
+ * The servers that are away or refuse a login, whichever write or watch has found that out. Each
+ * failed attempt renews a trouble, and an answer ends it. A refusal concerns only its own login.
+ */
+final class ServerTroubles {
+  private static final int MAX_TROUBLES = 256;
+
+  /** A trouble that no attempt has renewed for so long is no longer known to last. */
+  private static final long TTL_NANOS = TimeUnit.MINUTES.toNanos(2);
+
+  /** A lane reports its cause only as text. */
+  private static final Pattern OF_LOGIN =
+      Pattern.compile("HTTP 40[13]\\b|cannot log in|AUTH_FAILED");
+
+  private record Trouble(Health health, long atNanos) {}
+
+  private final Map<List<Object>, Trouble> troubles = new LruMap<>(MAX_TROUBLES);
+
+  /** A write with a wrong proxy or certificate says nothing about writes with other settings. */
+  private static List<Object> server(ConnectSettings to) {
+    TlsSettings tls = to.tlsSettings();
+    return Arrays.asList(
+        Set.copyOf(to.endpoints()),
+        to.tls(),
+        tls.verify(),
+        tls.roots(),
+        tls.client(),
+        to.route(),
+        to.tiers());
+  }
+
+  private static List<Object> login(ConnectSettings to) {
+    return List.of(server(to), to.credentials());
+  }
+
+  /**
+   * Takes an attempt that has failed, or OK for an answer. Returns whether anything has changed.
+   */
+  boolean attempted(ConnectSettings to, Health found, Moment now) {
+    if (found.isOk()) {
+      return !troubles.isEmpty() && troubles.keySet().removeAll(List.of(server(to), login(to)));
+    }
+    boolean ofLogin = OF_LOGIN.matcher(String.valueOf(found.cause())).find();
+    troubles.put(ofLogin ? login(to) : server(to), new Trouble(found, now.nanos()));
+    return true;
+  }
+
+  /** The newest trouble of these settings that was found after some moment; OK if none is known. */
+  Health of(ConnectSettings to, Moment after, Moment now) {
+    if (troubles.isEmpty()) {
+      return Health.OK;
+    }
+    troubles.values().removeIf(trouble -> now.nanos() - trouble.atNanos > TTL_NANOS);
+    return Stream.of(troubles.get(login(to)), troubles.get(server(to)))
+        .filter(trouble -> trouble != null && trouble.atNanos - after.nanos() >= 0)
+        .min(Comparator.comparingLong(trouble -> now.nanos() - trouble.atNanos))
+        .map(Trouble::health)
+        .orElse(Health.OK);
+  }
+}
