@@ -194,7 +194,10 @@ def test_no_letter_is_sent_twice_and_equal_rows_are_all_sent(server, table, tmp_
     server.assert_count("t", 1)
 
 
-def test_copied_frames_are_replayed_in_the_order_of_their_refusal(server, table, tmp_path):
+def test_copied_frames_are_replayed_in_the_order_of_their_refusal(
+    server, table, tmp_path, monkeypatch
+):
+    monkeypatch.setattr(dead_letters, "_RUN_ROWS", 2)  # so that they take two runs
     pytest.importorskip("jpype")
     create(server, table, "n BYTE")
     server.sql(f"ALTER TABLE {table} DEDUP ENABLE UPSERT KEYS(ts)")

@@ -2,11 +2,14 @@
 
 import json
 import os
+import tracemalloc
+from contextlib import closing
 
 import pytest
 
 from questdb_sf import _platform, cli, dead_letters
-from questdb_sf.dead_letters import _objects
+from questdb_sf._engine import commands
+from questdb_sf.dead_letters import _files, _objects, _sent, _spill
 from questdb_sf.errors import DataError, ErrorCode, StorageError
 
 ROWS = [{"city": "Zürich"}, {"city": "Oslo"}]
@@ -15,7 +18,9 @@ LINES = [json.dumps({"table": "t", "row": row}, ensure_ascii=False) for row in R
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"])
 @pytest.mark.parametrize("between", ["\n", "\r\n", "\r", "\n\ufeff", "\n\n", "\n  \n"])
-def test_encodings_and_blank_lines(tmp_path, encoding, between):
+@pytest.mark.parametrize("chunk", [3, 1000])
+def test_encodings_and_blank_lines(tmp_path, monkeypatch, encoding, between, chunk):
+    monkeypatch.setattr(_files, "_CHUNK_BYTES", chunk)
     (tmp_path / "rows.jsonl").write_bytes(between.join(LINES).encode(encoding))
     (letter,) = dead_letters.find(tmp_path)
     assert [line["row"] for line in dead_letters.show(letter)] == ROWS
@@ -118,3 +123,47 @@ def test_a_refusal_of_the_store_names_the_object_and_the_right(tmp_path):
     fs = pytest.importorskip("pyarrow.fs")
     with pytest.raises(OSError, match=r"cannot write s3://.*you may write there"):
         _objects.ObjectPath("s3", tmp_path, fs.LocalFileSystem()).write_bytes(b"")
+
+
+@pytest.mark.parametrize("command", ["list", "show"])
+def test_a_file_is_not_read_whole(tmp_path, monkeypatch, command):
+    monkeypatch.setattr(_files, "_CHUNK_BYTES", 1 << 16)
+    line = json.dumps({"table": "t", "row": {"text": "x" * 50_000}})
+    size = (tmp_path / "rows.jsonl").write_text(f"{line}\n" * 100)
+    tracemalloc.start()
+    try:
+        assert cli.main(["dlq", command, str(tmp_path)]) == 0
+        assert tracemalloc.get_traced_memory()[1] < size / 2
+    finally:
+        tracemalloc.stop()
+
+
+def test_counts_that_have_left_the_memory_still_hold(tmp_path, monkeypatch):
+    monkeypatch.setattr(_spill, "_KEYS_IN_MEMORY", 3)
+    monkeypatch.setattr(_files, "_CHUNK_BYTES", 7)
+    first, retry = (
+        [_sent.Entry(f"rows-q-0-0-{attempt}.jsonl", str(n % 8), "text") for n in range(10)]
+        for attempt in (1, 2)
+    )
+    with closing(_sent.Sent(tmp_path)) as sent:
+        assert all(map(sent.add, first))
+        sent.record(first)
+    with closing(_sent.Sent(tmp_path)) as sent:
+        assert [sent.has(entry) for entry in first * 2] == [True] * 10 + [False] * 10
+        assert [sent.add(entry) for entry in retry * 2] == [False] * 10 + [True] * 10
+
+
+def test_a_large_object_is_replaced_whole_or_not_at_all(tmp_path, monkeypatch):
+    fs = pytest.importorskip("pyarrow.fs")
+    monkeypatch.setattr(_objects, "_PART_BYTES", 1)
+    file = _objects.ObjectPath("s3", tmp_path / "rows", fs.LocalFileSystem())
+    file.replace_with([b"ab", b"c"])
+    with pytest.raises(ValueError, match="hex"):
+        file.replace_with(map(bytes.fromhex, ["0102", "broken"]))
+    assert list(file.chunks(2)) == [b"ab", b"c"]
+
+
+def test_an_engine_without_memory_is_not_called_too_old():
+    said = ["Picked up JAVA_TOOL_OPTIONS: -Dpw=x", "java.lang.OutOfMemoryError: heap", "\tat a.B"]
+    assert "report: java.lang.OutOfMemoryError: heap; give" in commands.describe_exit(1, said)
+    assert "Java 17" in commands.describe_exit(1, ["\tjava.lang.UnsupportedClassVersionError: a"])

@@ -192,14 +192,15 @@ def test_the_tools_for_slots_import_neither_spark_nor_a_jvm() -> None:
     assert subprocess.check_output([sys.executable, "-c", code], text=True).strip() == "set()"
 
 
-def test_a_held_slot_is_not_changed(tmp_path: Path) -> None:
+def test_a_held_slot_is_not_changed(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     slot = make_slot(tmp_path, (0, 3))
     (slot / ".failed").write_text("because\n")
     damage(slot, 0, 1)
     with locked(slot):
         assert slots.inspect(slot).verdict == slots.LIVE
         for change in ("quarantine", "clear-failed"):
-            assert run("slots", change, slot) == 2
+            status, said = answer(capsys, "slots", change, slot)
+            assert (status, said["error"]["code"]) == (2, "SLOT_LOCKED")
         assert run("slots", "repair", "--yes", slot) == 2
     assert readable(slot) == [0, 2]
     assert (slot / ".failed").exists()

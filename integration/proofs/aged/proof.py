@@ -13,6 +13,8 @@ The parts measure these figures, for which ``BARS`` has the limits:
   row after a pause are compared between the first day and 15 seconds into the last.
 - ``batches``: A stream with a trigger of one second writes to one table from four executors. The SQL of driver and
   executors is counted over 20 micro-batches. This part always uses the test server with ``--like 10.2``.
+- ``letters``: ``dlq list``, ``show`` and ``replay`` take 200 MB and then 2 GB of dead letters, as frames and as one
+  file of rows, with 256 MiB of Java heap. The worst ratio of Python's peak memory counts. It needs 8 GB of disk.
 
 The year is played week by week: ``Sender`` flushes once for each day, and a micro-batch has the rows of a week. A table
 has no keys, and is compared and dropped after 30 days. The streams' tables have a recorded DATE column. The token file
@@ -32,7 +34,7 @@ from typing import Any
 
 import requests
 
-from integration.proofs.aged import batches, costs, database
+from integration.proofs.aged import batches, costs, database, letters
 from integration.proofs.aged.year import Year
 from integration.proofs.runner import NEW_YORK, Run, in_new_york
 from integration.proofs.soak import footprint
@@ -40,7 +42,7 @@ from tests.harness import class_archives, servers
 from tests.harness.reports import say
 from tests.harness.spark import end_writes, fast_settings
 
-PARTS = ("mappings", "read", "year", "flush", "batches")
+PARTS = ("mappings", "read", "year", "flush", "batches", "letters")
 """``mappings`` is first, because the server keeps the files that another part has made it map."""
 BARS = {
     "halted": 0,
@@ -50,6 +52,7 @@ BARS = {
     "heap_end_vs_warm": 1.2,
     "threads_end_vs_warm": 1.2,
     "statements_per_batch": 1.5,
+    "letters_memory_large_vs_small": 2,
 }
 _SHORT_HISTORY = {
     "spark.ui.retainedJobs": "5",
@@ -68,6 +71,8 @@ def arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--tables", type=int, default=2000, help="other tables with recorded types")
     parser.add_argument("--hours", type=int, default=17_520, help="partitions of the oldest table")
     parser.add_argument("--refusal", type=float, default=35, help="seconds of the longest refusal")
+    parser.add_argument("--letters", type=int, default=2000, help="megabytes of dead letters")
+    parser.add_argument("--row-bytes", type=int, default=100_000, help="of each dead letter")
 
 
 def obstacle(options: argparse.Namespace) -> str | None:
@@ -112,7 +117,7 @@ class Parts:
         """Goes on after a part that kills the server."""
         if "read" in parts:
             self._verdict.attempt("empty", self._read_empty)
-        if parts != ["batches"]:
+        if set(parts) - {"batches", "letters"}:
             self._verdict.attempt("grow", self._grow)
         for part in parts:
             self._verdict.attempt(part, getattr(self, part))
@@ -151,6 +156,16 @@ class Parts:
 
     def batches(self) -> None:
         self._verdict.add(self._run.apart("batches"))
+
+    def letters(self) -> None:
+        folder, most, ratios = self._run.work / "letters", self._options.letters, []
+        for kind in letters.WRITERS:
+            small, large = (
+                letters.peak_megabytes(self._server, folder, kind, size, self._options.row_bytes)
+                for size in (most // 10, most)
+            )
+            ratios += [large[command] / small[command] for command in small]
+        self._figure("letters_memory_large_vs_small", max(ratios))
 
     def _read_empty(self) -> None:
         database.add_history(self._server, "young", 1)

@@ -5,21 +5,19 @@ The connect string is passed in the environment, because every user of the host 
 
 from __future__ import annotations
 
-import base64
-import contextlib
 import importlib.util
 import json
 import os
 import re
 import shutil
 import subprocess
-import sys
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
 from questdb_sf import _platform
 from questdb_sf._engine import jar, locales
+from questdb_sf._text import shown
 from questdb_sf.errors import ConfigError, ErrorCode, SetupError
 
 CONNECT_STRING_VARIABLE = "QDB_CLIENT_CONF"
@@ -32,6 +30,9 @@ _SILENT = "-Dorg.slf4j.simpleLogger.defaultLogLevel=off"
 # No report says that texts were padded.
 _PADDING = "-Dorg.slf4j.simpleLogger.log.org.questdbsf.admission.ColumnRules=warn"
 _FAST_START = "-XX:TieredStopAtLevel=1"
+_NOISE = re.compile(r"\s+(at |\.\.\. )|(NOTE: )?Picked up |WARNING: ")
+"""Stack frames and the JVM's own notes, whose options may hold a secret."""
+_CAUSE_LINES = 4
 _JNA_BYTES = 1 << 20
 _MAX_CONNECT_STRING = 1 << 16
 
@@ -109,26 +110,6 @@ def repair(slot: Path, plan: Mapping[str, Any]) -> dict[str, Any]:
     return _report(_run(command, None, lines=[json.dumps(plan)]))
 
 
-def send_frames(
-    server: str, messages: Sequence[bytes], tables: Mapping[str, bool], units: Mapping[str, Any]
-) -> dict[str, Any]:
-    """Sends frames through ``org.questdbsf.command.FramesCommand``, which describes the report.
-
-    :param tables: for each table, whether its frames were written with ``record_types=off``
-    :param units: the replay's options about units, with the ``columns`` that they may name
-    """
-    command = _main_class("org.questdbsf.command.FramesCommand")
-    lines = [json.dumps(sorted(tables)), json.dumps([name for name in tables if tables[name]])]
-    lines.append(json.dumps(units))
-    lines += (base64.b64encode(message).decode() for message in messages)
-    result = _run(command, server, lines=lines)
-    # The engine's other lines repeat the report.
-    for line in result.stderr.splitlines():
-        if "admission.ColumnRules" in line:
-            print(line, file=sys.stderr)
-    return _report(result)
-
-
 def check(server: str, *tables: str) -> dict[str, Any]:
     """What ``org.questdbsf.command.CheckCommand`` reports of servers and tables."""
     return _ask(str(jar.jar_path()), "org.questdbsf.command.CheckCommand", tables, server)
@@ -170,34 +151,17 @@ def spark_jars() -> Path:
     return Path(home) / "jars"
 
 
-class RowReplay:
-    """Sends rows through ``org.questdbsf.command.ReplayCommand``, which describes the lines. A context manager."""
-
-    def __init__(self, server: str) -> None:
-        program = ["-cp", str(jar.jar_path()), "org.questdbsf.command.ReplayCommand"]
-        self._process = subprocess.Popen(
-            [str(java()), _SILENT, _PADDING, *program],
-            env=_environment(server),
-            stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE,
-        )
-
-    def send(self, lines: Sequence[str]) -> list[str | None]:
-        """Sends a batch and waits for the server. Returns for each line why it was not sent, or None."""
-        assert self._process.stdin is not None
-        assert self._process.stdout is not None
-        with contextlib.suppress(OSError):  # a broken pipe, or EINVAL on Windows: no answer follows
-            self._process.stdin.write("\n".join([*lines, "\n"]).encode())
-            self._process.stdin.flush()
-        answer = self._process.stdout.readline()
-        ended = "the engine process ended; the server may have stored the row"
-        return list(json.loads(answer)) if answer else [ended] * len(lines)
-
-    def __enter__(self) -> RowReplay:
-        return self
-
-    def __exit__(self, *exc_info: object) -> None:
-        self._process.communicate()
+def start(program: str, server: str) -> subprocess.Popen[bytes]:
+    """Starts a program that answers requests until its input ends."""
+    # A JVM that has lost a thread for lack of memory might never answer.
+    options = [_SILENT, _PADDING, "-XX:+ExitOnOutOfMemoryError", "-cp", str(jar.jar_path())]
+    return subprocess.Popen(
+        [locales.encoded(word) for word in (str(java()), *options, program)],
+        env=_environment(server),
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+    )
 
 
 def _run(
@@ -235,10 +199,18 @@ def _report(result: subprocess.CompletedProcess[str]) -> dict[str, Any]:
     try:
         report: dict[str, Any] = json.loads(lines[-1])
     except (IndexError, ValueError) as error:
-        stderr = (result.stderr or "").strip().splitlines()
-        raise SetupError(
-            ErrorCode.JAVA_MISSING,
-            f"the engine process exited with status {result.returncode} and no report: "
-            f"{stderr[-1] if stderr else 'no output'}; Java 17 or later is needed",
-        ) from error
+        said = [*(result.stderr or "").splitlines(), *lines]
+        raise SetupError(ErrorCode.JAVA_MISSING, describe_exit(result.returncode, said)) from error
     return report
+
+
+def describe_exit(status: int, output: Sequence[str]) -> str:
+    """Says why a JVM has ended without an answer, by the lines that it has printed."""
+    said = [line.strip() for line in output if line.strip() and not _NOISE.match(line)]
+    cause = shown.message("; ".join(said[:_CAUSE_LINES])) or "no output"
+    advice = ""
+    if "OutOfMemoryError" in cause:
+        advice = "; give Java more memory, as with JAVA_TOOL_OPTIONS=-Xmx1g"
+    elif "UnsupportedClassVersionError" in cause:
+        advice = "; Java 17 or later is needed"
+    return f"the engine process exited with status {status} and no report: {cause}{advice}"

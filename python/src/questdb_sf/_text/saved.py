@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import codecs
+import io
+from collections.abc import Iterable, Iterator
 
 
 class NotText(ValueError):
@@ -11,16 +13,35 @@ class NotText(ValueError):
 
 def decode(content: bytes) -> str:
     """Returns the text with ``\\n`` as its line end. A code page cannot be told from the others, so it is refused."""
-    encoding = _encoding(content)
-    try:
-        text = content.decode(encoding)
-    except UnicodeDecodeError as error:
-        line = _clean(content[: error.start].decode(encoding)).count("\n") + 1
-        guess = " (it may be Windows-1252)" if encoding == "UTF-8" else ""
-        raise NotText(f"is not {encoding} in line {line}{guess}; save it as UTF-8") from None
-    if "\0" in text:
-        raise NotText("has NUL characters, so it is not UTF-8 or UTF-16 text; save it as UTF-8")
-    return _clean(text)
+    return "\n".join(lines([content]))
+
+
+def lines(chunks: Iterable[bytes]) -> Iterator[str]:
+    """Like :func:`decode`, but line by line. The first chunk tells the encoding."""
+    rest = iter(chunks)
+    chunk = next(rest, b"")
+    encoding = _encoding(chunk)
+    characters = codecs.getincrementaldecoder(encoding)()
+    line_ends = io.IncrementalNewlineDecoder(None, translate=True)
+    number, begun = 1, ""
+    while True:
+        is_end = not chunk
+        try:
+            text = line_ends.decode(characters.decode(chunk, is_end), is_end)
+        except UnicodeDecodeError as error:
+            valid = error.object[: error.start].decode(encoding)
+            number += line_ends.decode(valid, True).count("\n")
+            guess = " (it may be Windows-1252)" if encoding == "UTF-8" else ""
+            raise NotText(f"is not {encoding} in line {number}{guess}; save it as UTF-8") from None
+        if "\0" in text:
+            raise NotText("has NUL characters, so it is not UTF-8 or UTF-16 text; save it as UTF-8")
+        whole = (begun + text).split("\n")
+        begun = "" if is_end else whole.pop()
+        number += len(whole)
+        yield from (line.removeprefix("\ufeff") for line in whole)
+        if is_end:
+            return
+        chunk = next(rest, b"")
 
 
 def for_display(content: bytes) -> str:
@@ -39,5 +60,5 @@ def _encoding(content: bytes) -> str:
 
 def _clean(text: str) -> str:
     """Files that were joined have a mark at the start of each part."""
-    lines = text.replace("\r\n", "\n").replace("\r", "\n")
-    return lines.removeprefix("\ufeff").replace("\n\ufeff", "\n")
+    unified = text.replace("\r\n", "\n").replace("\r", "\n")
+    return unified.removeprefix("\ufeff").replace("\n\ufeff", "\n")

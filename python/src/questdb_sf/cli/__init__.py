@@ -20,7 +20,7 @@ import questdb_sf
 from questdb_sf import errors, frames, slot_commands
 from questdb_sf._text import shown
 from questdb_sf._text.output import say
-from questdb_sf.cli import _manual, _server, _slots, _trial
+from questdb_sf.cli import _letters, _manual, _server, _slots, _trial
 
 _Command = Callable[[argparse.Namespace], int]
 _Topics = Any  # argparse names no public type for it
@@ -63,7 +63,9 @@ def main(arguments: Sequence[str] | None = None) -> int:
         return _failed(options.json, "SLOT_NOT_REPAIRABLE", str(error), 1)
     except errors.QuestDBSfError as error:
         return _failed(options.json, str(error.code), error.message, 2)
-    except OSError as error:  # SlotUnreadable and SlotHeld among them
+    except slot_commands.SlotHeld as error:
+        return _failed(options.json, "SLOT_LOCKED", str(error), 2)
+    except OSError as error:  # SlotUnreadable among them
         return _failed(options.json, "CANNOT_READ", str(error), 2)
     except frames.MalformedMessage as error:
         return _failed(options.json, "MESSAGE_MALFORMED", f"not a QWP message: {error}", 1)
@@ -268,12 +270,12 @@ def _add_slots(slot: _Topics) -> None:
 
 
 def _add_dlq(dlq: _Topics) -> None:
-    _command(dlq, "list", _server.list_letters, "list dead-letter files", _DEAD_LETTERS)
-    _command(dlq, "show", _server.show_letters, "print the rows of dead letters", _DEAD_LETTERS)
+    _command(dlq, "list", _letters.list_letters, "list dead-letter files", _DEAD_LETTERS)
+    _command(dlq, "show", _letters.show_letters, "print the rows of dead letters", _DEAD_LETTERS)
     replay = _command(
         dlq,
         "replay",
-        _server.replay_letters,
+        _letters.replay_letters,
         "send dead letters again",
         _DEAD_LETTERS,
         "questdb-sf dlq replay /data/dead-letters --to localhost:9000",

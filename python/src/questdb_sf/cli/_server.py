@@ -1,4 +1,4 @@
-"""The commands ``questdb-sf check``, ``doctor`` and ``dlq``."""
+"""The commands ``questdb-sf check`` and ``doctor``."""
 
 from __future__ import annotations
 
@@ -10,9 +10,9 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
-from questdb_sf import _extras, dead_letters, doctor
+from questdb_sf import _extras, doctor
 from questdb_sf._engine import commands
-from questdb_sf._text.output import print_findings, print_table, say, say_row
+from questdb_sf._text.output import print_findings, say
 from questdb_sf.errors import ConfigError, ErrorCode
 
 _ADDR = "QUESTDB_ADDR"
@@ -22,7 +22,6 @@ _NO_SERVER = doctor.Finding(
     "none was checked; no process of this user on this host has had rows waiting for 10 s or more",
     "questdb-sf doctor --addr HOST:PORT; with commit_on=store, also questdb-sf doctor SF_DIR",
 )
-_NO_TABLE = "(no table named)"
 _SETTINGS = "settings"
 """The ``about`` value of the engine's findings on invalid options."""
 
@@ -37,7 +36,7 @@ def check(options: argparse.Namespace) -> int:
     else:
         if options.table is None:
             raise _usage("--schema needs a table: questdb-sf check ADDR TABLE --schema FILE")
-        _require_values(options.option)
+        require_values(options.option)
         report = commands.check_schema(server, options.table, Path(options.schema), options.option)
     found = report["findings"]
     if options.json:
@@ -54,7 +53,7 @@ def _usage(message: str) -> ConfigError:
     return ConfigError(ErrorCode.CONFIG_MISSING, message)
 
 
-def _require_values(pairs: list[str]) -> None:
+def require_values(pairs: list[str]) -> None:
     if bad := [one for one in pairs if "=" not in one]:
         raise _usage(f"--option {bad[0]} has no value; write --option {bad[0]}=...")
 
@@ -102,75 +101,3 @@ def diagnose(options: argparse.Namespace) -> int:
             )
         print_findings(asdict(one) for one in found)
     return 1 if any(one.level == doctor.ACTION for one in found) else 0
-
-
-def list_letters(options: argparse.Namespace) -> int:
-    """Returns 0, even if there are dead letters."""
-    letters = dead_letters.find(options.directory)
-    if options.json:
-        print(json.dumps([letter.to_json() for letter in letters]))
-    elif not letters:
-        say(f"no dead letters in {options.directory}")
-    else:
-        print_table(
-            ("file", "kind", "rows", "tables", "at", "why"),
-            [
-                (
-                    letter.file.name,
-                    letter.kind,
-                    letter.rows,
-                    ", ".join(letter.tables) or _NO_TABLE,
-                    f"{letter.at:%Y-%m-%d %H:%M:%S} UTC",
-                    letter.reason.splitlines()[0] if letter.reason else "",
-                )
-                for letter in letters
-            ],
-        )
-    return 0
-
-
-def show_letters(options: argparse.Namespace) -> int:
-    """Prints every row of every file."""
-    for letter in dead_letters.find(options.directory):
-        for line in dead_letters.show(letter):
-            if options.json:
-                print(json.dumps({"file": str(letter.file), **line}))
-                continue
-            table = line["table"] or _NO_TABLE
-            place = f"{table}.{line['column']}" if line.get("column") else table
-            where = f" row {line['row_number']}" if "row_number" in line else ""
-            say(f"{letter.file.name}{where}: {place}: {line['reason']}")
-            say_row(line["row"])
-    return 0
-
-
-def replay_letters(options: argparse.Namespace) -> int:
-    """Returns 0 if all dead letters were sent, else 1."""
-    _require_values(options.option)
-    corrected = dict(one.split("=", 1) for one in options.option)
-    if len(corrected) < len(options.option):
-        raise ConfigError(
-            ErrorCode.CONFIG_CONFLICT,
-            "--option has one key twice; give it once, as in --option json_nulls=ground,n/a",
-        )
-    outcomes = dead_letters.replay(
-        options.directory,
-        options.to,
-        table=options.table,
-        timestamp=options.timestamp,
-        table_column=options.table_column,
-        timestamp_unit=options.timestamp_unit,
-        time_precision=options.time_precision,
-        options=corrected,
-    )
-    if options.json:
-        print(json.dumps([asdict(one) for one in outcomes]))
-    else:
-        for one in outcomes:
-            repeated = f"; {one.repeated} were sent before" if one.repeated else ""
-            say(f"{Path(one.file).name}: {one.sent} rows sent{repeated}")
-            for why in one.left:
-                say(f"    not sent: {why}")
-        if not outcomes:
-            say(f"no dead letters in {options.directory}")
-    return 1 if any(one.left for one in outcomes) else 0

@@ -16,16 +16,17 @@ import json
 import os
 import re
 import time
-from collections.abc import Callable, Collection, Iterator, Mapping
-from dataclasses import dataclass, field
+from collections.abc import Callable, Collection, Generator, Iterable, Iterator, Mapping
+from dataclasses import dataclass, field, replace
 from datetime import datetime, timezone
 from pathlib import Path
 from typing import Any, Final, Literal, NamedTuple
 
 from questdb_sf import frames, slots
 from questdb_sf._engine import commands
+from questdb_sf._engine.replays import FrameReplay, RowReplay
 from questdb_sf._text import saved, times
-from questdb_sf.dead_letters import _files, _options, _place, _sent, _symbols
+from questdb_sf.dead_letters import _files, _options, _place, _sent, _spill, _symbols
 from questdb_sf.dead_letters._files import File
 from questdb_sf.errors import DataError, DeliveryError, ErrorCode
 
@@ -34,6 +35,8 @@ FRAME: Final = "frame"
 REPLAYED: Final = ".replayed"
 _BATCH_ROWS = 5_000
 _BATCH_CHARACTERS = 1 << 22
+_RUN_BYTES = 4 << 20
+_RUN_ROWS = 100_000  # a refusal may give a reason for each row
 _NO_TABLE = "table {} does not exist; create it"
 _LACKS_SYMBOLS = (
     "the frame relies on symbols from earlier frames, which it does not contain; `questdb-sf dlq show` prints its "
@@ -88,6 +91,10 @@ class Replay:
     """Rows that were not sent, because a replay has sent the same letters before."""
 
 
+_Outcome = tuple[Replay, Iterable[str]]
+"""The counts of a file, and its lines for ``left``, which can be read until the next outcome is asked for."""
+
+
 def find(directory: str | os.PathLike[str]) -> list[DeadLetter]:
     """Returns the dead letters in a directory, oldest first.
 
@@ -95,6 +102,18 @@ def find(directory: str | os.PathLike[str]) -> list[DeadLetter]:
     :raises ~questdb_sf.slots.SlotUnreadable: if the directory cannot be read
     :raises ~questdb_sf.errors.DataError: if a file is not a valid dead letter
     """
+    return [_explained(letter) for letter in _index(directory)]
+
+
+def _explained(letter: DeadLetter) -> DeadLetter:
+    """Adds the reason to a letter of :func:`_index`."""
+    if letter.kind == ROWS:
+        return letter
+    return replace(letter, reason=_refusal_text(letter.file).partition(_REFUSED_AT)[0])
+
+
+def _index(directory: str | os.PathLike[str]) -> list[DeadLetter]:
+    """As :func:`find`, but without the reasons of frames, which can be larger than the frames."""
     root = _place.of(directory)
     try:
         files = [file for file in root.iterdir() if file.suffix in (".jsonl", ".qwp")]
@@ -118,8 +137,8 @@ def _dated(file: File) -> tuple[datetime, DeadLetter]:
         tables = _decoded(file).tables
         names = [table.name for table in tables]
         rows = sum(table.rows for table in tables)
-        reason, _, stated = _refusal_text(file).partition(_REFUSED_AT)
-        return _instant(stated, at), DeadLetter(file, FRAME, rows, names, reason, at)
+        stated = _refusal_text(file).partition(_REFUSED_AT)[2]
+        return _instant(stated, at), DeadLetter(file, FRAME, rows, names, "", at)
     rows, reason, stated, named = 0, "", "", set()
     for rows, (_, line) in enumerate(_lines(file), 1):
         if rows == 1:
@@ -154,18 +173,19 @@ def _refusal_text(frame: File) -> str:
         return "(reason unknown: no .txt file)"
 
 
-def _texts(file: File) -> dict[int, str]:
+def _texts(file: File) -> Iterator[tuple[int, str]]:
     """The lines by number, without blank ones. Users correct rows in editors, which may change the encoding."""
     try:
-        lines = saved.decode(file.read_bytes()).split("\n")
+        for number, text in enumerate(saved.lines(_files.chunks(file)), 1):
+            if text.strip():
+                yield number, text
     except saved.NotText as error:
         raise DataError(ErrorCode.MESSAGE_MALFORMED, f"{file} {error}") from error
-    return {number: text for number, text in enumerate(lines, 1) if text.strip()}
 
 
 def _lines(file: File) -> Iterator[tuple[str, dict[str, Any]]]:
     """Each line as it is written, and parsed."""
-    for number, text in _texts(file).items():
+    for number, text in _texts(file):
         try:
             line = _parsed(text)
         except (ValueError, TypeError, RecursionError) as error:
@@ -226,7 +246,7 @@ def replay(
     """Sends the dead letters in a directory to a server, oldest first. Returns the outcome for each file.
 
     A letter that was sent before is skipped. If this process is killed, the next replay repeats only what was on its
-    way: up to 5,000 rows, or the frames.
+    way: up to 5,000 rows, or about 4 MB of frames.
 
     :param directory: as for :func:`find`, with the same errors
     :param server: ``host:port``, a connect string, or ``-`` for the one in ``QDB_CLIENT_CONF``. With
@@ -250,15 +270,23 @@ def replay(
         "timestamp_unit": timestamp_unit,
         "time_precision": time_precision,
     }
-    flags = _options.added(flags, options or {})
+    outcomes = _outcomes(directory, server, _options.added(flags, options or {}))
+    with contextlib.closing(outcomes):
+        return [replace(counts, left=list(left)) for counts, left in outcomes]
+
+
+def _outcomes(
+    directory: str | os.PathLike[str], server: str, flags: dict[str, Any]
+) -> Generator[_Outcome]:
+    """As :func:`replay`, but file by file, so that the command need not hold a line for each unsent row."""
     with _files.exclusive(_place.of(directory)) as check:
-        letters = find(directory)
-        return _replay(letters, commands.connect_string(server), flags, check) if letters else []
+        if letters := _index(directory):
+            yield from _replay(letters, commands.connect_string(server), flags, check)
 
 
 def _replay(
     letters: list[DeadLetter], target: str, flags: dict[str, Any], check: Callable[[], None]
-) -> list[Replay]:
+) -> Iterator[_Outcome]:
     tables = {name for letter in letters if letter.kind == FRAME for name in letter.tables}
     report = commands.check(target, *sorted(tables))
     for finding in report["findings"]:
@@ -271,30 +299,15 @@ def _replay(
     root = letters[0].file.parent
     if any(map(flags.get, _options.NAMING)):
         flags = flags | {"columns": sorted(_columns(root, report["tables"]))}
-    outcomes = []
     if files := [one.file for one in letters if one.kind == ROWS]:
-        rows_sent = _sent.Sent(root)
-        with commands.RowReplay(target) as engine:
-            outcomes = [_replay_rows(file, flags, engine, rows_sent, check) for file in files]
-    kept = [one for one in letters if one.kind == FRAME]
-    # Beside the slots, a new frame may get the name of one that was sent.
-    sent = _sent.Sent(root) if kept and root.name != _place.REJECTED else None
-    ready = []
-    for letter in kept:
-        if sent and sent.has(_sent.Entry(letter.file.name)):
-            _files.set_aside(letter.file, REPLAYED, b"")
-            outcomes.append(Replay(str(letter.file), repeated=letter.rows))
-        elif missing := [name for name in letter.tables if name.lower() not in found]:
-            outcomes.append(Replay(str(letter.file), 0, [_NO_TABLE.format(missing[0])]))
-        elif (frame := _symbols.self_contained(letter.file.read_bytes())) is None:
-            outcomes.append(Replay(str(letter.file), 0, [_LACKS_SYMBOLS]))
-        else:
-            ready.append((letter, frame))
-    check()
-    units = {key: flags.get(key) for key in ("timestamp_unit", "timestamp_units", "columns")}
-    for run, of_run in _runs(ready):
-        outcomes += _replay_frames(run, of_run, target, units, sent)
-    return outcomes
+        with contextlib.closing(_sent.Sent(root)) as sent, RowReplay(target) as engine:
+            for file in files:
+                with contextlib.closing(_spill.Spool()) as unsent:
+                    counts = _replay_rows(file, flags, engine, sent, unsent, check)
+                    yield counts, (why for _, why in unsent)
+    if kept := [one for one in letters if one.kind == FRAME]:
+        for outcome in _replay_frames(kept, found, target, flags, check):
+            yield outcome, outcome.left
 
 
 def _columns(root: File, tables_of_frames: dict[str, Any]) -> set[str]:
@@ -319,69 +332,56 @@ def _message_fields(line: dict[str, Any]) -> list[str]:
         return []
 
 
-def _runs(
-    ready: list[tuple[DeadLetter, bytes]],
-) -> Iterator[tuple[list[tuple[DeadLetter, bytes]], dict[str, bool]]]:
-    """Splits the frames, in their order, wherever a table's ``record_types`` changes: a run has one for each table.
-
-    Yields the frames of a run, and for each of their tables whether it was off.
-    """
-    run: list[tuple[DeadLetter, bytes]] = []
-    tables: dict[str, bool] = {}
-    for letter, frame in ready:
-        found = _WITHOUT_RECORD.search(letter.reason)
-        off = bool(found and found[1])
-        own = {name.lower() for name in letter.tables}
-        if any(name.lower() in own and was_off != off for name, was_off in tables.items()):
-            yield run, tables
-            run, tables = [], {}
-        run.append((letter, frame))
-        tables |= dict.fromkeys(letter.tables, off)
-    if run:
-        yield run, tables
-
-
 def _replay_rows(
     file: File,
     flags: dict[str, Any],
-    engine: commands.RowReplay,
+    engine: RowReplay,
     sent: _sent.Sent,
+    unsent: _spill.Spool,
     check: Callable[[], None],
 ) -> Replay:
+    """Adds to ``unsent`` the position and the reason of each row that stays."""
     outcome = Replay(str(file))
-    unsent = []
     for batch in _batches(file):
         check()
         done, new = [], []
-        for text, line in batch:
+        for position, text, line in batch:
             entry = _sent.Entry.of(file, text, line)
             if sent.has(entry):
                 continue
             if sent.add(entry):
-                new.append((text, line, entry))
+                new.append((position, text, line, entry))
             else:
                 done.append(entry)
         outcome.repeated += len(batch) - len(new)
-        requests = [_request(text, line, flags) for text, line, _ in new]
-        for (text, line, entry), why in zip(new, engine.send(requests), strict=True):
+        requests = [_request(text, line, flags) for _, text, line, _ in new]
+        for (position, _, line, entry), why in zip(new, engine.send(requests), strict=True):
             if why is None:
                 outcome.sent += 1
                 done.append(entry)
                 continue
             sent.withdraw(entry)
-            unsent.append(text + "\n")
             partition = f" of partition {line['partition']}" if "partition" in line else ""
-            outcome.left.append(f"row {line.get('row_number')}{partition}: {why}")
+            unsent.append((position, f"row {line.get('row_number')}{partition}: {why}"))
         sent.record(done)
     if outcome.sent or outcome.repeated:
-        _files.set_aside(file, REPLAYED, "".join(unsent).encode())
+        _files.set_aside(file, REPLAYED, _unsent_lines(file, unsent) if unsent else None)
     return outcome
 
 
-def _batches(file: File) -> Iterator[list[tuple[str, dict[str, Any]]]]:
+def _unsent_lines(file: File, unsent: _spill.Spool) -> Iterator[bytes]:
+    positions = (position for position, _ in unsent)
+    wanted = next(positions, None)
+    for position, (_, text) in enumerate(_texts(file)):
+        if position == wanted:
+            yield f"{text}\n".encode()
+            wanted = next(positions, None)
+
+
+def _batches(file: File) -> Iterator[list[tuple[int, str, dict[str, Any]]]]:
     batch, characters = [], 0
-    for text, line in _lines(file):
-        batch.append((text, line))
+    for position, (text, line) in enumerate(_lines(file)):
+        batch.append((position, text, line))
         characters += len(text)
         if len(batch) == _BATCH_ROWS or characters >= _BATCH_CHARACTERS:
             yield batch
@@ -396,23 +396,78 @@ def _request(text: str, line: dict[str, Any], flags: dict[str, Any]) -> str:
     return f"[{known},{text}]"
 
 
+@dataclass
+class _Run:
+    """Frames that the engine gets at once. They are few, and have one ``record_types`` for each table."""
+
+    letters: list[DeadLetter] = field(default_factory=list)
+    frames: list[bytes] = field(default_factory=list)
+    without_record: dict[str, bool] = field(default_factory=dict)
+    size: int = 0
+    rows: int = 0
+
+    def takes(self, letter: DeadLetter, off: bool) -> bool:
+        own = {name.lower() for name in letter.tables}
+        agrees = all(was == off for name, was in self.without_record.items() if name.lower() in own)
+        return agrees and self.size < _RUN_BYTES and self.rows < _RUN_ROWS
+
+    def add(self, letter: DeadLetter, frame: bytes, off: bool) -> None:
+        self.letters.append(letter)
+        self.frames.append(frame)
+        self.without_record |= dict.fromkeys(letter.tables, off)
+        self.size += len(frame)
+        self.rows += letter.rows
+
+
 def _replay_frames(
-    ready: list[tuple[DeadLetter, bytes]],
-    tables: dict[str, bool],
+    letters: list[DeadLetter],
+    existing: set[str],
     target: str,
-    units: dict[str, Any],
-    sent: _sent.Sent | None,
-) -> list[Replay]:
-    """Sends the frames. Rows that are refused again stay."""
+    flags: dict[str, Any],
+    check: Callable[[], None],
+) -> Iterator[Replay]:
+    """Sends the frames in their order, run by run."""
+    root = letters[0].file.parent
     drops = "".join(f"on_{category}_error=drop;" for category in _CATEGORIES)
-    server = target.replace("::", f"::{drops}", 1)
-    report = commands.send_frames(server, [frame for _, frame in ready], tables, units)
-    refused: list[list[_Part]] = [[] for _ in ready]
+    units = {key: flags.get(key) for key in ("timestamp_unit", "timestamp_units", "columns")}
+    with contextlib.ExitStack() as stack:
+        engine = stack.enter_context(FrameReplay(target.replace("::", f"::{drops}", 1), units))
+        sent = None
+        # Beside the slots, a new frame may get the name of one that was sent.
+        if root.name != _place.REJECTED:
+            sent = stack.enter_context(contextlib.closing(_sent.Sent(root)))
+        run = _Run()
+        for letter in letters:
+            if sent and sent.has(_sent.Entry(letter.file.name)):
+                _files.set_aside(letter.file, REPLAYED)
+                yield Replay(str(letter.file), repeated=letter.rows)
+            elif missing := [name for name in letter.tables if name.lower() not in existing]:
+                yield Replay(str(letter.file), 0, [_NO_TABLE.format(missing[0])])
+            elif (frame := _symbols.self_contained(letter.file.read_bytes())) is None:
+                yield Replay(str(letter.file), 0, [_LACKS_SYMBOLS])
+            else:
+                policy = _WITHOUT_RECORD.search(_explained(letter).reason)
+                off = bool(policy and policy[1])
+                if not run.takes(letter, off):
+                    yield from _send_run(run, engine, sent, check)
+                    run = _Run()
+                run.add(letter, frame, off)
+        if run.letters:
+            yield from _send_run(run, engine, sent, check)
+
+
+def _send_run(
+    run: _Run, engine: FrameReplay, sent: _sent.Sent | None, check: Callable[[], None]
+) -> list[Replay]:
+    """Rows that are refused again stay."""
+    check()
+    report = engine.send(run.frames, run.without_record)
+    refused: list[list[_Part]] = [[] for _ in run.letters]
     for part in report["refused"]:
         reason = part["reason"].strip().partition(_REFUSED_AT)[0]
         refused[part["fsn"]].append(_Part(base64.b64decode(part["frame"]), reason))
     outcomes = []
-    for fsn, (letter, _) in enumerate(ready):
+    for fsn, letter in enumerate(run.letters):
         if fsn > report["acked_fsn"]:
             why = str(report["error"] or "not acknowledged")
             outcomes.append(Replay(str(letter.file), 0, [why]))
@@ -432,16 +487,16 @@ class _Part(NamedTuple):
 
 def _keep_refused(letter: DeadLetter, refused: list[_Part]) -> Replay:
     """Replaces a frame with the parts of it that were refused again."""
-    left = sum(table.rows for part in refused for table in frames.decode(part.frame).tables)
+    left = sum(frames.count_rows(part.frame) for part in refused)
     sent = max(0, letter.rows - left)
     if sent or not refused:
         first = f"{_REFUSED_AT}{_dated(letter.file)[0]:%Y-%m-%dT%H:%M:%S.%fZ}" if refused else ""
         # The first part takes the letter's name, last: a kill may repeat rows, but loses none.
         for n, part in enumerate(refused[1:], 1):
             name = letter.file.with_name(f"{letter.file.stem}-{time.time_ns():x}-{n}.qwp")
-            _files.replace(name.with_suffix(".txt"), (part.reason + first).encode())
-            _files.replace(name, part.frame)
-        _files.set_aside(letter.file, REPLAYED, refused[0].frame if refused else b"")
+            _files.replace(name.with_suffix(".txt"), [(part.reason + first).encode()])
+            _files.replace(name, [part.frame])
+        _files.set_aside(letter.file, REPLAYED, [refused[0].frame] if refused else None)
         if refused:
-            _files.replace(letter.file.with_suffix(".txt"), (refused[0].reason + first).encode())
+            _files.replace(letter.file.with_suffix(".txt"), [(refused[0].reason + first).encode()])
     return Replay(str(letter.file), sent, [part.reason for part in refused])

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import os
 import uuid
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import cast
 
@@ -14,6 +14,7 @@ from questdb_sf.dead_letters._objects import ObjectPath, held, lease
 from questdb_sf.slot_commands import unused_name
 
 File = Path | ObjectPath
+_CHUNK_BYTES = 1 << 20
 
 
 def modified(file: File) -> float:
@@ -21,18 +22,28 @@ def modified(file: File) -> float:
     return file.listed_at if isinstance(file, ObjectPath) else file.stat().st_mtime
 
 
-def set_aside(file: File, suffix: str, rest: bytes) -> None:
-    """Gives the file a suffix, and keeps ``rest`` under the original name."""
+def chunks(file: File) -> Iterator[bytes]:
+    """Reads a file piece by piece."""
+    if isinstance(file, ObjectPath):
+        yield from file.chunks(_CHUNK_BYTES)
+        return
+    with file.open("rb") as source:
+        while chunk := source.read(_CHUNK_BYTES):
+            yield chunk
+
+
+def set_aside(file: File, suffix: str, rest: Iterable[bytes] | None = None) -> None:
+    """Gives the file a suffix, and keeps ``rest`` under the original name. ``rest`` may read the file."""
     name = unused_name(cast("Path", file), suffix).name
     if isinstance(file, ObjectPath):
-        file.with_name(name).write_bytes(file.read_bytes())
+        file.with_name(name).upload(chunks(file))
     else:
         os.link(file, file.with_name(name))
         _checksum(file).unlink(missing_ok=True)
-    if rest:
-        replace(file, rest)
-    else:
+    if rest is None:
         file.unlink()
+    else:
+        replace(file, rest)
 
 
 def _checksum(file: Path) -> Path:
@@ -40,10 +51,10 @@ def _checksum(file: Path) -> Path:
     return file.with_name(f".{file.name}.crc")
 
 
-def replace(file: File, content: bytes) -> None:
+def replace(file: File, content: Iterable[bytes]) -> None:
     """Writes a file in one step."""
     if isinstance(file, ObjectPath):
-        file.write_bytes(content)
+        file.replace_with(content)
         return
     _checksum(file).unlink(missing_ok=True)
     temporary = file.with_name(f".{file.name}.rest")
@@ -56,20 +67,25 @@ def append(journal: File, line: bytes) -> None:
     if isinstance(journal, ObjectPath):
         journal.with_name(f"{journal.name}-{uuid.uuid4().hex}").write_bytes(line)
     else:
-        _force(journal, os.O_APPEND, b"\n" + line)
+        _force(journal, os.O_APPEND, [b"\n" + line])
 
 
-def lines(journal: File) -> list[bytes]:
+def lines(journal: File) -> Iterator[bytes]:
     """The lines of a journal, also of one that was copied between a bucket and a disk."""
     if isinstance(journal, Path):
-        _force(journal, os.O_APPEND, b"")  # fails before a row is sent that could not be recorded
+        _force(journal, os.O_APPEND, [])  # fails before a row is sent that could not be recorded
     parts = (one for one in journal.parent.iterdir() if one.name.split("-")[0] == journal.name)
-    return [line for part in parts for line in part.read_bytes().splitlines()]
+    for part in parts:
+        begun = b""
+        for chunk in chunks(part):
+            *whole, begun = (begun + chunk).split(b"\n")
+            yield from whole
+        yield begun
 
 
-def _force(file: Path, flag: int, content: bytes) -> None:
+def _force(file: Path, flag: int, content: Iterable[bytes]) -> None:
     with os.fdopen(os.open(file, os.O_WRONLY | os.O_CREAT | flag, 0o600), "wb") as out:
-        out.write(content)
+        out.writelines(content)
         out.flush()
         _platform.full_sync(out.fileno())
 

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import contextlib
+import itertools
 import os
 import threading
 import time
 import uuid
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from pathlib import PurePosixPath
 from typing import Any
@@ -18,6 +19,7 @@ from questdb_sf.slots import SlotUnreadable
 
 ADVICE = "check the URI, the AWS credentials and AWS_REGION, and AWS_ENDPOINT_URL for another store than Amazon's"
 _LEASE = ".replaying-"
+_PART_BYTES = 16 << 20
 _BEAT_SECONDS = 2
 _LEASE_SECONDS = 20
 
@@ -80,12 +82,36 @@ class ObjectPath:
         with self._attempt("read"), self.store.open_input_file(str(self.key)) as source:
             return bytes(source.read())
 
+    def chunks(self, size: int) -> Iterator[bytes]:
+        with self._attempt("read"), self.store.open_input_file(str(self.key)) as source:
+            while chunk := source.read(size):
+                yield bytes(chunk)
+
     def write_bytes(self, content: bytes) -> None:
+        self.upload([content])
+
+    def upload(self, chunks: Iterable[bytes]) -> None:
+        """Writes the object. If this fails, pyarrow may publish the part that it has."""
         with (
             self._attempt("write"),
             self.store.open_output_stream(str(self.key), compression=None) as target,
         ):
-            target.write(content)
+            for chunk in chunks:
+                target.write(chunk)
+                target.flush()  # or pyarrow queues parts without a limit
+
+    def replace_with(self, chunks: Iterable[bytes]) -> None:
+        """Writes the object in one step. A large one is uploaded under another name first."""
+        rest, start = iter(chunks), bytearray()
+        for chunk in rest:
+            start += chunk
+            if len(start) > _PART_BYTES:
+                temporary = self.with_name(f".{self.name}.rest")
+                temporary.upload(itertools.chain([bytes(start)], rest))
+                with self._attempt("write"):
+                    self.store.move(str(temporary.key), str(self.key))
+                return
+        self.write_bytes(bytes(start))
 
     def unlink(self) -> None:
         with contextlib.suppress(FileNotFoundError), self._attempt("delete"):

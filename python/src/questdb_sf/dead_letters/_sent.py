@@ -15,7 +15,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable
 from typing import Any, Final, NamedTuple
 
-from questdb_sf.dead_letters import _files
+from questdb_sf.dead_letters import _files, _spill
 
 JOURNAL: Final = ".sent"
 _NAME = re.compile(
@@ -49,29 +49,37 @@ class Sent:
 
     def __init__(self, directory: _files.File) -> None:
         self._journal = directory / JOURNAL
-        self._earlier: Counter[Entry] = Counter()
-        self._files: defaultdict[tuple[str, str], Counter[str]] = defaultdict(Counter)
+        self._counts = _spill.Counts()
         for line in _files.lines(self._journal):
-            with contextlib.suppress(ValueError, TypeError):  # a kill may cut a line short
-                self._earlier.update([Entry(*entry) for entry in json.loads(line)])
-        for entry in self._earlier.elements():
-            self._copies(entry)[entry.file] += 1
+            for entry in _entries(line):
+                _increment(self._earlier(entry), entry.file)
+                _increment(self._copies(entry), entry.file)
 
-    def _copies(self, entry: Entry) -> Counter[str]:
+    def close(self) -> None:
+        self._counts.close()
+
+    def _earlier(self, entry: Entry) -> dict[str, int]:
+        """For each file, the journal's records of this very line that no line has used yet."""
+        return self._counts.of("line", entry.row, entry.text or entry.file)
+
+    def _copies(self, entry: Entry) -> dict[str, int]:
         """How often each file of the entry's batch has its row among the lines that are done."""
         name = _NAME.fullmatch(entry.file)
-        return self._files[name["batch"] if name else entry.file, entry.row]
+        return self._counts.of("row", name["batch"] if name else entry.file, entry.row)
 
     def has(self, entry: Entry) -> bool:
         """Whether an earlier replay was done with this very letter. Each record answers for one line."""
-        self._earlier[entry] -= 1
-        return self._earlier[entry] >= 0
+        records = self._earlier(entry)
+        if not records.get(entry.file):
+            return False
+        records[entry.file] -= 1
+        return True
 
     def add(self, entry: Entry) -> bool:
         """Counts a line as done. Returns whether it must be sent; if that fails, call :meth:`withdraw`."""
         copies = self._copies(entry)
         before = _letters(copies)
-        copies[entry.file] += 1
+        _increment(copies, entry.file)
         return _letters(copies) > before
 
     def withdraw(self, entry: Entry) -> None:
@@ -84,7 +92,17 @@ class Sent:
             _files.append(self._journal, json.dumps(done).encode())
 
 
-def _letters(copies: Counter[str]) -> int:
+def _entries(line: bytes) -> list[Entry]:
+    with contextlib.suppress(ValueError, TypeError):  # a kill may cut a line short
+        return [Entry(*entry) for entry in json.loads(line)]
+    return []
+
+
+def _increment(counts: dict[str, int], file: str) -> None:
+    counts[file] = counts.get(file, 0) + 1
+
+
+def _letters(copies: dict[str, int]) -> int:
     """How many letters the copies of one row stand for. Files that name no run count as one run."""
     runs: defaultdict[str | None, Counter[Any]] = defaultdict(Counter)
     for file, count in copies.items():

@@ -9,15 +9,16 @@ from questdb_sf import frames
 
 def self_contained(frame: bytes) -> bytes | None:
     """The frame with a dictionary that begins at id 0, or None if its rows use a symbol that it does not contain."""
-    message = frames.decode(frame)
-    if not message.delta_start:
+    start = frames.decode_dictionary(frame, [])
+    if not start:
         return frame
+    message = frames.decode(frame)
     for table in message.tables:
         symbols = [name for name, kind in table.columns if kind == "SYMBOL"]
         if any(isinstance(row[name], dict) for row in table.data for name in symbols):
             return None
     # No row uses the ids before the frame's own, so any text can stand in for them.
-    start, count = message.delta_start, len(message.delta)
+    count = len(message.delta)
     unused = (f"unused {n}".encode() for n in range(start))
     dictionary = _varint(0) + _varint(start + count) + b"".join(_varint(len(u)) + u for u in unused)
     body = dictionary + frame[frames.HEADER_BYTES + len(_varint(start) + _varint(count)) :]

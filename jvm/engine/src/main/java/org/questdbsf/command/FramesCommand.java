@@ -11,7 +11,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.stream.Collectors;
 import org.questdbsf.admission.SuspendedTables;
 import org.questdbsf.admission.TableCheck;
 import org.questdbsf.admission.TableSpec;
@@ -40,14 +39,15 @@ import org.questdbsf.slot.log.SegmentRing;
  * Sends frames for {@code questdb-sf dlq replay}, from memory, because Windows has no slots. The
  * server is that of {@link DrainCommand}.
  *
- * <p>The first line of standard input is a JSON array of the tables that the frames are checked
- * against, and the second one of those whose frames were written with {@code record_types=off}. The
- * third is an object for {@link ReplayOptions}, with the units of times. Each other line is a frame
- * in base64 that carries all its symbols. FSNs count from 0.
+ * <p>Standard input has runs of frames, each ended by an empty line. The first line of a run is a
+ * JSON array of the tables that the frames are checked against, and the second one of those whose
+ * frames were written with {@code record_types=off}. The third is an object for {@link
+ * ReplayOptions}, with the units of times. Each other line is a frame in base64 that carries all
+ * its symbols. FSNs count from 0 in each run.
  *
- * <p>The answer is a JSON object with {@code acked_fsn}, {@code error} and {@code refused}, which
- * lists the dropped parts with {@code fsn}, {@code frame} and {@code reason}. The caller keeps each
- * letter until it has the answer, so the parts need no file here.
+ * <p>The answer to a run is a line with a JSON object with {@code acked_fsn}, {@code error} and
+ * {@code refused}, which lists the dropped parts with {@code fsn}, {@code frame} and {@code
+ * reason}. The caller keeps each letter until it has the answer, so the parts need no file here.
  */
 public final class FramesCommand {
   /** Format 1, because each frame has a dictionary of its own. */
@@ -64,31 +64,44 @@ public final class FramesCommand {
   private final Map<Part, String> reasons = new LinkedHashMap<>();
   private long acked = -1;
 
-  private FramesCommand(BufferedReader in) throws IOException, MalformedJsonException {
-    List<?> names = (List<?>) JsonReader.read(in.readLine());
-    List<?> withoutRecord = (List<?>) JsonReader.read(in.readLine());
-    this.units = (Map<?, ?>) JsonReader.read(in.readLine());
+  private FramesCommand(Queue<String> run) throws MalformedJsonException {
+    List<?> names = (List<?>) JsonReader.read(run.remove());
+    List<?> withoutRecord = (List<?>) JsonReader.read(run.remove());
+    this.units = (Map<?, ?>) JsonReader.read(run.remove());
     this.tables =
         names.stream()
             .map(name -> existing((String) name).ignoringRecord(withoutRecord.contains(name)))
             .toList();
-    in.lines().map(Base64.getDecoder()::decode).forEach(frames::add);
+    while (!run.isEmpty()) {
+      frames.add(Base64.getDecoder().decode(run.remove()));
+    }
   }
 
-  /** Runs the command and exits the JVM. */
+  /** Runs until the input ends, and exits the JVM. */
   public static void main(String[] args)
       throws IOException, InterruptedException, MalformedJsonException {
     var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-    var command = new FramesCommand(in);
+    var out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
+    Queue<String> run = new ArrayDeque<>();
+    for (String line = in.readLine(); line != null; line = in.readLine()) {
+      if (line.isEmpty()) {
+        new FramesCommand(run).sendAndAnswer(out);
+      } else {
+        run.add(line);
+      }
+    }
+    System.exit(0);
+  }
+
+  private void sendAndAnswer(PrintStream out) throws IOException, InterruptedException {
     String error = null;
     try {
       String server = UserText.variable(SenderConfig.ENVIRONMENT_VARIABLE);
-      command.send(DrainCommand.config(server, FramesCommand::useMemory));
+      send(DrainCommand.config(server, FramesCommand::useMemory));
     } catch (SfException e) {
       error = e.getMessage();
     }
-    new PrintStream(System.out, true, StandardCharsets.UTF_8).println(command.answer(error));
-    System.exit(error == null ? DrainCommand.DRAINED : DrainCommand.FAILED);
+    answer(error, out);
   }
 
   private static TableSpec existing(String table) {
@@ -146,13 +159,16 @@ public final class FramesCommand {
     return "the answer of " + sender;
   }
 
-  private synchronized String answer(String error) {
-    String refused =
-        reasons.entrySet().stream()
-            .map(one -> json(one.getKey(), one.getValue()))
-            .collect(Collectors.joining(", "));
-    return "{\"acked_fsn\": %s, \"error\": %s, \"refused\": [%s]}"
-        .formatted(acked, error == null ? "null" : JsonString.quote(error), refused);
+  private synchronized void answer(String error, PrintStream out) {
+    out.printf(
+        "{\"acked_fsn\": %s, \"error\": %s, \"refused\": [",
+        acked, error == null ? "null" : JsonString.quote(error));
+    String separator = "";
+    for (var refused : reasons.entrySet()) {
+      out.print(separator + json(refused.getKey(), refused.getValue()));
+      separator = ", ";
+    }
+    out.println("]}");
   }
 
   private static String json(Part part, String reason) {

@@ -313,7 +313,7 @@ public final class ReferencePages {
         `UnsupportedOperationException` for a use of Spark that the sink lacks. Their error condition
         is `QUESTDB_SF.` and the code: in Python `error.getCondition()`, or `getErrorClass()` on
         Spark 3.5. Take the text from `str(error)`. For an error in a task, `failure(error)` gives
-        code and text.
+        code and text. An error of your own code gets none of these codes, even if its text has one.
         """);
     for (ErrorCode code : ErrorCode.values()) {
       if (ERROR_GROUPS.containsKey(code)) {
@@ -334,11 +334,11 @@ public final class ReferencePages {
 
         | code | what it means | what to do |
         |---|---|---|
-        | `JAVA_MISSING` | No Java 17 or later was found. | Install one, or set `JAVA_HOME`. |
+        | `JAVA_MISSING` | No Java 17 or later was found, or Java ended without an answer. | Install one or set `JAVA_HOME`, unless the message names another cause. |
         | `JAR_MISSING` | The package lacks a jar. | Install the package again. |
         | `PACKAGE_MISSING` | An optional Python package is needed. | Install the one that the message names. |
         | `USAGE` | The command's arguments are wrong. | See its `--help`. |
-        | `CANNOT_READ` | A file or directory cannot be read, or a process holds the slot that the command would change. | Check the path and its permissions, or stop the process that the message names. |
+        | `CANNOT_READ` | A file or directory cannot be read. | Check the path and its permissions. |
         | `SLOT_NOT_REPAIRABLE` | `slots repair` cannot handle this slot. | Save its rows with `slots extract`. |
         """);
     return page.toString();

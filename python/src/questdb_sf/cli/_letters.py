@@ -1,0 +1,128 @@
+"""The commands ``questdb-sf dlq``. They hold a short entry for each file, and never all rows or reasons."""
+
+from __future__ import annotations
+
+import argparse
+import json
+import sys
+from collections.abc import Iterable, Iterator
+from contextlib import closing
+from dataclasses import replace
+from itertools import islice, starmap
+from pathlib import Path
+
+from questdb_sf import dead_letters
+from questdb_sf._text import shown
+from questdb_sf._text.output import aligned, say, say_row
+from questdb_sf.cli._server import require_values
+from questdb_sf.dead_letters import _options
+from questdb_sf.dead_letters._spill import Spool
+from questdb_sf.errors import ConfigError, ErrorCode
+
+_NO_TABLE = "(no table named)"
+
+
+def list_letters(options: argparse.Namespace) -> int:
+    """Returns 0, even if there are dead letters."""
+    letters = dead_letters._index(options.directory)
+    explained = map(dead_letters._explained, letters)
+    if options.json:
+        sys.stdout.writelines(_json_array([json.dumps(one.to_json())] for one in explained))
+        print()
+    elif not letters:
+        say(f"no dead letters in {options.directory}")
+    else:
+        head, *starts = aligned(
+            [("file", "kind", "rows", "tables", "at", "why"), *map(_cells, letters)]
+        )
+        print(head)
+        for start, letter in zip(starts, explained, strict=True):
+            why = shown.message(letter.reason.partition("\n")[0])
+            print(f"{start}  {why}".rstrip())
+    return 0
+
+
+def _cells(letter: dead_letters.DeadLetter) -> tuple[object, ...]:
+    """The reason is left out, because it may be long and needs no padding."""
+    tables = ", ".join(letter.tables) or _NO_TABLE
+    return (
+        letter.file.name,
+        letter.kind,
+        letter.rows,
+        tables,
+        f"{letter.at:%Y-%m-%d %H:%M:%S} UTC",
+        "",
+    )
+
+
+def _json_array(elements: Iterable[Iterable[str]]) -> Iterator[str]:
+    """Yields a JSON array in pieces, given the pieces of each element."""
+    yield "["
+    for index, pieces in enumerate(elements):
+        if index:
+            yield ", "
+        yield from pieces
+    yield "]"
+
+
+def show_letters(options: argparse.Namespace) -> int:
+    """Prints every row of every file."""
+    for letter in map(dead_letters._explained, dead_letters._index(options.directory)):
+        for line in dead_letters.show(letter):
+            if options.json:
+                print(json.dumps({"file": str(letter.file), **line}))
+                continue
+            table = line["table"] or _NO_TABLE
+            place = f"{table}.{line['column']}" if line.get("column") else table
+            where = f" row {line['row_number']}" if "row_number" in line else ""
+            say(f"{letter.file.name}{where}: {place}: {line['reason']}")
+            say_row(line["row"])
+    return 0
+
+
+def replay_letters(options: argparse.Namespace) -> int:
+    """Returns 0 if all dead letters were sent, else 1."""
+    require_values(options.option)
+    corrected = dict(one.split("=", 1) for one in options.option)
+    if len(corrected) < len(options.option):
+        raise ConfigError(
+            ErrorCode.CONFIG_CONFLICT,
+            "--option has one key twice; give it once, as in --option json_nulls=ground,n/a",
+        )
+    names = ("table", "timestamp", "table_column", "timestamp_unit", "time_precision")
+    flags = _options.added({name: getattr(options, name) for name in names}, corrected)
+    # Nothing is printed before the end, so that a closed pipe cannot stop the replay.
+    with (
+        closing(Spool()) as reasons,
+        closing(dead_letters._outcomes(options.directory, options.to, flags)) as outcomes,
+    ):
+        files = []
+        for outcome, left in outcomes:
+            before = len(reasons)
+            for why in left:
+                reasons.append(why)
+            files.append((replace(outcome, left=[]), len(reasons) - before))
+        lines = iter(reasons)
+        reports = ((outcome, islice(lines, count)) for outcome, count in files)
+        if options.json:
+            sys.stdout.writelines(_json_array(starmap(_outcome_json, reports)))
+            print()
+        elif not files:
+            say(f"no dead letters in {options.directory}")
+        else:
+            for outcome, left in reports:
+                _say_outcome(outcome, left)
+        return 1 if reasons else 0
+
+
+def _outcome_json(outcome: dead_letters.Replay, left: Iterable[str]) -> Iterator[str]:
+    yield f'{{"file": {json.dumps(outcome.file)}, "sent": {outcome.sent}, "left": '
+    yield from _json_array([json.dumps(why)] for why in left)
+    yield f', "repeated": {outcome.repeated}}}'
+
+
+def _say_outcome(outcome: dead_letters.Replay, left: Iterable[str]) -> None:
+    repeated = f"; {outcome.repeated} were sent before" if outcome.repeated else ""
+    say(f"{Path(outcome.file).name}: {outcome.sent} rows sent{repeated}")
+    for why in left:
+        say(f"    not sent: {why}")
