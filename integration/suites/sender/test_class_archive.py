@@ -7,6 +7,7 @@ import shutil
 import sys
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
 from pathlib import Path
 
 import jpype
@@ -66,7 +67,8 @@ def filled(shared_server: ServerProcess, tmp_path_factory: pytest.TempPathFactor
         for name in (f"old{number}.jsa", f"old{number}.mark", "archive.part"):
             (folder / name).touch()
             os.utime(folder / name, (number, number))
-    with ThreadPoolExecutor() as pool:
+    with ExitStack() as undo, ThreadPoolExecutor() as pool:
+        undo.callback(os.umask, os.umask(0))  # by which Java 25 would let anyone write the archive
         list(pool.map(lambda _: uses_archive(server, "class_archive", folder), range(2)))
     server.assert_count("class_archive", 3)
     return folder

@@ -142,6 +142,7 @@ class ClassArchive:
                 stdout=subprocess.DEVNULL,
                 stderr=subprocess.DEVNULL,
                 pass_fds=(loaded.fileno(), lock.fileno()),
+                umask=0o077,  # an archive that others can write is refused
                 timeout=_BUILD_TIMEOUT_SECONDS,
                 check=True,
             )
