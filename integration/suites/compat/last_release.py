@@ -22,6 +22,8 @@ PUBLIC = ("tests/sender", "tests/spark", "integration/suites/sender", "integrati
 LEFT_OUT = (
     # It compares the package's error codes with the release's Java source, so any new code fails it.
     "tests/sender/test_rows.py::test_codes_are_those_of_the_jvm",
+    # It expects a stream to go on although all 10,001 rows of its micro-batch are bad.
+    "tests/spark/writing/test_dead_letter_limits.py::test_a_message_with_many_bad_rows_counts_once",
 )
 """Each entry needs a reason: the test looks at internals, or expects a corrected wrong result or a lifted refusal."""
 

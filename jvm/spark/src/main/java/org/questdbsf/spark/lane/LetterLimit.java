@@ -23,12 +23,13 @@ import org.questdbsf.spark.report.TaskRef;
  * Applies {@code max_dead_letter_rows} to one attempt of a task. The task counts the rows that it
  * cannot encode, and the send loop counts those that it drops from the task's frames. Thread-safe.
  *
- * <p>A hard limit counts rows, and fails the task at once. A stream's default is a soft limit,
- * because the backlog of an outage can have any size. It counts messages, and fails only if most
- * messages of both the task and its batch are bad. A running task cannot know that: its bad
- * messages may come first, and a shuffle may give it all those of the batch. So the driver judges
- * when the batch ends. Stored rows that are dropped later are judged by the part of their batch
- * that this executor has written.
+ * <p>The limit counts rows. A hard limit fails the task at once. A stream's default is a soft
+ * limit, because the backlog of an outage can have any size. It fails only if most messages of both
+ * the task and its batch are bad too. A message counts by the share of its rows that are bad, so
+ * neither one huge message nor a few bad rows in each end a stream. A running task cannot judge:
+ * its bad messages may come first, and a shuffle may give it all those of the batch. So the driver
+ * judges when the batch ends. Stored rows that are dropped later are judged by the part of their
+ * batch that this executor has written.
  */
 public final class LetterLimit {
   /** An entry lasts while its task or one of its frames does. */
@@ -44,14 +45,14 @@ public final class LetterLimit {
    * @param code of the last error; null if there is none
    */
   public record Tally(
-      String attempt, long messages, long bad, boolean exceeded, ErrorCode code, String lastError)
+      String attempt, long messages, double bad, boolean exceeded, ErrorCode code, String lastError)
       implements Serializable {
 
     /** Whether the task fails, given the tasks of its batch. */
     public boolean failsAmong(List<Tally> batch) {
       return exceeded
           && 2 * bad > messages
-          && batch.stream().mapToLong(task -> 2 * task.bad - task.messages).sum() > 0;
+          && batch.stream().mapToDouble(task -> 2 * task.bad - task.messages).sum() > 0;
     }
   }
 
@@ -59,7 +60,8 @@ public final class LetterLimit {
   private final boolean soft;
   private final String attempt;
   private long sources = 1;
-  private long refused; // by the task
+  private long refusedRows; // by the task
+  private double refusedMessages;
   private final Map<Integer, Long> refusedBySource = new HashMap<>();
   private boolean sourceExceeded;
   private long droppedRows; // by the send loop
@@ -100,10 +102,10 @@ public final class LetterLimit {
   }
 
   /** Counts a message with rows that the task refuses, and throws above a hard limit. */
-  synchronized void refuse(int source, int badRows, SfException reason) {
-    long added = soft ? 1 : badRows;
-    refused += added;
-    sourceExceeded |= refusedBySource.merge(source, added, Long::sum) > limit;
+  synchronized void refuse(int source, int badRows, int allRows, SfException reason) {
+    refusedRows += badRows;
+    refusedMessages += (double) badRows / allRows;
+    sourceExceeded |= refusedBySource.merge(source, (long) badRows, Long::sum) > limit;
     code = reason.code();
     lastError = reason.detail();
     if (!soft && isExceeded()) {
@@ -166,21 +168,22 @@ public final class LetterLimit {
   }
 
   private synchronized Tally tally() {
-    return new Tally(attempt, messages, bad(), isExceeded(), code, lastError);
+    return new Tally(attempt, messages, badMessages(), isExceeded(), code, lastError);
   }
 
   /** A frame does not tell its rows' messages, so dropped rows count by the average message. */
-  private long bad() {
-    return refused + (rows > messages ? droppedRows * messages / rows : droppedRows);
+  private double badMessages() {
+    double messagesPerRow = rows > messages ? (double) messages / rows : 1;
+    return refusedMessages + droppedRows * messagesPerRow;
   }
 
   private boolean isExceeded() {
-    return sourceExceeded || bad() > limit * sources;
+    return sourceExceeded || refusedRows + droppedRows > limit * sources;
   }
 
   /** The warning for a task that has passed a soft limit. */
   public static String warning(long limit, String lastError) {
-    return ("more than %s messages of a task went to dead_letter_dir. The stream goes on, unless"
+    return ("more than %s rows of a task went to dead_letter_dir. The stream goes on, unless"
             + " most messages of a micro-batch are bad. To stop it at a fixed number, set"
             + " max_dead_letter_rows. Last error: %s")
         .formatted(limit, lastError);

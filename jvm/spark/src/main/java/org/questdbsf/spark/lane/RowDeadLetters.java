@@ -113,7 +113,7 @@ public final class RowDeadLetters {
       @Nullable MessageLetters.Part part,
       SfException reason) {
     int count = part == null ? 1 : part.positions().size();
-    limit.refuse(limitedAs, count, reason);
+    limit.refuse(limitedAs, count, part == null ? 1 : part.count(), reason);
     byte[] line = line(row, number, part, reason).getBytes(StandardCharsets.UTF_8);
     try {
       if (file == null) {

@@ -369,7 +369,7 @@ public enum SfOption {
       ints(1, Integer.MAX_VALUE),
       "10000",
       "Maximum number of a task's rows that on_row_error may make dead letters before the task"
-          + " fails. If it is not set, a stream counts messages, and only warns unless most"
+          + " fails. If it is not set, a stream only warns unless most"
           + " messages of the micro-batch are bad. A slot that is sent after its lane or process"
           + " has ended halts above it only if its rows are mostly unfit."),
   MAX_FRAME_REJECTIONS(ConnectKey.MAX_FRAME_REJECTIONS),

@@ -56,10 +56,12 @@ final class BadMessages {
     failing.forEach(task -> RowDeadLetters.delete(settings.letters(), task.attempt()));
     String text =
         ("%s, and most of its messages are bad (%s of %s). Correct the job, or raise"
-                + " max_dead_letter_rows to keep them all as dead letters; last error: %s")
+             + " max_dead_letter_rows to keep them all as dead letters. A restart writes the good"
+             + " rows of this micro-batch again, so a table without dedup keys may get them twice;"
+             + " last error: %s")
             .formatted(
                 LetterLimit.tooMany(LetterLimit.valueIn(settings), "micro-batch"),
-                batch.stream().mapToLong(Tally::bad).sum(),
+                Math.round(batch.stream().mapToDouble(Tally::bad).sum()),
                 batch.stream().mapToLong(Tally::messages).sum(),
                 failing.get(0).lastError());
     throw SinkException.of(new SfException(failing.get(0).code(), text));
