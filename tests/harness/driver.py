@@ -220,7 +220,7 @@ def main() -> None:
     if settings["handlers"]:
         from questdb_sf.spark import on_error, on_event
 
-        on_event(spark, lambda event: tell("heard", kind=event.kind))
+        on_event(spark, lambda event: tell("heard", kind=event.kind, message=event.message))
         on_error(spark, lambda error: tell("refused", table=error.table))
     trigger: dict[str, Any] = {"availableNow": True} if settings["available_now"] else {}
     queries: dict[str, Any] = {}

@@ -164,8 +164,14 @@ class Application:
         for entry in map(json.loads, lines):
             if "call" in entry:
                 self._answers[entry["call"]] = entry
-            elif entry["kind"] == "warning":
+            elif is_alarm(entry):
                 self._warnings.append(entry)
+
+
+def is_alarm(event: dict[str, Any]) -> bool:
+    """Whether an event is a warning, apart from those that a start without keys or amid a kill rightly draws."""
+    expected = ("No DEDUP UPSERT KEYS are known", "The check is repeated before rows are sent")
+    return event["kind"] == "warning" and not any(text in event["message"] for text in expected)
 
 
 def _described(stream: Stream) -> dict[str, Any]:

@@ -12,7 +12,7 @@ Files are added before each kill, so the stream cannot finish early.
 ``docs/delivery.md`` defines which duplicates the table without keys may have. Before each kill, the run records the
 position of Spark's commit log, then the unacknowledged rows in the slots. After the kill and any network cut, it
 records the position of Spark's offset log. Those unacknowledged rows and the rows of uncommitted micro-batches may
-arrive twice. Any other duplicate is unexpected. A kill loses no rows, so every warning is a false alarm.
+arrive twice. Any other duplicate is unexpected. A kill loses no rows, so a warning of trouble is a false alarm.
 """
 
 from __future__ import annotations
@@ -27,6 +27,7 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
 
+from integration.proofs.kills.application import is_alarm
 from integration.proofs.kills.server import reach
 from integration.proofs.kills.stream import loss_files
 from integration.proofs.workload import Comparison, add_files, await_rows, make_feed, unacked_ids
@@ -398,7 +399,7 @@ class _Run:
         self.outcome.duplicates = len(plain.repeated) - len(strange)
         if not self.outcome.lost:
             # A kill may swallow the event of a loss, but not its file.
-            warnings = sum(event["kind"] == "warning" for event in self.victim.events("heard"))
+            warnings = sum(map(is_alarm, self.victim.events("heard")))
             files = sum(len(loss_files(self.victim.checkpoint(kind))) for kind in self.tables)
             self.outcome.false_alarms = max(warnings, files)
         if not self.outcome.good:

@@ -238,3 +238,13 @@ def test_units_and_nulls_apply_once_their_columns_have_the_type(
     append(rows, options | idle, table=f"{table}_new", column_types=types)
     assert stored(server, f"{table}_new", "made, sold, n") == [[at(), at(), 0]]
     assert len(warned()) == len(idle)
+
+
+def test_a_warning_of_the_start_is_logged_once_and_is_an_event(spark, options, spark_log):
+    events = []
+    del options["timestamp"]
+    with on_event(spark, events.append):
+        spark.range(1).write.format("questdb-sf").mode("append").options(**options).save()
+        eventually("the end", lambda: any(one.kind == "ended" for one in events))
+    assert [one.kind for one in events] == ["started", "warning", "ended"]
+    assert spark_log().count(events[1].message) == 1

@@ -367,26 +367,28 @@ public final class StartCheck {
         options.target(),
         config.endpoints(),
         options.commitOn().describe());
-    warnOfOtherJars();
     LOG.info("Columns: {}", plan.describe());
     if (!flat.renamed().isEmpty()) {
       LOG.info("Renamed columns: {}", flat.renamed());
     }
-    if (!plan.skipped().isEmpty()) {
-      LOG.warn("Columns that are not written to {}: {}.", options.target(), plan.skipped());
-    }
-    warnings.forEach(warning -> LOG.warn("{}", warning));
   }
 
-  /** Warns about mixed versions: the class path order picks the jar, and may differ by host. */
-  private static void warnOfOtherJars() {
+  /** After {@link #run}: the warnings that the write gives when it begins. */
+  public List<String> warnings() {
+    List<String> all = new ArrayList<>();
     List<BuildInfo> jars = BuildInfo.seenBy(Thread.currentThread().getContextClassLoader());
     if (jars.stream().map(BuildInfo::version).distinct().count() > 1) {
-      LOG.warn(
-          "Several versions of this sink are on the driver's class path: {}. The driver uses the"
-              + " first; tasks fail on executors that load another. Keep only one.",
-          jars);
+      all.add(
+          ("Several versions of this sink are on the driver's class path: %s. The driver uses the"
+                  + " first; tasks fail on executors that load another. Keep only one.")
+              .formatted(jars));
     }
+    if (!plan.skipped().isEmpty()) {
+      all.add(
+          "Columns that are not written to %s: %s.".formatted(options.target(), plan.skipped()));
+    }
+    all.addAll(warnings);
+    return all;
   }
 
   /** Finds the first host that accepts a connection, if any. */

@@ -18,6 +18,7 @@ import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.net.ConnectionLimit;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.internals.HookWarnings;
 import org.questdbsf.spark.options.SfOption;
@@ -79,6 +80,7 @@ public final class WriteRun {
   private int maxConnections; // 0 until known
   private int tasksOfBatch;
   private boolean begun;
+  private List<String> startWarnings = List.of();
 
   /** Creates a run that is not registered. */
   public WriteRun(
@@ -145,6 +147,20 @@ public final class WriteRun {
     String message = this + ": " + options().commitOn().describe();
     post((driver, write) -> driver.writeChecked(write, spec, message, outageAtStart));
     DiskWarnings.warn(registry, this);
+    startWarnings.stream().filter(this::isNews).forEach(warning -> registry.warn(this, warning));
+  }
+
+  /** Takes the warnings of the checks, which follow the event of the start. */
+  public void warnAtStart(List<String> warnings) {
+    startWarnings = warnings;
+  }
+
+  /** A {@code foreachBatch} is checked in each micro-batch, and would crowd out other warnings. */
+  private boolean isNews(String warning) {
+    return enclosing == null
+        || EngineContext.shared()
+            .warnOnce()
+            .isFirst(WriteRun.class, List.of(shownAs(), options().target(), warning));
   }
 
   public boolean hasBegun() {

@@ -1,6 +1,7 @@
 package org.questdbsf.spark.write;
 
 import java.io.UncheckedIOException;
+import java.util.List;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.connector.metric.CustomMetric;
 import org.apache.spark.sql.connector.write.BatchWrite;
@@ -40,6 +41,7 @@ public final class SfWrite implements SinkWrite {
   private SfBatchWrite batch;
   private StagedWrite staged;
   private Long loadedAt;
+  private List<String> startWarnings = List.of(); // of the last check that has passed
   private Arrangement arrangement; // null if the rows may arrive in any way
   private Runnable afterCommit = () -> {};
 
@@ -130,6 +132,7 @@ public final class SfWrite implements SinkWrite {
       check.asOf(loadedAt);
     }
     WriteRun run = table.newRun(checked(check, registry.nextRunNumber(), false, true), null);
+    run.warnAtStart(startWarnings);
     run.among(claims, new RowIdClaims.Write(table.options(), schema, plan));
     check.connectFailure().ifPresent(run::unreachableAtStart);
     return run;
@@ -155,6 +158,7 @@ public final class SfWrite implements SinkWrite {
       registry.register(table.session(), run);
     }
     check.connectFailure().ifPresent(run::unreachableAtStart);
+    run.warnAtStart(startWarnings);
     run.begin();
     check.keysWarning(plan.stream()).ifPresent(warning -> registry.warn(run, warning));
     run.openGate(table.session()).watch();
@@ -197,7 +201,7 @@ public final class SfWrite implements SinkWrite {
   /** Runs the checks, and again with {@code sf_row_id} if an overwrite may lack only that key. */
   private LaneSettings addingIds(StartCheck check, long number) throws InterruptedException {
     try {
-      return check.run(number, plan.stream());
+      return passing(check, number);
     } catch (SfException refusal) {
       boolean ofKeys =
           refusal.code() == ErrorCode.TABLE_MISMATCH
@@ -209,7 +213,13 @@ public final class SfWrite implements SinkWrite {
     written = NullIds.withColumn(schema);
     StartCheck again = new StartCheck(table.options(), written, false, queryId);
     again.forStagedWrite();
-    return again.run(number, plan.stream());
+    return passing(again, number);
+  }
+
+  private LaneSettings passing(StartCheck check, long number) throws InterruptedException {
+    LaneSettings settings = check.run(number, plan.stream());
+    startWarnings = check.warnings();
+    return settings;
   }
 
   private boolean lacksIds() {
