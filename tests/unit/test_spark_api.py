@@ -422,6 +422,24 @@ def test_failure_finds_the_code_in_what_spark_says() -> None:
     assert failure(RuntimeError("division by zero: TABLE: x")) is None
 
 
+def test_failure_goes_by_the_class_of_an_error() -> None:
+    def code(*errors: str) -> ErrorCode | None:
+        frames = "Traceback (most recent call last):\n  File \"job.py\"\n    f('DISK_FULL: x')\n"
+        handled = "\n\nDuring handling of the above exception, another exception occurred:\n\n"
+        found = failure(RuntimeError(handled.join(frames + error for error in errors)))
+        return found.code if found else None
+
+    ours = "pyspark.errors.exceptions.connect.IllegalArgumentException: TABLE_MISSING: no trips"
+    assert code(ours) == code(ours, "OSError: TABLE_MISSING: no trips") == ErrorCode.TABLE_MISSING
+    assert code("ValueError: AUTH_FAILED: geocoder") is code(ours, "OSError: no pager") is None
+    assert failure(ValueError("AUTH_FAILED: geocoder")) is None
+
+
+def test_an_alias_is_answered_with_its_key() -> None:
+    with pytest.raises(QuestDBSfError, match="did you mean username"):
+        SinkOptions(user="u")  # type: ignore[call-arg]
+
+
 def test_counters_are_a_table() -> None:
     names = [metric["key"] for metric in tables()["metrics"]]
     assert set(names) == set(ExecutorCounters.__dataclass_fields__) - {"host", "health"}

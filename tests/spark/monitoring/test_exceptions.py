@@ -7,8 +7,9 @@ from pyspark.errors import SparkRuntimeException, StreamingQueryException
 from pyspark.errors.exceptions import captured
 
 from questdb_sf.errors import ErrorCode
-from questdb_sf.spark import failure
+from questdb_sf.spark import counters, failure
 from tests.harness.spark import feed, finish, write_stream
+from tests.harness.waiting import eventually
 
 pytestmark = [pytest.mark.spark, pytest.mark.oldest_spark]
 
@@ -40,6 +41,7 @@ def test_other_exceptions_keep_class_and_text(spark, name, expected, case):
     converted = captured.convert_exception(java_error(spark, name, FOREIGN[case]))
     assert type(converted) is expected
     assert FOREIGN[case] in str(converted)
+    assert failure(converted) is None
 
 
 def test_a_task_that_fails_before_the_sink_keeps_its_error(spark, server, table):
@@ -65,6 +67,7 @@ def test_a_query_that_fails_for_another_reason_keeps_its_text(spark, tmp_path):
     for error in (caught.value, query.exception()):
         assert str(error) == captured.CapturedException.__str__(error)
         assert query.id in str(error)
+        assert failure(error) is None
 
 
 def test_errors_of_the_sink_are_one_line_with_their_code(spark, server, table, tmp_path):
@@ -83,3 +86,23 @@ def test_errors_of_the_sink_are_one_line_with_their_code(spark, server, table, t
     assert [str(error) for error in errors] == [str(failure(error)) for error in errors]
     codes = [failure(error).code for error in errors]
     assert codes == [*[ErrorCode.VALUE_INVALID] * 3, ErrorCode.SPARK_UNSUPPORTED]
+
+
+@pytest.mark.parametrize("own", [True, False])
+def test_foreach_batch_passes_on_whose_error_it_is(spark, server, table, tmp_path, own):
+    def write(rows, _):
+        writer = rows.selectExpr("now() AS ts", "id").write.format("questdb-sf").mode("append")
+        writer.save(addr=server.addr, table=table, timestamp="ts", create_table="on")
+        if own:
+            raise ValueError("TABLE_MISSING: the geocoder has none")
+        writer.save(table=f"{table}_missing", create_table="off")
+
+    stream = feed(tmp_path / "feed", 1, 1).stream(spark).writeStream
+    query = stream.foreachBatch(write).start(checkpointLocation=str(tmp_path / "cp"))
+    with pytest.raises(StreamingQueryException):
+        finish(query)
+    eventually("the verdict", lambda: counters(query).health.startswith("failed"))
+    verdict = counters(query)
+    assert ("ValueError: TABLE_MISSING: the geocoder has none" in verdict.health) == own
+    assert ("not the sink's" in verdict.advice) == own
+    assert getattr(failure(query), "code", None) == (None if own else ErrorCode.TABLE_MISSING)

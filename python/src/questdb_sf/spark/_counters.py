@@ -20,7 +20,7 @@ from questdb_sf._text import times
 from questdb_sf._text.output import coloured
 from questdb_sf.errors import ErrorCode, UseError
 from questdb_sf.spark._display import Counters, ExecutorCounters, render, render_html
-from questdb_sf.spark._failures import failure
+from questdb_sf.spark._failures import summary
 from questdb_sf.spark._fields import MetricFields
 from questdb_sf.spark._options import tables
 from questdb_sf.spark._session import connector, is_connect
@@ -118,7 +118,7 @@ def _of_progress(query: StreamingQuery) -> Counters:
             "counters",
         )
     if error is not None and not last.health.startswith("failed"):
-        cause = failure(error) or str(error).partition("\n")[0]
+        cause = summary(error)
         return _with_health(last, f"failed since {last.at:%Y-%m-%dT%H:%M:%SZ}: {cause}")
     if error is None and waiting:
         waited = (last.at - times.moment(waiting["since"])).total_seconds()

@@ -8,12 +8,23 @@ from typing import Any
 from questdb_sf.errors import ErrorCode, QuestDBSfError, error_of
 
 _CODE = re.compile(r"\b(" + "|".join(code.value for code in ErrorCode) + r"): ([^\n]*)")
-_SQLSTATE = re.compile(r" SQLSTATE: \w{5}$")
+_SQLSTATE = re.compile(r"( SQLSTATE: \w{5})+$")
 """The suffix that Spark 4 appends to a failed query's message."""
 _SAVE_MODE = re.compile(r'(?i)\bquestdb(?:-sf)?"? cannot be written \D*?(ErrorIfExists|Ignore)')
 """Spark refuses these modes itself, and recommends overwrite as if it were harmless."""
 _THROWN = re.compile(r"\borg\.questdbsf\.[\w.$]+: " + _CODE.pattern)
 """An exception of the sink in a Java stack trace. A code alone may be anybody's text."""
+_OURS = re.compile(
+    r"\b(?:(?:org\.questdbsf|questdb_sf)\.[\w.$]+[:)] "
+    # A traceback of foreachBatch has only the classes into which PySpark turns ours.
+    r"|pyspark\.errors\.[\w.]+\.(?:IllegalArgument|SparkRuntime)Exception: "
+    r"|(?:Analysis|UnsupportedOperation)Exception: (?=SPARK_UNSUPPORTED))" + _CODE.pattern
+)
+"""The same in any trace, as for the JVM's ``FailureCause``."""
+_LEADING = re.compile(r"(?:^(?:\([A-Z_]+\) )?|terminated with exception: )" + _CODE.pattern)
+_HANDLED = "\nDuring handling of the above exception"
+"""In a traceback, the errors before this line were caught."""
+_RAISED = re.compile(r'^  File ".*\n(?: .*\n)*(\S.*)', re.MULTILINE)
 _TRACEBACK = "Traceback (most recent call last)"
 """Marks an error in a user's function, which is shown in full."""
 _PATCHED = "_questdb_sf_sentences"
@@ -22,12 +33,49 @@ _PATCHED = "_questdb_sf_sentences"
 def failure(query_or_error: Any) -> QuestDBSfError | None:
     """Returns the sink's error that ended a query or write, or ``None``. Also works through Spark Connect.
 
+    An error of your own code gives ``None``, even if its text has one of the codes.
+
     :param query_or_error: a ``StreamingQuery``, or an exception that Spark raised
     """
     error = query_or_error
     if not isinstance(error, BaseException):
         error = query_or_error.exception()
-    return None if error is None else _parse(str(error))
+    if error is None:
+        return None
+    text = str(error)
+    if isinstance(error, QuestDBSfError):
+        return _parse(text)
+    trace = _java_trace(error)
+    uncaught = text.rpartition(_HANDLED)[2]
+    for found in _OURS.finditer(f"{type(error).__name__}: {text}\n{trace}"):
+        message = _SQLSTATE.sub("", found[2]).rstrip("\r")
+        if message in uncaught:
+            return error_of(found[1], message)
+    if type(error).__module__.startswith("pyspark."):
+        # Spark Connect 3.5 tells no classes, so only the place of the code can decide.
+        names_classes = bool(trace) or "\nCaused by: " in text
+        return None if names_classes else _parse(text.partition("\n")[0], _LEADING)
+    # A program may have quoted the sink's error in its own.
+    inner = error.__context__ and failure(error.__context__)
+    return inner if inner and inner.message in text else None
+
+
+def summary(error: BaseException) -> str:
+    """The cause of a failure in one line: the sink's error, that of a Python function, or Spark's first line."""
+    if found := failure(error):
+        return str(found)
+    raised: list[str] = _RAISED.findall(str(error))
+    return raised[-1] if raised else str(error).partition("\n")[0]
+
+
+def _java_trace(error: Any) -> str:
+    """The stack trace that PySpark keeps beside an error's text, if any."""
+    if remote := getattr(error, "_stacktrace", None):
+        name, _, frames = str(remote).partition("\n")  # Connect leaves out the first message
+        return f"{name}: {error}\n{frames}"
+    # query.exception() has the classes in its cause only.
+    parts = (_private(one, "stackTrace") for one in (error, _private(error, "cause")))
+    return "\n".join(str(part) for part in parts if part)
 
 
 def _parse(text: str, pattern: re.Pattern[str] = _CODE) -> QuestDBSfError | None:

@@ -324,5 +324,7 @@ def unknown(name: str) -> ConfigError:
         )
     is_address = name in ("host", "port", "url")
     near = ["addr"] if is_address else difflib.get_close_matches(name, _by_alias(), 1, 0.7)
-    advice = f"did you mean {near[0]}?" if near else "`questdb-sf manual options` lists them."
+    advice = "`questdb-sf manual options` lists them."
+    if near:  # the constructor takes no alias
+        advice = f"did you mean {_by_alias()[near[0]]['key']}?"
     return ConfigError(ErrorCode.CONFIG_UNKNOWN_KEY, f"'{name}' is not a known key; {advice}")

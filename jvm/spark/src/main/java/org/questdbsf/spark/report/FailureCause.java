@@ -2,47 +2,94 @@ package org.questdbsf.spark.report;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import java.util.Comparator;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Escaping;
 
-/** Extracts the cause of a failure from a stack trace, as one line. */
+/**
+ * Extracts the cause of a failure from a stack trace, as one line. A code alone may be anybody's
+ * text, so an error is the sink's only by its exception's class. Python's {@code _failures} has the
+ * same rules.
+ */
 public final class FailureCause {
-  /** Matches a sink error in a stack trace, even inside one of Spark's messages. */
-  private static final Pattern OURS = Pattern.compile("\\borg\\.questdbsf\\.[\\w.]+: (.*)");
+  private static final String CODES =
+      Stream.of(ErrorCode.values()).map(ErrorCode::name).collect(Collectors.joining("|"));
+  private static final Pattern CODE = Pattern.compile("\\b(" + CODES + "): ");
 
+  /** Matches a sink error in a stack trace, even inside one of Spark's messages. */
+  private static final Pattern OURS =
+      Pattern.compile(
+          "(?<!Suppressed: )\\b(?:"
+              + String.join(
+                  "|",
+                  "org\\.questdbsf\\.[\\w.$]+[:)] ",
+                  "questdb_sf\\.[\\w.]+: (?=(?:" + CODES + "): )",
+                  // A traceback of foreachBatch has only the classes into which PySpark turns ours.
+                  "pyspark\\.errors\\.[\\w.]+\\.(?:IllegalArgument|SparkRuntime)Exception: (?=(?:"
+                      + CODES
+                      + "): )",
+                  "(?:Analysis|UnsupportedOperation)Exception: (?=SPARK_UNSUPPORTED: )")
+              + ")(.*)");
+
+  /** In a Python traceback, the errors before this line were caught. */
+  private static final String HANDLED = "\nDuring handling of the above exception";
+
+  private static final Pattern AFTER_MESSAGE =
+      Pattern.compile("\t|Driver stacktrace:|JVM stacktrace:| SQLSTATE: |=== Streaming Query");
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final String CAUSED_BY = "Caused by: ";
-  private static final String DRIVER_TRACE = "Driver stacktrace:"; // stands alone in a message
 
   private FailureCause() {}
 
-  /** Returns the sink's error if there is one, otherwise the innermost cause. */
+  /**
+   * Returns the sink's error, which begins with its code, or else the innermost cause, which begins
+   * with its class.
+   */
   public static String of(String trace) {
-    Matcher ours = OURS.matcher(trace);
-    if (ours.find()) {
-      return ours.group(1);
-    }
-    List<String> causes =
-        trace
-            .lines()
-            .filter(line -> !line.isBlank() && !line.startsWith("\t"))
-            .filter(line -> !line.equals(DRIVER_TRACE))
-            .map(line -> line.startsWith(CAUSED_BY) ? line.substring(CAUSED_BY.length()) : line)
-            .toList();
-    return causes.isEmpty() ? "" : Escaping.message(causes.get(causes.size() - 1));
+    String uncaught = trace.substring(Math.max(0, trace.lastIndexOf(HANDLED)));
+    return OURS.matcher(trace)
+        .results()
+        .map(found -> found.group(1))
+        .filter(uncaught::contains)
+        .findFirst()
+        .orElseGet(() -> Escaping.message(innermost(trace)));
   }
 
-  /** The first error code that a text names. */
+  /** An exception begins a trace, or follows "Caused by" or the frames of a Python traceback. */
+  private static String innermost(String trace) {
+    List<String> message = new ArrayList<>();
+    boolean inMessage = true;
+    boolean inPythonFrames = false;
+    for (String line : trace.lines().filter(one -> !one.isBlank()).toList()) {
+      if (AFTER_MESSAGE.matcher(line).lookingAt()) {
+        inMessage = false;
+      } else if (line.startsWith("  File \"")) {
+        inPythonFrames = true;
+      } else if (line.startsWith(CAUSED_BY) || (inPythonFrames && !line.startsWith(" "))) {
+        message.clear();
+        inMessage = true;
+        inPythonFrames = false;
+      }
+      if (inMessage) {
+        message.add(line.replaceFirst("^" + CAUSED_BY, "").strip());
+      }
+    }
+    return String.join(" ", message);
+  }
+
+  /** The code of a cause that {@link #of} has returned; empty unless the error is the sink's. */
+  public static Optional<ErrorCode> codeOf(String cause) {
+    return codeIn(cause).filter(code -> cause.startsWith(code + ": "));
+  }
+
+  /** The first error code in a text that the sink has written. */
   public static Optional<ErrorCode> codeIn(String text) {
-    return Stream.of(ErrorCode.values())
-        .filter(code -> text.contains(code + ": "))
-        .min(Comparator.comparingInt(code -> text.indexOf(code + ": ")));
+    return CODE.matcher(text).results().findFirst().map(found -> ErrorCode.valueOf(found.group(1)));
   }
 
   /**

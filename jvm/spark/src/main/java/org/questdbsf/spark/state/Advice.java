@@ -6,11 +6,13 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import javax.annotation.Nullable;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Escaping;
+import org.questdbsf.error.ShellWord;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.options.SfOption;
@@ -68,13 +70,13 @@ public final class Advice {
               "Make the server faster. To go on meanwhile, raise sf_max_total_bytes or free disk"
                   + " space.";
           default ->
-              cure(health.cause(), "Fix the cause.")
+              cure(FailureCause.codeIn(String.valueOf(health.cause())), "Fix the cause.")
                   + options
                       .text(SfOption.SF_DIR)
                       .map(
                           dir ->
                               " Then restart the query, or follow questdb-sf doctor "
-                                  + dir
+                                  + ShellWord.of(dir)
                                   + " on the executor's host.")
                       .orElse("");
         };
@@ -101,14 +103,14 @@ public final class Advice {
         at,
         cause,
         cure(
-                cause,
+                FailureCause.codeOf(String.valueOf(cause)),
                 "The error is not the sink's, and the driver's log has its stack trace. Fix its"
                     + " cause.")
             + repeat(cause, isStream));
   }
 
   private static String repeat(String cause, boolean isStream) {
-    if (FailureCause.codeIn(String.valueOf(cause)).orElse(null) == ErrorCode.OUTCOME_UNKNOWN) {
+    if (FailureCause.codeOf(String.valueOf(cause)).orElse(null) == ErrorCode.OUTCOME_UNKNOWN) {
       return ""; // the code's own cure says whether to repeat the write
     }
     return (isStream ? " Then restart from the same checkpoint." : " Then run the write again.")
@@ -116,10 +118,9 @@ public final class Advice {
         + " has dedup keys.";
   }
 
-  /** The cure of the first error code in a text, without its Markdown. */
-  private static String cure(String cause, String otherwise) {
-    return FailureCause.codeIn(String.valueOf(cause))
-        .map(ErrorCode::advice)
+  /** The cure of an error code, without its Markdown. */
+  private static String cure(Optional<ErrorCode> code, String otherwise) {
+    return code.map(ErrorCode::advice)
         .map(text -> text.replaceAll("\\[([^]]*)]\\((\\w+)[^)]*\\)", "$1 (questdb-sf manual $2)"))
         .map(text -> text.replaceAll("`(\\w+)\\.md`", "questdb-sf manual $1").replace("`", ""))
         .orElse(otherwise);
@@ -165,7 +166,7 @@ public final class Advice {
                     .options()
                     .text(SfOption.DEAD_LETTER_DIR)
                     .map(DeadLetterDir::shown)
-                    .map(dir -> dir.contains(" ") || dir.contains("\\") ? '"' + dir + '"' : dir)
+                    .map(ShellWord::of)
                     .orElse("DIR"),
                 config.tls() ? "CONNECT_STRING" : config.endpoints().get(0)));
   }

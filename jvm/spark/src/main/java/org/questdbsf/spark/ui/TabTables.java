@@ -34,6 +34,9 @@ record TabTables(List<Shown> writes, Times times) {
     if (event.error() != null) {
       return event.error().category();
     }
+    if (event.kind() == SfEvent.Kind.FAILED) {
+      return FailureCause.codeOf(event.message()).map(ErrorCode::name).orElse(event.kind().name());
+    }
     return FailureCause.codeIn(event.message())
         .filter(code -> event.kind() != SfEvent.Kind.HEALTH)
         .map(ErrorCode::name)

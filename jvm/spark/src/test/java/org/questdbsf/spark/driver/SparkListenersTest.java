@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -22,6 +23,7 @@ import org.questdbsf.spark.plan.Planned;
 import org.questdbsf.spark.report.FailureCause;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.state.Advice;
 import org.questdbsf.spark.state.Reports;
 import org.questdbsf.spark.state.WriteSpec;
 import org.questdbsf.testserver.NackRule;
@@ -43,6 +45,39 @@ class SparkListenersTest {
     return "{\"id\":\"1\",\"exception\":" + exception + "}";
   }
 
+  private static String raised(String error) {
+    return "Traceback (most recent call last):\n  File \"job.py\", line 1\n    f('DISK_FULL: x')\n"
+        + error
+        + "\n";
+  }
+
+  private static String causeOfPython(String traceback) {
+    return FailureCause.of(
+        "org.apache.spark.api.python.PythonException: "
+            + traceback
+            + " SQLSTATE: 38000\n\tat a.B.c(B.java:1)");
+  }
+
+  @Test
+  void aPythonErrorKeepsItsTextAndOnlyTheSinksHasACode() {
+    String ours =
+        raised("pyspark.errors.exceptions.captured.IllegalArgumentException: TABLE_MISSING: t");
+    String caught =
+        ours + "\nDuring handling of the above exception, another exception occurred:\n\n";
+    for (String traceback :
+        List.of(
+            ours,
+            raised("questdb_sf.errors.TableError: TABLE_MISSING: t"),
+            caught + raised("RuntimeError: load failed: TABLE_MISSING: t"))) {
+      assertEquals("TABLE_MISSING: t", causeOfPython(traceback));
+    }
+    for (String before : List.of("", caught)) {
+      String cause = causeOfPython(before + raised("ValueError: no key\nAUTH_FAILED: geocoder"));
+      assertEquals("ValueError: no key AUTH_FAILED: geocoder", cause);
+      assertTrue(Advice.failed(Instant.EPOCH, cause, true).advice().contains("not the sink's"));
+    }
+  }
+
   @Test
   void theCauseIsTheSinksErrorOrElseTheInnermost() {
     String trace = FailureCause.trace(json("\"" + TRACE + "\""));
@@ -51,6 +86,8 @@ class SparkListenersTest {
         "java.io.IOException: below",
         FailureCause.of(trace.replace("questdbsf.error", "other") + "\n\nDriver stacktrace:"));
     assertEquals("just words", FailureCause.of("just words"));
+    String ofAbort = "\n\tSuppressed: org.questdbsf.error.SfException: DISK_FULL: no room";
+    assertEquals("a.Own: words", FailureCause.of("a.Own: words" + ofAbort));
     assertEquals(
         "VALUE_INVALID: row 1",
         FailureCause.of("Job aborted: org.questdbsf.error.SfException: VALUE_INVALID: row 1\n"));
