@@ -8,6 +8,7 @@ import pytest
 
 from questdb_sf import cli, dead_letters, doctor, slot_commands
 from questdb_sf.sender import Micros, Sender
+from tests.harness.gateway import Gateway
 from tests.harness.ports import free_port
 from tests.harness.sending import START
 from tests.harness.slotfiles import message
@@ -77,6 +78,15 @@ def test_a_map_with_a_very_long_key_is_replayed(server, table, tmp_path):
     lines = [line(table, 0, {"ts": TIME, "v": {"k" * 60_000: 1}}, types={"v": "JSON"})]
     assert replay(server, tmp_path, lines) == []
     server.assert_rows(table, "length(v)", [[60_006]])
+
+
+def test_a_replay_that_is_denied_sql_says_so(server, table, tmp_path):
+    create(server, table, "n LONG")
+    (tmp_path / "rows.jsonl").write_text(json.dumps({"table": table, "row": {"n": 1}}))
+    with Gateway(server) as gateway:
+        gateway.status = lambda request: 403 if "/exec" in str(request) else None
+        (outcome,) = dead_letters.replay(tmp_path, gateway.addr)
+    assert outcome.left[0].endswith("give the user access to SQL")
 
 
 def test_each_value_is_stored_exactly_or_stays(server, table, tmp_path):

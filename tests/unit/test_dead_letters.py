@@ -138,6 +138,17 @@ def test_a_file_is_not_read_whole(tmp_path, monkeypatch, command):
         tracemalloc.stop()
 
 
+def test_letters_that_have_left_the_memory_keep_their_order(tmp_path, monkeypatch):
+    for n in range(11):
+        line = {"table": "t", "at": f"2026-01-05T00:00:00.{n:06}Z", "reason": str(n), "row": {}}
+        (tmp_path / f"rows-{n * 7 % 11}.jsonl").write_text(json.dumps(line))
+    in_memory = dead_letters.find(tmp_path)
+    assert [int(letter.reason) for letter in in_memory] == list(range(11))
+    monkeypatch.setattr(_spill, "_VALUES_IN_MEMORY", 3)
+    monkeypatch.setattr(_spill, "_BYTES_IN_MEMORY", 1)
+    assert dead_letters.find(tmp_path) == in_memory
+
+
 def test_counts_that_have_left_the_memory_still_hold(tmp_path, monkeypatch):
     monkeypatch.setattr(_spill, "_KEYS_IN_MEMORY", 3)
     monkeypatch.setattr(_files, "_CHUNK_BYTES", 7)

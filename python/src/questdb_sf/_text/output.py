@@ -6,7 +6,7 @@ import html
 import os
 import sys
 import unicodedata
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Final, TextIO
 
 from questdb_sf import _platform
@@ -32,14 +32,24 @@ def paint(text: str, kind: str, colours: bool) -> str:
 
 def aligned(rows: Sequence[Sequence[object]], *, numbers: bool = False) -> list[str]:
     """Pads cells into columns. With ``numbers``, all columns but the first are right-aligned."""
-    cells = [[shown.message(str(cell)) for cell in row] for row in rows]
-    widths = [max(map(_width, column)) for column in zip(*cells, strict=True)]
+    return list(map(aligner(rows, numbers=numbers), rows))
 
-    def padded(index: int, cell: str) -> str:
-        blanks = " " * (widths[index] - _width(cell))
-        return blanks + cell if numbers and index else cell + blanks
 
-    return ["  ".join(map(padded, range(len(row)), row)).rstrip() for row in cells]
+def aligner(
+    rows: Iterable[Sequence[object]], *, numbers: bool = False
+) -> Callable[[Sequence[object]], str]:
+    """Measures rows without keeping them. Returns a function that pads one as :func:`aligned` does."""
+    widths: dict[int, int] = {}
+    for row in rows:
+        for index, cell in enumerate(row):
+            widths[index] = max(widths.get(index, 0), _width(shown.message(str(cell))))
+
+    def padded(index: int, cell: object) -> str:
+        text = shown.message(str(cell))
+        blanks = " " * (widths[index] - _width(text))
+        return blanks + text if numbers and index else text + blanks
+
+    return lambda row: "  ".join(map(padded, range(len(row)), row)).rstrip()
 
 
 def _width(text: str) -> int:

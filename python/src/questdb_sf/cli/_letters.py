@@ -1,4 +1,4 @@
-"""The commands ``questdb-sf dlq``. They hold a short entry for each file, and never all rows or reasons."""
+"""The commands ``questdb-sf dlq``. They never hold all files, rows or reasons in memory."""
 
 from __future__ import annotations
 
@@ -7,51 +7,45 @@ import json
 import sys
 from collections.abc import Iterable, Iterator
 from contextlib import closing
-from dataclasses import replace
-from itertools import islice, starmap
+from itertools import chain, islice, starmap
 from pathlib import Path
 
 from questdb_sf import dead_letters
-from questdb_sf._text import shown
-from questdb_sf._text.output import aligned, say, say_row
+from questdb_sf._text.output import aligner, say, say_row
 from questdb_sf.cli._server import require_values
 from questdb_sf.dead_letters import _options
 from questdb_sf.dead_letters._spill import Spool
 from questdb_sf.errors import ConfigError, ErrorCode
 
+_HEAD = ("file", "kind", "rows", "tables", "at", "why")
 _NO_TABLE = "(no table named)"
 
 
 def list_letters(options: argparse.Namespace) -> int:
     """Returns 0, even if there are dead letters."""
-    letters = dead_letters._index(options.directory)
-    explained = map(dead_letters._explained, letters)
-    if options.json:
-        sys.stdout.writelines(_json_array([json.dumps(one.to_json())] for one in explained))
-        print()
-    elif not letters:
-        say(f"no dead letters in {options.directory}")
-    else:
-        head, *starts = aligned(
-            [("file", "kind", "rows", "tables", "at", "why"), *map(_cells, letters)]
-        )
-        print(head)
-        for start, letter in zip(starts, explained, strict=True):
-            why = shown.message(letter.reason.partition("\n")[0])
-            print(f"{start}  {why}".rstrip())
+    with dead_letters._indexed(options.directory) as letters:
+        if options.json:
+            sys.stdout.writelines(_json_array([json.dumps(one.to_json())] for one in letters))
+            print()
+        elif not letters:
+            say(f"no dead letters in {options.directory}")
+        else:
+            # The reasons are in the last column, whose width does not matter.
+            brief = letters.brief(dead_letters.ROWS, dead_letters.FRAME)
+            padded = aligner(chain([_HEAD], map(_cells, brief)))
+            for row in chain([_HEAD], map(_cells, letters)):
+                print(padded(row))
     return 0
 
 
 def _cells(letter: dead_letters.DeadLetter) -> tuple[object, ...]:
-    """The reason is left out, because it may be long and needs no padding."""
-    tables = ", ".join(letter.tables) or _NO_TABLE
     return (
         letter.file.name,
         letter.kind,
         letter.rows,
-        tables,
+        ", ".join(letter.tables) or _NO_TABLE,
         f"{letter.at:%Y-%m-%d %H:%M:%S} UTC",
-        "",
+        letter.reason.splitlines()[0] if letter.reason else "",
     )
 
 
@@ -67,8 +61,9 @@ def _json_array(elements: Iterable[Iterable[str]]) -> Iterator[str]:
 
 def show_letters(options: argparse.Namespace) -> int:
     """Prints every row of every file."""
-    for letter in map(dead_letters._explained, dead_letters._index(options.directory)):
-        for line in dead_letters.show(letter):
+    with dead_letters._indexed(options.directory) as letters:
+        lines = ((letter, line) for letter in letters for line in dead_letters.show(letter))
+        for letter, line in lines:
             if options.json:
                 print(json.dumps({"file": str(letter.file), **line}))
                 continue
@@ -93,17 +88,17 @@ def replay_letters(options: argparse.Namespace) -> int:
     flags = _options.added({name: getattr(options, name) for name in names}, corrected)
     # Nothing is printed before the end, so that a closed pipe cannot stop the replay.
     with (
+        closing(Spool()) as files,
         closing(Spool()) as reasons,
         closing(dead_letters._outcomes(options.directory, options.to, flags)) as outcomes,
     ):
-        files = []
         for outcome, left in outcomes:
             before = len(reasons)
             for why in left:
                 reasons.append(why)
-            files.append((replace(outcome, left=[]), len(reasons) - before))
+            files.append((vars(outcome) | {"left": []}, len(reasons) - before))
         lines = iter(reasons)
-        reports = ((outcome, islice(lines, count)) for outcome, count in files)
+        reports = ((dead_letters.Replay(**fields), islice(lines, count)) for fields, count in files)
         if options.json:
             sys.stdout.writelines(_json_array(starmap(_outcome_json, reports)))
             print()

@@ -36,6 +36,7 @@ REPLAYED: Final = ".replayed"
 _BATCH_ROWS = 5_000
 _BATCH_CHARACTERS = 1 << 22
 _RUN_BYTES = 4 << 20
+_RUN_FRAMES = 1_000
 _RUN_ROWS = 100_000  # a refusal may give a reason for each row
 _NO_TABLE = "table {} does not exist; create it"
 _LACKS_SYMBOLS = (
@@ -102,21 +103,56 @@ def find(directory: str | os.PathLike[str]) -> list[DeadLetter]:
     :raises ~questdb_sf.slots.SlotUnreadable: if the directory cannot be read
     :raises ~questdb_sf.errors.DataError: if a file is not a valid dead letter
     """
-    return [_explained(letter) for letter in _index(directory)]
+    with _indexed(directory) as letters:
+        return list(letters)
+
+
+@dataclass(frozen=True)
+class _Index:
+    """The letters of a directory, oldest first. It can be read many times, and keeps few in memory."""
+
+    root: File
+    entries: _spill.SortedSpool
+
+    def add(self, file: File) -> None:
+        refused, one = _dated(file)
+        # A list, because the entries that have been in the spool's file are lists too.
+        about = [one.kind, one.rows, one.tables, one.reason, one.at.isoformat()]
+        self.entries.append([refused.timestamp(), file.name, *about])
+
+    def __len__(self) -> int:
+        return len(self.entries)
+
+    def __iter__(self) -> Iterator[DeadLetter]:
+        return map(_explained, self.brief(ROWS, FRAME))
+
+    def brief(self, *kinds: str) -> Iterator[DeadLetter]:
+        """The letters of some kinds, without the reasons of frames, which can be larger than the frames."""
+        for _, name, kind, rows, tables, reason, at in self.entries:
+            if kind in kinds:
+                file = self.root / name
+                yield DeadLetter(file, kind, rows, tables, reason, datetime.fromisoformat(at))
 
 
 def _explained(letter: DeadLetter) -> DeadLetter:
-    """Adds the reason to a letter of :func:`_index`."""
     if letter.kind == ROWS:
         return letter
     return replace(letter, reason=_refusal_text(letter.file).partition(_REFUSED_AT)[0])
 
 
-def _index(directory: str | os.PathLike[str]) -> list[DeadLetter]:
-    """As :func:`find`, but without the reasons of frames, which can be larger than the frames."""
-    root = _place.of(directory)
+@contextlib.contextmanager
+def _indexed(directory: str | os.PathLike[str]) -> Iterator[_Index]:
+    with contextlib.closing(_spill.SortedSpool()) as entries:
+        index = _Index(_place.of(directory), entries)
+        for file in _listing(index.root, directory):
+            if file.suffix in (".jsonl", ".qwp") and not file.name.startswith("."):
+                index.add(file)
+        yield index
+
+
+def _listing(root: File, directory: str | os.PathLike[str]) -> Iterator[File]:
     try:
-        files = [file for file in root.iterdir() if file.suffix in (".jsonl", ".qwp")]
+        yield from _files.listing(root)
     except slots.SlotUnreadable:
         raise
     except OSError as error:
@@ -126,8 +162,6 @@ def _index(directory: str | os.PathLike[str]) -> list[DeadLetter]:
                 f". If it is on a cluster's default file system, {_place.how_to_fetch(str(root))}"
             )
         raise slots.SlotUnreadable(text) from error
-    dated = [_dated(file) for file in files if not file.name.startswith(".")]
-    return [letter for _, letter in sorted(dated, key=lambda one: (one[0], one[1].file))]
 
 
 def _dated(file: File) -> tuple[datetime, DeadLetter]:
@@ -137,8 +171,7 @@ def _dated(file: File) -> tuple[datetime, DeadLetter]:
         tables = _decoded(file).tables
         names = [table.name for table in tables]
         rows = sum(table.rows for table in tables)
-        stated = _refusal_text(file).partition(_REFUSED_AT)[2]
-        return _instant(stated, at), DeadLetter(file, FRAME, rows, names, "", at)
+        return _refused_at(file, at), DeadLetter(file, FRAME, rows, names, "", at)
     rows, reason, stated, named = 0, "", "", set()
     for rows, (_, line) in enumerate(_lines(file), 1):
         if rows == 1:
@@ -147,6 +180,10 @@ def _dated(file: File) -> tuple[datetime, DeadLetter]:
         named.add(line["table"])
     letter = DeadLetter(file, ROWS, rows, sorted(filter(None, named)), reason, at)
     return _instant(stated, at), letter
+
+
+def _refused_at(frame: File, default: datetime) -> datetime:
+    return _instant(_refusal_text(frame).partition(_REFUSED_AT)[2], default)
 
 
 def _instant(text: str, default: datetime) -> datetime:
@@ -279,15 +316,15 @@ def _outcomes(
     directory: str | os.PathLike[str], server: str, flags: dict[str, Any]
 ) -> Generator[_Outcome]:
     """As :func:`replay`, but file by file, so that the command need not hold a line for each unsent row."""
-    with _files.exclusive(_place.of(directory)) as check:
-        if letters := _index(directory):
+    with _files.exclusive(_place.of(directory)) as check, _indexed(directory) as letters:
+        if letters:
             yield from _replay(letters, commands.connect_string(server), flags, check)
 
 
 def _replay(
-    letters: list[DeadLetter], target: str, flags: dict[str, Any], check: Callable[[], None]
+    letters: _Index, target: str, flags: dict[str, Any], check: Callable[[], None]
 ) -> Iterator[_Outcome]:
-    tables = {name for letter in letters if letter.kind == FRAME for name in letter.tables}
+    tables = {name for letter in letters.brief(FRAME) for name in letter.tables}
     report = commands.check(target, *sorted(tables))
     for finding in report["findings"]:
         if finding["level"] == "error" and not finding["about"].startswith("table "):
@@ -296,17 +333,17 @@ def _replay(
                 f"{finding['what']} ({finding['about']}); nothing was sent",
             )
     found = {name.lower() for name in report["tables"]}
-    root = letters[0].file.parent
+    root = letters.root
     if any(map(flags.get, _options.NAMING)):
         flags = flags | {"columns": sorted(_columns(root, report["tables"]))}
-    if files := [one.file for one in letters if one.kind == ROWS]:
+    if any(letters.brief(ROWS)):
         with contextlib.closing(_sent.Sent(root)) as sent, RowReplay(target) as engine:
-            for file in files:
+            for letter in letters.brief(ROWS):
                 with contextlib.closing(_spill.Spool()) as unsent:
-                    counts = _replay_rows(file, flags, engine, sent, unsent, check)
+                    counts = _replay_rows(letter.file, flags, engine, sent, unsent, check)
                     yield counts, (why for _, why in unsent)
-    if kept := [one for one in letters if one.kind == FRAME]:
-        for outcome in _replay_frames(kept, found, target, flags, check):
+    if any(letters.brief(FRAME)):
+        for outcome in _replay_frames(letters, found, target, flags, check):
             yield outcome, outcome.left
 
 
@@ -314,7 +351,7 @@ def _columns(root: File, tables_of_frames: dict[str, Any]) -> set[str]:
     """The columns that options may name. Sent letters count, so that a command can be repeated."""
     # A frame has no name for its designated timestamp.
     names = {table["designated"] for table in tables_of_frames.values()}
-    for file in root.iterdir():
+    for file in _files.listing(root):
         name = file.name.partition(REPLAYED)[0]
         with contextlib.suppress(DataError):  # find() has checked the letters that are to be sent
             if name.endswith(".qwp"):
@@ -409,7 +446,10 @@ class _Run:
     def takes(self, letter: DeadLetter, off: bool) -> bool:
         own = {name.lower() for name in letter.tables}
         agrees = all(was == off for name, was in self.without_record.items() if name.lower() in own)
-        return agrees and self.size < _RUN_BYTES and self.rows < _RUN_ROWS
+        is_full = (
+            self.size >= _RUN_BYTES or self.rows >= _RUN_ROWS or len(self.frames) >= _RUN_FRAMES
+        )
+        return agrees and not is_full
 
     def add(self, letter: DeadLetter, frame: bytes, off: bool) -> None:
         self.letters.append(letter)
@@ -420,14 +460,14 @@ class _Run:
 
 
 def _replay_frames(
-    letters: list[DeadLetter],
+    letters: _Index,
     existing: set[str],
     target: str,
     flags: dict[str, Any],
     check: Callable[[], None],
 ) -> Iterator[Replay]:
     """Sends the frames in their order, run by run."""
-    root = letters[0].file.parent
+    root = letters.root
     drops = "".join(f"on_{category}_error=drop;" for category in _CATEGORIES)
     units = {key: flags.get(key) for key in ("timestamp_unit", "timestamp_units", "columns")}
     with contextlib.ExitStack() as stack:
@@ -437,7 +477,7 @@ def _replay_frames(
         if root.name != _place.REJECTED:
             sent = stack.enter_context(contextlib.closing(_sent.Sent(root)))
         run = _Run()
-        for letter in letters:
+        for letter in letters.brief(FRAME):
             if sent and sent.has(_sent.Entry(letter.file.name)):
                 _files.set_aside(letter.file, REPLAYED)
                 yield Replay(str(letter.file), repeated=letter.rows)
@@ -490,7 +530,9 @@ def _keep_refused(letter: DeadLetter, refused: list[_Part]) -> Replay:
     left = sum(frames.count_rows(part.frame) for part in refused)
     sent = max(0, letter.rows - left)
     if sent or not refused:
-        first = f"{_REFUSED_AT}{_dated(letter.file)[0]:%Y-%m-%dT%H:%M:%S.%fZ}" if refused else ""
+        first = ""
+        if refused:
+            first = f"{_REFUSED_AT}{_refused_at(letter.file, letter.at):%Y-%m-%dT%H:%M:%S.%fZ}"
         # The first part takes the letter's name, last: a kill may repeat rows, but loses none.
         for n, part in enumerate(refused[1:], 1):
             name = letter.file.with_name(f"{letter.file.stem}-{time.time_ns():x}-{n}.qwp")

@@ -22,6 +22,15 @@ def modified(file: File) -> float:
     return file.listed_at if isinstance(file, ObjectPath) else file.stat().st_mtime
 
 
+def listing(directory: File) -> Iterator[File]:
+    """The files of a directory, one by one. ``Path.iterdir`` would hold all their names."""
+    if isinstance(directory, ObjectPath):
+        yield from directory.iterdir()
+        return
+    with os.scandir(directory) as entries:
+        yield from (directory / entry.name for entry in entries)
+
+
 def chunks(file: File) -> Iterator[bytes]:
     """Reads a file piece by piece."""
     if isinstance(file, ObjectPath):
@@ -74,7 +83,7 @@ def lines(journal: File) -> Iterator[bytes]:
     """The lines of a journal, also of one that was copied between a bucket and a disk."""
     if isinstance(journal, Path):
         _force(journal, os.O_APPEND, [])  # fails before a row is sent that could not be recorded
-    parts = (one for one in journal.parent.iterdir() if one.name.split("-")[0] == journal.name)
+    parts = (one for one in listing(journal.parent) if one.name.split("-")[0] == journal.name)
     for part in parts:
         begun = b""
         for chunk in chunks(part):

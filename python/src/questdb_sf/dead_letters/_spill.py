@@ -1,8 +1,10 @@
-"""Collections that move to a temporary file when they grow, so that a replay's memory is bounded."""
+"""Collections that move to a temporary file when they grow, so that the memory of a command is bounded."""
 
 from __future__ import annotations
 
 import contextlib
+import heapq
+import itertools
 import json
 import tempfile
 from collections.abc import Iterator
@@ -14,13 +16,14 @@ if TYPE_CHECKING:
     import sqlite3
 
 _KEYS_IN_MEMORY = 20_000
+_VALUES_IN_MEMORY = 2_000
 _BYTES_IN_MEMORY = 1 << 20
 
 
 def _no_room(error: Exception) -> StorageError:
     return StorageError(
         ErrorCode.DISK_FAILED,
-        f"the replay cannot write a temporary file: {error}; set TMPDIR to a directory with room, and run it again",
+        f"the command cannot write a temporary file: {error}; set TMPDIR to a directory with room, and run it again",
     )
 
 
@@ -47,6 +50,37 @@ class Spool:
 
     def close(self) -> None:
         self._file.close()
+
+
+class SortedSpool(Spool):
+    """A spool that yields its values in order. Its file has sorted runs, which each iteration merges."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._latest: list[Any] = []
+        self._run_bounds = [0]
+
+    def append(self, value: object) -> None:
+        self._latest.append(value)
+        if len(self._latest) == _VALUES_IN_MEMORY:
+            for one in sorted(self._latest):
+                super().append(one)
+            self._run_bounds.append(self._file.tell())
+            self._latest.clear()
+
+    def __len__(self) -> int:
+        return super().__len__() + len(self._latest)
+
+    def __iter__(self) -> Iterator[Any]:
+        runs = itertools.starmap(self._run, itertools.pairwise(self._run_bounds))
+        yield from heapq.merge(sorted(self._latest), *runs)
+
+    def _run(self, offset: int, end: int) -> Iterator[Any]:
+        while offset < end:
+            self._file.seek(offset)
+            line = self._file.readline()
+            offset += len(line)
+            yield json.loads(line)
 
 
 class Counts:
