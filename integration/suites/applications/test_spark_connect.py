@@ -33,7 +33,10 @@ def test_the_verdict_and_the_wait(server: ServerProcess, tmp_path: Path) -> None
         str(server.port),
     ]
     status, output = bounded(
-        command, tmp_path / "connect.log", 850, {"SPARK_LOCAL_IP": "127.0.0.1"}
+        command,
+        tmp_path / "connect.log",
+        850,
+        {"SPARK_LOCAL_IP": "127.0.0.1", "PYSPARK_PYTHON": sys.executable},
     )
     assert status == 0, output[-4000:]
 
