@@ -62,11 +62,20 @@ public record SlotTarget(
   /** The target of a sender with these settings. */
   public static SlotTarget of(
       SenderConfig config, Collection<TableSpec> tables, String application) {
+    return of(config, List.copyOf(tables), application, hostName());
+  }
+
+  private static SlotTarget of(
+      SenderConfig config, List<TableSpec> tables, String application, String writtenOn) {
     String withoutUser = config.isSet(ConnectKey.TOKEN) ? "token" : "none";
     String user = config.username().map(name -> "basic:" + name).orElse(withoutUser);
-    List<TableSpec> specs = List.copyOf(tables);
     return new SlotTarget(
-        config.targetId(), user, config.endpoints(), specs, 0, application, hostName());
+        config.targetId(), user, config.endpoints(), tables, 0, application, writtenOn);
+  }
+
+  /** Whether senders with these settings may send each other's slots. */
+  public static boolean isSame(SenderConfig one, SenderConfig other) {
+    return of(one, List.of(), "", "").difference(of(other, List.of(), "", "")).isEmpty();
   }
 
   /** Returns a copy with the given batch cap. */

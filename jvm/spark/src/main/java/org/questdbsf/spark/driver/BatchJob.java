@@ -5,6 +5,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -108,7 +109,13 @@ public final class BatchJob {
       return null;
     }
     long batch = microBatch(SparkSession.active().sparkContext());
-    return batch == WriteSpec.NO_BATCH ? null : new EnclosingBatch(Streams.current(), batch);
+    if (batch == WriteSpec.NO_BATCH) {
+      return null;
+    }
+    String stream = Streams.current();
+    UUID runId =
+        Streams.find(SparkSession.active(), stream).map(StreamingQuery::runId).orElse(null);
+    return new EnclosingBatch(stream, batch, runId);
   }
 
   /** The micro-batch that answers for this thread's write: that of its rows, or of the thread. */
@@ -116,7 +123,7 @@ public final class BatchJob {
   static EnclosingBatch owningBatch() {
     EnclosingBatch ofThread = enclosingBatch();
     return Streams.batchOfStatement(SparkSession.active())
-        .map(batch -> new EnclosingBatch(batch.stream().id().toString(), batch.number()))
+        .map(batch -> new EnclosingBatch(batch.stream().id().toString(), batch.number(), batch.stream().runId()))
         .orElse(ofThread);
   }
 

@@ -12,6 +12,7 @@ import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.slot.dir.SlotInfo;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.Moves;
 
 /**
  * An executor's adopters, one for each configuration. Thread-safe.
@@ -102,6 +103,19 @@ final class Adopters implements OrderKeeper.Adoption {
 
   synchronized List<LaneSettings> runs() {
     return all.values().stream().map(entry -> entry.adopter.newest()).toList();
+  }
+
+  /**
+   * Removes the adopters without a pool whose run this one {@linkplain Moves replaces}. The caller
+   * closes them.
+   */
+  synchronized List<Adopter> takeReplacedBy(LaneSettings run) {
+    List<Entry> replaced =
+        all.values().stream()
+            .filter(entry -> entry.pools == 0 && Moves.replaces(run, entry.adopter.newest()))
+            .toList();
+    all.values().removeAll(replaced);
+    return replaced.stream().map(entry -> entry.adopter).toList();
   }
 
   /** Removes all adopters. The caller closes them. */

@@ -308,6 +308,19 @@ final class LanePool {
     }
   }
 
+  /** As {@link #beginClose}, unless a task has a lane. Returns whether the pool is closed. */
+  boolean beginCloseUnlessLent() {
+    lock.lock();
+    try {
+      if (lent.isEmpty() && opening == 0) {
+        beginClose();
+      }
+      return closed;
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Waits until all lanes are closed, including those that were still being opened. */
   void awaitClosed() {
     lock.lock();

@@ -28,6 +28,7 @@ import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.Moves;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.spark.report.OrderView;
@@ -288,6 +289,7 @@ public final class LanePools implements AutoCloseable {
         });
     resting.sort(Comparator.comparingLong(Resting::nanos));
     closeUnused(resting);
+    pools.values().stream().filter(pool -> pool.adopter() != null).forEach(this::followMove);
     SlotWatch.scanSoon(pools.values().stream().map(MeteredPool::slots).toList(), housekeeper);
     List<Adopter> unneeded = adopters.takeUnneeded();
     if (!unneeded.isEmpty()) {
@@ -295,6 +297,39 @@ public final class LanePools implements AutoCloseable {
     }
     orders.tick();
     reporter.evict();
+  }
+
+  /**
+   * Frees the slots of the runs that a pool's run {@linkplain Moves replaces}, for its adopter.
+   * While the old address works they stay, because frames in flight would be sent twice.
+   */
+  private void followMove(MeteredPool successor) {
+    LaneSettings run = successor.lastUser();
+    List<MeteredPool> earlier =
+        pools.values().stream().filter(pool -> Moves.replaces(run, pool.lastUser())).toList();
+    List<MeteredPool> closing = new ArrayList<>();
+    if (earlier.stream().anyMatch(MeteredPool::isReconnecting)) {
+      for (MeteredPool pool : earlier) {
+        if (pool.lanes().beginCloseUnlessLent() && pools.values().remove(pool)) {
+          adopters.release(pool.adopter());
+          closing.add(pool);
+        }
+      }
+    }
+    List<Adopter> replaced = adopters.takeReplacedBy(run);
+    if (!closing.isEmpty() || !replaced.isEmpty()) {
+      housekeeper.runAsync(() -> handOver(closing, replaced, successor.adopter()));
+    }
+  }
+
+  private void handOver(List<MeteredPool> closing, List<Adopter> replaced, Adopter successor) {
+    replaced.forEach(Adopter::close);
+    for (MeteredPool pool : closing) {
+      pool.lanes().awaitClosed();
+      reporter.publish(pool.user(), pool);
+      reporter.remove(pool);
+    }
+    successor.scanNow();
   }
 
   private void closeUnused(List<Resting> newestFirst) {

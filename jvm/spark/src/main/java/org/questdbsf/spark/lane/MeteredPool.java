@@ -46,6 +46,7 @@ final class MeteredPool {
   private final EventQueue<SfEvent> events = new EventQueue<>();
   private final MetricValues assigned = new MetricValues(); // guarded by the reporter
   private volatile RunId user;
+  private volatile LaneSettings lastUser;
 
   /**
    * Creates an empty pool.
@@ -63,7 +64,7 @@ final class MeteredPool {
     this.clock = shared.engine().clock();
     this.settings = settings;
     this.adopter = adopter;
-    usedBy(run(settings));
+    usedBy(settings);
     LaneOpener.ErrorListener errors =
         (error, slot, rows) -> {
           events.add(
@@ -115,7 +116,7 @@ final class MeteredPool {
     }
     Lane lane = lanes.borrow();
     if (lane != null) {
-      usedBy(run(task));
+      usedBy(task);
     }
     return lane;
   }
@@ -123,7 +124,7 @@ final class MeteredPool {
   /** Gives the pool to a run that has no task yet, and has the adopter look for its slots. */
   void lookedAtBy(LaneSettings run) {
     if (run.run() >= user.number()) {
-      usedBy(run(run));
+      usedBy(run);
     }
     if (adopter != null) {
       adopter.usedBy(run);
@@ -136,8 +137,9 @@ final class MeteredPool {
     opener.driverWaited(run.run(), millis);
   }
 
-  private void usedBy(RunId run) {
-    user = run;
+  private void usedBy(LaneSettings run) {
+    lastUser = run;
+    user = run(run);
     if (adopter != null) {
       adopter.assignTo(this);
     }
@@ -146,6 +148,16 @@ final class MeteredPool {
   /** The run that used the pool last, which gets the reports between commits. */
   RunId user() {
     return user;
+  }
+
+  /** The settings of the {@link #user}. */
+  LaneSettings lastUser() {
+    return lastUser;
+  }
+
+  /** Whether a lane or an adopted slot finds no server. */
+  boolean isReconnecting() {
+    return health().stream().anyMatch(one -> one.kind() == SenderState.Kind.RECONNECTING);
   }
 
   SfOptions options() {

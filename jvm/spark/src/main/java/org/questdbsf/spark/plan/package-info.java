@@ -13,7 +13,8 @@
  * {@link org.questdbsf.spark.plan.RecordedColumns} fits a plan to those that have one. {@link
  * org.questdbsf.spark.plan.IdleOptions} finds options that apply to no column.
  *
- * <p>{@code ConversionAdvice} names the conversion for a refused column.
+ * <p>{@code ConversionAdvice} names the conversion for a refused column. {@code Moves} recognizes a
+ * restart with another address or login.
  *
  * <p>Must not depend on: anything that holds a connection, a file or a thread.
  */

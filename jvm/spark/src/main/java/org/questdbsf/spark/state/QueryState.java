@@ -11,11 +11,13 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.annotation.Nullable;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.runtime.LruMap;
 import org.questdbsf.spark.ledger.Findings;
+import org.questdbsf.spark.plan.Moves;
 import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.FailureCause;
 import org.questdbsf.spark.report.Health;
@@ -385,8 +387,27 @@ public final class QueryState {
         && (!failure.needsAttention() || hasWaitingRows());
   }
 
+  /** Forgets an address of the previous run that this run has {@linkplain Moves replaced}. */
+  private void followMoves() {
+    Map<Boolean, List<WriteState>> ofThisRun =
+        destinations.values().stream()
+            .map(to -> to.newest)
+            .collect(Collectors.partitioningBy(write -> write.query == this));
+    List<WriteState> current = ofThisRun.get(true);
+    for (WriteState earlier : ofThisRun.get(false)) {
+      List<Endpoint> address = earlier.login.endpoints();
+      if (current.stream().noneMatch(write -> write.login.endpoints().equals(address))) {
+        current.stream()
+            .filter(write -> Moves.replaces(write.spec.settings(), earlier.spec.settings()))
+            .findFirst()
+            .ifPresent(write -> tables.move(address, write.login));
+      }
+    }
+  }
+
   /** A stream without input still answers for the tables of its earlier runs. */
   List<WrittenTables.OnServer> writtenTables() {
+    followMoves();
     for (WrittenTables.OnServer server : tables.copy(null)) {
       tables.add(server.login(), List.of(), findings().tables());
     }

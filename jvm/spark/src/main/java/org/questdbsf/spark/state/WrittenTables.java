@@ -60,6 +60,14 @@ public final class WrittenTables {
     others.forEach(other -> add(other.login, other.hosts, other.tables));
   }
 
+  /** Asks a database's new address about the tables that were written at its old one. */
+  void move(List<Endpoint> from, ConnectSettings to) {
+    List<OnServer> moved =
+        servers.values().stream().filter(server -> server.login.endpoints().equals(from)).toList();
+    servers.values().removeAll(moved);
+    moved.forEach(server -> add(to, server.hosts, server.tables));
+  }
+
   /** Copies the entries of one table, or of all tables. */
   List<OnServer> copy(@Nullable String table) {
     return servers.values().stream()

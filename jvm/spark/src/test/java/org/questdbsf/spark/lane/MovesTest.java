@@ -1,0 +1,56 @@
+package org.questdbsf.spark.lane;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.questdbsf.spark.Await;
+import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.Moves;
+import org.questdbsf.spark.plan.Planned;
+import org.questdbsf.spark.report.RunId;
+
+/** A stream restarts with another address while rows wait in its slots. */
+@Timeout(Await.SECONDS)
+class MovesTest {
+  @RegisterExtension final TestExecutor executor = new TestExecutor();
+  @TempDir Path dir;
+
+  private LaneSettings run(String stream, int number, int port, String target) {
+    String[] options =
+        Planned.store(
+            dir, "drain_orphans", "own", "addr", "127.0.0.1:" + port, "target_id", target);
+    return Planned.run(true, new RunId(stream, number), options);
+  }
+
+  @Test
+  void theNewestRunGetsTheSlotsOfLanesAndAdopters() throws Exception {
+    executor.borrow(run("q", 1, 1, "db")).publishRow().giveBack();
+    for (LaneSettings moved : new LaneSettings[] {run("q", 2, 2, "db"), run("q", 3, 1, "db")}) {
+      executor.pools.look(moved);
+      Adopter adopter = executor.pools.of(moved).adopter();
+      executor.awaitInTime("the slot is adopted", adopter::isDraining);
+    }
+  }
+
+  @Test
+  void anotherSecretIsAMoveToo() {
+    LaneSettings refused = Planned.run(true, new RunId("q", 1), Planned.store(dir, "token", "old"));
+    LaneSettings renewed = Planned.run(true, new RunId("q", 2), Planned.store(dir, "token", "new"));
+    assertTrue(Moves.replaces(renewed, refused));
+  }
+
+  @Test
+  void onlyALaterRunOfTheStreamWithTheSameTargetIsAMove() {
+    LaneSettings stopped = run("q", 2, 1, "db");
+    assertTrue(Moves.replaces(run("q", 3, 2, "db"), stopped));
+    assertFalse(Moves.replaces(run("q", 3, 1, "db"), stopped));
+    assertFalse(Moves.replaces(run("q", 1, 2, "db"), stopped));
+    assertFalse(Moves.replaces(run("q", 3, 2, "another"), stopped));
+    assertFalse(Moves.replaces(run("neighbour", 3, 2, "db"), stopped));
+  }
+}
