@@ -54,9 +54,7 @@ public final class ServerProbe {
 
   /** Returns nothing if a sender would not wait: it would connect, or be refused for good. */
   public static Optional<Unreachable> outage(ConnectSettings settings) throws InterruptedException {
-    ServerProbe probe = new ServerProbe(settings);
-    probe.hold().ifPresent(Held::close);
-    return probe.outage();
+    return tried(settings).outage();
   }
 
   /** As {@link #outage(ConnectSettings)}, by what this probe has found. */
@@ -66,6 +64,18 @@ public final class ServerProbe {
     }
     List<Endpoint> hosts = settings.endpoints();
     return Optional.of(new Unreachable(hosts.get(hosts.size() - 1).toString(), round.describe()));
+  }
+
+  /** Connects and disconnects, and returns the probe with what it has found. */
+  public static ServerProbe tried(ConnectSettings settings) throws InterruptedException {
+    ServerProbe probe = new ServerProbe(settings);
+    probe.hold().ifPresent(Held::close);
+    return probe;
+  }
+
+  /** The refusal of the login, if a sender would wait for its secret's rotation. */
+  public Optional<Unreachable> rotation() {
+    return refusal().filter(any -> round.awaitsRotation());
   }
 
   /** Why each server has refused the login; empty if the probe has ended otherwise. */

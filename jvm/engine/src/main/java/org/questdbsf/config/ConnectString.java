@@ -109,6 +109,15 @@ public final class ConnectString {
    * @param extraKeys names outside {@link ConnectKey} that are passed through unchanged
    */
   public static ConnectString of(String text, Set<String> extraKeys) {
+    ConnectString result = withoutWarnings(text, extraKeys);
+    for (String key : result.ignored) {
+      LOG.warn("Connect-string key {} has no effect in this client and is ignored.", key);
+    }
+    return result;
+  }
+
+  /** Parses a string that is read again for each request. */
+  static ConnectString withoutWarnings(String text, Set<String> extraKeys) {
     ConnectString result = new ConnectString();
     SecretRef.checkLength("the connect string", text);
     int scheme = text.indexOf("::");
@@ -129,9 +138,7 @@ public final class ConnectString {
     if (result.lazy) {
       result.values.putIfAbsent(ConnectKey.INITIAL_CONNECT_RETRY, "async");
     }
-    for (String key : result.ignored) {
-      LOG.warn("Connect-string key {} has no effect in this client and is ignored.", key);
-    }
+
     return result;
   }
 

@@ -1,5 +1,6 @@
 package org.questdbsf.config;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.Serializable;
 import java.util.function.Supplier;
@@ -44,8 +45,17 @@ public record SecretRef(String key, String text) implements Serializable, Suppli
     }
   }
 
+  /** Whether this refers to a file. */
+  public boolean isFile() {
+    return text.startsWith("${file:");
+  }
+
+  boolean isRegularFile() {
+    return isFile() && new File(argument(text)).isFile();
+  }
+
   /** Whether this is a reference rather than a literal. */
-  private boolean isReference() {
+  public boolean isReference() {
     return text.startsWith("${");
   }
 

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.questdbsf.Stable;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -187,11 +188,11 @@ public class SenderConfig implements Serializable {
 
   /** Credentials that resolve their references at each call. */
   public Credentials credentials() {
-    SecretRef token = (SecretRef) value(ConnectKey.TOKEN);
+    Supplier<String> token = secret(ConnectKey.TOKEN);
     if (token != null) {
       return new HeaderCredentials(null, token);
     }
-    SecretRef password = (SecretRef) value(ConnectKey.PASSWORD);
+    Supplier<String> password = secret(ConnectKey.PASSWORD);
     return username()
         .<Credentials>map(user -> new HeaderCredentials(user, password))
         .orElse(Credentials.NONE);
@@ -474,6 +475,11 @@ public class SenderConfig implements Serializable {
   }
 
   @SuppressWarnings("unchecked")
+  private Supplier<String> secret(ConnectKey key) {
+    return (Supplier<String>) value(key);
+  }
+
+  @SuppressWarnings("unchecked")
   private List<String> strings(ConnectKey key) {
     return (List<String>) value(key);
   }
@@ -501,10 +507,16 @@ public class SenderConfig implements Serializable {
    *
    * @param username user of basic authentication, or null for a bearer token
    */
-  private record HeaderCredentials(String username, SecretRef secret) implements Credentials {
+  private record HeaderCredentials(String username, Supplier<String> secret)
+      implements Credentials {
+    @Override
+    public boolean rotates() {
+      return secret instanceof RotatingSecret;
+    }
+
     @Override
     public String authorization() {
-      String resolved = secret.resolve();
+      String resolved = secret.get();
       for (int i = 0; i < resolved.length(); i++) {
         if (Character.isISOControl(resolved.charAt(i))) {
           throw new SfException(

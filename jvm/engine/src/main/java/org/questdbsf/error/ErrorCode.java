@@ -93,7 +93,8 @@ public enum ErrorCode {
           + " or a host name that the server's `http.allowed.hosts` does not list."),
   AUTH_FAILED(
       "The login was refused with 401 or 403. The sink tries every server first, and a"
-          + " `Sender` stops at the first refusal.",
+          + " `Sender` stops at the first refusal. If a secret in a file has worked, the sink first"
+          + " waits up to five minutes for its rotation.",
       "Check `username` and `password`, or `token`, and the user's permissions."),
   DURABLE_ACK_UNAVAILABLE(
       "No server grants durable acknowledgements.",

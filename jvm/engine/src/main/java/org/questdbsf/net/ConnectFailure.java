@@ -38,6 +38,7 @@ public final class ConnectFailure extends Exception {
   private boolean hungUp;
   private boolean ofProxy;
   private boolean ofHostName;
+  private boolean awaitsRotation;
 
   public ConnectFailure(
       Kind kind, Endpoint endpoint, int httpStatus, String message, Throwable cause) {
@@ -85,6 +86,18 @@ public final class ConnectFailure extends Exception {
   /** Whether the server does not allow the host name in {@code addr}. The message has the cure. */
   public boolean isOfHostName() {
     return ofHostName;
+  }
+
+  /** Returns a copy that {@link #awaitsRotation}, with a note at the end of its message. */
+  public ConnectFailure awaitingRotation(String note) {
+    var copy = new ConnectFailure(kind, endpoint, httpStatus, getMessage() + note, getCause());
+    copy.awaitsRotation = true;
+    return copy;
+  }
+
+  /** Whether this failure of a {@link Login} may still pass, whatever its kind. */
+  public boolean awaitsRotation() {
+    return awaitsRotation;
   }
 
   public Kind kind() {

@@ -18,6 +18,11 @@ public interface Credentials {
    */
   String authorization();
 
+  /** Whether a refusal may pass because the secret is being replaced; see {@link Login}. */
+  default boolean rotates() {
+    return false;
+  }
+
   /** Resolves the header for one connect. Fails if it is unavailable or invalid in a header. */
   default String resolve(Endpoint endpoint) throws ConnectFailure {
     String prefix = "cannot log in to " + endpoint + ": ";

@@ -51,6 +51,11 @@ public final class HostRound {
     failures.put(host, new ConnectFailure(kind, host, 0, message, null));
   }
 
+  /** Records a failure as it is. */
+  public void failed(ConnectFailure failure) {
+    failures.put(failure.endpoint(), failure);
+  }
+
   /** The failures, in the order of the attempts. */
   public List<ConnectFailure> failures() {
     return List.copyOf(failures.values());
@@ -63,7 +68,17 @@ public final class HostRound {
 
   /** Whether another round may succeed with the same settings. */
   public boolean mayPass() {
-    return mayPass;
+    return mayPass || awaitsRotation();
+  }
+
+  /** Whether some server's failure {@linkplain ConnectFailure#awaitsRotation awaits a rotation}. */
+  public boolean awaitsRotation() {
+    return failures.values().stream().anyMatch(ConnectFailure::awaitsRotation);
+  }
+
+  /** The pause after this round, for a caller whose back-off asks for so many milliseconds. */
+  public long pauseMillis(long backoff) {
+    return awaitsRotation() ? Login.POLL_MILLIS : backoff;
   }
 
   /** All failures as one, with the cause of the first. It is AUTH only if all of them are. */

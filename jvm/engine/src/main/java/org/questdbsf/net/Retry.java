@@ -84,7 +84,7 @@ public record Retry(
           observed = true;
           observer.waits(round, waited, millis);
         }
-        pause(server.clock, Math.min(left, backoff.nextSleepMillis()));
+        pause(server.clock, Math.min(left, round.pauseMillis(backoff.nextSleepMillis())));
       }
     } finally {
       if (observed) {

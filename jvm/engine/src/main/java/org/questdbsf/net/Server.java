@@ -106,6 +106,16 @@ public final class Server {
     return endpoints.stream().sorted(Comparator.comparing(e -> host(e).isDown())).toList();
   }
 
+  /** Whether any host has accepted this login. */
+  boolean hasWorked() {
+    return hosts.values().stream().anyMatch(Host::hasWorked);
+  }
+
+  /** Whether any host has accepted this login at this path. */
+  boolean hasServed(String path) {
+    return hosts.values().stream().anyMatch(host -> host.hasServed(path));
+  }
+
   /** The paths that have worked at each address, for {@link #learn} in another process. */
   public Map<Endpoint, Set<String>> worked() {
     Map<Endpoint, Set<String>> paths = new HashMap<>();

@@ -4,8 +4,10 @@
  * with its response ({@code Dialer} with {@code TlsContexts}, then {@code HttpExchange}). {@link
  * org.questdbsf.net.HostTracker} and {@link org.questdbsf.net.Backoff} decide which host to try and
  * when, and {@link org.questdbsf.net.HostRound} what their failures mean together. {@link
- * org.questdbsf.net.Retry} repeats such rounds. {@code ResponseSanitizer} removes credentials and
- * control characters from responses. {@code JsonString} writes JSON strings.
+ * org.questdbsf.net.Retry} repeats such rounds. Each request logs in through {@link
+ * org.questdbsf.net.Login}, which bridges the rotation of a secret. {@code ResponseSanitizer}
+ * removes credentials and control characters from responses. {@code JsonString} writes JSON
+ * strings.
  *
  * <p>For proxies, {@code Tunnel} goes through a forward one, {@code ClientCertificate} identifies
  * the client, and {@code ProxyRefusal} explains their answers.

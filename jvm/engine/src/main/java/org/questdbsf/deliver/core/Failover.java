@@ -148,9 +148,13 @@ final class Failover {
   }
 
   private State tryAnother(Kind kind, String why) throws TerminalFailure {
-    cause = why;
+    return tryAnother(new ConnectFailure(kind, hosts.endpoint(host), 0, why, null));
+  }
+
+  private State tryAnother(ConnectFailure failure) throws TerminalFailure {
+    cause = failure.getMessage();
     lostAt = context.now();
-    round.failed(hosts.endpoint(host), kind, why);
+    round.failed(failure);
     return dialNext();
   }
 
@@ -165,6 +169,9 @@ final class Failover {
     }
     if (kind == Kind.AUTH && context.parts.defaults().has(Behavior.HALT_ON_FIRST_AUTH_FAILURE)) {
       throw authFailed(failure.getMessage(), failure);
+    }
+    if (failure.awaitsRotation()) {
+      return tryAnother(failure);
     }
     return tryAnother(kind, failure.getMessage());
   }
@@ -238,14 +245,15 @@ final class Failover {
     failIfHopeless();
     boolean onlyRoles = round.only(Kind.ROLE_TOPOLOGY, Kind.ROLE_TRANSIENT); // includes small caps
     long sleep = onlyRoles ? backoff.roleRefusalSleepMillis() : backoff.nextSleepMillis();
-    resumeAt = context.now() + Math.min(MILLISECONDS.toNanos(sleep), remainingBudget());
+    resumeAt =
+        context.now() + Math.min(MILLISECONDS.toNanos(round.pauseMillis(sleep)), remainingBudget());
     context.progress.reconnecting(outage.at(), cause, lastHost(), attempts);
     hosts.beginRound(true);
     return State.BACKING_OFF;
   }
 
   private void failIfHopeless() throws TerminalFailure {
-    authRounds = round.only(Kind.AUTH) ? authRounds + 1 : 0;
+    authRounds = round.only(Kind.AUTH) && !round.awaitsRotation() ? authRounds + 1 : 0;
     if (authRounds >= SINK_AUTH_ROUNDS) {
       throw authFailed(round.describeByHost(), null);
     }
@@ -282,6 +290,9 @@ final class Failover {
   private long remainingBudget() throws TerminalFailure {
     long budget = context.config.reconnectMaxDurationMillis();
     if (context.isOverBudget(outage.nanos())) {
+      if (round.only(Kind.AUTH) && context.config.credentials().rotates()) {
+        throw authFailed(round.describeByHost(), null);
+      }
       throw failed(
           ErrorCode.OUTAGE_BUDGET_EXHAUSTED,
           "no server for %s ms (reconnect_max_duration_millis), since %s, after %s attempts (%s)"

@@ -24,7 +24,9 @@ import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Dialer;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.Login;
 import org.questdbsf.net.ResponseSanitizer;
+import org.questdbsf.net.Server;
 import org.questdbsf.net.ws.WebSocketUpgrade;
 import org.questdbsf.runtime.EngineContext;
 
@@ -33,6 +35,8 @@ import org.questdbsf.runtime.EngineContext;
  * one other thread takes them.
  */
 public final class QueryConnection {
+  private static final String PATH = "/read/v1";
+
   /** A message is at most the server's send buffer, by default 2 MiB. */
   private static final int MAX_MESSAGE_BYTES = 64 << 20;
 
@@ -75,13 +79,15 @@ public final class QueryConnection {
       Map<String, String> headers,
       EngineContext context)
       throws ConnectFailure, InterruptedException {
-    String authorization = settings.credentials().resolve(endpoint);
-    return Dialer.of(context)
-        .dial(
-            endpoint,
-            settings,
-            () -> new Upgrade(endpoint, settings, authorization, maxQueuedBytes, headers))
-        .await();
+    Login.Request<QueryConnection> upgrade =
+        authorization ->
+            Dialer.of(context)
+                .dial(
+                    endpoint,
+                    settings,
+                    () -> new Upgrade(endpoint, settings, authorization, maxQueuedBytes, headers))
+                .await();
+    return Login.send(Server.of(settings, context), endpoint, settings, PATH, upgrade);
   }
 
   /** Queues a message without blocking. A failure shows in {@link #poll}. */
@@ -137,7 +143,7 @@ public final class QueryConnection {
         String authorization,
         long maxQueued,
         Map<String, String> requested) {
-      super(endpoint, settings, authorization, "/read/v1", MAX_MESSAGE_BYTES);
+      super(endpoint, settings, authorization, PATH, MAX_MESSAGE_BYTES);
       this.maxQueuedBytes = maxQueued;
       this.requested = requested;
     }

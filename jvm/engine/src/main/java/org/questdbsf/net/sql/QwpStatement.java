@@ -84,6 +84,9 @@ final class QwpStatement {
       if (e.isOfHostName()) {
         throw SqlFailure.ofHostName(e);
       }
+      if (e.awaitsRotation()) {
+        throw SqlFailure.of(e);
+      }
       int status = e.httpStatus();
       String message = "a long SQL statement needs /read/v1: " + e.getMessage();
       if (status == 0 || status == 421 || e.kind() == ConnectFailure.Kind.TRANSPORT) {

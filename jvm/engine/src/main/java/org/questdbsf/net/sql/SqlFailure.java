@@ -72,6 +72,7 @@ public final class SqlFailure extends Exception {
   private final transient String rawMessage; // for classification only: may hold a credential
   private final String serverMessage;
   private boolean isFinal;
+  private boolean awaitsRotation;
   boolean ofLookup;
   boolean afterSuccess; // the same path has served this login before
   boolean hungUp; // the connection ended before any response
@@ -97,6 +98,21 @@ public final class SqlFailure extends Exception {
    */
   static SqlFailure ofHostName(ConnectFailure refusal) {
     return new SqlFailure(0, refusal.getMessage(), refusal);
+  }
+
+  /** The failure of a request that went through a {@link org.questdbsf.net.Login}. */
+  static SqlFailure of(ConnectFailure e) {
+    SqlFailure failure;
+    if (e.awaitsRotation() && e.kind() == Kind.AUTH) {
+      failure = new SqlFailure(Source.NO_SQL, e.httpStatus(), e.getMessage(), null, null);
+      failure.afterSuccess = true;
+    } else if (e.getCause() instanceof SqlFailure original) {
+      return original;
+    } else {
+      failure = new SqlFailure(0, e.getMessage(), e);
+    }
+    failure.awaitsRotation = e.awaitsRotation();
+    return failure;
   }
 
   /** Marks a failure after which {@link org.questdbsf.net.Retry} must not repeat the statement. */
@@ -205,7 +221,8 @@ public final class SqlFailure extends Exception {
     } else if (httpStatus == UNAUTHORIZED || httpStatus == FORBIDDEN) {
       kind = Kind.AUTH;
     }
-    return new ConnectFailure(kind, host, httpStatus, getMessage(), this);
+    var failure = new ConnectFailure(kind, host, httpStatus, getMessage(), this);
+    return awaitsRotation && !isFinal ? failure.awaitingRotation("") : failure;
   }
 
   /** Whether QuestDB says that a table's metadata is invalid. */

@@ -12,6 +12,7 @@ import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Dialer;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.HostRound;
+import org.questdbsf.net.Login;
 import org.questdbsf.net.Retry;
 import org.questdbsf.net.Server;
 import org.questdbsf.net.sql.SqlExchange.Page;
@@ -267,8 +268,7 @@ public final class SqlOverHttp {
     }
     boolean repeatable = REPEATABLE.matcher(request.sql()).lookingAt();
     int bytes = FormEncoding.of(request.sql()).length();
-    if (bytes <= SHORT_URL_BYTES
-        || bytes + Objects.toString(authorization(endpoint), "").length() / 2 <= MAX_URL_BYTES) {
+    if (bytes <= SHORT_URL_BYTES || bytes + authorizationLength(endpoint) / 2 <= MAX_URL_BYTES) {
       try {
         return whole(endpoint, request);
       } catch (SqlFailure e) {
@@ -317,16 +317,32 @@ public final class SqlOverHttp {
     return server;
   }
 
-  private String authorization(Endpoint endpoint) throws SqlFailure {
+  private int authorizationLength(Endpoint endpoint) {
     try {
-      return settings.credentials().resolve(endpoint);
+      return Objects.toString(settings.credentials().resolve(endpoint), "").length();
     } catch (ConnectFailure e) {
-      throw new SqlFailure(0, e.getMessage(), e);
+      return 0; // the request itself fails for this reason
     }
   }
 
   private Page page(Endpoint endpoint, Request request) throws SqlFailure, InterruptedException {
-    String authorization = authorization(endpoint);
+    Login.Request<Page> exchange =
+        authorization -> {
+          try {
+            return page(endpoint, request, authorization);
+          } catch (SqlFailure e) {
+            throw e.on(endpoint);
+          }
+        };
+    try {
+      return Login.send(server, endpoint, settings, path(), exchange);
+    } catch (ConnectFailure e) {
+      throw SqlFailure.of(e);
+    }
+  }
+
+  private Page page(Endpoint endpoint, Request request, String authorization)
+      throws SqlFailure, InterruptedException {
     Supplier<SqlExchange> exchanges =
         () -> new SqlExchange(endpoint, settings, authorization, request);
     boolean own = request.costly() && !aside(endpoint).isLockedByMe();

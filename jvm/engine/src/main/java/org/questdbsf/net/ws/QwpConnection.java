@@ -15,6 +15,8 @@ import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Dialer;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.Login;
+import org.questdbsf.net.Server;
 import org.questdbsf.runtime.EngineContext;
 
 /**
@@ -83,11 +85,16 @@ public final class QwpConnection implements AutoCloseable {
     if (Thread.interrupted()) {
       throw new InterruptedException();
     }
-    String authorization = settings.credentials().resolve(endpoint);
+
     MessageBuffers buffers = MessageBuffers.of(context);
-    Supplier<UpgradeHandler> upgrades =
-        () -> new UpgradeHandler(endpoint, settings, authorization, events, buffers);
-    return Dialer.of(context).dial(endpoint, settings, upgrades).await();
+    Login.Request<QwpConnection> upgrade =
+        authorization -> {
+          Supplier<UpgradeHandler> upgrades =
+              () -> new UpgradeHandler(endpoint, settings, authorization, events, buffers);
+          return Dialer.of(context).dial(endpoint, settings, upgrades).await();
+        };
+    return Login.send(
+        Server.of(settings, context), endpoint, settings, UpgradeHandler.PATH, upgrade);
   }
 
   /** The server's address as configured. */

@@ -9,6 +9,8 @@ import org.questdbsf.net.Endpoint;
 
 /** The upgrade to {@code /write/v4}, which also agrees on acknowledgements and message size. */
 final class UpgradeHandler extends WebSocketUpgrade<QwpConnection> {
+  static final String PATH = "/write/v4";
+
   /** Fits an acknowledgement of 10,000 tables with long names, with a margin. */
   private static final int MAX_REPLY_BYTES = 4 << 20;
 
@@ -21,7 +23,7 @@ final class UpgradeHandler extends WebSocketUpgrade<QwpConnection> {
       String authorization,
       ConnectionEvents events,
       MessageBuffers buffers) {
-    super(endpoint, settings, authorization, "/write/v4", MAX_REPLY_BYTES);
+    super(endpoint, settings, authorization, PATH, MAX_REPLY_BYTES);
     this.events = events;
     this.buffers = buffers;
   }

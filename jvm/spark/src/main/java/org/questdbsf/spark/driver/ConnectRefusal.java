@@ -12,9 +12,13 @@ final class ConnectRefusal {
 
   /**
    * Throws if waiting cannot help: a refused login, durable acknowledgements that no server grants,
-   * or (unless configured to wait) settings that fit no server.
+   * or (unless configured to wait) settings that fit no server. A login that has worked may be in a
+   * rotation.
    */
   static void throwIfPermanent(HostRound round, boolean waits) {
+    if (round.awaitsRotation()) {
+      return;
+    }
     for (ConnectFailure e : round.failures()) {
       if (e.kind() == Kind.AUTH) {
         throw new SfException(ErrorCode.AUTH_FAILED, e.getMessage(), e);

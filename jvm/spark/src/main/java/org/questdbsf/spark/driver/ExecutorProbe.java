@@ -7,15 +7,22 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.spark.plan.LaneSettings;
 
 /** A task that tests whether a lane could connect from its executor. */
-record ExecutorProbe(LaneSettings lanes) implements Function<Object, String> {
+record ExecutorProbe(LaneSettings lanes, WorkedPaths worked) implements Function<Object, String> {
+
+  ExecutorProbe(LaneSettings lanes) {
+    this(lanes, WorkedPaths.of(lanes));
+  }
+
   /** Returns why a lane would wait, or no text. Any driver and any serializer can read a text. */
   @Override
   public String call(Object ignored) throws InterruptedException {
+    worked.learn();
     try {
       lanes.requireSecrets();
     } catch (SfException e) {
       return ""; // this is no outage, and the tasks will say what is missing
     }
-    return ServerProbe.outage(lanes.config().connectSettings()).map(Unreachable::cause).orElse("");
+    ServerProbe probe = ServerProbe.tried(lanes.config().connectSettings());
+    return probe.outage().or(probe::rotation).map(Unreachable::cause).orElse("");
   }
 }

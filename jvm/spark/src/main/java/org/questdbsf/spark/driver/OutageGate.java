@@ -152,7 +152,8 @@ public final class OutageGate implements AutoCloseable {
   /**
    * Returns when the tasks of a micro-batch may start. Call it on the thread that starts them.
    *
-   * @throws SfException OUTAGE_BUDGET_EXHAUSTED, only in a stream; see {@link #waitedInVainMillis}
+   * @throws SfException AUTH_FAILED; OUTAGE_BUDGET_EXHAUSTED, only in a stream; see {@link
+   *     #waitedInVainMillis}
    * @throws UncheckedIOException if the query is stopped
    */
   public void enter() {
@@ -173,7 +174,7 @@ public final class OutageGate implements AutoCloseable {
           awaitServer(note);
         }
       } catch (SfException e) {
-        if (streamId != null) {
+        if (streamId != null || e.code() == ErrorCode.AUTH_FAILED) {
           throw e;
         }
         waitedInVain = config.reconnectMaxDurationMillis();
@@ -234,10 +235,19 @@ public final class OutageGate implements AutoCloseable {
     long nextLog = began;
     long nextNote = began;
     long nextAsk = began;
+    boolean inRotation = false;
     for (int attempts = 1; ; attempts++) {
-      ServerProbe probe = new ServerProbe(config.connectSettings());
-      probe.hold().ifPresent(ServerProbe.Held::close);
+      ServerProbe probe = ServerProbe.tried(config.connectSettings());
       Unreachable unreachable = probe.outage().orElse(null);
+      if (inRotation) {
+        failIfStillRefused(probe, began);
+      }
+      // A sink's open connections outlast their secret, unless the server has been away.
+      boolean needsLogin = attempts > 1 || !run.settings().streaming();
+      inRotation = needsLogin && probe.rotation().isPresent();
+      if (inRotation) {
+        unreachable = probe.rotation().get();
+      }
       if (unreachable == null && probe.refusal().isPresent()) {
         passRefused(probe.refusal().get(), since, attempts);
         return;
@@ -249,7 +259,7 @@ public final class OutageGate implements AutoCloseable {
       if (!context.isLocal() && clock.nanoTime() - nextAsk >= 0) {
         unreachable = askExecutor(unreachable);
         if (unreachable == null) {
-          routeless = true;
+          routeless = !inRotation;
           break;
         }
         nextAsk = clock.nanoTime() + ASK_EXECUTOR_NANOS;
@@ -281,7 +291,10 @@ public final class OutageGate implements AutoCloseable {
       }
       Health health = Health.of(state, unreachable.cause());
       run.post((driver, write) -> driver.driverFailed(write, health, true));
-      clock.sleep(Math.min(backoff.nextSleepMillis(), millisLeft(now - began, state)));
+      clock.sleep(
+          Math.min(
+              probe.failures().pauseMillis(backoff.nextSleepMillis()),
+              millisLeft(now - began, state)));
       if (status.stopped()) { // foreachBatch may write on a thread that stop() does not interrupt
         throw new InterruptedException();
       }
@@ -291,6 +304,15 @@ public final class OutageGate implements AutoCloseable {
     }
     lost = false;
     run.post(DriverState::serverAnswered);
+  }
+
+  /** Ends the wait for a rotation when its time is up, or the tasks would begin another. */
+  private void failIfStillRefused(ServerProbe probe, long began) {
+    long budget = config.reconnectMaxDurationMillis();
+    boolean overBudget = budget > 0 && NANOSECONDS.toMillis(clock.nanoTime() - began) >= budget;
+    if (probe.refusal().isPresent() && (overBudget || probe.rotation().isEmpty())) {
+      throw new SfException(ErrorCode.AUTH_FAILED, probe.failures().describe());
+    }
   }
 
   /** The tasks decide whether a refused login ends the write. Until then, it is not well. */

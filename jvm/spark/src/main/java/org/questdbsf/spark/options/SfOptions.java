@@ -15,8 +15,10 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.questdbsf.config.ConnectFileSecret;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.ConnectString;
+import org.questdbsf.config.RotatingSecret;
 import org.questdbsf.config.SecretRef;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.config.Setting;
@@ -49,6 +51,8 @@ public final class SfOptions implements Serializable {
   /** Keys that Spark adds when it creates a table in its own catalog. */
   private static final Set<String> CATALOG_KEYS =
       Set.of("owner", "provider", "location", "is_managed_location", "external", "comment");
+
+  private static final List<SfOption> LOGIN_SECRETS = List.of(SfOption.PASSWORD, SfOption.TOKEN);
 
   private static final String USE_KEYS =
       "To make a repeated batch harmless, give the table dedup_keys, and then remove the option.";
@@ -142,7 +146,17 @@ public final class SfOptions implements Serializable {
       options.readEnvironment();
     }
     options.readPath(aside.get("path"));
+    options.awaitRotations();
     return options;
+  }
+
+  /** Unlike a plain sender, Spark's reads and writes wait while a secret in a file is replaced. */
+  private void awaitRotations() {
+    for (SfOption option : LOGIN_SECRETS) {
+      if (isSet(option) && values.get(option).value() instanceof SecretRef ref && ref.isFile()) {
+        values.put(option, new Setting(ref.text(), new RotatingSecret.InFile(ref)));
+      }
+    }
   }
 
   private void readEnvironment() {
@@ -281,6 +295,15 @@ public final class SfOptions implements Serializable {
                 SfOption.named(name)
                     .ifPresentOrElse(
                         option -> merge(option, value, source), () -> ofReads.put(name, value)));
+    for (SfOption option : LOGIN_SECRETS) {
+      if (text.isFile()
+          && pasted.contains(option)
+          && values.get(option).value() instanceof SecretRef ref
+          && !ref.isReference()) {
+        var secret = ConnectFileSecret.of(text, parsed, option.connectKey().orElseThrow(), extras);
+        values.put(option, new Setting(ref.text(), secret));
+      }
+    }
   }
 
   private void readKey(ConnectKey key, String value, String source) {
@@ -314,7 +337,9 @@ public final class SfOptions implements Serializable {
   }
 
   private static boolean differs(Setting previous, Setting next) {
-    return previous != null && !previous.value().equals(next.value());
+    return previous != null
+        && !previous.text().equals(next.text())
+        && !previous.value().equals(next.value());
   }
 
   private static Set<String> extraKeys() {

@@ -8,6 +8,7 @@ import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.function.Function;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.net.ConnectionBudget;
+import org.questdbsf.spark.driver.WorkedPaths;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.options.SfOption;
@@ -29,9 +30,10 @@ final class ExecutorLanes implements WriteSpec.Lanes {
   }
 
   /** The task of a look. An adopter needs the budget of connections before any task brings it. */
-  private record Look(LaneSettings settings, ConnectionBudget budget)
+  private record Look(LaneSettings settings, ConnectionBudget budget, WorkedPaths worked)
       implements Function<Object, String> {
     TaskReport here() throws InterruptedException {
+      worked.learn();
       LanePools.shared().limitConnectionsUnlessKnown(settings, budget);
       return LanePools.shared().look(settings);
     }
@@ -55,7 +57,9 @@ final class ExecutorLanes implements WriteSpec.Lanes {
             .number(SfOption.MAX_CONNECTIONS)
             .orElse((long) ConnectionBudget.DEFAULT)
             .intValue();
-    Look look = new Look(settings, new ConnectionBudget(most, TaskSlots.executors(1)));
+    Look look =
+        new Look(
+            settings, new ConnectionBudget(most, TaskSlots.executors(1)), WorkedPaths.of(settings));
     if (context.isLocal()) {
       return List.of(look.here());
     }

@@ -3,9 +3,7 @@ package org.questdbsf.spark.write;
 import java.io.IOException;
 import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.ToIntFunction;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
@@ -18,10 +16,8 @@ import org.questdbsf.admission.TableDigests;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectionBudget;
-import org.questdbsf.net.Endpoint;
-import org.questdbsf.net.Server;
-import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.sender.BuildInfo;
+import org.questdbsf.spark.driver.WorkedPaths;
 import org.questdbsf.spark.internals.Hook;
 import org.questdbsf.spark.internals.ShuffleKeys;
 import org.questdbsf.spark.lane.LanePools;
@@ -46,7 +42,7 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
   private final TableDigests digests; // null if the driver has not looked the tables up
   private final BatchPlace place; // null if the batch's order does not matter
   private final long waitedMillis; // for a server, on the driver and in vain
-  private final Map<Endpoint, Set<String>> worked;
+  private final WorkedPaths worked;
   private StructType withIds; // null unless rows without an id get one
   private long highHalfOfIds;
   private Arrangement arrangement; // null if the rows may arrive in any way
@@ -67,7 +63,7 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
     this.settings = settings;
     this.schema = schema;
     this.budget = budget;
-    this.worked = server().worked();
+    this.worked = WorkedPaths.of(settings);
   }
 
   /** Gives rows without an id a fresh one. Takes their schema with that column. */
@@ -84,10 +80,6 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
     return this;
   }
 
-  private Server server() {
-    return Server.of(settings.config().connectSettings(), EngineContext.shared());
-  }
-
   @Override
   public DataWriter<InternalRow> createWriter(int partitionId, long taskId) {
     return createWriter(partitionId, taskId, NO_EPOCH);
@@ -95,7 +87,7 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
 
   @Override
   public DataWriter<InternalRow> createWriter(int partitionId, long taskId, long epochId) {
-    server().learn(worked);
+    worked.learn();
     LanePools pools = LanePools.shared();
     pools.limitConnections(settings, budget);
     if (waitedMillis > 0) {
