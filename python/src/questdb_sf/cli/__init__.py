@@ -34,7 +34,7 @@ _DEAD_LETTERS = (
 )
 _SERVER = (
     "server",
-    "host:port, a connect string such as 'wss::addr=host:9000;username=u;password=${env:PW};', or - for the one in "
+    "host:port, a connect string such as 'wss::addr=host:9000;username=u;password=${file:PATH};', or - for the one in "
     "QDB_CLIENT_CONF",
 )
 
