@@ -29,6 +29,20 @@ groups:
             what to do, and so has the driver's log.
           runbook: docs/monitoring.md#alerts
 
+      # The first half needs the name of your scrape job, and also covers a driver that has never reported.
+      # The second half covers any driver that has reported, even after service discovery has removed it.
+      - alert: QuestdbSfJobGone
+        expr: max by (job, instance) (up{job="spark-questdb"} == 0) or max by (job, instance) (max_over_time(metrics_spark_driver_plugin_org_questdbsf_spark_SfPlugin_health_code_Value[1d])) unless on (job, instance) metrics_spark_driver_plugin_org_questdbsf_spark_SfPlugin_health_code_Value
+        for: 1m
+        labels:
+          severity: page
+        annotations:
+          summary: The Spark application at {{ $labels.instance }} does not report.
+          description: >-
+            Its driver has ended or cannot be reached, so no other alert can fire for it. The end of the driver's log
+            has the cause.
+          runbook: docs/monitoring.md#alerts
+
       - alert: QuestdbSfWriteUnhealthy
         expr: metrics_spark_driver_plugin_org_questdbsf_spark_SfPlugin_health_code_Value > 1
         for: 5m
