@@ -15,6 +15,9 @@ The parts measure these figures, for which ``BARS`` has the limits:
   executors is counted over 20 micro-batches. This part always uses the test server with ``--like 10.2``.
 - ``letters``: ``dlq list``, ``show`` and ``replay`` take 200 MB and then 2 GB of dead letters, as frames and as one
   file of rows, with 256 MiB of Java heap. The worst ratio of Python's peak memory counts. It needs 8 GB of disk.
+- ``rotation``: The example ``whole_job.py`` runs on two executors, with its password in a file. The server's password
+  changes a minute before the file, and then a minute after it. From the 15th second of each minute, no stream may be
+  ``ok``. The refused logins of all three processes are counted, and the worse minute is the figure.
 
 The year is played week by week: ``Sender`` flushes once for each day, and a micro-batch has the rows of a week. A table
 has no keys, and is compared and dropped after 30 days. The streams' tables have a recorded DATE column. The token file
@@ -35,6 +38,7 @@ from typing import Any
 import requests
 
 from integration.proofs.aged import batches, costs, database, letters
+from integration.proofs.aged.rotation import Rotation
 from integration.proofs.aged.year import Year
 from integration.proofs.runner import NEW_YORK, Run, in_new_york
 from integration.proofs.soak import footprint
@@ -42,7 +46,7 @@ from tests.harness import class_archives, servers
 from tests.harness.reports import say
 from tests.harness.spark import end_writes, fast_settings
 
-PARTS = ("mappings", "read", "year", "flush", "batches", "letters")
+PARTS = ("mappings", "read", "year", "flush", "batches", "letters", "rotation")
 """``mappings`` is first, because the server keeps the files that another part has made it map."""
 BARS = {
     "halted": 0,
@@ -53,6 +57,8 @@ BARS = {
     "threads_end_vs_warm": 1.2,
     "statements_per_batch": 1.5,
     "letters_memory_large_vs_small": 2,
+    "ok_in_rotation": 0,
+    "refused_logins_in_rotation": 30,
 }
 _SHORT_HISTORY = {
     "spark.ui.retainedJobs": "5",
@@ -117,7 +123,7 @@ class Parts:
         """Goes on after a part that kills the server."""
         if "read" in parts:
             self._verdict.attempt("empty", self._read_empty)
-        if set(parts) - {"batches", "letters"}:
+        if set(parts) - {"batches", "letters", "rotation"}:
             self._verdict.attempt("grow", self._grow)
         for part in parts:
             self._verdict.attempt(part, getattr(self, part))
@@ -166,6 +172,10 @@ class Parts:
             )
             ratios += [large[command] / small[command] for command in small]
         self._figure("letters_memory_large_vs_small", max(ratios))
+
+    def rotation(self) -> None:
+        with ExitStack() as stack:
+            self._verdict.add(Rotation(stack, self._run.work / "rotation").play(seconds=60))
 
     def _read_empty(self) -> None:
         database.add_history(self._server, "young", 1)
