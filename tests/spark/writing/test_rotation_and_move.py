@@ -52,6 +52,26 @@ def test_a_stream_waits_for_the_new_secret_of_its_connect_string(
     assert_written(server, "t", 100)
 
 
+@pytest.mark.scripted
+def test_health_shows_a_refused_file_while_open_connections_send(
+    spark: Any, start_server: Any, tmp_path: Path
+) -> None:
+    server = start_server("--token", "right")
+    source, file = feed(tmp_path / "in", 1), tmp_path / "token"
+    file.write_text("right", encoding="utf-8")
+    options = keyed(server.addr, tmp_path, "ack", token=f"${{file:{file}}}")
+    query = write_stream(source.stream(spark), tmp_path / "cp", options)
+    eventually("the first micro-batch", lambda: batches_done(query) == 1)
+    await_visible(query)
+    file.write_text("early", encoding="utf-8")
+    source.add(rows(50, 100))
+    eventually("the refusal", lambda: "401" in counters(query).health, seconds=60)
+    file.write_text("right", encoding="utf-8")
+    eventually("the recovery", lambda: counters(query).health == "ok")
+    assert_written(server, "t", 100)
+    query.stop()
+
+
 @BOTH_WAYS
 def test_a_restart_with_a_new_address_sends_the_waiting_rows(
     spark: Any, server: ServerProcess, tmp_path: Path, way: str

@@ -64,10 +64,21 @@ public final class Login {
     if (!credentials.rotates()) {
       return request.send(credentials.resolve(host));
     }
-    return server
-        .host(host)
-        .part(Login.class, () -> new Login(server, host, settings.sqlPath()))
-        .attempt(credentials, path, request);
+    return of(server, host, settings.sqlPath()).attempt(credentials, path, request);
+  }
+
+  /** Whether a host refuses SQL during a rotation. Further statements then cost it no login. */
+  public static boolean sqlAwaitsRotation(Server server, Endpoint host, String sqlPath) {
+    return of(server, host, sqlPath).isAwaited(sqlPath);
+  }
+
+  private static Login of(Server server, Endpoint host, String sqlPath) {
+    return server.host(host).part(Login.class, () -> new Login(server, host, sqlPath));
+  }
+
+  private synchronized boolean isAwaited(String path) {
+    Refusals known = byPath.get(path);
+    return known != null && server.clock.nanoTime() - known.first < WAIT_NANOS;
   }
 
   private <T> T attempt(Credentials credentials, String path, Request<T> request)
@@ -104,11 +115,11 @@ public final class Login {
   }
 
   private synchronized void takeTurn(String path, String authorization) throws ConnectFailure {
-    Refusals known = byPath.get(path);
-    long now = server.clock.nanoTime();
-    if (known == null || now - known.first >= WAIT_NANOS) {
+    if (!isAwaited(path)) {
       return;
     }
+    Refusals known = byPath.get(path);
+    long now = server.clock.nanoTime();
     if (Objects.equals(authorization, known.tried) && now - known.nextTry < 0) {
       throw known.failure.awaitingRotation(NOTE);
     }

@@ -123,7 +123,10 @@ public final class BatchJob {
   static EnclosingBatch owningBatch() {
     EnclosingBatch ofThread = enclosingBatch();
     return Streams.batchOfStatement(SparkSession.active())
-        .map(batch -> new EnclosingBatch(batch.stream().id().toString(), batch.number(), batch.stream().runId()))
+        .map(
+            batch ->
+                new EnclosingBatch(
+                    batch.stream().id().toString(), batch.number(), batch.stream().runId()))
         .orElse(ofThread);
   }
 

@@ -64,6 +64,11 @@ public interface Audits {
   /** Whether a host's marks can be audited, and no audit has been tried. */
   boolean isUnasked(String host);
 
+  /** Whether this process has found that a server refuses its SQL until a secret is rotated. */
+  default boolean awaitsRotation() {
+    return false;
+  }
+
   /** Judges all marks, and finds the suspended tables among the newest marks. */
   Outcome audit(List<Mark> marks, List<Mark> newest) throws InterruptedException;
 

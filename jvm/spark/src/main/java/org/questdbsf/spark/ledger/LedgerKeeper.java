@@ -327,6 +327,7 @@ public final class LedgerKeeper implements LedgerInput {
           }
           ledger.add(mark);
           audit.within(ROUTINE_AUDIT_MILLIS);
+          followRotation();
           saveSoon(SAVE_MILLIS);
         });
   }
@@ -422,11 +423,19 @@ public final class LedgerKeeper implements LedgerInput {
               + failedAudits.cause());
     } else if (outcome.failure() != null) {
       audit.within(failedAudits.retryMillis());
+      followRotation();
     } else if (newest.stream().anyMatch(result::isUndecided)
         && auditsWithoutTable < AUDITS_OF_MISSING_TABLE) {
       audit.within(AUDIT_MILLIS << auditsWithoutTable++);
     }
     poll.within(POLL_MILLIS);
+  }
+
+  /** Open connections outlast their secret, so only audits show a rotation's start and end. */
+  private void followRotation() {
+    if (servers.awaitsRotation()) {
+      audit.within(POLL_MILLIS);
+    }
   }
 
   private Alarm loss(List<Mark> marks, Audits.Result result, long batch) {

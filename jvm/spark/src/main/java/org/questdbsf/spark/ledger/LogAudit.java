@@ -11,6 +11,7 @@ import java.util.stream.Collectors;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.WalProgress;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.Login;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
@@ -180,5 +181,9 @@ final class LogAudit {
 
   private List<List<Object>> ask(String statement) throws SqlFailure, InterruptedException {
     return sql.lookUp(host, statement, true).rows();
+  }
+
+  boolean awaitsRotation() {
+    return Login.sqlAwaitsRotation(sql.server(), host, sql.path());
   }
 }

@@ -54,6 +54,11 @@ public final class ServerAudits implements Audits {
   }
 
   @Override
+  public boolean awaitsRotation() {
+    return byHost.values().stream().anyMatch(LogAudit::awaitsRotation);
+  }
+
+  @Override
   public Outcome audit(List<Mark> marks, List<Mark> newest) throws InterruptedException {
     Audits.Result result = new Audits.Result();
     Set<String> suspended = new TreeSet<>();
