@@ -4,7 +4,6 @@ import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Arrays;
-import java.util.HexFormat;
 import java.util.regex.Pattern;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.encode.ColumnBuffer;
@@ -15,6 +14,7 @@ final class TextValues {
   private static final int LONG256_DIGITS = 64;
   private static final String BASE32 = "0123456789bcdefghjkmnpqrstuvwxyz";
   private static final byte[] BASE32_VALUES = new byte[128];
+  private static final int[] HEX_VALUES = new int[256];
   private static final int MAX_QUOTED = 60;
 
   /** Longer than any double or decimal in plain form; bounds the cost of parsing. */
@@ -25,6 +25,7 @@ final class TextValues {
       Pattern.compile("-?(0|[1-9][0-9]*)(\\.[0-9]+)?([eE][-+]?[0-9]{1,3})?");
 
   static {
+    Arrays.setAll(HEX_VALUES, c -> Character.digit(c, 16));
     Arrays.fill(BASE32_VALUES, (byte) -1);
     for (int i = 0; i < BASE32.length(); i++) {
       BASE32_VALUES[BASE32.charAt(i)] = (byte) i;
@@ -88,16 +89,23 @@ final class TextValues {
 
   /** Writes a UUID given in its 36-character form. */
   static void putUuid(byte[] b, int off, int len, ColumnBuffer out) {
-    boolean ok = len == UUID_LENGTH;
-    for (int i = 0; ok && i < UUID_LENGTH; i++) {
-      boolean dash = i == 8 || i == 13 || i == 18 || i == 23;
-      ok = dash ? b[off + i] == '-' : HexFormat.isHexDigit(b[off + i]);
+    boolean hasDashes =
+        len == UUID_LENGTH
+            && b[off + 8] == '-'
+            && b[off + 13] == '-'
+            && b[off + 18] == '-'
+            && b[off + 23] == '-';
+    if (hasDashes) {
+      long first = hex(b, off) << 16 | hex(b, off + 4);
+      long second = hex(b, off + 9) << 16 | hex(b, off + 14);
+      long third = hex(b, off + 19) << 16 | hex(b, off + 24);
+      long fourth = hex(b, off + 28) << 16 | hex(b, off + 32);
+      if ((first | second | third | fourth) >= 0) {
+        out.putUuid(first << 32 | second, third << 32 | fourth);
+        return;
+      }
     }
-    if (!ok) {
-      throw malformed(b, off, len, "a UUID of 36 characters");
-    }
-    long high = hex(b, off, 0, 8) << 32 | hex(b, off, 9, 13) << 16 | hex(b, off, 14, 18);
-    out.putUuid(high, hex(b, off, 19, 23) << 48 | hex(b, off, 24, 36));
+    throw malformed(b, off, len, "a UUID of 36 characters");
   }
 
   /** An address in dotted form, as an unsigned 32-bit number. */
@@ -159,12 +167,12 @@ final class TextValues {
     return hash;
   }
 
-  private static long hex(byte[] b, int off, int from, int to) {
-    long value = 0;
-    for (int i = from; i < to; i++) {
-      value = value << 4 | HexFormat.fromHexDigit(b[off + i]);
-    }
-    return value;
+  /** The value of four hex digits; negative if one of the bytes is no such digit. */
+  private static long hex(byte[] b, int at) {
+    return HEX_VALUES[b[at] & 0xFF] << 12
+        | HEX_VALUES[b[at + 1] & 0xFF] << 8
+        | HEX_VALUES[b[at + 2] & 0xFF] << 4
+        | HEX_VALUES[b[at + 3] & 0xFF];
   }
 
   static SfException malformed(byte[] b, int off, int len, String expected) {

@@ -20,6 +20,33 @@ public final class UnsafeRows {
     return row -> projection.apply(row);
   }
 
+  /** As {@link #copier}, but copies a row that has that form already in one piece. */
+  public static UnaryOperator<InternalRow> cloner(StructType schema) {
+    UnaryOperator<InternalRow> byField = copier(schema);
+    if (!RowMemory.isReadable()) {
+      return byField;
+    }
+    return new UnaryOperator<>() {
+      private final UnsafeRow clone = RowMemory.newRow(schema.length());
+      private byte[] bytes = {};
+
+      @Override
+      public InternalRow apply(InternalRow row) {
+        if (!(row instanceof UnsafeRow packed)
+            || RowMemory.fields(packed) != RowMemory.fields(clone)) {
+          return byField.apply(row);
+        }
+        int size = RowMemory.size(packed);
+        if (size > bytes.length) {
+          bytes = new byte[Math.max(size, 2 * bytes.length)];
+        }
+        RowMemory.copy(packed, bytes, 0);
+        RowMemory.point(clone, bytes, RowMemory.arrayOffset(), size);
+        return clone;
+      }
+    };
+  }
+
   /** Hides a last field that follows those of the schema. */
   public static UnaryOperator<InternalRow> withoutLastField(StructType schema) {
     if (schema.length() % Long.SIZE == 0) {

@@ -62,7 +62,11 @@ final class IdentifyingWriter extends ForwardingWriter {
     IdColumns.Column tableName = new IdColumns(flat).tableName();
     this.tableHash = tableName == null ? null : TieHash.ofColumns(List.of(tableName));
     this.highHalf = highHalves(flat, settings.idOwner());
-    this.withId = UnsafeRows.copier(FlatSchema.withRowId(frame));
+    // The binary form lets rows be encoded in runs, which messages never are.
+    this.withId =
+        flat.message().isPresent()
+            ? UnaryOperator.identity()
+            : UnsafeRows.copier(FlatSchema.withRowId(frame));
     this.batch = settings.microBatch(epoch);
   }
 

@@ -45,7 +45,7 @@ final class OrderedWriter extends ForwardingWriter {
     this.target = options.target();
     this.sorted = columns.sorted();
     this.orders = sorted.stream().map(one -> RowSorter.orderOf(one.field().dataType())).toList();
-    this.copy = UnsafeRows.copier(frame);
+    this.copy = UnsafeRows.cloner(frame);
     this.group = columns.groupNumbers();
     this.tieHash = columns.unsorted().isEmpty() ? null : TieHash.ofColumns(columns.unsorted());
   }
