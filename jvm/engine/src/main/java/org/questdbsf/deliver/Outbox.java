@@ -1,6 +1,8 @@
 package org.questdbsf.deliver;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -201,18 +203,18 @@ public final class Outbox {
    *
    * @throws SfException BACKPRESSURE_TIMEOUT, or the failure of the ring or the send loop
    */
-  public void append(byte[] frame, int length, int rows) throws InterruptedException {
+  public void append(List<ByteBuffer> frame, int rows) throws InterruptedException {
     long now = context.clock().nanoTime();
     context.times().published(nextFsn(), ring.ackedFsn(), now);
     appendingSince = now;
     try {
-      ring.append(frame, 0, length, deadlineMillis, stallDetail);
+      ring.append(frame, deadlineMillis, stallDetail);
     } finally {
       appendingSince = 0;
     }
     context.counters().rowsWritten.add(rows);
     context.counters().framesWritten.increment();
-    context.counters().bytesWritten.add(length);
+    context.counters().bytesWritten.add(SegmentRing.lengthOf(frame));
   }
 
   /** Applies {@code sf_durability} to all published frames. */

@@ -1,6 +1,8 @@
 package org.questdbsf.sender;
 
+import java.nio.ByteBuffer;
 import java.util.Collections;
+import java.util.List;
 import java.util.Set;
 import java.util.WeakHashMap;
 import org.questdbsf.admission.TableSpec;
@@ -17,8 +19,7 @@ import org.questdbsf.replay.SymbolEpochs;
 
 /**
  * Cuts blocks of rows into frames that fit, encodes them, and hands them to the outbox. Starts an
- * empty symbol dictionary when the current one is full. Producer's thread only; nothing per frame
- * is allocated once the encoder has grown.
+ * empty symbol dictionary when the current one is full. Producer's thread only.
  */
 final class FramePublisher {
   /** Handles a row that is too large for a frame. The row is its block's first unpublished row. */
@@ -209,7 +210,7 @@ final class FramePublisher {
         return;
       }
       encoder.encodeDictionary(dictionary, publishedSymbols, to);
-      appendEncoded(0, to);
+      appendEncoded(List.of(ByteBuffer.wrap(encoder.array(), 0, encoder.length())), 0, to);
     }
   }
 
@@ -269,20 +270,22 @@ final class FramePublisher {
 
   private void append(TableBlock block, int from, int to) throws InterruptedException {
     int deltaEnd = deltaEnd(block, from, to);
-    encoder.encode(block, from, to, symbols.current(), deltaStart(), deltaEnd);
+    List<ByteBuffer> frame =
+        encoder.encodeInParts(block, from, to, symbols.current(), deltaStart(), deltaEnd);
     long oldest = block.oldestMicros(from, to);
     outbox.expect(block.table(), oldest);
     if (outbox.order() != null) {
       outbox.order().add(outbox.nextFsn(), block.table(), oldest, block.newestMicros(from, to));
     }
-    appendEncoded(to - from, deltaEnd);
+    appendEncoded(frame, to - from, deltaEnd);
   }
 
-  private void appendEncoded(int rows, int deltaEnd) throws InterruptedException {
+  private void appendEncoded(List<ByteBuffer> frame, int rows, int deltaEnd)
+      throws InterruptedException {
     if (deltaEnd > publishedSymbols) {
       outbox.refersTo(deltaEnd);
     }
-    outbox.append(encoder.array(), encoder.length(), rows);
+    outbox.append(frame, rows);
     publishedSymbols = Math.max(publishedSymbols, deltaEnd);
   }
 

@@ -92,11 +92,11 @@ class FixedStore extends ColumnStore {
 
   @Override
   void write(WireBuffer out, NullMap nulls, int from, int to, int values) {
-    int at = out.claim((long) values * width);
     if (values == to - from) {
-      System.arraycopy(data, from * width, out.array(), at, values * width);
+      out.referTo(data, from * width, values * width);
       return;
     }
+    int at = out.claim((long) values * width);
     byte[] target = out.array();
     for (int first = from; first < to; first += 64) {
       for (long bits = nulls.values(first, to); bits != 0; bits &= bits - 1, at += width) {

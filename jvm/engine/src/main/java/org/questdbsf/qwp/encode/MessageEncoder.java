@@ -1,5 +1,6 @@
 package org.questdbsf.qwp.encode;
 
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
 import org.questdbsf.error.ErrorCode;
@@ -47,6 +48,7 @@ public final class MessageEncoder {
     begin(dictionary, deltaStart, deltaEnd);
     block.write(out, fromRow, toRow);
     end(1);
+    out.fillGaps();
   }
 
   /**
@@ -67,6 +69,26 @@ public final class MessageEncoder {
       }
     }
     end(tables);
+    out.fillGaps();
+  }
+
+  /**
+   * Encodes the rows [fromRow, toRow) of one block, without copying its large columns. The message
+   * is not in {@link #array}.
+   *
+   * @return the parts of the message, which are valid until the block or this encoder changes
+   */
+  public List<ByteBuffer> encodeInParts(
+      TableBlock block,
+      int fromRow,
+      int toRow,
+      SymbolDictionary dictionary,
+      int deltaStart,
+      int deltaEnd) {
+    begin(dictionary, deltaStart, deltaEnd);
+    block.write(out, fromRow, toRow);
+    end(1);
+    return out.parts();
   }
 
   /** Encodes a message without tables: the ids [fromId, toId) for a connection that lost them. */
@@ -95,7 +117,7 @@ public final class MessageEncoder {
 
   private void begin(SymbolDictionary dictionary, int deltaStart, int deltaEnd) {
     Objects.checkFromToIndex(deltaStart, deltaEnd, Integer.MAX_VALUE);
-    out.truncate(0);
+    out.clear();
     out.claim(MessageHeader.SIZE);
     dictionary.writeDelta(out, deltaStart, deltaEnd);
   }

@@ -133,6 +133,6 @@ class SpanStore extends ColumnStore {
   }
 
   final void writeSpan(WireBuffer out, int from, int to) {
-    out.putBytes(data, start(from), span(from, to));
+    out.referTo(data, start(from), span(from, to));
   }
 }

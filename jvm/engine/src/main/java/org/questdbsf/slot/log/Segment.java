@@ -2,6 +2,7 @@ package org.questdbsf.slot.log;
 
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.questdbsf.runtime.Clock;
 
 /**
@@ -81,8 +82,12 @@ public class Segment {
   }
 
   /** Writes one frame. The payload goes first, so a header never exists without its payload. */
-  final void write(int at, byte[] header, byte[] payload, int off, int len) {
-    bytes.put(at + SegmentFormat.FRAME_HEADER_BYTES, payload, off, len);
+  final void write(int at, byte[] header, List<ByteBuffer> payload) {
+    int next = at + SegmentFormat.FRAME_HEADER_BYTES;
+    for (ByteBuffer part : payload) {
+      bytes.put(next, part, part.position(), part.remaining());
+      next += part.remaining();
+    }
     VarHandle.storeStoreFence();
     bytes.put(at, header, 0, SegmentFormat.FRAME_HEADER_BYTES);
   }

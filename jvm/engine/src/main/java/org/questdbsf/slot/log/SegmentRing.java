@@ -199,8 +199,14 @@ public final class SegmentRing implements AutoCloseable {
   public long append(
       byte[] frame, int off, int len, long deadlineMillis, Supplier<String> stallDetail)
       throws InterruptedException {
+    return append(List.of(ByteBuffer.wrap(frame, off, len)), deadlineMillis, stallDetail);
+  }
+
+  /** Publishes one frame that is given in parts, whose positions do not change. */
+  public long append(List<ByteBuffer> frame, long deadlineMillis, Supplier<String> stallDetail)
+      throws InterruptedException {
     state.checkUsable();
-    Objects.checkFromIndexSize(off, len, frame.length);
+    int len = lengthOf(frame);
     if (len < 1 || len > maxFrameBytes) {
       throw badLength(len);
     }
@@ -216,9 +222,11 @@ public final class SegmentRing implements AutoCloseable {
       headerView.putInt(4, len);
       crc.reset();
       crc.update(header, 4, 4);
-      crc.update(frame, off, len);
+      for (ByteBuffer part : frame) {
+        crc.update(part.duplicate());
+      }
       headerView.putInt(0, (int) crc.getValue());
-      segment.write(position, header, frame, off, len);
+      segment.write(position, header, frame);
       unfenced += bytes;
       if (unfenced >= FENCE_INTERVAL_BYTES) {
         fence();
@@ -233,6 +241,15 @@ public final class SegmentRing implements AutoCloseable {
       throw state.failMap(e, active);
     }
     return nextFsn++;
+  }
+
+  /** The bytes of a frame that is given in parts. */
+  public static int lengthOf(List<ByteBuffer> frame) {
+    int length = 0;
+    for (ByteBuffer part : frame) {
+      length += part.remaining();
+    }
+    return length;
   }
 
   private void fence() {
