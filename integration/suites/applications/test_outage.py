@@ -52,7 +52,8 @@ def application(work: Path) -> None:
         query = write_stream(source.stream(spark), work / "no-route", options)
         query.processAllAvailable()
         server.assert_count("t", SIZE)
-        assert counters(query).health == "ok"
+        eventually("audits keep failing", lambda: "cannot be checked" in counters(query).health)
+        assert counters(query).health.startswith("unknown")
         query.stop()
 
         lacking = options | {"token": "${env:DRIVER_ONLY}"}
