@@ -160,7 +160,9 @@ public enum ErrorCode {
       "The message names both versions and where they were loaded from; keep only one."),
   OUTCOME_UNKNOWN(
       "The answer to an atomic append was lost, so the table has all its rows or none."
-          + " Nothing was repeated. A large first `saveAsTable` that met another writer's table"
+          + " Nothing was repeated. The same error comes if the table does not show the rows after"
+          + " the server's answer."
+          + " A large first `saveAsTable` that met another writer's table"
           + " may have added only a part of its rows.",
       "Compare the table with the staging table that the message names. If only some rows"
           + " are missing, copy them from there. Then drop the staging table, and run the job"
