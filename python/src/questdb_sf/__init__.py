@@ -21,6 +21,8 @@ __all__ = [
     "Counters",
     "DataError",
     "DeliveryError",
+    "DrainerEvent",
+    "DrainerListener",
     "ErrorCode",
     "ErrorEvent",
     "ErrorHandler",
@@ -52,6 +54,8 @@ if TYPE_CHECKING:
     from questdb_sf.sender import (
         SERVER_TIMESTAMP,
         Counters,
+        DrainerEvent,
+        DrainerListener,
         ErrorEvent,
         ErrorHandler,
         Micros,

@@ -20,7 +20,7 @@ import math
 import os
 import threading
 import time
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
@@ -28,7 +28,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, Protocol
 
 from questdb_sf.errors import ConfigError, DataError, ErrorCode, QuestDBSfError, UseError
-from questdb_sf.sender._handler import ErrorHandler, Handler
+from questdb_sf.sender._drainers import DrainerEvent, DrainerListener
+from questdb_sf.sender._handler import DRAINERS, ERRORS, ErrorHandler, Handler
 from questdb_sf.sender._jvm import Jvm, check_not_stopped, jvm
 from questdb_sf.sender._keys import Keys
 from questdb_sf.sender._packer import RowPacker
@@ -52,6 +53,8 @@ if TYPE_CHECKING:
 __all__ = [
     "SERVER_TIMESTAMP",
     "Counters",
+    "DrainerEvent",
+    "DrainerListener",
     "ErrorEvent",
     "ErrorHandler",
     "Micros",
@@ -95,6 +98,8 @@ class Sender:
         slow: events beyond ``error_inbox_capacity`` are dropped, oldest first, and counted. Its exceptions are
         logged and counted. Without a handler, errors go to the log. With a handler and ``sf_dir``, a value that its
         column does not take is not raised: its row goes to ``sf_dir/.rejected`` and to the handler.
+    :param on_drainer: called with a :class:`DrainerEvent` for each step of a slot that ``drain_orphans`` adopts, one
+        at a time, on its own thread. Its exceptions are logged. It must not call :meth:`await_drainers`.
     :raises ~questdb_sf.errors.ConfigError: if a setting is unknown, invalid or missing, or conflicts with another
     :raises ~questdb_sf.errors.SetupError: if Java, JPype or the matching jar is missing
     :raises ~questdb_sf.errors.StorageError: if the sender's slot, its folder in ``sf_dir``, cannot be opened
@@ -108,12 +113,14 @@ class Sender:
         connect_string: str | None = None,
         *,
         on_error: ErrorHandler | None = None,
+        on_drainer: DrainerListener | None = None,
         **settings: Unpack[Keys],
     ) -> None:
         self._jvm: Jvm = jvm()
         self._lock = threading.RLock()
         self._rows_buffered = False
-        self._handler = None if on_error is None else Handler(on_error)
+        self._handler = None if on_error is None else Handler(on_error, ERRORS)
+        self._listener = None if on_drainer is None else Handler(on_drainer, DRAINERS)
         self._writer: Any = None
         self._requested: dict[str, NewTable] = {}  # the least recently used first
         config = self._jvm.translated(lambda: config_of(self._jvm, connect_string, settings))
@@ -125,13 +132,24 @@ class Sender:
 
     @classmethod
     def from_conf(
-        cls, conf: str, *, on_error: ErrorHandler | None = None, **settings: Unpack[Keys]
+        cls,
+        conf: str,
+        *,
+        on_error: ErrorHandler | None = None,
+        on_drainer: DrainerListener | None = None,
+        **settings: Unpack[Keys],
     ) -> Sender:
         """Opens a sender with a connect string, such as ``ws::addr=localhost:9000;``, and any further settings."""
-        return cls(conf, on_error=on_error, **settings)
+        return cls(conf, on_error=on_error, on_drainer=on_drainer, **settings)
 
     @classmethod
-    def from_env(cls, *, on_error: ErrorHandler | None = None, **settings: Unpack[Keys]) -> Sender:
+    def from_env(
+        cls,
+        *,
+        on_error: ErrorHandler | None = None,
+        on_drainer: DrainerListener | None = None,
+        **settings: Unpack[Keys],
+    ) -> Sender:
         """Opens a sender with the connect string in the variable ``QDB_CLIENT_CONF``, and any further settings.
 
         :raises ~questdb_sf.errors.ConfigError: ``CONFIG_MISSING`` if the variable is not set
@@ -144,13 +162,15 @@ class Sender:
                 f"environment variable {_CONF_VARIABLE} is not set; set it to a connect string like "
                 "ws::addr=localhost:9000; or use Sender.from_conf()",
             )
-        return cls(conf, on_error=on_error, **settings)
+        return cls(conf, on_error=on_error, on_drainer=on_drainer, **settings)
 
     def _open(self, config: Any) -> None:
         """Runs as one call, so that Ctrl-C leaves no engine without a sender that closes it."""
         builder = self._jvm.sender.builder(config)
         if self._handler is not None:
             builder.errorHandler(self._handler.proxy(self._jvm.jpype))
+        if self._listener is not None:
+            builder.drainerListener(self._listener.proxy(self._jvm.jpype))
         self._sender: Any = builder.build()
         self._status = Status(self._sender)
         self._packer: Any = RowPacker(self._jvm, self._sender)
@@ -387,7 +407,8 @@ class Sender:
         """Flushes, and waits until the server has acknowledged all rows.
 
         Without ``timeout`` it returns True or raises, for example when an outage has lasted for
-        ``reconnect_max_duration_millis``. Ctrl-C ends the wait, and the sender goes on.
+        ``reconnect_max_duration_millis``. Ctrl-C ends the wait, and the sender goes on. For the rows of other senders,
+        see :meth:`await_drainers`.
 
         With ``sf_dir``, rows that do not fit their table, or have become too large for the server, become dead letters
         in ``sf_dir/.rejected``. They reach no table and are not waited for: check ``counters().rows_dropped``, or set
@@ -398,11 +419,30 @@ class Sender:
         """
         sender = self._sender  # another thread may close this one during the wait
         newest = self._flush_when_there_is_room() if timeout is None else self.flush()
+        return self._wait(partial(sender.awaitAcked, newest), timeout)
+
+    def await_drainers(self, timeout: float | None = None) -> bool:
+        """Waits until the slots that ``drain_orphans`` has found are sent, and ``on_drainer`` has heard of it.
+
+        Neither :meth:`drain` nor :meth:`close` waits for them. Slots of running senders and of other databases do not
+        count. Returns False if a slot still has its rows, because it has failed or waits for a later attempt.
+
+        :param timeout: longest wait, in seconds; after it, this returns False
+        :raises ~questdb_sf.errors.UseError: if the sender is closed
+        """
+        self._jvm.enter()
+        sender = self._sender  # another thread may close this one during the wait
+        adoption = sender.adoption().orElse(None)
+        if adoption is not None:
+            self._wait(adoption.awaitRest, timeout)
+        return bool(self._jvm.call(partial(sender.awaitDrainers, 0)))
+
+    def _wait(self, within_millis: Callable[[int], object], timeout: float | None) -> bool:
         end = math.inf if timeout is None else time.monotonic() + timeout
         while True:  # in slices, because close() in a signal handler waits for the interrupted call
             left = end - time.monotonic()
             millis = max(0, math.ceil(min(left, _DRAIN_SLICE_SECONDS) * 1_000))
-            if self._jvm.call(partial(sender.awaitAcked, newest, millis)):
+            if self._jvm.call(partial(within_millis, millis)):
                 return True
             if left <= _DRAIN_SLICE_SECONDS:
                 return False
@@ -463,24 +503,26 @@ class Sender:
             self._sender = self._packer = self._writer = _Gone()
             self._engine, self._requested = [], {}
             self._jvm.unclosed.closed(self)
-            more_errors = self._status.freeze()
-            if self._handler is not None and more_errors:
-                self._handler.keep()
-            elif self._handler is not None:
-                self._handler.release()
+            more_events = self._status.freeze()
+            for handler in self._handlers():
+                if more_events:
+                    handler.keep()
+                else:
+                    handler.release()
+
+    def _handlers(self) -> list[Handler]:
+        return [one for one in (self._handler, self._listener) if one is not None]
 
     def __del__(self) -> None:
         if not self._closed and not self._jvm.in_forked_child:
-            if self._handler is not None:
-                self._handler.keep()
+            for handler in self._handlers():
+                handler.keep()
             self._jvm.unclosed.dropped(self, self._slot, self._deliver)
 
     def _deliver(self) -> None:
         """Waits for all rows of a dropped sender, and for the slots that it has adopted."""
-        sender = self._sender
         self.drain()
-        if sender.drainers().isPresent():
-            self._jvm.call(sender.drainers().get().awaitRest)
+        self.await_drainers()
 
     def __enter__(self) -> Sender:
         return self

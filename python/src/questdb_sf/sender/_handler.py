@@ -1,4 +1,4 @@
-"""Connects a sender's error handler to the engine.
+"""Connects a sender's error handler and drainer listener to the engine.
 
 Neither garbage collector frees a cycle that runs through both runtimes, and a handler often refers to its sender. So
 the engine reaches the handler by a weak reference, for as long as the program can reach the sender.
@@ -9,9 +9,11 @@ from __future__ import annotations
 import logging
 import weakref
 from collections.abc import Callable
+from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
+from questdb_sf.sender._drainers import drainer_event_of
 from questdb_sf.sender._status import ErrorEvent, event_of
 
 LOG = logging.getLogger("questdb_sf.sender")
@@ -19,33 +21,71 @@ LOG = logging.getLogger("questdb_sf.sender")
 ErrorHandler = Callable[[ErrorEvent], None]
 
 
+@dataclass(frozen=True)
+class Callback:
+    """One of the engine's interfaces, and how to read its events."""
+
+    name: str
+    subject: str
+    interface: str
+    method: str
+    convert: Callable[[Any], object]
+    describe: Callable[[Any], object]
+
+
+ERRORS = Callback(
+    name="error handler",
+    subject="error",
+    interface="org.questdbsf.status.SenderErrorHandler",
+    method="onError",
+    convert=event_of,
+    describe=lambda error: error.describe(),
+)
+DRAINERS = Callback(
+    name="drainer listener",
+    subject="event",
+    interface="org.questdbsf.status.DrainerListener",
+    method="onEvent",
+    convert=drainer_event_of,
+    describe=drainer_event_of,
+)
+
+
 class _Link:
     """What the engine holds."""
 
-    def __init__(self, handler: ErrorHandler) -> None:
+    def __init__(self, handler: Callable[[Any], None], callback: Callback) -> None:
         self._weak = weakref.ref(handler)
-        self.strong: ErrorHandler | None = None
+        self.callback = callback
+        self.strong: Callable[[Any], None] | None = None
         self.failures = 0
 
-    def on_error(self, error: Any) -> None:
-        handler = self.strong or self._weak()
+    def call(self, event: Any) -> None:
+        handler, callback = self.strong or self._weak(), self.callback
         if handler is None:
-            LOG.warning("error of a sender that is gone: %s", error.describe())
+            LOG.warning(
+                "%s of a sender that is gone: %s", callback.subject, callback.describe(event)
+            )
             return
         try:
-            handler(event_of(error))
+            handler(callback.convert(event))
         except Exception:
             self.failures += 1
-            LOG.exception("the error handler raised an exception; error: %s", error.describe())
+            LOG.exception(
+                "the %s raised an exception; %s: %s",
+                callback.name,
+                callback.subject,
+                callback.describe(event),
+            )
 
 
 class Handler:
     """What the sender holds."""
 
-    def __init__(self, handler: ErrorHandler) -> None:
+    def __init__(self, handler: Callable[[Any], None], callback: Callback) -> None:
         # Not every callable can be referred to weakly, but a partial can.
-        self._handler: ErrorHandler | None = partial(handler)
-        self._link = _Link(self._handler)
+        self._handler: Callable[[Any], None] | None = partial(handler)
+        self._link = _Link(self._handler, callback)
 
     @property
     def failures(self) -> int:
@@ -54,8 +94,8 @@ class Handler:
 
     def proxy(self, jpype: Any) -> Any:
         """The handler as the engine takes it."""
-        interface = "org.questdbsf.status.SenderErrorHandler"
-        return jpype.JProxy(interface, dict={"onError": self._link.on_error})
+        callback = self._link.callback
+        return jpype.JProxy(callback.interface, dict={callback.method: self._link.call})
 
     def keep(self) -> None:
         """Lets the engine keep the handler alive. The sender must be closed without the help of a collector."""

@@ -99,6 +99,12 @@ class Counters:
     """How often the error handler raised an exception."""
     invisible_rows: int = 0
     """Rows that the server has acknowledged but does not show yet, once it is a second behind."""
+    drainers_active: int = 0
+    """Slots of other senders that are being sent, with ``drain_orphans``."""
+    drainers_succeeded: int = 0
+    """Slots of other senders that were sent in full."""
+    drainers_failed: int = 0
+    """Slots of other senders that could not be sent, and were marked ``.failed``."""
 
     @property
     def unacked_frames(self) -> int:
@@ -186,6 +192,9 @@ def counters_of(sender: Any) -> Counters:
         published_fsn=int(sender.publishedFsn()),
         acked_fsn=int(sender.ackedFsn()),
         invisible_rows=int(sender.invisibleRows()),
+        drainers_active=int(sender.drainersActive()),
+        drainers_succeeded=int(sender.drainersSucceeded()),
+        drainers_failed=int(sender.drainersFailed()),
     )
 
 

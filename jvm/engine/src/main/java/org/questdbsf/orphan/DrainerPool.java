@@ -3,6 +3,7 @@ package org.questdbsf.orphan;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -60,6 +61,9 @@ public final class DrainerPool implements AutoCloseable {
      */
     default void started(String slot, long ackedFsn, long publishedFsn) {}
 
+    /** Called several times a second for each slot that is being sent. */
+    default void polled(String slot, long ackedFsn) {}
+
     /** Called when all frames of a slot are acknowledged. */
     default void drained(String slot, long publishedFsn) {}
 
@@ -109,6 +113,9 @@ public final class DrainerPool implements AutoCloseable {
   private boolean lackedCapacity; // the last scan has left a slot for that reason
   private long nextScan;
   private long scannedEnds = -1; // the value of ends when the last complete scan began
+  private boolean hasTriedScan;
+  private boolean
+      foundNothing; // the last complete scan found no slot to send, and none that failed
   private boolean closed;
 
   DrainerPool(DrainerPoolBuilder builder) {
@@ -155,6 +162,28 @@ public final class DrainerPool implements AutoCloseable {
   /** The number of slots being drained. */
   public int active() {
     return active.size();
+  }
+
+  /** As {@link #active}, with the slots that are being opened or released. 0 once it is closed. */
+  public synchronized int busySlots() {
+    Set<String> names = new HashSet<>(starting);
+    names.addAll(ending);
+    active.forEach(drainer -> names.add(drainer.name()));
+    return closed ? 0 : names.size();
+  }
+
+  /** The names of the slots that are being opened, or still have frames to send. */
+  synchronized List<String> unsentSlots() {
+    Set<String> names = new TreeSet<>(starting);
+    active.stream().filter(one -> !one.isDrained()).forEach(one -> names.add(one.name()));
+    return List.copyOf(names);
+  }
+
+  /**
+   * Whether the last scan found no slot to send, now or after a pause, and none that has failed.
+   */
+  public synchronized boolean hasSentAll() {
+    return foundNothing;
   }
 
   /** Whether the pool holds a slot, or is about to lock or release it. */
@@ -222,6 +251,11 @@ public final class DrainerPool implements AutoCloseable {
     }
   }
 
+  /** Whether the first scan has ended or failed, so that its slots count in {@link #busySlots}. */
+  synchronized boolean hasTriedScan() {
+    return hasTriedScan;
+  }
+
   /** Scans at once and forgets all back-off, because the cause of a failure may be fixed. */
   public synchronized void retryNow() {
     retries.forgetAll();
@@ -272,6 +306,7 @@ public final class DrainerPool implements AutoCloseable {
       logFailure(e);
     }
     synchronized (this) { // or a request for a scan between these two calls would wait
+      hasTriedScan = true;
       schedulePass(untilNextPass());
     }
   }
@@ -308,6 +343,9 @@ public final class DrainerPool implements AutoCloseable {
   private void pollDrainers() {
     for (Drainer drainer : active) {
       SfException error = drainer.error().orElse(null);
+      if (!isStarting(drainer)) {
+        listener.polled(drainer.name(), drainer.ackedFsn());
+      }
       if (error != null) {
         end(drainer, () -> failed(drainer, error));
       } else if (drainer.isDrained()) {
@@ -316,10 +354,14 @@ public final class DrainerPool implements AutoCloseable {
     }
   }
 
+  private synchronized boolean isStarting(Drainer drainer) {
+    return starting.contains(drainer.name());
+  }
+
   /** Releases a slot on its own thread, because the server or the disk may be slow. */
   private void end(Drainer drainer, Runnable how) {
     synchronized (this) {
-      if (starting.contains(drainer.name()) && !closed || !active.remove(drainer)) {
+      if (isStarting(drainer) && !closed || !active.remove(drainer)) {
         return; // its start is not reported yet, or another thread is ending it
       }
       ending.add(drainer.name());
@@ -412,6 +454,7 @@ public final class DrainerPool implements AutoCloseable {
     listener.foundEmpty(found.empty(), beganMillis);
     synchronized (this) {
       scannedEnds = endsBefore;
+      foundNothing = found.candidates().isEmpty() && found.failed() == 0;
     }
   }
 

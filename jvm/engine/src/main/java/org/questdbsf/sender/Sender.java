@@ -12,6 +12,7 @@ import org.questdbsf.deliver.Delivery;
 import org.questdbsf.deliver.Outbox;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.orphan.Adoption;
 import org.questdbsf.orphan.DrainerPool;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.encode.SymbolDictionary;
@@ -47,7 +48,7 @@ public final class Sender implements AutoCloseable {
   private final RowWriter rows;
   private final Row row;
   private final CellRows cellRows;
-  private volatile DrainerPool adopter;
+  private volatile Adoption adoption; // null without drain_orphans
 
   Sender(SenderConfig config, EngineContext context, Delivery delivery, PlainTables tables) {
     this.config = config;
@@ -60,10 +61,10 @@ public final class Sender implements AutoCloseable {
     this.cellRows = new CellRows(rows, tables, context.warnOnce());
   }
 
-  /** Attaches an adopter, which closes with this sender. */
-  void adopt(DrainerPool pool) {
-    adopter = pool;
-    delivery.closeWith(pool);
+  /** Attaches the drainers, which close with this sender. */
+  void adopt(Adoption started) {
+    adoption = started;
+    delivery.closeWith(started);
   }
 
   /** Creates a plain sender from a connect string; see {@link SenderBuilder#build}. */
@@ -148,7 +149,8 @@ public final class Sender implements AutoCloseable {
    * become too large for a frame. It saves them as dead letters (by default in {@code
    * sf_dir/.rejected}) and does not wait for them. To detect drops, compare {@link
    * SenderCounters#rowsDropped} before and after, or set an error handler. In memory, or with
-   * {@code on_server_error=halt}, nothing is dropped and this throws.
+   * {@code on_server_error=halt}, nothing is dropped and this throws. Adopted slots are left to
+   * {@link #awaitDrainers}.
    *
    * @return false if the wait took longer than {@code millis}
    * @throws SfException the terminal error
@@ -402,7 +404,43 @@ public final class Sender implements AutoCloseable {
 
   /** The adopter of orphaned slots, if {@code drain_orphans} enables one. Any thread. */
   public Optional<DrainerPool> drainers() {
-    return Optional.ofNullable(adopter);
+    return adoption().map(Adoption::pool);
+  }
+
+  /** The same with its listener, for Python, which waits in slices. Any thread. */
+  public Optional<Adoption> adoption() {
+    return Optional.ofNullable(adoption);
+  }
+
+  /** The number of orphaned slots that are being sent. Any thread. */
+  public long drainersActive() {
+    return drainers().map(DrainerPool::busySlots).orElse(0);
+  }
+
+  /** The number of orphaned slots that this sender has sent in full. Any thread. */
+  public long drainersSucceeded() {
+    return drainers().map(DrainerPool::succeeded).orElse(0L);
+  }
+
+  /** The number of orphaned slots that this sender has marked {@code .failed}. Any thread. */
+  public long drainersFailed() {
+    return drainers().map(DrainerPool::failed).orElse(0L);
+  }
+
+  /**
+   * Waits until the slots that {@code drain_orphans} has found are sent, and the listener has heard
+   * of it. Neither {@link #drain} nor {@link #close} waits for them. Slots of running senders and
+   * of other databases do not count. Any thread but the listener's.
+   *
+   * @return false if the wait took longer than {@code millis}, or if a slot still has its rows
+   *     because it is marked {@code .failed} or waits for a later attempt
+   * @throws SfException SENDER_CLOSED
+   */
+  public boolean awaitDrainers(long millis) throws InterruptedException {
+    boolean sent =
+        adoption == null || adoption.awaitRest(Math.max(0, millis)) && adoption.pool().hasSentAll();
+    delivery.checkOpen();
+    return sent;
   }
 
   /** The current state. Any thread. */

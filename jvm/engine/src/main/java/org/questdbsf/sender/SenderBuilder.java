@@ -11,8 +11,11 @@ import org.questdbsf.config.SenderConfig.InitialConnect;
 import org.questdbsf.deliver.Delivery;
 import org.questdbsf.deliver.DeliveryParts;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.orphan.Adoption;
 import org.questdbsf.orphan.DrainerPool;
+import org.questdbsf.orphan.DrainerPoolBuilder;
 import org.questdbsf.runtime.PerContext;
+import org.questdbsf.status.DrainerListener;
 
 /**
  * Builds a {@link Sender}. Everything except the settings has a default. The default admission
@@ -21,6 +24,8 @@ import org.questdbsf.runtime.PerContext;
 @Stable
 public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
   private static final PerContext<AtomicLong> RUNS = PerContext.of(AtomicLong::new);
+
+  private DrainerListener drainerListener;
 
   SenderBuilder(SenderConfig config) {
     super(config);
@@ -35,6 +40,12 @@ public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
   @Override
   public SenderBuilder name(String name) {
     return super.name(name);
+  }
+
+  /** Sets the listener for the slots that {@code drain_orphans} adopts; default: none. */
+  public SenderBuilder drainerListener(DrainerListener listener) {
+    this.drainerListener = listener;
+    return this;
   }
 
   /**
@@ -63,9 +74,13 @@ public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
                   check, delivery.targetFile(), validator(check, delivery), !config.recordTypes());
       Sender sender = new Sender(config, context, delivery, tables);
       delivery.start();
-      sender.adopt(adopter());
+      Adoption adoption = adoption();
+      sender.adopt(adoption);
       if (config.initialConnect() != InitialConnect.ASYNC) {
         delivery.awaitConnected();
+      }
+      if (adoption != null) {
+        adoption.awaitFirstScan(); // or a short program's counters would show no orphans
       }
       return sender;
     } catch (Throwable e) {
@@ -86,8 +101,8 @@ public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
     return drops ? null : new RowValidator(check.known(), !handled);
   }
 
-  /** The adopter of a plain sender, or null. A caller that supplies slots runs its own. */
-  private DrainerPool adopter() {
+  /** The drainers of a plain sender, or null. A caller that supplies slots runs its own. */
+  private Adoption adoption() {
     boolean wanted =
         slot == null
             && config.sfDir().isPresent()
@@ -97,11 +112,12 @@ public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
       return null;
     }
     var handler = errorHandler; // this builder may change later
-    return DrainerPool.builder(config, target())
-        .context(context)
-        .keeper(keeper())
-        .deadLetters(deadLetters)
-        .errorHandlers(slotName -> handler)
-        .start();
+    DrainerPoolBuilder pool =
+        DrainerPool.builder(config, target())
+            .context(context)
+            .keeper(keeper())
+            .deadLetters(deadLetters)
+            .errorHandlers(slotName -> handler);
+    return new Adoption(pool, drainerListener);
   }
 }
