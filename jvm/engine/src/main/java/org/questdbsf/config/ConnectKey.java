@@ -116,7 +116,7 @@ public enum ConnectKey {
   RECONNECT_MAX_BACKOFF_MILLIS(
       millis(1),
       is("5000"),
-      "The longest pause before connecting again, after every server has failed."),
+      "The pause before connecting again, after every server has failed, grows up to this. A random part then makes it up to twice as long."),
   RECONNECT_MAX_DURATION_MILLIS(
       millis(0),
       is("300000", "0"),
