@@ -4,10 +4,10 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
-import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
 import org.questdbsf.metadata.PartitionUnit;
 import org.questdbsf.metadata.ServerRelease;
+import org.questdbsf.metadata.ServerUnits;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TableState;
 
@@ -15,6 +15,10 @@ import org.questdbsf.metadata.TableState;
  * The time before which a table discards rows, by its TTL. The server counts a TTL from the earlier
  * of the clock and the newest row of the table (measured), so that a backfill into an old table is
  * legal. Any thread; times are microseconds since 1970.
+ *
+ * <p>A TTL removes a partition when its end is old enough. A storage policy of QuestDB Enterprise
+ * does so when its start is, and so also removes rows that are younger than its time. Under a
+ * policy, the floor is therefore the start of the first partition that stays.
  */
 public final class RetentionFloor {
   /** No floor: no timestamp is below this value. */
@@ -27,11 +31,15 @@ public final class RetentionFloor {
 
   private static final String TOO_OLD = "is older than the table's TTL allows";
 
-  /** One value, so that no reader pairs an old amount with a new unit. */
-  private record Ttl(int amount, ChronoUnit unit) {}
+  /**
+   * One value, so that no reader pairs an old amount with a new unit.
+   *
+   * @param policyPartitions the table's partitions if this is a storage policy; null for a TTL
+   */
+  private record Ttl(int amount, ChronoUnit unit, PartitionUnit policyPartitions) {}
 
   private final AtomicLong newest = new AtomicLong(NONE);
-  private volatile Ttl current = new Ttl(0, ChronoUnit.HOURS);
+  private volatile Ttl current = new Ttl(0, ChronoUnit.HOURS, null);
 
   /**
    * Updates the floor from the result of a table check.
@@ -41,7 +49,13 @@ public final class RetentionFloor {
    * @param newestMicros newest row of the table, or {@link #NONE}
    */
   void update(int value, String unitName, long newestMicros) {
-    current = new Ttl(value, ChronoUnit.valueOf(unitName.toUpperCase(Locale.ROOT) + "S"));
+    update(value, unitName, null, newestMicros);
+  }
+
+  /** As the above, for a storage policy if its table's partitions are given. */
+  void update(int value, String unitName, PartitionUnit policyPartitions, long newestMicros) {
+    ChronoUnit unit = value == 0 ? ChronoUnit.HOURS : ServerUnits.parse(unitName, "the TTL");
+    current = new Ttl(value, unit, policyPartitions);
     observe(newestMicros);
   }
 
@@ -54,9 +68,12 @@ public final class RetentionFloor {
   void update(TableState state, ServerRelease release, String requested) {
     TableDescription.Ttl ttl = state.table().retention();
     if (requested != null && ttl.value() == 0 && release.mayHavePolicies()) {
-      ttl = TableDdl.parseTtl(requested);
+      TableDescription.Ttl policy = TableDdl.parseTtl(requested);
+      PartitionUnit partitions = state.table().partitionUnit().orElse(null);
+      update(policy.value(), policy.unit(), partitions, state.newestMicros());
+    } else {
+      update(ttl.value(), ttl.unit(), state.newestMicros());
     }
-    update(ttl.value(), ttl.unit(), state.newestMicros());
   }
 
   /** Forgets the newest row after the table was replaced. */
@@ -89,7 +106,10 @@ public final class RetentionFloor {
 
   /** Rows before this time are discarded by the server; {@link #NONE} if none are. */
   public long micros(long nowMicros) {
-    long last = newest.get();
+    return micros(nowMicros, newest.get());
+  }
+
+  private long micros(long nowMicros, long last) {
     Ttl ttl = current;
     if (ttl.amount == 0 || last == NONE) {
       return NONE;
@@ -98,7 +118,19 @@ public final class RetentionFloor {
     long seconds = Math.floorDiv(from, MICROS);
     ZonedDateTime floor =
         Instant.ofEpochSecond(seconds).atZone(ZoneOffset.UTC).minus(ttl.amount, ttl.unit);
-    return floor.toEpochSecond() * MICROS + Math.floorMod(from, MICROS);
+    PartitionUnit partitions = ttl.policyPartitions;
+    if (partitions == null) {
+      return floor.toEpochSecond() * MICROS + Math.floorMod(from, MICROS);
+    }
+    Instant firstYoung = partitions.end(floor.toInstant());
+    Instant active = partitions.start(Instant.ofEpochSecond(Math.floorDiv(last, MICROS)));
+    return Math.min(firstYoung.getEpochSecond(), active.getEpochSecond()) * MICROS;
+  }
+
+  /** About how far the floor may jump at once: by a partition under a policy, and otherwise not. */
+  public long stepMicros() {
+    PartitionUnit partitions = current.policyPartitions;
+    return partitions == null ? 0 : partitions.shortest().toSeconds() * MICROS;
   }
 
   /**
@@ -123,7 +155,7 @@ public final class RetentionFloor {
   public boolean concerns(long oldestMicros, long nowMicros) {
     return isSet()
         && (newest.get() < nowMicros - CURRENT_MICROS
-            || oldestMicros < micros(nowMicros) + CURRENT_MICROS);
+            || oldestMicros < micros(nowMicros, nowMicros) + CURRENT_MICROS);
   }
 
   /** Returns the TTL in readable form, or "none". */

@@ -426,7 +426,8 @@ public final class TableCheck implements AdmissionCheck {
     boolean isFresh = created || repairs || own.unrecorded;
     TableState state =
         isFresh ? TableState.of(table, null).with(table.besideRecord() ? null : Map.of()) : seen;
-    known.put(endpoint, spec, state);
+    TableCompatibility.verifyTtl(endpoint, table);
+known.put(endpoint, spec, state);
     TableCompatibility.verify(endpoint, spec, table);
     TableCompatibility.verifyUpserts(sql, endpoint, spec, table);
     own.unrecorded |= repairs || byServer;

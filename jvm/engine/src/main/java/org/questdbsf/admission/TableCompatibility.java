@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableCache;
@@ -68,6 +69,15 @@ public final class TableCompatibility {
         keys(spec, facts, problems);
       }
       refuse(endpoint, facts.name(), problems);
+    }
+  }
+
+  /** Refuses a table whose TTL has an unknown unit, because it may discard any row unnoticed. */
+  static void verifyTtl(Endpoint endpoint, TableDescription facts) throws AdmissionDenied {
+    try {
+      facts.ttlUnit();
+    } catch (SfException e) {
+      refuse(endpoint, facts.name(), List.of(e.detail().replaceFirst("\\.$", "")));
     }
   }
 

@@ -1,5 +1,6 @@
 package org.questdbsf.metadata;
 
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -91,6 +92,18 @@ public record TableDescription(
   /** The time to live as text, such as {@code 3 DAY}. */
   public Optional<String> ttl() {
     return Optional.of(retention).filter(t -> t.value > 0).map(t -> t.value + " " + t.unit);
+  }
+
+  /**
+   * The unit of its time to live. Without one, whatever the server shows there is ignored.
+   *
+   * @throws org.questdbsf.error.SfException TABLE_MISMATCH if this release does not know it
+   */
+  public ChronoUnit ttlUnit() {
+    if (retention.value == 0) {
+      return ChronoUnit.HOURS;
+    }
+    return ServerUnits.parse(retention.unit, "the TTL of table '" + name + "'");
   }
 
   /** Whether the server keeps all rows in partitions, unlike those of a view or a live view. */

@@ -119,8 +119,8 @@ class ConfiguredServersTest extends WithTestServer {
 
   @ParameterizedTest
   @CsvSource({
-    "QuestDB Enterprise 4.0, 0, 2 days, 48",
-    "QuestDB Enterprise 4.0, 0, 1w, 168",
+    "QuestDB Enterprise 4.0, 0, 2 days, 47",
+    "QuestDB Enterprise 4.0, 0, 1w, 167",
     "QuestDB Enterprise 4.0, 5, 2 days, 5",
     "QuestDB 10.0.0, 0, 2 days,"
   })
@@ -134,7 +134,20 @@ class ConfiguredServersTest extends WithTestServer {
     assertEquals(expected, floor.micros(NEWEST));
   }
 
-  @Test
+  @ParameterizedTest
+@ValueSource(strings = {"FORTNIGHT", ""})
+void anUnknownUnitMattersOnlyInATtlThatIsSet(String unit) throws Exception {
+create(0);
+gateway.rewrite = body -> body.replace("/0/HOUR/", "/0/" + unit + "/");
+assertEquals(unit, admit(any, "").facts(table).orElseThrow().retention().unit());
+gateway.rewrite = body -> body.replace("/0/HOUR/", "/2/" + unit + "/");
+AdmissionDenied e = denial();
+assertTrue(e.terminal());
+assertEquals(ErrorCode.TABLE_MISMATCH, e.error().code());
+assertNames(e.getMessage(), table, "unit '" + unit + "'", "Upgrade");
+}
+
+@Test
   void aUserWhoMayNotListPartitionsStillWrites() throws Exception {
     create(0);
     gateway.answer("table_partitions", Answer.error(403, "Access denied"));

@@ -2,11 +2,17 @@ package org.questdbsf.admission;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.questdbsf.metadata.PartitionUnit;
 
 class RetentionFloorTest {
   private static final Instant NOW = Instant.parse("2026-03-31T12:00:00.000001Z");
@@ -76,6 +82,31 @@ class RetentionFloorTest {
       assertEquals(expected, floor.micros(now));
     }
     changes.join();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "2, DAY, DAY, 2026-03-12T10:30, 2026-03-11T00:00",
+    "2, DAY, DAY, 2026-03-12T00:00, 2026-03-11T00:00",
+    "2, DAY, DAY, 2026-03-11T23:59, 2026-03-10T00:00",
+    "2, MONTH, MONTH, 2026-03-12T10:30, 2026-02-01T00:00",
+    "1, HOUR, DAY, 2026-03-12T10:30, 2026-03-12T00:00" // the newest partition always stays
+  })
+  void aPolicyCountsFromThePartitionsStart(
+      int value, String unit, PartitionUnit partitions, LocalDateTime newest, LocalDateTime kept) {
+    RetentionFloor floor = new RetentionFloor();
+    floor.update(value, unit, partitions, micros(newest.toInstant(ZoneOffset.UTC)));
+    long expected = micros(kept.toInstant(ZoneOffset.UTC));
+    assertEquals(expected, floor.micros(micros(NOW)));
+    assertEquals(expected, floor.keptFrom(micros(NOW), partitions.sql()));
+  }
+
+  @Test
+  void rowsNeedALookBeforeAPolicyMovesOn() {
+    long midnight = micros(Instant.parse("2026-03-12T00:00:00Z"));
+    RetentionFloor floor = new RetentionFloor();
+    floor.update(2, "DAY", PartitionUnit.DAY, midnight - 1);
+    assertTrue(floor.concerns(micros(Instant.parse("2026-03-10T12:00:00Z")), midnight));
   }
 
   @Test

@@ -100,7 +100,7 @@ public final class DesignatedRange {
     return ttlKnown
         && newest > newestAtRefresh
         && micros < newest
-        && micros < floor + (newest - newestAtRefresh) + MARGIN_MICROS;
+        && micros < floor + (newest - newestAtRefresh) + ttl.stepMicros() + MARGIN_MICROS;
   }
 
   private void refresh() {

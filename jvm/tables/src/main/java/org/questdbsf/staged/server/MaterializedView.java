@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.ServerUnits;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
 
@@ -56,7 +57,8 @@ record MaterializedView(
     TimeRanges frozen = TimeRanges.none();
     if (row.get(8) instanceof Long limit && limit > 0) {
       Instant now = Instant.EPOCH.plus((Long) row.get(10), ChronoUnit.MICROS);
-      ChronoUnit unit = ChronoUnit.valueOf(row.get(9) + "S");
+      ChronoUnit unit =
+          ServerUnits.parse((String) row.get(9), "the REFRESH LIMIT of view '" + row.get(0) + "'");
       frozen = TimeRanges.of(null, now.atOffset(ZoneOffset.UTC).minus(limit, unit).toInstant());
     }
     return new MaterializedView(

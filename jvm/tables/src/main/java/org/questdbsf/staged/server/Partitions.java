@@ -60,11 +60,10 @@ public record Partitions(StagingSql db, TableDescription table) {
   /** The partitions that the table's TTL removes once it has a row of this time. */
   public TimeRanges expired(Instant newest) throws SqlFailure, InterruptedException {
     Instant now = Instant.EPOCH.plus(db.nowMicros(), ChronoUnit.MICROS);
-    TableDescription.Ttl ttl = table.retention();
     Instant floor =
         (newest.isBefore(now) ? newest : now)
             .atOffset(ZoneOffset.UTC)
-            .minus(ttl.value(), ChronoUnit.valueOf(ttl.unit() + "S"))
+            .minus(table.retention().value(), table.ttlUnit())
             .toInstant();
     return floor.isAfter(Instant.EPOCH)
         ? TimeRanges.of(null, around(floor).start())
