@@ -478,8 +478,9 @@ class OptionFields:
     """
 
     sql_path: str | None = None
-    """Where the server takes SQL over HTTP, after any prefix in addr. off: run no SQL, and so
-    check no table; the server may then round values and discard rows unnoticed. Default: /exec.
+    """Where the server takes SQL over HTTP, after any prefix in addr. If /exec answers 404,
+    /api/v1/sql/execute is used instead. off: run no SQL, and so check no table; the server may
+    then round values and discard rows unnoticed. Default: /exec.
     """
 
     ack_timeout_millis: int | None = None
@@ -492,7 +493,9 @@ class OptionFields:
     """The first pause before connecting again, after every server has failed. Default: 100."""
 
     reconnect_max_backoff_millis: int | None = None
-    """The longest pause before connecting again, after every server has failed. Default: 5000."""
+    """The pause before connecting again, after every server has failed, grows up to this. A
+    random part then makes it up to twice as long. Default: 5000.
+    """
 
     reconnect_max_duration_millis: int | None = None
     """How long to retry during an outage or a transient refusal before failing. 0 means no

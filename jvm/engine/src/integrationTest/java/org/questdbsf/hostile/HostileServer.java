@@ -36,8 +36,11 @@ final class HostileServer implements AutoCloseable {
     open.add(peer);
     try {
       RawServer.Request request = peer.readRequest();
-      boolean sql = request.line().contains(" /exec");
-      (sql ? requests : upgrades).add(System.nanoTime());
+      boolean sql = request.line().contains("/exec");
+      boolean secondPathOfStatement = request.line().contains(" /api/v1/sql/execute");
+      if (!secondPathOfStatement) {
+        (sql ? requests : upgrades).add(System.nanoTime());
+      }
       Conversation conversation = new Conversation(this, peer, request);
       if (!healed) {
         (sql ? mode.sql() : mode.connection()).serve(conversation);

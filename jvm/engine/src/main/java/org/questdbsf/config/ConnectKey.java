@@ -87,8 +87,9 @@ public enum ConnectKey {
   SQL_PATH(
       of(STRING),
       is("/exec"),
-      "Where the server takes SQL over HTTP, after any prefix in addr. off: run no SQL, and so"
-          + " check no table; the server may then round values and discard rows unnoticed."),
+      "Where the server takes SQL over HTTP, after any prefix in addr. If /exec answers 404,"
+          + " /api/v1/sql/execute is used instead. off: run no SQL, and so check no table; the"
+          + " server may then round values and discard rows unnoticed."),
   RECORD_TYPES(
       bool(),
       is("on"),
@@ -116,7 +117,8 @@ public enum ConnectKey {
   RECONNECT_MAX_BACKOFF_MILLIS(
       millis(1),
       is("5000"),
-      "The pause before connecting again, after every server has failed, grows up to this. A random part then makes it up to twice as long."),
+      "The pause before connecting again, after every server has failed, grows up to this. A random"
+          + " part then makes it up to twice as long."),
   RECONNECT_MAX_DURATION_MILLIS(
       millis(0),
       is("300000", "0"),

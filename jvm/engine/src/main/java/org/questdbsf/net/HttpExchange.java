@@ -88,7 +88,12 @@ public abstract class HttpExchange<T, E extends Exception>
 
   /** Records that the response is QuestDB's own. */
   protected final void served() {
-    server.host(endpoint).served(path, sentAt);
+    servedAt(path);
+  }
+
+  /** Records the same of a path that has stood in for the configured one. */
+  protected final void servedAt(String actualPath) {
+    server.host(endpoint).served(actualPath, sentAt);
   }
 
   /**

@@ -43,8 +43,13 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
    *
    * @param limit the first and last row as {@code first,last}, from 1; null for all
    * @param costly whether it may keep the server busy, and so must not be repeated if it did
+   * @param path where to send it; null until {@link SqlPaths} has chosen
    */
-  record Request(String sql, String limit, boolean costly) {}
+  record Request(String sql, String limit, boolean costly, String path) {
+    Request(String sql, String limit, boolean costly) {
+      this(sql, limit, costly, null);
+    }
+  }
 
   /**
    * Rows of a result.
@@ -69,7 +74,7 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
     // The count includes the rows that the server cuts off.
     String uri =
         endpoint.prefix()
-            + settings.sqlPath()
+            + request.path()
             + "?query="
             + FormEncoding.of(request.sql())
             + "&count=true";
@@ -153,6 +158,7 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
     try {
       SqlResult result = parse(body);
       served();
+      servedAt(request.path());
       return new Page(result, body.get("count") instanceof Long n ? n : result.rows().size());
     } catch (MalformedJsonException e) {
       throw unreadable(Channels.describe(e), e);

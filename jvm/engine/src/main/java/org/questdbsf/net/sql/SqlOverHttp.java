@@ -20,7 +20,7 @@ import org.questdbsf.net.sql.SqlExchange.Request;
 import org.questdbsf.runtime.EngineContext;
 
 /**
- * SQL over {@code GET /exec}, or another path, on the same port as the WebSocket, with the same
+ * SQL over {@code GET /exec}, or {@linkplain SqlPaths another path}, on the same port as the WebSocket, with the same
  * TLS, credentials and time-outs; follows no redirects. Blocking, interruptible and thread-safe.
  * All clients of a context that log in alike share one {@link KeptConnection} to a server, which
  * closes after some seconds without a statement.
@@ -270,7 +270,8 @@ public final class SqlOverHttp {
     int bytes = FormEncoding.of(request.sql()).length();
     if (bytes <= SHORT_URL_BYTES || bytes + authorizationLength(endpoint) / 2 <= MAX_URL_BYTES) {
       try {
-        return whole(endpoint, request);
+        SqlPaths.Attempt attempt = (path, sql) -> whole(endpoint, new Request(sql, null, request.costly(), path));
+return paths(endpoint).run(request.sql(), repeatable, attempt);
       } catch (SqlFailure e) {
         if (bytes <= SHORT_URL_BYTES || !e.mayBeTooLong(repeatable)) {
           throw e.finalIf(!repeatable && e.mayHaveRun());
@@ -294,7 +295,7 @@ public final class SqlOverHttp {
     List<List<Object>> rows = new ArrayList<>(first.result().rows());
     while (rows.size() < first.total()) {
       String rest = (rows.size() + 1) + "," + first.total();
-      Page next = page(endpoint, new Request(request.sql(), rest, request.costly()));
+      Page next = page(endpoint, new Request(request.sql(), rest, request.costly(), request.path()));
       if (next.total() != first.total()
           || !rows.addAll(next.result().rows())
           || rows.size() > first.total()) {
@@ -307,7 +308,11 @@ public final class SqlOverHttp {
     return new SqlResult(first.result().columns(), first.result().types(), List.copyOf(rows));
   }
 
-  /** The value of {@code sql_path}. */
+  private SqlPaths paths(Endpoint endpoint) {
+return new SqlPaths(path(), server.host(endpoint));
+}
+
+/** The value of {@code sql_path}. */
   public String path() {
     return settings.sqlPath();
   }

@@ -1,7 +1,7 @@
 /**
  * SQL over HTTP: {@link org.questdbsf.net.sql.SqlOverHttp} runs statements on the {@code
- * KeptConnection} that a process shares for each server. {@code SqlExchange} is one request; {@code
- * JsonReader} parses the response.
+ * KeptConnection} that a process shares for each server. {@code SqlPaths} chooses the path. {@code
+ * SqlExchange} is one request; {@code JsonReader} parses the response.
  *
  * <p>{@code SqlOverQwp} answers the statements that are too long for a URL. {@code QwpStatement}
  * runs one, and {@code QwpValues} converts its rows.

@@ -51,7 +51,10 @@ class PassingFailuresTest {
 
   private void answer(RawServer.Peer peer) throws IOException {
     RawServer.Request request = peer.readRequest();
-    int status = statuses.isEmpty() ? 200 : statuses.remove();
+    int status = 404; // this proxy has no route for the newer path of SQL
+    if (!request.line().contains("/api/v1/")) {
+      status = statuses.isEmpty() ? 200 : statuses.remove();
+    }
     if (status == 200 && request.line().contains("/read/v1")) {
       peer.write(RawServer.switching(request));
       firstOpcode.complete(peer.readFrame().opcode());
