@@ -427,7 +427,7 @@ public final class TableCheck implements AdmissionCheck {
     TableState state =
         isFresh ? TableState.of(table, null).with(table.besideRecord() ? null : Map.of()) : seen;
     TableCompatibility.verifyTtl(endpoint, table);
-known.put(endpoint, spec, state);
+    known.put(endpoint, spec, state);
     TableCompatibility.verify(endpoint, spec, table);
     TableCompatibility.verifyUpserts(sql, endpoint, spec, table);
     own.unrecorded |= repairs || byServer;
@@ -485,7 +485,7 @@ known.put(endpoint, spec, state);
   static AdmissionDenied retry(Endpoint endpoint, TableSpec spec, SqlFailure e) {
     String why = e.isUnanswered() ? ConnectionLimit.explain(e.describe()) : e.describe();
     String login = e.isExpiredLogin() ? "; renew the token or password" : "";
-    String problem = "cannot be checked through SQL: " + why + login + "; will retry";
+    String problem = "cannot be checked through SQL: " + why + e.doubt() + login + "; will retry";
     return AdmissionDenied.of(false, ErrorCode.CONNECT_FAILED, endpoint, spec.table(), problem, e);
   }
 

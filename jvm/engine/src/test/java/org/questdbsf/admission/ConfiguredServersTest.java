@@ -135,19 +135,19 @@ class ConfiguredServersTest extends WithTestServer {
   }
 
   @ParameterizedTest
-@ValueSource(strings = {"FORTNIGHT", ""})
-void anUnknownUnitMattersOnlyInATtlThatIsSet(String unit) throws Exception {
-create(0);
-gateway.rewrite = body -> body.replace("/0/HOUR/", "/0/" + unit + "/");
-assertEquals(unit, admit(any, "").facts(table).orElseThrow().retention().unit());
-gateway.rewrite = body -> body.replace("/0/HOUR/", "/2/" + unit + "/");
-AdmissionDenied e = denial();
-assertTrue(e.terminal());
-assertEquals(ErrorCode.TABLE_MISMATCH, e.error().code());
-assertNames(e.getMessage(), table, "unit '" + unit + "'", "Upgrade");
-}
+  @ValueSource(strings = {"FORTNIGHT", ""})
+  void anUnknownUnitMattersOnlyInATtlThatIsSet(String unit) throws Exception {
+    create(0);
+    gateway.rewrite = body -> body.replace("/0/HOUR/", "/0/" + unit + "/");
+    assertEquals(unit, admit(any, "").facts(table).orElseThrow().retention().unit());
+    gateway.rewrite = body -> body.replace("/0/HOUR/", "/2/" + unit + "/");
+    AdmissionDenied e = denial();
+    assertTrue(e.terminal());
+    assertEquals(ErrorCode.TABLE_MISMATCH, e.error().code());
+    assertNames(e.getMessage(), table, "unit '" + unit + "'", "Upgrade");
+  }
 
-@Test
+  @Test
   void aUserWhoMayNotListPartitionsStillWrites() throws Exception {
     create(0);
     gateway.answer("table_partitions", Answer.error(403, "Access denied"));
@@ -181,6 +181,7 @@ assertNames(e.getMessage(), table, "unit '" + unit + "'", "Upgrade");
       AdmissionDenied e = denial();
       assertFalse(e.terminal());
       assertNames(e.getMessage(), words);
+      assertEquals(words.contains("later"), e.getMessage().contains("may never pass"));
     }
   }
 

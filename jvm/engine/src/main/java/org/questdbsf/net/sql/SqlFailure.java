@@ -2,6 +2,7 @@ package org.questdbsf.net.sql;
 
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.Endpoint;
@@ -12,6 +13,11 @@ import org.questdbsf.net.Endpoint;
  */
 public final class SqlFailure extends Exception {
   private static final long serialVersionUID = 1L;
+
+  /** Follows a refusal that is retried only because its words are on neither list below. */
+  public static final String UNKNOWN_WORDING =
+      " (questdb-sf does not know this error, which may never pass)";
+
   private static final int BAD_REQUEST = 400;
 
   private static final int UNAUTHORIZED = 401;
@@ -153,6 +159,13 @@ public final class SqlFailure extends Exception {
     return httpStatus == 0 ? text : "HTTP " + httpStatus + ", " + text;
   }
 
+  /** A note for a message about a wait for this failure to pass; empty if its words are known. */
+  public String doubt() {
+    boolean known =
+        Stream.concat(TRANSIENT.stream(), LASTING.stream()).anyMatch(reason()::startsWith);
+    return ofLookup && source == Source.QUESTDB && !known ? UNKNOWN_WORDING : "";
+  }
+
   /** Whether the server refused the statement itself. */
   public boolean isStatementError() {
     return source == Source.QUESTDB
@@ -221,7 +234,7 @@ public final class SqlFailure extends Exception {
     } else if (httpStatus == UNAUTHORIZED || httpStatus == FORBIDDEN) {
       kind = Kind.AUTH;
     }
-    var failure = new ConnectFailure(kind, host, httpStatus, getMessage(), this);
+    var failure = new ConnectFailure(kind, host, httpStatus, getMessage() + doubt(), this);
     return awaitsRotation && !isFinal ? failure.awaitingRotation("") : failure;
   }
 

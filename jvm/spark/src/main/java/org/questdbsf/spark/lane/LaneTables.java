@@ -264,7 +264,8 @@ final class LaneTables {
           if (e.isStatementError()) {
             return null; // the send loop refuses a table that cannot be read
           }
-          check.awaited("table '%s' cannot be looked up: %s".formatted(table, e.describe()));
+          check.awaited(
+              "table '%s' cannot be looked up: %s%s".formatted(table, e.describe(), e.doubt()));
           awaitConnection(table, budget, wait, e);
         }
       }

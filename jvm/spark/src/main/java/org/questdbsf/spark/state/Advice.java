@@ -14,6 +14,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.ShellWord;
 import org.questdbsf.metadata.Sql;
+import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -23,6 +24,7 @@ import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.ReadWait;
 import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.spark.report.Verdict.State;
+import org.questdbsf.status.SenderState;
 
 /** The words of each verdict: its cause, and what somebody who was paged should do. */
 public final class Advice {
@@ -57,7 +59,10 @@ public final class Advice {
     String meanwhile =
         options.commitOn().onDisk()
             ? "Rows are kept on disk. " + timeout.sentence("They are sent when the cause is gone.")
-            : timeout.sentence("No row is lost, and the write resumes by itself.");
+            : timeout.sentence(outlook(health, "write"));
+    if (isUnknownRefusal(health)) {
+      return Verdict.of(health, where, investigate(servers) + meanwhile);
+    }
     String advice =
         switch (health.kind()) {
           case RECONNECTING -> reconnect(servers) + meanwhile;
@@ -83,17 +88,33 @@ public final class Advice {
     return Verdict.of(health, where, advice);
   }
 
+  /** A server that is away comes back. One that answers with a refusal may never stop doing so. */
+  private static String outlook(Health health, String subject) {
+    if (health.kind() == SenderState.Kind.RECONNECTING && !isUnknownRefusal(health)) {
+      return "No row is lost, and the %s resumes by itself.".formatted(subject);
+    }
+    return "No row is lost, but the %s waits for as long as the cause lasts.".formatted(subject);
+  }
+
+  private static boolean isUnknownRefusal(Health health) {
+    return health.kind() != SenderState.Kind.FAILED
+        && String.valueOf(health.cause()).contains(SqlFailure.UNKNOWN_WORDING);
+  }
+
+  private static String investigate(String servers) {
+    return "Read the server's log, and run questdb-sf check %s. A newer QuestDB may need a newer questdb-sf. "
+        .formatted(servers);
+  }
+
   private static String reconnect(String servers) {
     return "Start the server, or test the network with questdb-sf check %s. ".formatted(servers);
   }
 
   static Verdict of(ReadWait read) {
     Timeout timeout = new Timeout(read.limitMillis(), read.health().since());
-    return Verdict.of(
-        read.health(),
-        "",
-        reconnect(read.health().host())
-            + timeout.sentence("No row is lost, and the stream resumes by itself."));
+    Health health = read.health();
+    String cure = isUnknownRefusal(health) ? investigate(health.host()) : reconnect(health.host());
+    return Verdict.of(health, "", cure + timeout.sentence(outlook(health, "stream")));
   }
 
   /** The verdict on a query that an error has ended, with the cure for that error. */
