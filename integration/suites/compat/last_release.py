@@ -20,6 +20,8 @@ LIKE = "10.2"
 """The QuestDB that the release's test server imitated by default, and that its tests assume."""
 PUBLIC = ("tests/sender", "tests/spark", "integration/suites/sender", "integration/suites/sink")
 LEFT_OUT = (
+    # It counts the connections of `check`, which now also opens the read connection.
+    "integration/suites/sink/test_nginx.py::test_a_proxy_is_used_only_on_request",
     # It compares the package's error codes with the release's Java source, so any new code fails it.
     "tests/sender/test_rows.py::test_codes_are_those_of_the_jvm",
     # It expects a stream to go on although all 10,001 rows of its micro-batch are bad.

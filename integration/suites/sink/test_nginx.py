@@ -169,7 +169,7 @@ def test_a_proxy_is_used_only_on_request(site, monkeypatch):
     monkeypatch.setenv("https_proxy", site.options.pop("proxy"))
     monkeypatch.setenv("no_proxy", "")
     assert (cli.main(["check", site.conf()]), site.tunnels()) == (0, 0)
-    assert (cli.main(["check", site.conf(proxy="system")]), site.tunnels()) == (0, 2)
+    assert (cli.main(["check", site.conf(proxy="system")]), site.tunnels()) == (0, 3)
 
 
 def test_a_refusal_of_the_forward_proxy_is_named(site, server, table):

@@ -110,9 +110,13 @@ def repair(slot: Path, plan: Mapping[str, Any]) -> dict[str, Any]:
     return _report(_run(command, None, lines=[json.dumps(plan)]))
 
 
-def check(server: str, *tables: str) -> dict[str, Any]:
-    """What ``org.questdbsf.command.CheckCommand`` reports of servers and tables."""
-    return _ask(str(jar.jar_path()), "org.questdbsf.command.CheckCommand", tables, server)
+def check(server: str, *tables: str, features: bool = False) -> dict[str, Any]:
+    """What ``org.questdbsf.command.CheckCommand`` reports of servers and tables.
+
+    :param features: whether to try the read connection and the server's functions too
+    """
+    arguments = ("--features", *tables) if features else tables
+    return _ask(str(jar.jar_path()), "org.questdbsf.command.CheckCommand", arguments, server)
 
 
 def _ask(classes: str, program: str, arguments: Sequence[str], server: str) -> dict[str, Any]:

@@ -32,7 +32,7 @@ def check(options: argparse.Namespace) -> int:
     if options.schema is None:
         if options.option:
             raise _usage("--option requires --schema")
-        report = commands.check(server, *([options.table] if options.table else []))
+        report = commands.check(server, *([options.table] if options.table else []), features=True)
     else:
         if options.table is None:
             raise _usage("--schema needs a table: questdb-sf check ADDR TABLE --schema FILE")

@@ -1,7 +1,9 @@
 package org.questdbsf.check;
 
 import java.net.ConnectException;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
 import org.questdbsf.admission.AdmissionDenied;
@@ -25,13 +27,16 @@ import org.questdbsf.net.sql.SqlResult;
 
 /**
  * Checks the servers of a connect string and a table: probes each server, and changes nothing. The
- * timeout is five seconds per server. Not thread-safe.
+ * timeout is five seconds per request. Not thread-safe.
  */
 public final class ServerCheck {
   private final ConnectSettings settings;
   private final SqlOverHttp sql;
   private final CheckReport report;
   private final String login;
+
+  /** What each server that runs SQL has said to {@code build()}; empty if it has refused that. */
+  private final Map<Endpoint, String> builds = new LinkedHashMap<>();
 
   /** Creates a check without contacting any server. */
   public ServerCheck(SenderConfig config, CheckReport report) {
@@ -56,6 +61,23 @@ public final class ServerCheck {
       }
     }
     return first;
+  }
+
+  /**
+   * After {@link #servers}, tries what jobs read from each, and names a trial server. Only warns.
+   *
+   * @param table the table to try functions on, or empty for any
+   */
+  public void features(String table) throws InterruptedException {
+    for (Map.Entry<Endpoint, String> server : builds.entrySet()) {
+      if (ServerRelease.isTrialServer(server.getValue())) {
+        report.warning(
+            "server " + server.getKey(),
+            "is the trial server of questdb-sf, which only imitates this release",
+            "use a real QuestDB for rows that matter");
+      }
+      new ReadCheck(sql, server.getKey(), report).run(table);
+    }
   }
 
   /** Tries to connect and reports the outcome. Returns whether SQL is worth trying. */
@@ -144,6 +166,7 @@ public final class ServerCheck {
     String about = "server " + endpoint;
     try {
       String build = String.valueOf(sql.query(endpoint, "SELECT build()").rows().get(0).get(0));
+      builds.put(endpoint, build);
       report.ok(about, build);
       report.ok(about, ServerRelease.of(build).consequences());
       if (ServerRelease.of(build).isNewerThanKnown()) {
@@ -158,6 +181,9 @@ public final class ServerCheck {
           .ifPresent(problem -> report.warning(about, problem, RecordedTypes.GRANT));
       return true;
     } catch (SqlFailure failure) {
+      if (failure.isStatementError()) {
+        builds.put(endpoint, "");
+      }
       report.warning(
           about,
           failure.getMessage() + ". Version and tables cannot be checked",

@@ -40,6 +40,11 @@ public record ServerRelease(int number, boolean mayHavePolicies) {
         (major * 1000 + minor) * 1000 + Integer.parseInt(found.group(4)), enterprise);
   }
 
+  /** Whether this result of {@code build()} is that of this project's trial server. */
+  public static boolean isTrialServer(String build) {
+    return build.endsWith("Commit Hash imitated");
+  }
+
   /** Whether it is later than {@link #NEWEST_KNOWN} and its patches. */
   public boolean isNewerThanKnown() {
     return number > of("Build Information: QuestDB " + NEWEST_KNOWN + ".999").number;

@@ -35,8 +35,11 @@ final class QwpStatement {
   private final Endpoint endpoint;
   private final ConnectSettings settings;
   private final EngineContext context;
+  private final String user;
 
-  QwpStatement(Endpoint endpoint, ConnectSettings settings, EngineContext context) {
+  /** {@code user} says in errors what needs the connection. */
+  QwpStatement(Endpoint endpoint, ConnectSettings settings, EngineContext context, String user) {
+    this.user = user;
     this.endpoint = endpoint;
     this.settings = settings;
     this.context = context;
@@ -88,7 +91,7 @@ final class QwpStatement {
         throw SqlFailure.of(e);
       }
       int status = e.httpStatus();
-      String message = "a long SQL statement needs /read/v1: " + e.getMessage();
+      String message = user + " needs /read/v1: " + e.getMessage();
       if (status == 0 || status == 421 || e.kind() == ConnectFailure.Kind.TRANSPORT) {
         throw new SqlFailure(status, message, e);
       }

@@ -20,10 +20,10 @@ import org.questdbsf.net.sql.SqlExchange.Request;
 import org.questdbsf.runtime.EngineContext;
 
 /**
- * SQL over {@code GET /exec}, or {@linkplain SqlPaths another path}, on the same port as the WebSocket, with the same
- * TLS, credentials and time-outs; follows no redirects. Blocking, interruptible and thread-safe.
- * All clients of a context that log in alike share one {@link KeptConnection} to a server, which
- * closes after some seconds without a statement.
+ * SQL over {@code GET /exec}, or {@linkplain SqlPaths another path}, on the same port as the
+ * WebSocket, with the same TLS, credentials and time-outs; follows no redirects. Blocking,
+ * interruptible and thread-safe. All clients of a context that log in alike share one {@link
+ * KeptConnection} to a server, which closes after some seconds without a statement.
  *
  * <p>A statement that is too long for a URL goes to {@link SqlOverQwp} instead.
  */
@@ -168,6 +168,12 @@ public final class SqlOverHttp {
     return retried(endpoint, () -> route(endpoint, new Request(sql, null, true)));
   }
 
+  /** Returns the rows of a query, which runs once on a WebSocket such as a read opens. */
+  public List<List<Object>> queryAsRead(Endpoint endpoint, String sql)
+      throws SqlFailure, InterruptedException {
+    return new QwpStatement(endpoint, settings, context, "a query").run(sql).rows();
+  }
+
   /**
    * Opens a WebSocket. After a first 404, SQL tells a withdrawn route from a server without QWP.
    */
@@ -270,8 +276,9 @@ public final class SqlOverHttp {
     int bytes = FormEncoding.of(request.sql()).length();
     if (bytes <= SHORT_URL_BYTES || bytes + authorizationLength(endpoint) / 2 <= MAX_URL_BYTES) {
       try {
-        SqlPaths.Attempt attempt = (path, sql) -> whole(endpoint, new Request(sql, null, request.costly(), path));
-return paths(endpoint).run(request.sql(), repeatable, attempt);
+        SqlPaths.Attempt attempt =
+            (path, sql) -> whole(endpoint, new Request(sql, null, request.costly(), path));
+        return paths(endpoint).run(request.sql(), repeatable, attempt);
       } catch (SqlFailure e) {
         if (bytes <= SHORT_URL_BYTES || !e.mayBeTooLong(repeatable)) {
           throw e.finalIf(!repeatable && e.mayHaveRun());
@@ -282,7 +289,8 @@ return paths(endpoint).run(request.sql(), repeatable, attempt);
       disconnect(endpoint); // the WebSocket takes its place in the budget
     }
     try {
-      return new SqlOverQwp(new QwpStatement(endpoint, settings, context)).query(request.sql());
+      var statement = new QwpStatement(endpoint, settings, context, "a long SQL statement");
+      return new SqlOverQwp(statement).query(request.sql());
     } catch (SqlFailure e) {
       throw e.finalIf(!repeatable && e.mayHaveRun());
     }
@@ -295,7 +303,8 @@ return paths(endpoint).run(request.sql(), repeatable, attempt);
     List<List<Object>> rows = new ArrayList<>(first.result().rows());
     while (rows.size() < first.total()) {
       String rest = (rows.size() + 1) + "," + first.total();
-      Page next = page(endpoint, new Request(request.sql(), rest, request.costly(), request.path()));
+      Page next =
+          page(endpoint, new Request(request.sql(), rest, request.costly(), request.path()));
       if (next.total() != first.total()
           || !rows.addAll(next.result().rows())
           || rows.size() > first.total()) {
@@ -309,10 +318,10 @@ return paths(endpoint).run(request.sql(), repeatable, attempt);
   }
 
   private SqlPaths paths(Endpoint endpoint) {
-return new SqlPaths(path(), server.host(endpoint));
-}
+    return new SqlPaths(path(), server.host(endpoint));
+  }
 
-/** The value of {@code sql_path}. */
+  /** The value of {@code sql_path}. */
   public String path() {
     return settings.sqlPath();
   }

@@ -95,6 +95,7 @@ public final class SchemaCommand {
   private void check(SenderConfig config) throws InterruptedException {
     ServerCheck check = new ServerCheck(config, report);
     Optional<Endpoint> server = check.servers();
+    check.features(options.get(SfOption.TABLE));
     TableDescription live = null;
     if (server.isPresent()) {
       live =
