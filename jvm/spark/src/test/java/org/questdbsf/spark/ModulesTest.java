@@ -1,6 +1,7 @@
 package org.questdbsf.spark;
 
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -36,7 +37,7 @@ class ModulesTest {
           + "qwp.frame.FramePeek qwp.frame.StoredFrame";
 
   private static final String ENGINE_FOR_TABLES = COMMON + "net.query";
-  private static final String TABLES_FOR_SPARK = "read staged staged.server.TimeRanges";
+  private static final String TABLES_FOR_SPARK = "audit read staged staged.server.TimeRanges";
 
   private static final JavaClasses ENGINE = ProductClasses.ofModules(Sender.class);
   private static final JavaClasses TABLES = ProductClasses.ofModules(ReadPlan.class);
@@ -54,7 +55,8 @@ class ModulesTest {
 
   @Test
   void theTablesUseWhatTheEngineOffersThem() {
-    assertUses(ENGINE_FOR_TABLES, TABLES, ENGINE);
+    // The trials of `questdb-sf verify` run all parts of the product.
+    assertUses(ENGINE_FOR_TABLES, TABLES.that(resideOutsideOfPackage("..verify..")), ENGINE);
   }
 
   @Test

@@ -9,6 +9,9 @@
  * TableVersion}, {@code ReadFloors}, {@code BatchSize} and {@code ReadPosition}. {@code ScanRuns}
  * lets the cursors of a repeated read agree on a table.
  *
+ * <p>Pushdown: for a {@link org.questdbsf.read.ServerColumn}, {@link org.questdbsf.read.Conditions}
+ * writes the {@code Translation} of a filter, and {@code AggregateSql} a function.
+ *
  * <p>Must not depend on: anything that only writes use.
  */
 @org.questdbsf.Internal

@@ -1,31 +1,14 @@
 package org.questdbsf.spark.ledger;
 
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import javax.annotation.Nullable;
+import org.questdbsf.audit.LogAudit.Result;
+import org.questdbsf.audit.Mark;
 import org.questdbsf.net.ConnectSettings;
 
 /** Asks the servers about a ledger's marks. Blocking. */
 public interface Audits {
-  /**
-   * What has become of the marks. A mark in no group is undecided.
-   *
-   * @param confirmed each with its time in the log
-   * @param obsolete of tables that were dropped, renamed or replaced on purpose
-   */
-  record Result(Map<Mark, Mark> confirmed, Set<Mark> lost, Set<Mark> obsolete) {
-    public Result() {
-      this(new HashMap<>(), new HashSet<>(), new HashSet<>());
-    }
-
-    boolean isUndecided(Mark mark) {
-      return !confirmed.containsKey(mark) && !lost.contains(mark) && !obsolete.contains(mark);
-    }
-  }
-
   /**
    * The outcome of an audit of all marks.
    *

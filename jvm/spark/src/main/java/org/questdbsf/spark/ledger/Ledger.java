@@ -9,6 +9,8 @@ import java.util.NavigableMap;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
+import org.questdbsf.audit.LogAudit;
+import org.questdbsf.audit.Mark;
 
 /**
  * Which transactions hold the rows of which micro-batches. It reads no clock, file or server.
@@ -172,7 +174,7 @@ final class Ledger {
   }
 
   /** Takes the result of an audit. Returns the first batch of which rows are lost, if any. */
-  OptionalLong apply(Audits.Result audit) {
+  OptionalLong apply(LogAudit.Result audit) {
     OptionalLong first = OptionalLong.empty();
     List<Entry> kept = new ArrayList<>();
     for (Entry entry : entries) {

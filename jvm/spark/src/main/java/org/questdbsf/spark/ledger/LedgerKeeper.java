@@ -15,6 +15,8 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import javax.annotation.Nullable;
 import org.questdbsf.admission.Receipts.Receipt;
+import org.questdbsf.audit.LogAudit;
+import org.questdbsf.audit.Mark;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.LruMap;
@@ -407,7 +409,7 @@ public final class LedgerKeeper implements LedgerInput {
       return;
     }
     Audits.Outcome outcome = servers.audit(marks, newest);
-    Audits.Result result = outcome.result();
+    LogAudit.Result result = outcome.result();
     ledger.apply(result).ifPresent(batch -> alarms.raise(loss(marks, result, batch)));
     saveSoon(0);
     failedAudits.record(outcome.failure(), clock.epochMillis());
@@ -438,7 +440,7 @@ public final class LedgerKeeper implements LedgerInput {
     }
   }
 
-  private Alarm loss(List<Mark> marks, Audits.Result result, long batch) {
+  private Alarm loss(List<Mark> marks, LogAudit.Result result, long batch) {
     Mark first = marks.stream().filter(result.lost()::contains).findFirst().orElseThrow();
     String cause =
         "QuestDB at %s no longer has transaction %s of table '%s', which it had acknowledged. It was restored, replaced, or lost its power"

@@ -11,6 +11,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import javax.annotation.Nullable;
+import org.questdbsf.audit.LogAudit;
+import org.questdbsf.audit.Mark;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectSettings;
@@ -60,7 +62,7 @@ public final class ServerAudits implements Audits {
 
   @Override
   public Outcome audit(List<Mark> marks, List<Mark> newest) throws InterruptedException {
-    Audits.Result result = new Audits.Result();
+    LogAudit.Result result = new LogAudit.Result();
     Set<String> suspended = new TreeSet<>();
     List<Failure> failures = new ArrayList<>();
     String writesTo = newest.isEmpty() ? null : hostOf(newest.get(0));
@@ -106,7 +108,11 @@ public final class ServerAudits implements Audits {
    *     must have its rows. Any other server never had them
    */
   private Set<String> judge(
-      String host, List<Mark> marks, List<Mark> newest, boolean afterFailover, Audits.Result result)
+      String host,
+      List<Mark> marks,
+      List<Mark> newest,
+      boolean afterFailover,
+      LogAudit.Result result)
       throws SqlFailure, InterruptedException {
     LogAudit audit = byHost.get(host);
     return audit.inTurn(

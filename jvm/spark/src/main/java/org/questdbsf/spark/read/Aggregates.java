@@ -11,8 +11,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.apache.spark.sql.connector.expressions.Cast;
 import org.apache.spark.sql.connector.expressions.Expression;
 import org.apache.spark.sql.connector.expressions.NamedReference;
@@ -27,6 +25,8 @@ import org.apache.spark.sql.types.DataTypes;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.read.AggregateSql;
+import org.questdbsf.read.Conditions;
 import org.questdbsf.read.Select;
 import org.questdbsf.spark.internals.DateTrunc;
 
@@ -41,14 +41,6 @@ import org.questdbsf.spark.internals.DateTrunc;
  * @param keys how many parts are keys
  */
 record Aggregates(List<Aggregates.Part> parts, int keys) {
-  private static final Set<QwpType> ORDERED =
-      Set.of(QwpType.INT, QwpType.LONG, QwpType.DATE, QwpType.TIMESTAMP, QwpType.TIMESTAMP_NANOS);
-  private static final Set<QwpType> SMALL = Set.of(QwpType.BYTE, QwpType.SHORT);
-  private static final Set<QwpType> FLOATING = Set.of(QwpType.FLOAT, QwpType.DOUBLE);
-  private static final Set<QwpType> TEXT = Set.of(QwpType.SYMBOL, QwpType.VARCHAR);
-  private static final String COUNT = "count()";
-  private static final String ONE = "cast(1 AS LONG)";
-
   /**
    * A key or a function.
    *
@@ -85,7 +77,7 @@ record Aggregates(List<Aggregates.Part> parts, int keys) {
     DateTrunc function = DateTrunc.calledBy(key).orElse(null);
     if (function == null) {
       return plain(key, columns)
-          .filter(column -> !isOf(FLOATING, column))
+          .filter(column -> !AggregateSql.isFloating(column))
           .map(column -> new Part(column, column.expression(), column.expression(), null));
     }
     return plain(key.children()[0], columns)
@@ -93,22 +85,24 @@ record Aggregates(List<Aggregates.Part> parts, int keys) {
         .map(
             column -> {
               String time = column.expression();
-              String bucket = "timestamp_floor('" + function.bucketSeconds() + "s', " + time + ")";
+              String bucket = AggregateSql.bucket(column, function.bucketSeconds());
               return new Part(column.computedBy(bucket).through(function), bucket, time, null);
             });
   }
 
   private static Optional<Part> function(AggregateFunc function, Map<String, ReadColumn> columns) {
     if (function instanceof CountStar) {
-      return Optional.of(new Part(ReadColumn.of(COUNT, "LONG"), COUNT, ONE, null));
+      return Optional.of(part(AggregateSql.ROWS));
     }
     if (function instanceof Count count && !count.isDistinct()) {
       return number(count.column(), columns)
           .or(() -> plain(count.column(), columns))
-          .map(Aggregates::count);
+          .map(AggregateSql::count)
+          .map(Aggregates::part);
     }
     if (function instanceof Sum sum && !sum.isDistinct()) {
-      return number(sum.column(), columns).map(column -> sum(column, sum.column() instanceof Cast));
+      return number(sum.column(), columns)
+          .map(column -> part(AggregateSql.sum(column, sum.column() instanceof Cast)));
     }
     if (function instanceof Min || function instanceof Max) {
       String name = function instanceof Min ? "min" : "max";
@@ -117,54 +111,23 @@ record Aggregates(List<Aggregates.Part> parts, int keys) {
     return Optional.empty();
   }
 
-  /** Returns null for a type that is not pushed. */
-  private static Part count(ReadColumn column) {
-    if (isOf(SMALL, column) || column.is(QwpType.BOOLEAN)) {
-      return new Part(ReadColumn.of(COUNT, "LONG"), COUNT, ONE, null);
-    }
-    if (!isOf(ORDERED, column) && !isOf(TEXT, column) && !isOf(FLOATING, column)) {
-      return null;
-    }
-    // Count the signs of floats: the server counts an infinity as null, but not its sign.
-    String value = isOf(FLOATING, column) ? call("sign", column) : column.expression();
-    String sql = "count(" + value + ")";
-    String ofRow = "cast(CASE WHEN " + value + " IS NULL THEN 0 ELSE 1 END AS LONG)";
-    return new Part(ReadColumn.of(sql, "LONG"), sql, ofRow, null);
-  }
-
-  private static Part sum(ReadColumn column, boolean asDouble) {
-    String type = asDouble || isOf(FLOATING, column) ? "DOUBLE" : "LONG";
-    String value = column.serverType().equals(type) ? column.expression() : cast(column, type);
-    String doubt = null;
-    if (isOf(FLOATING, column)) {
-      doubt = hasInfinity(column);
-    } else if (column.is(QwpType.LONG) && !asDouble) {
-      doubt = "sum(abs(" + cast(column, "DOUBLE") + ")) > 4e18";
-    }
-    String sql = "sum(" + value + ")";
-    return new Part(ReadColumn.of(sql, type), sql, value, doubt);
+  private static Part part(AggregateSql sql) {
+    return new Part(
+        ReadColumn.of(sql.ofGroup(), sql.type()), sql.ofGroup(), sql.ofRow(), sql.doubt());
   }
 
   /** Returns null for a type that is not pushed. */
   private static Part extreme(String function, ReadColumn column) {
-    if (isOf(SMALL, column)) { // their own type has no null for a result of no rows
-      String value = cast(column, "INT");
-      String sql = function + "(" + value + ")";
-      return new Part(
-          ReadColumn.of(sql, "INT").as(column.dataType(), ZoneOffset.UTC), sql, value, null);
-    }
-    if (!isOf(FLOATING, column) && !(isOf(ORDERED, column) && column.keepsOrder())) {
+    AggregateSql sql = AggregateSql.extreme(function, column);
+    if (sql == null) {
       return null;
     }
-    String sql = call(function, column);
-    String doubt = isOf(FLOATING, column) ? hasInfinity(column) : null;
-    return new Part(column.computedBy(sql), sql, column.expression(), doubt);
-  }
-
-  /** Also true for a number so large that a sum might become infinite. */
-  private static String hasInfinity(ReadColumn column) {
-    return "count(CASE WHEN %s < 1e280 THEN NULL ELSE %s END) > 0"
-        .formatted(call("abs", column), call("sign", column));
+    boolean isWidened = !sql.type().equals(column.serverType());
+    ReadColumn result =
+        isWidened
+            ? ReadColumn.of(sql.ofGroup(), sql.type()).as(column.dataType(), ZoneOffset.UTC)
+            : column.computedBy(sql.ofGroup());
+    return new Part(result, sql.ofGroup(), sql.ofRow(), sql.doubt());
   }
 
   /** The column that an expression names, if it is no more than a name. */
@@ -185,21 +148,7 @@ record Aggregates(List<Aggregates.Part> parts, int keys) {
    */
   private static Optional<ReadColumn> number(Expression value, Map<String, ReadColumn> columns) {
     boolean widened = value instanceof Cast cast && cast.dataType().equals(DataTypes.DoubleType);
-    return plain(widened ? value.children()[0] : value, columns)
-        .filter(
-            c -> isOf(SMALL, c) || isOf(FLOATING, c) || c.is(QwpType.INT) || c.is(QwpType.LONG));
-  }
-
-  private static boolean isOf(Set<QwpType> types, ReadColumn column) {
-    return column.type().filter(type -> types.contains(type.type())).isPresent();
-  }
-
-  private static String call(String function, ReadColumn column) {
-    return function + "(" + Sql.identifier(column.name()) + ")";
-  }
-
-  private static String cast(ReadColumn column, String type) {
-    return "cast(" + Sql.identifier(column.name()) + " AS " + type + ")";
+    return plain(widened ? value.children()[0] : value, columns).filter(AggregateSql::isNumber);
   }
 
   /** Whether a group's values may be wrong. The last column of {@link #ofGroups} then says so. */
@@ -219,7 +168,7 @@ record Aggregates(List<Aggregates.Part> parts, int keys) {
     if (keys > 0) {
       // Without a count, a server omits the group of rows that are older than all the columns. It
       // also plans keys without any function as DISTINCT, in ways that depend on indexes.
-      last.put(COUNT, ColumnType.of(QwpType.LONG));
+      last.put(AggregateSql.ROWS.ofGroup(), ColumnType.of(QwpType.LONG));
     }
     if (!doubts.isEmpty()) {
       last.put(doubts, ColumnType.of(QwpType.BOOLEAN));
@@ -249,10 +198,7 @@ record Aggregates(List<Aggregates.Part> parts, int keys) {
     Projection groups = ofGroups();
     String clauses = "";
     if (keys > 0) {
-      Stream<String> numbers =
-          IntStream.rangeClosed(0, Collections.max(groups.positions().subList(0, keys)))
-              .mapToObj(position -> Integer.toString(position + 1));
-      clauses = " GROUP BY " + numbers.collect(Collectors.joining(", "));
+      clauses = AggregateSql.groupBy(Collections.max(groups.positions().subList(0, keys)) + 1);
     }
     Select read = rows.where() == null && isRangeOfTime(rows.designated()) ? rows.ends() : rows;
     return read.aggregated(groups.selectList(), clauses);

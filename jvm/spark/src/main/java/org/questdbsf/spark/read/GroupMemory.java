@@ -7,6 +7,7 @@ import java.util.stream.Stream;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.read.Select;
+import org.questdbsf.read.ServerColumn;
 import org.questdbsf.read.StoredRows;
 
 /**
@@ -86,7 +87,9 @@ record GroupMemory(Aggregates grouping, StoredRows stored, Select range) {
   private double valuesOf(ReadColumn key) {
     if (key.dateTrunc() != null) {
       double bucket =
-          key.dateTrunc().bucketSeconds() * 1e9 / TimeType.unit(key.requireReadable().type());
+          key.dateTrunc().bucketSeconds()
+              * 1e9
+              / ServerColumn.unitNanos(key.requireReadable().type());
       return stored.pieces(range, 1).stream()
           .mapToDouble(piece -> (piece.last() - piece.first()) / bucket + 2)
           .sum();

@@ -1,8 +1,8 @@
 package org.questdbsf.spark.read;
 
-import static org.questdbsf.spark.read.Translation.ALL;
-import static org.questdbsf.spark.read.Translation.DECLINED;
-import static org.questdbsf.spark.read.Translation.NONE;
+import static org.questdbsf.read.Translation.ALL;
+import static org.questdbsf.read.Translation.DECLINED;
+import static org.questdbsf.read.Translation.NONE;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -13,6 +13,8 @@ import org.apache.spark.sql.connector.expressions.Expression;
 import org.apache.spark.sql.connector.expressions.Literal;
 import org.apache.spark.sql.connector.expressions.NamedReference;
 import org.apache.spark.sql.connector.expressions.filter.Predicate;
+import org.questdbsf.read.Conditions;
+import org.questdbsf.read.Translation;
 
 /**
  * Translates a predicate of Spark into QuestDB's SQL, or declines it. Nothing else decides which

@@ -10,7 +10,6 @@ import org.questdbsf.convert.ColumnType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpType;
-import org.questdbsf.read.Select;
 
 /**
  * The columns that a server is asked for, and those of them that Spark gets.
@@ -74,15 +73,9 @@ record Projection(
     return asking(selectList, asked, output);
   }
 
-  /** A constant that names a column without evaluating it, with its SQL as its name. */
+  /** The {@link ReadColumn#mention} of a column, with its SQL as its name. */
   private static ReadColumn mention(ReadColumn column) {
-    String name = Select.qualified(column.name());
-    if (column.is(QwpType.DOUBLE_ARRAY) || column.is(QwpType.LONG_ARRAY)) {
-      name = "dim_length(" + name + ", 1)"; // typeOf takes no array
-    }
-    return column.is(QwpType.SYMBOL) // a text in its place would shrink the batches
-        ? ReadColumn.of("length(typeOf(" + name + "))", "INT")
-        : ReadColumn.of("typeOf(" + name + ")", "STRING");
+    return ReadColumn.of(column.mention(), column.mentionType());
   }
 
   private static boolean isNarrow(ReadColumn column) {

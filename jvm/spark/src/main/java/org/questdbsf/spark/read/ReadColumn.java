@@ -1,6 +1,7 @@
 package org.questdbsf.spark.read;
 
 import java.io.Serializable;
+import java.math.BigDecimal;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.Locale;
@@ -8,15 +9,14 @@ import java.util.Optional;
 import java.util.UUID;
 import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.DataTypes;
+import org.apache.spark.sql.types.Decimal;
 import org.apache.spark.sql.types.MetadataBuilder;
 import org.apache.spark.sql.types.StringType;
 import org.apache.spark.sql.types.StructField;
+import org.apache.spark.unsafe.types.UTF8String;
 import org.questdbsf.convert.ColumnType;
-import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.SfException;
-import org.questdbsf.metadata.Sql;
 import org.questdbsf.qwp.QwpType;
-import org.questdbsf.read.Select;
+import org.questdbsf.read.ServerColumn;
 import org.questdbsf.spark.internals.DateTrunc;
 
 /**
@@ -38,12 +38,9 @@ public record ReadColumn(
     ZoneId zone,
     boolean truncates,
     DateTrunc dateTrunc)
-    implements Serializable {
+    implements ServerColumn, Serializable {
   private static final String TYPE_METADATA = "questdb.type";
   private static final String UNIT_METADATA = "questdb.unit";
-
-  /** A server cannot send decimals of up to this many digits. */
-  private static final int MAX_SMALL_DIGITS = 9;
 
   /** How a TIMESTAMP_NS is read if nothing else says so. Spark's Timestamp has microseconds. */
   public enum Nanos {
@@ -120,21 +117,6 @@ public record ReadColumn(
     return new ReadColumn(name, serverType, label, dataType, zone, truncates, function);
   }
 
-  /** The parsed type, in which STRING is VARCHAR; empty if the column cannot be read. */
-  public Optional<ColumnType> type() {
-    return ColumnType.find(serverType);
-  }
-
-  /** Whether the server's type is this one. */
-  boolean is(QwpType wanted) {
-    return type().filter(type -> type.type() == wanted).isPresent();
-  }
-
-  /** Whether Spark's values have the order of the stored ones. A wall clock may be set back. */
-  boolean keepsOrder() {
-    return zone instanceof ZoneOffset;
-  }
-
   /** Whether Spark compares its texts by a collation, which no server knows. */
   boolean isCollated() {
     return dataType instanceof StringType && !dataType.equals(DataTypes.StringType);
@@ -149,21 +131,6 @@ public record ReadColumn(
         .isPresent();
   }
 
-  /**
-   * Returns the type in which the values of {@link #expression} arrive.
-   *
-   * @throws SfException TYPE_UNSUPPORTED if the column cannot be read
-   */
-  public ColumnType requireReadable() {
-    String message =
-        "column '%s' of type %s cannot be read. Select the other columns, or cast it in the option"
-            + " query; see `questdb-sf manual reading`.";
-    return type()
-        .map(type -> type.type() == QwpType.IPV4 ? ColumnType.of(QwpType.VARCHAR) : type)
-        .orElseThrow(
-            () -> new SfException(ErrorCode.TYPE_UNSUPPORTED, message.formatted(name, serverType)));
-  }
-
   /** The Spark column, with {@code questdb.type} so that the sink writes the same type. */
   public StructField field() {
     MetadataBuilder metadata = new MetadataBuilder().putString(TYPE_METADATA, serverType);
@@ -174,28 +141,24 @@ public record ReadColumn(
     return DataTypes.createStructField(label, dataType, true, metadata.build());
   }
 
-  /** The column in a select list, in a form that a server sends correctly. */
-  public String expression() {
-    return is(QwpType.IPV4) || isSmallDecimal() ? qualified() : Sql.identifier(name);
+  @Override
+  public long stepNanos() {
+    return TimeType.step(dataType);
   }
 
-  /** As {@link #expression}, for a view or a query; see {@link Select#qualified}. */
-  String qualified() {
-    String value = Select.qualified(name);
-    if (is(QwpType.IPV4)) { // a server sends some null addresses as 128.0.0.0
-      return "cast(" + value + " AS VARCHAR)";
+  @Override
+  public BigDecimal numberOf(Object value) {
+    if (stepNanos() > 0) {
+      return new BigDecimal(TimeType.nanosOf(value, dataType));
     }
-    return isSmallDecimal()
-        ? "cast(" + value + " AS DECIMAL(18," + requireReadable().scale() + "))"
-        : value;
+    if (value instanceof Decimal decimal) {
+      return decimal.toJavaBigDecimal();
+    }
+    return BigDecimal.valueOf(((Number) value).longValue());
   }
 
-  /** Whether the column can be sent as it is, so that {@code SELECT *} would do. */
-  boolean needsNoCast() {
-    return type().isPresent() && !is(QwpType.IPV4) && !isSmallDecimal();
-  }
-
-  private boolean isSmallDecimal() {
-    return is(QwpType.DECIMAL64) && requireReadable().precision() <= MAX_SMALL_DIGITS;
+  @Override
+  public boolean isValidText(Object value) {
+    return UTF8String.fromString(value.toString()).equals(value);
   }
 }

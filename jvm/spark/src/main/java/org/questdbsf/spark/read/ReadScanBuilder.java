@@ -30,6 +30,7 @@ import org.questdbsf.read.Select;
 import org.questdbsf.read.StoredRows;
 import org.questdbsf.read.TableFeatures;
 import org.questdbsf.read.TableLayout;
+import org.questdbsf.read.Translation;
 import org.questdbsf.spark.internals.PushdownRule;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;

@@ -5,7 +5,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.DataTypes;
-import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.internals.NanosTimestamps;
 
 /**
@@ -32,11 +31,6 @@ public final class TimeType {
     return type.equals(DataTypes.TimestampType) || type.equals(DataTypes.TimestampNTZType)
         ? MICRO
         : 0;
-  }
-
-  /** The nanoseconds in the unit of a server's type for times. */
-  static long unit(QwpType type) {
-    return type == QwpType.DATE ? MICRO * MICRO : type == QwpType.TIMESTAMP ? MICRO : 1;
   }
 
   public static boolean isWallClock(DataType type) {

@@ -6,6 +6,7 @@ import java.time.zone.ZoneRules;
 import org.apache.spark.sql.vectorized.ColumnVector;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.read.ServerColumn;
 
 /** Times, as one of Spark's types for times or as a Long in the column's own unit. */
 final class TimeVector extends ReadVector {
@@ -25,7 +26,7 @@ final class TimeVector extends ReadVector {
     super(planned.dataType());
     this.planned = planned;
     long sparkStep = TimeType.step(planned.dataType());
-    unit = TimeType.unit(planned.requireReadable().type());
+    unit = ServerColumn.unitNanos(planned.requireReadable().type());
     step = sparkStep / unit;
     wallClock = planned.zone().equals(ZoneOffset.UTC) ? null : planned.zone().getRules();
     asStored = sparkStep == 0 || (unit == MICRO && step <= 1 && wallClock == null);

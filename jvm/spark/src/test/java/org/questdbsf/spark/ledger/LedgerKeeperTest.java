@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.questdbsf.audit.Mark;
 import org.questdbsf.fixture.ManualClock;
 import org.questdbsf.spark.Await;
 import org.questdbsf.spark.report.ExecutorId;

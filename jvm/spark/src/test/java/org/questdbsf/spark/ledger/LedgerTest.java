@@ -9,6 +9,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
+import org.questdbsf.audit.LogAudit;
+import org.questdbsf.audit.Mark;
 
 /** Which batch an alarm names, however long the stream has run. */
 class LedgerTest {
@@ -26,7 +28,7 @@ class LedgerTest {
   }
 
   private OptionalLong lose(Predicate<Mark> which) {
-    Audits.Result audit = new Audits.Result();
+    LogAudit.Result audit = new LogAudit.Result();
     ledger.marks().stream().filter(which).forEach(audit.lost()::add);
     return ledger.apply(audit);
   }

@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.questdbsf.audit.LogAudit;
+import org.questdbsf.audit.Mark;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.spark.TestSpark;
@@ -59,14 +61,14 @@ class LogAuditTest {
     return like(second.tableId(), second.directory(), transaction, earlier, of);
   }
 
-  private Audits.Result judge(Mark mark) throws Exception {
-    Audits.Result result = new Audits.Result();
+  private LogAudit.Result judge(Mark mark) throws Exception {
+    LogAudit.Result result = new LogAudit.Result();
     audit.judge(List.of(mark), List.of(), identity, result);
     return result;
   }
 
   private String fate(Mark mark) throws Exception {
-    Audits.Result result = judge(mark);
+    LogAudit.Result result = judge(mark);
     return result.isUndecided(mark)
         ? "undecided"
         : result.lost().contains(mark)
@@ -98,7 +100,7 @@ class LogAuditTest {
     long id = ((Number) row[0]).longValue();
     Mark first =
         new Mark("db", other, id, row[1].toString(), 1, System.currentTimeMillis(), identity, null);
-    Audits.Result result = new Audits.Result();
+    LogAudit.Result result = new LogAudit.Result();
     audit.judge(List.of(second, first), List.of(), identity, result);
     assertEquals(Set.of(second, first), result.confirmed().keySet());
   }

@@ -24,6 +24,8 @@ import org.apache.spark.sql.connector.expressions.filter.Predicate;
 import org.apache.spark.sql.types.Decimal;
 import org.apache.spark.unsafe.types.UTF8String;
 import org.junit.jupiter.api.Test;
+import org.questdbsf.read.Conditions;
+import org.questdbsf.read.Translation;
 import org.questdbsf.spark.read.ReadColumn.Nanos;
 
 /** The SQL of each rule. {@code make conformance} checks what servers make of it. */

@@ -6,9 +6,10 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import javax.annotation.Nullable;
+import org.questdbsf.audit.LogAudit.Result;
+import org.questdbsf.audit.Mark;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.spark.ledger.Audits;
-import org.questdbsf.spark.ledger.Mark;
 
 /** Answers a ledger's questions from the logs of a job's tables. */
 final class ModelAudits implements Audits {

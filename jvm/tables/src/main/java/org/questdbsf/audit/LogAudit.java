@@ -1,7 +1,8 @@
-package org.questdbsf.spark.ledger;
+package org.questdbsf.audit;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -15,7 +16,6 @@ import org.questdbsf.net.Login;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.spark.ledger.Audits.Result;
 
 /**
  * Asks one server whether it still has the transactions of some marks. Each statement has a
@@ -29,9 +29,25 @@ import org.questdbsf.spark.ledger.Audits.Result;
  * directory, the table's id on another table, or its name on a table with a lower id. A server only
  * ever counts its ids up.
  */
-final class LogAudit {
+public final class LogAudit {
   /** For so long, a missing table may come back with an id that reveals a restore. */
   private static final long MISSING_MILLIS = TimeUnit.DAYS.toMillis(7);
+
+  /**
+   * What has become of the marks. A mark in no group is undecided.
+   *
+   * @param confirmed each with its time in the log
+   * @param obsolete of tables that were dropped, renamed or replaced on purpose
+   */
+  public record Result(Map<Mark, Mark> confirmed, Set<Mark> lost, Set<Mark> obsolete) {
+    public Result() {
+      this(new HashMap<>(), new HashSet<>(), new HashSet<>());
+    }
+
+    public boolean isUndecided(Mark mark) {
+      return !confirmed.containsKey(mark) && !lost.contains(mark) && !obsolete.contains(mark);
+    }
+  }
 
   private record Listed(
       String name, long id, String directory, boolean hasLog, boolean suspended) {}
@@ -39,17 +55,18 @@ final class LogAudit {
   private final SqlOverHttp sql;
   private final Endpoint host;
 
-  LogAudit(SqlOverHttp sql, Endpoint host) {
+  public LogAudit(SqlOverHttp sql, Endpoint host) {
     this.sql = sql;
     this.host = host;
   }
 
   /** Runs several of the following on one connection, for which the streams take turns. */
-  <T> T inTurn(SqlOverHttp.Statements<T> questions) throws SqlFailure, InterruptedException {
+  public <T> T inTurn(SqlOverHttp.Statements<T> questions) throws SqlFailure, InterruptedException {
     return sql.exclusivelyAside(host, questions);
   }
 
-  Mark.Identity identify() throws SqlFailure, InterruptedException {
+  /** Asks which database the server has, and what its clock shows. */
+  public Mark.Identity identify() throws SqlFailure, InterruptedException {
     long asked = sql.context().clock().epochMillis();
     List<Object> row;
     try {
@@ -64,7 +81,7 @@ final class LogAudit {
   }
 
   /** The names of the marks' tables that are suspended. It reads no log. */
-  Set<String> suspended(List<Mark> marks) throws SqlFailure, InterruptedException {
+  public Set<String> suspended(List<Mark> marks) throws SqlFailure, InterruptedException {
     return suspended(marks, list(marks));
   }
 
@@ -78,7 +95,7 @@ final class LogAudit {
   /**
    * Adds its findings to {@code result}. Returns those of the {@code newest} that are suspended.
    */
-  Set<String> judge(List<Mark> marks, List<Mark> newest, Mark.Identity server, Result result)
+  public Set<String> judge(List<Mark> marks, List<Mark> newest, Mark.Identity server, Result result)
       throws SqlFailure, InterruptedException {
     List<Listed> tables = list(marks);
     Map<Listed, List<Mark>> byTable = new HashMap<>();
@@ -183,7 +200,7 @@ final class LogAudit {
     return sql.lookUp(host, statement, true).rows();
   }
 
-  boolean awaitsRotation() {
+  public boolean awaitsRotation() {
     return Login.sqlAwaitsRotation(sql.server(), host, sql.path());
   }
 }

@@ -1,6 +1,4 @@
-package org.questdbsf.spark.ledger;
-
-import javax.annotation.Nullable;
+package org.questdbsf.audit;
 
 /**
  * A transaction that a server has acknowledged. Its number alone proves little, because other
@@ -9,8 +7,9 @@ import javax.annotation.Nullable;
  *
  * @param directory with the id, it tells a renamed table from another that has got its id
  * @param atMillis a time after the acknowledgement, by the driver's clock
- * @param server what the last audit had found by then
- * @param committedMicros the transaction's time in the log, once an audit has found it there
+ * @param server what the last audit had found by then; null before the first
+ * @param committedMicros the transaction's time in the log, once an audit has found it there; else
+ *     null
  */
 public record Mark(
     String host,
@@ -19,8 +18,8 @@ public record Mark(
     String directory,
     long transaction,
     long atMillis,
-    @Nullable Identity server,
-    @Nullable Long committedMicros) {
+    Identity server,
+    Long committedMicros) {
 
   /** Allows for clocks that drift between two audits. No server is restored in less. */
   private static final long DRIFT_MILLIS = 250;
@@ -28,12 +27,12 @@ public record Mark(
   /**
    * What an audit has found of a server.
    *
-   * @param database the id that QuestDB gives an empty data directory
+   * @param database the id that QuestDB gives an empty data directory; null if it does not tell
    * @param aheadMillis at most how far its clock is ahead of the driver's
    */
-  public record Identity(@Nullable String database, long aheadMillis) {}
+  public record Identity(String database, long aheadMillis) {}
 
-  boolean isOfSameTable(Mark other) {
+  public boolean isOfSameTable(Mark other) {
     return tableId == other.tableId && directory.equals(other.directory) && host.equals(other.host);
   }
 
@@ -45,7 +44,7 @@ public record Mark(
         && !server.database.equals(now.database);
   }
 
-  boolean isOfSameDatabase(Identity now) {
+  public boolean isOfSameDatabase(Identity now) {
     return server != null && server.database != null && server.database.equals(now.database);
   }
 
@@ -53,7 +52,7 @@ public record Mark(
    * Whether a transaction with this number and this time is the one that was acknowledged. Either
    * clock may have been set since the last audit, so the difference that allows more counts.
    */
-  boolean matches(long micros, Identity now) {
+  public boolean matches(long micros, Identity now) {
     if (committedMicros != null) {
       return micros == committedMicros;
     }
@@ -61,7 +60,7 @@ public record Mark(
     return micros / 1000 <= atMillis + ahead + DRIFT_MILLIS;
   }
 
-  Mark confirmed(long micros, Identity now) {
+  public Mark confirmed(long micros, Identity now) {
     return new Mark(host, table, tableId, directory, transaction, atMillis, now, micros);
   }
 }

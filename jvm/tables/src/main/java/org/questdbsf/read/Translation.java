@@ -1,4 +1,4 @@
-package org.questdbsf.spark.read;
+package org.questdbsf.read;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -8,7 +8,6 @@ import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.questdbsf.metadata.Sql;
-import org.questdbsf.read.Select;
 
 /**
  * A predicate in QuestDB's SQL. It keeps every row that Spark's predicate keeps.
@@ -20,11 +19,11 @@ import org.questdbsf.read.Select;
  * @param times a list of designated times outside which it keeps no row, as SQL; null for none
  */
 public record Translation(String sql, boolean exact, Long lower, Long upper, String times) {
-  static final Translation ALL = exactly("true");
-  static final Translation NONE = exactly("false");
+  public static final Translation ALL = exactly("true");
+  public static final Translation NONE = exactly("false");
 
   /** The translation of a predicate that is left to Spark. It keeps all rows. */
-  static final Translation DECLINED = ALL.widened();
+  public static final Translation DECLINED = ALL.widened();
 
   Translation(String sql, boolean exact, Long lower, Long upper) {
     this(sql, exact, lower, upper, null);
@@ -44,19 +43,19 @@ public record Translation(String sql, boolean exact, Long lower, Long upper, Str
     return sql.equals(ALL.sql);
   }
 
-  boolean keepsNone() {
+  public boolean keepsNone() {
     return sql.equals(NONE.sql);
   }
 
   /** Whether it may keep a row from {@code first} to before {@code end}; null is no bound. */
-  boolean reaches(Long first, Long end) {
+  public boolean reaches(Long first, Long end) {
     return !keepsNone()
         && (lower == null || end == null || lower < end)
         && (upper == null || first == null || first < upper);
   }
 
   /** Only the bounds of the designated timestamp; empty if there are none. */
-  Optional<Translation> timeRange(String designated) {
+  public Optional<Translation> timeRange(String designated) {
     List<Translation> bounds = new ArrayList<>();
     if (lower != null) {
       bounds.add(
@@ -72,20 +71,21 @@ public record Translation(String sql, boolean exact, Long lower, Long upper, Str
   }
 
   /** All rows of a table at the times that this condition may keep. */
-  Select rangeOf(Select rows) {
+  public Select rangeOf(Select rows) {
     return new Select(
         rows.table(), List.of(), rows.from(), times, rows.designated(), lower, upper, false, -1);
   }
 
-  Translation and(Translation other) {
+  public Translation and(Translation other) {
     return allOf(List.of(this, other));
   }
 
-  Translation or(Translation other) {
+  public Translation or(Translation other) {
     return anyOf(List.of(this, other));
   }
 
-  static Translation allOf(List<Translation> parts) {
+  /** The rows that all parts keep. */
+  public static Translation allOf(List<Translation> parts) {
     Long lower = bound(parts, Translation::lower, Math::max).orElse(null);
     Long upper = bound(parts, Translation::upper, Math::min).orElse(null);
     boolean noTime = lower != null && upper != null && lower >= upper;
@@ -99,7 +99,8 @@ public record Translation(String sql, boolean exact, Long lower, Long upper, Str
     return new Translation(sql, parts.stream().allMatch(Translation::exact), lower, upper, times);
   }
 
-  static Translation anyOf(List<Translation> parts) {
+  /** The rows that any part keeps. */
+  public static Translation anyOf(List<Translation> parts) {
     List<Translation> some = parts.stream().filter(part -> !part.keepsNone()).toList();
     if (some.isEmpty()) {
       return NONE;

@@ -1,9 +1,9 @@
-package org.questdbsf.spark.read;
+package org.questdbsf.read;
 
-import static org.questdbsf.spark.read.Translation.ALL;
-import static org.questdbsf.spark.read.Translation.DECLINED;
-import static org.questdbsf.spark.read.Translation.NONE;
-import static org.questdbsf.spark.read.Translation.exactly;
+import static org.questdbsf.read.Translation.ALL;
+import static org.questdbsf.read.Translation.DECLINED;
+import static org.questdbsf.read.Translation.NONE;
+import static org.questdbsf.read.Translation.exactly;
 
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -15,8 +15,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.regex.Pattern;
-import org.apache.spark.sql.types.Decimal;
-import org.apache.spark.unsafe.types.UTF8String;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.qwp.QwpType;
@@ -26,9 +24,9 @@ import org.questdbsf.qwp.QwpType;
  * overrides the conditions that its types support, and all others are declined. Values are in
  * Spark's form of the column's type, and never null. Only {@link #isNull} matches a null.
  */
-class Conditions {
+public class Conditions {
   /** The most values in an IN list. */
-  static final int MAX_LISTED = 1_000;
+  public static final int MAX_LISTED = 1_000;
 
   /** The most values that are compared one by one, where a type has no IN. */
   static final int MAX_COMPARED = 32;
@@ -43,14 +41,16 @@ class Conditions {
 
   final String name;
   final ColumnType type;
+  final ServerColumn column;
 
-  private Conditions(ReadColumn column) {
+  private Conditions(ServerColumn column) {
     this.name = Sql.identifier(column.name());
     this.type = column.type().orElseThrow();
+    this.column = column;
   }
 
   /** The conditions on a column; empty if it has none. */
-  static Optional<Conditions> of(ReadColumn column, boolean designated) {
+  public static Optional<Conditions> of(ServerColumn column, boolean designated) {
     if (!PLAIN_NAME.matcher(column.name()).matches()) {
       return Optional.empty();
     }
@@ -73,32 +73,32 @@ class Conditions {
                 });
   }
 
-  Translation isNull() {
+  public Translation isNull() {
     return type.hasNull() ? exactly(name + " IS NULL") : NONE;
   }
 
-  Translation isNotNull() {
+  public Translation isNotNull() {
     return type.hasNull() ? exactly(name + " IS NOT NULL") : ALL;
   }
 
-  Translation in(List<Object> values) {
+  public Translation in(List<Object> values) {
     return DECLINED;
   }
 
-  Translation notIn(List<Object> values) {
+  public Translation notIn(List<Object> values) {
     return DECLINED;
   }
 
-  Translation below(Object value, boolean orEqual) {
+  public Translation below(Object value, boolean orEqual) {
     return DECLINED;
   }
 
-  Translation above(Object value, boolean orEqual) {
+  public Translation above(Object value, boolean orEqual) {
     return DECLINED;
   }
 
   /** The rows that match a text between wildcards, or with {@code truth} false those that don't. */
-  Translation like(String before, Object text, String after, boolean truth) {
+  public Translation like(String before, Object text, String after, boolean truth) {
     return DECLINED;
   }
 
@@ -129,17 +129,17 @@ class Conditions {
 
   /** BOOLEAN. */
   private static final class Truth extends Conditions {
-    Truth(ReadColumn column) {
+    Truth(ServerColumn column) {
       super(column);
     }
 
     @Override
-    Translation in(List<Object> values) {
+    public Translation in(List<Object> values) {
       return anyOf(values, value -> compared("=", String.valueOf((boolean) value)));
     }
 
     @Override
-    Translation notIn(List<Object> values) {
+    public Translation notIn(List<Object> values) {
       return noneOf(values, value -> compared("=", String.valueOf(!(boolean) value)));
     }
   }
@@ -149,32 +149,32 @@ class Conditions {
    * condition is exact.
    */
   private static final class Floating extends Conditions {
-    Floating(ReadColumn column) {
+    Floating(ServerColumn column) {
       super(column);
     }
 
     @Override
-    Translation isNull() {
+    public Translation isNull() {
       return super.isNull().widened();
     }
 
     @Override
-    Translation isNotNull() {
+    public Translation isNotNull() {
       return DECLINED;
     }
 
     @Override
-    Translation in(List<Object> values) {
+    public Translation in(List<Object> values) {
       return anyOf(values, value -> near("=", value));
     }
 
     @Override
-    Translation below(Object value, boolean orEqual) {
+    public Translation below(Object value, boolean orEqual) {
       return near("<=", value).or(isNull());
     }
 
     @Override
-    Translation above(Object value, boolean orEqual) {
+    public Translation above(Object value, boolean orEqual) {
       return near(">=", value).or(isNull());
     }
 
@@ -193,7 +193,7 @@ class Conditions {
    */
   private static class Integral extends Conditions {
     private final boolean designated;
-    private final ReadColumn column;
+
     private final BigInteger max;
     private final BigInteger min;
 
@@ -204,10 +204,10 @@ class Conditions {
       }
     }
 
-    Integral(ReadColumn column, boolean designated) {
+    Integral(ServerColumn column, boolean designated) {
       super(column);
       this.designated = designated;
-      this.column = column;
+
       max =
           switch (type.type()) {
             case BYTE -> BigInteger.valueOf(Byte.MAX_VALUE);
@@ -222,29 +222,29 @@ class Conditions {
 
     /** The condition would take a scan of a time range off the server's fast path. */
     @Override
-    Translation isNotNull() {
+    public Translation isNotNull() {
       return designated ? ALL : super.isNotNull();
     }
 
     @Override
-    Translation isNull() {
+    public Translation isNull() {
       return designated ? NONE : super.isNull();
     }
 
     @Override
-    Translation below(Object value, boolean orEqual) {
+    public Translation below(Object value, boolean orEqual) {
       Span span = span(value);
       return within(cut(min, orEqual ? span.last : span.first.subtract(BigInteger.ONE)));
     }
 
     @Override
-    Translation above(Object value, boolean orEqual) {
+    public Translation above(Object value, boolean orEqual) {
       Span span = span(value);
       return within(cut(orEqual ? span.first : span.last.add(BigInteger.ONE), max));
     }
 
     @Override
-    Translation in(List<Object> values) {
+    public Translation in(List<Object> values) {
       List<Span> spans = spans(values);
       if (spans.isEmpty()) {
         return NONE;
@@ -258,21 +258,18 @@ class Conditions {
     }
 
     @Override
-    Translation notIn(List<Object> values) {
+    public Translation notIn(List<Object> values) {
       List<Span> spans = spans(values);
       return canList(spans) ? not(list(literals(spans))) : noneOf(spans, this::outside);
     }
 
     private Span span(Object value) {
-      long step = TimeType.step(column.dataType());
+      long step = column.stepNanos();
       if (step > 0) {
-        BigInteger first = TimeType.nanosOf(value, column.dataType());
+        BigInteger first = column.numberOf(value).toBigIntegerExact();
         return stored(first, first.add(BigInteger.valueOf(step - 1)));
       }
-      BigDecimal number =
-          value instanceof Decimal decimal
-              ? decimal.toJavaBigDecimal().movePointRight(type.scale())
-              : BigDecimal.valueOf(((Number) value).longValue());
+      BigDecimal number = column.numberOf(value).movePointRight(type.scale());
       return rounded(number, number);
     }
 
@@ -281,7 +278,7 @@ class Conditions {
       boolean fixed = column.keepsOrder();
       long earliest = (fixed ? (ZoneOffset) column.zone() : ZoneOffset.MAX).getTotalSeconds();
       long latest = (fixed ? (ZoneOffset) column.zone() : ZoneOffset.MIN).getTotalSeconds();
-      BigDecimal unit = BigDecimal.valueOf(TimeType.unit(type.type()));
+      BigDecimal unit = BigDecimal.valueOf(ServerColumn.unitNanos(type.type()));
       return rounded(
           new BigDecimal(first).subtract(BigDecimal.valueOf(earliest, -9)).divide(unit),
           new BigDecimal(last).subtract(BigDecimal.valueOf(latest, -9)).divide(unit));
@@ -382,27 +379,27 @@ class Conditions {
    * times that any offset could show as it, and Spark filters again.
    */
   private static final class WallClock extends Integral {
-    WallClock(ReadColumn column, boolean designated) {
+    WallClock(ServerColumn column, boolean designated) {
       super(column, designated);
     }
 
     @Override
-    Translation below(Object value, boolean orEqual) {
+    public Translation below(Object value, boolean orEqual) {
       return super.below(value, true).widened();
     }
 
     @Override
-    Translation above(Object value, boolean orEqual) {
+    public Translation above(Object value, boolean orEqual) {
       return super.above(value, true).widened();
     }
 
     @Override
-    Translation in(List<Object> values) {
+    public Translation in(List<Object> values) {
       return super.in(values).widened();
     }
 
     @Override
-    Translation notIn(List<Object> values) {
+    public Translation notIn(List<Object> values) {
       return DECLINED;
     }
   }
@@ -412,7 +409,7 @@ class Conditions {
     /** Text that a server holds as UTF-16 is read with a question mark for a lone surrogate. */
     private final String unsafe;
 
-    Text(ReadColumn column) {
+    Text(ServerColumn column) {
       super(column);
       if (type.type() == QwpType.SYMBOL) {
         // A lookup in a symbol's index leaves a doubled quote as it is.
@@ -423,17 +420,17 @@ class Conditions {
     }
 
     @Override
-    Translation in(List<Object> values) {
+    public Translation in(List<Object> values) {
       return equality(values).map(Translation::exactly).orElse(DECLINED);
     }
 
     @Override
-    Translation notIn(List<Object> values) {
+    public Translation notIn(List<Object> values) {
       return equality(values).map(this::not).orElse(DECLINED);
     }
 
     @Override
-    Translation like(String before, Object text, String after, boolean truth) {
+    public Translation like(String before, Object text, String after, boolean truth) {
       String plain = safe(text);
       if (plain == null) {
         return DECLINED;
@@ -462,7 +459,7 @@ class Conditions {
     /** The text, or null if a server might not compare it as Spark does. */
     private String safe(Object value) {
       String text = value.toString();
-      boolean valid = UTF8String.fromString(text).equals(value);
+      boolean valid = column.isValidText(value);
       return valid && text.chars().noneMatch(c -> unsafe.indexOf(c) >= 0) ? text : null;
     }
   }
@@ -479,28 +476,28 @@ class Conditions {
     private static final List<String> NULLS =
         List.of("0.0.0.0", "80000000-0000-0000-8000-000000000000");
 
-    Formatted(ReadColumn column) {
+    Formatted(ServerColumn column) {
       super(column);
     }
 
     /** A server misses the null CHARs of a Parquet partition. */
     @Override
-    Translation isNull() {
+    public Translation isNull() {
       return type.type() == QwpType.CHAR ? DECLINED : super.isNull();
     }
 
     @Override
-    Translation isNotNull() {
+    public Translation isNotNull() {
       return type.type() == QwpType.CHAR ? DECLINED : super.isNotNull();
     }
 
     @Override
-    Translation in(List<Object> values) {
+    public Translation in(List<Object> values) {
       return anyOf(values, value -> compared("=", value, NONE));
     }
 
     @Override
-    Translation notIn(List<Object> values) {
+    public Translation notIn(List<Object> values) {
       return noneOf(values, value -> compared("!=", value, ALL));
     }
 

@@ -1,0 +1,8 @@
+/**
+ * Finds out whether a server still has the transactions that it has acknowledged. A {@link
+ * org.questdbsf.audit.Mark} names one, and {@link org.questdbsf.audit.LogAudit} looks for it.
+ *
+ * <p>Must not depend on: reads, or staged writes.
+ */
+@org.questdbsf.Internal
+package org.questdbsf.audit;
