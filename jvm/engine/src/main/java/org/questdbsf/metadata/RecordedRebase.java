@@ -146,6 +146,10 @@ record RecordedRebase(RecordedEntries entries, TableDescription table) {
     return entry.with(new RecordedType(type.sparkType(), type.zone(), fault));
   }
 
+  boolean countsAsCreated() throws SqlFailure, InterruptedException {
+    return byCounts() == Origin.CREATED;
+  }
+
   private Origin origin() throws SqlFailure, InterruptedException {
     try {
       return mayHaveSeeds() ? byCounts() : Origin.CREATED;

@@ -94,6 +94,12 @@ public final class RecordedTypes {
     }
   }
 
+  /** Whether the server's counts show that a table with rows was created, and not rebased. */
+  public static boolean countsAsCreated(SqlOverHttp sql, Endpoint host, TableDescription table)
+      throws SqlFailure, InterruptedException {
+    return new RecordedRebase(new RecordedEntries(sql, host), table).countsAsCreated();
+  }
+
   /** Describes a record that is denied, or that looks absent if {@code denial} is null. */
   static String unreadable(SqlFailure denial) {
     String cause =

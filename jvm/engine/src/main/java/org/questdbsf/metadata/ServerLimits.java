@@ -11,7 +11,9 @@ import org.questdbsf.net.sql.SqlOverHttp;
 
 /** Derives the default of {@code max_connections} from a server's settings. */
 public final class ServerLimits {
-  private static final String WRITERS = "cairo.wal.writer.pool.max.segments";
+  /** The setting that limits the writers of one table. */
+  public static final String WRITERS = "cairo.wal.writer.pool.max.segments";
+
   private static final int WRITERS_IN_SEGMENT = 32;
   private static final long ANSWER_MILLIS = 2000;
   private static final long KEEP_NANOS = TimeUnit.MINUTES.toNanos(10);

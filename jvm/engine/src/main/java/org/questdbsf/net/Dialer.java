@@ -23,7 +23,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.security.GeneralSecurityException;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -73,6 +75,8 @@ public final class Dialer implements AutoCloseable {
 
   /** Running lookups by host name. Concurrent callers share the result. */
   private final Map<String, CompletableFuture<InetAddress[]>> lookups = new ConcurrentHashMap<>();
+
+  private final Set<Channel> open = ConcurrentHashMap.newKeySet();
 
   private Dialer(EngineContext context) {
     this.context = context;
@@ -225,6 +229,8 @@ public final class Dialer implements AutoCloseable {
             new ChannelInitializer<Channel>() {
               @Override
               protected void initChannel(Channel channel) {
+                open.add(channel);
+                channel.closeFuture().addListener(closed -> open.remove(channel));
                 ChannelPipeline pipeline = channel.pipeline();
                 if (proxy != null) {
                   pipeline.addLast("proxy", proxy);
@@ -241,6 +247,14 @@ public final class Dialer implements AutoCloseable {
                 pipeline.addLast("exchange", exchange);
               }
             });
+  }
+
+  /** Resets every connection of the context, as a failing network would. */
+  public void cutAll() throws InterruptedException {
+    for (Channel channel : List.copyOf(open)) {
+      Channels.reset(channel);
+      channel.closeFuture().await();
+    }
   }
 
   /** Shuts down the event loops, which closes every connection. */

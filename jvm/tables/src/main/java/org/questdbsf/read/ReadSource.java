@@ -196,7 +196,7 @@ public record ReadSource(String name, String from, List<String> tables) implemen
   }
 
   /** Whether a plan uses a covering index in any way that is not known to be right. */
-  static boolean mayCoverWrongly(List<String> plan) {
+  public static boolean mayCoverWrongly(List<String> plan) {
     return IntStream.range(0, plan.size())
         .filter(row -> COVERING.matcher(plan.get(row)).lookingAt())
         .anyMatch(row -> row + 1 == plan.size() || !ONE_VALUE.matcher(plan.get(row + 1)).matches());

@@ -27,6 +27,7 @@ final class RunningQuery implements AutoCloseable {
   private long window;
   private long taken; // bytes for which the server has no new credit yet
   private boolean ended;
+  private boolean wasCut;
 
   RunningQuery(
       ReadServers servers, QueryConnection connection, Decompressor zstd, LongConsumer bytesRead) {
@@ -94,7 +95,16 @@ final class RunningQuery implements AutoCloseable {
     }
   }
 
+  /** Resets the connection, and gives up the messages that have already arrived. */
+  void cut() {
+    connection.abort();
+    wasCut = true;
+  }
+
   private byte[] receive() throws QueryInterrupted, InterruptedException {
+    if (wasCut) {
+      throw new QueryInterrupted("the connection was cut", false);
+    }
     Clock clock = servers.sql().context().clock();
     long start = clock.nanoTime();
     try {

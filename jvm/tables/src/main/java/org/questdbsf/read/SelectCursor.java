@@ -382,6 +382,13 @@ public final class SelectCursor implements AutoCloseable {
     }
   }
 
+  /** Cuts the running query's connection, to try whether a server lets the read continue. */
+  public void cut() {
+    if (query != null) {
+      query.cut();
+    }
+  }
+
   /** The rows handed out so far. */
   public long rowsRead() {
     return rowsRead;

@@ -16,7 +16,7 @@ import org.questdbsf.staged.server.TimeRanges;
  * Drops partitions with a statement that has no effect after a deadline. A server takes {@code
  * now()} from the moment at which it logged the statement, however late it applies it.
  */
-final class Removal {
+public final class Removal {
   /** It is shorter than the silence after which another write takes over. */
   static final long LEASE_MICROS = TimeUnit.MILLISECONDS.toMicros(Heartbeat.SILENCE_MILLIS - 2_000);
 
@@ -83,14 +83,21 @@ final class Removal {
         "the server did not take the removal in time, in %s tries".formatted(MAX_LOGGED));
   }
 
-  /**
-   * In a table of nanoseconds, {@code now()} has micro- or nanoseconds, depending on the server's
-   * release. No time in microseconds comes near a hundred times the deadline, so the size tells.
-   */
   private String statementUntil(long deadline) {
     if (truncates) {
       return statement("TRUNCATE TABLE %s", table.name());
     }
+    return dropUntil(table, partitions, deadline);
+  }
+
+  /**
+   * The statement that drops partitions unless it is logged after a time, in microseconds.
+   *
+   * <p>In a table of nanoseconds, {@code now()} has micro- or nanoseconds, depending on the
+   * server's release. No time in microseconds comes near a hundred times the deadline, so the size
+   * tells.
+   */
+  public static String dropUntil(TableDescription table, TimeRanges partitions, long deadline) {
     String inTime =
         "%1$s < %4$s AND (%1$s < %2$s OR %1$s > %3$s)"
             .formatted("cast(now() AS long)", deadline, 100 * deadline, 1000 * deadline);

@@ -26,6 +26,7 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpLimits;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.staged.server.Views;
@@ -78,7 +79,17 @@ public final class StagedWrite {
    * @param timeoutMillis how long the server may apply nothing, or not answer; 0 for no limit
    */
   public StagedWrite(ConnectSettings servers, String table, Replaced replaced, long timeoutMillis) {
-    this.sql = new SqlOverHttp(servers).with(Retry.within(timeoutMillis));
+    this(servers, table, replaced, timeoutMillis, EngineContext.shared());
+  }
+
+  /** A write with the connections of a given context. */
+  public StagedWrite(
+      ConnectSettings servers,
+      String table,
+      Replaced replaced,
+      long timeoutMillis,
+      EngineContext context) {
+    this.sql = new SqlOverHttp(servers, context).with(Retry.within(timeoutMillis));
     this.hosts = servers.endpoints();
     this.timeoutMillis = timeoutMillis;
     aimAt(replaced);
@@ -96,7 +107,17 @@ public final class StagedWrite {
   /** A write that creates its table, with the statement that {@link #create} gets. */
   public static StagedWrite creating(
       ConnectSettings servers, String table, TableCreation.Rival rival, long timeoutMillis) {
-    StagedWrite write = new StagedWrite(servers, table, new Replaced.All(), timeoutMillis);
+    return creating(servers, table, rival, timeoutMillis, EngineContext.shared());
+  }
+
+  /** A write that creates its table, with the connections of a given context. */
+  public static StagedWrite creating(
+      ConnectSettings servers,
+      String table,
+      TableCreation.Rival rival,
+      long timeoutMillis,
+      EngineContext context) {
+    StagedWrite write = new StagedWrite(servers, table, new Replaced.All(), timeoutMillis, context);
     write.aim = Plan.Aim.CREATE;
     write.rival = rival;
     return write;
@@ -288,6 +309,13 @@ public final class StagedWrite {
     } catch (SqlFailure e) {
       throw notStaged(e.httpStatus() != 0, e.getMessage());
     }
+  }
+
+  /**
+   * After {@link #open}, makes an overwrite keep its table, as if that had grants or live views.
+   */
+  public void ruleOutSwap() {
+    isLikeTarget = false;
   }
 
   /** Moves the rows of these tasks to the table. Call it when they are acknowledged. */

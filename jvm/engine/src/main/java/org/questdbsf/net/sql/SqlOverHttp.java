@@ -110,7 +110,7 @@ public final class SqlOverHttp {
    * @throws InterruptedException when interrupted; whether the statement ran is then unknown
    */
   public SqlResult query(Endpoint endpoint, String sql) throws SqlFailure, InterruptedException {
-    return exclusively(endpoint, () -> route(endpoint, new Request(sql, null, false)));
+    return exclusively(endpoint, () -> watched(endpoint, new Request(sql, null, false)));
   }
 
   /**
@@ -124,7 +124,7 @@ public final class SqlOverHttp {
     Statements<SqlResult> lookup =
         () -> {
           try {
-            return route(endpoint, new Request(sql, null, aside));
+            return watched(endpoint, new Request(sql, null, aside));
           } catch (SqlFailure e) {
             e.ofLookup = true;
             throw e;
@@ -165,7 +165,7 @@ public final class SqlOverHttp {
   /** As {@link #query}, on a connection of its own: for a user's query, and all that reads rows. */
   public SqlResult queryAside(Endpoint endpoint, String sql)
       throws SqlFailure, InterruptedException {
-    return retried(endpoint, () -> route(endpoint, new Request(sql, null, true)));
+    return retried(endpoint, () -> watched(endpoint, new Request(sql, null, true)));
   }
 
   /** Returns the rows of a query, which runs once on a WebSocket such as a read opens. */
@@ -260,6 +260,16 @@ public final class SqlOverHttp {
 
   private KeptConnection kept(Endpoint endpoint) {
     return server().host(endpoint).part(KeptConnection.class, KeptConnection::new);
+  }
+
+  private SqlResult watched(Endpoint endpoint, Request request)
+      throws SqlFailure, InterruptedException {
+    try {
+      return route(endpoint, request);
+    } catch (SqlFailure e) {
+      FailureListeners.tell(context, request.sql(), e);
+      throw e;
+    }
   }
 
   /** Sends a statement in a URL if it fits, and otherwise over QWP. */

@@ -157,6 +157,11 @@ public final class QwpConnection implements AutoCloseable {
     return channel.isWritable();
   }
 
+  /** Sends a copy of the first bytes of an array, as {@link #send} does. */
+  public void sendCopy(byte[] message, int length) {
+    send(allocate(length).writeBytes(message, 0, length));
+  }
+
   /** Sends a PING, which makes the server flush its pending acknowledgements. */
   public void ping() {
     if (!closing) {

@@ -90,12 +90,12 @@ public final class LogFloors {
       return "";
     }
     return ("(SELECT 1 FROM wal_tables() WHERE name = %1$s AND cast(0 AS timestamp) = CASE WHEN"
-                + " name = %1$s AND writerTxn < %2$s THEN '%3$s' ELSE '1970-01-01T00:00:00.000000Z'"
-                + " END LIMIT 1) w CROSS JOIN ")
+            + " name = %1$s AND writerTxn < %2$s THEN '%3$s' ELSE '1970-01-01T00:00:00.000000Z'"
+            + " END LIMIT 1) w CROSS JOIN ")
         .formatted(literal(table), floor, REPLAYING);
   }
 
-  static boolean isOfGuard(SqlFailure refusal) {
+  public static boolean isOfGuard(SqlFailure refusal) {
     return refusal.describe().contains(REPLAYING);
   }
 
