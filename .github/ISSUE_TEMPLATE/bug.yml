@@ -36,3 +36,9 @@ body:
     attributes:
       label: State
       description: The output of questdb-sf doctor SF_DIR with commit_on=store, and health from the query's progress.
+  - type: textarea
+    id: server
+    attributes:
+      label: Your server
+      description: The report of questdb-sf verify SERVER --json. It has no secrets, hosts or users' names.
+      render: json

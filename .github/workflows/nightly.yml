@@ -76,3 +76,27 @@ jobs:
           python-version: "3.12"
       - run: make docker-pull
       - run: make ${{ matrix.target }}
+
+  # What a user runs first: the installed package, without Spark, against QuestDB's image with its own defaults.
+  verify:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    services:
+      questdb:
+        image: questdb/questdb:latest
+        ports: ["9000:9000"]
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: "17"
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.12"
+      - name: Install from source
+        run: python -m pip install .
+      - name: Wait for QuestDB
+        run: curl --fail --silent --retry 30 --retry-delay 2 --retry-all-errors http://127.0.0.1:9000/ping
+      - name: Verify it
+        run: questdb-sf verify 127.0.0.1:9000 --json

@@ -229,6 +229,7 @@ def test_standalone_holds_the_engine_with_all_it_needs_and_no_spark() -> None:
     assert "Main-Class: org.questdbsf.command.DrainCommand\r\n" in manifest(STANDALONE)
     for part in ("org/questdbsf/sender/", "io/netty/", "org/slf4j/simple/", "com/sun/jna/"):
         assert has(STANDALONE, part), part
+    assert has(STANDALONE, "org/questdbsf/verify/")
     assert not has(STANDALONE, "org/questdbsf/spark/")
 
 

@@ -66,6 +66,18 @@ def java() -> Path:
     return Path(found)
 
 
+def start_verify(server: str) -> subprocess.Popen[bytes]:
+    """Starts ``org.questdbsf.verify.VerifyCommand``, which describes its input and its output."""
+    program = _main_class("org.questdbsf.verify.VerifyCommand")
+    return subprocess.Popen(
+        [locales.encoded(word) for word in (str(java()), _SILENT, *program)],
+        bufsize=0,
+        env=_environment(server),
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+    )
+
+
 def drain(
     slot: Path,
     server: str | None,

@@ -20,7 +20,7 @@ import questdb_sf
 from questdb_sf import errors, frames, slot_commands
 from questdb_sf._text import shown
 from questdb_sf._text.output import say
-from questdb_sf.cli import _letters, _manual, _server, _slots, _trial
+from questdb_sf.cli import _letters, _manual, _server, _slots, _trial, _verify
 
 _Command = Callable[[argparse.Namespace], int]
 _Topics = Any  # argparse names no public type for it
@@ -120,7 +120,7 @@ def _parser() -> argparse.ArgumentParser:
     )
     topics = parser.add_subparsers(
         required=True,
-        metavar="demo|server|manual|check|doctor|slots|dlq|frame",
+        metavar="demo|server|manual|check|verify|doctor|slots|dlq|frame",
         parser_class=_Parser,
     )
     _add_first_steps(topics)
@@ -144,6 +144,21 @@ def _parser() -> argparse.ArgumentParser:
         action="append",
         default=[],
         help="a sink option to use with --schema, for example symbols=city",
+    )
+    verify = _command(
+        topics,
+        "verify",
+        _verify.verify,
+        "try each feature on a server, in small tables that are dropped again",
+        _SERVER,
+        "questdb-sf verify localhost:9000 --json > report.json",
+    )
+    verify.add_argument(
+        "--only",
+        metavar="FEATURES",
+        action="append",
+        default=[],
+        help="try only these features and the two basic ones, for example keys,audit",
     )
     doctor = _command(
         topics,

@@ -1,0 +1,42 @@
+package org.questdbsf.verify;
+
+import java.util.List;
+import java.util.Map;
+import org.questdbsf.verify.sandbox.KnownFault;
+
+/**
+ * How a trial has ended.
+ *
+ * @param needsAttention false if it works, or if the server does not offer the feature
+ * @param details by their keys in the report
+ */
+record TrialResult(
+    String status,
+    boolean needsAttention,
+    Map<String, String> details,
+    List<KnownFault> knownFaults) {
+  static final String FAILS = "fails";
+  private static final String NOT_TRIED = "not tried";
+  static final TrialResult STOPPED = prevented("the run was stopped");
+
+  static TrialResult works(List<KnownFault> faults) {
+    return new TrialResult("works", false, Map.of(), faults);
+  }
+
+  static TrialResult fails(String expected, String came) {
+    return new TrialResult(FAILS, true, Map.of("expected", expected, "came", came), List.of());
+  }
+
+  static TrialResult denied(String grant) {
+    return new TrialResult(
+        NOT_TRIED, true, Map.of("reason", "this login lacks a right", "grant", grant), List.of());
+  }
+
+  static TrialResult prevented(String reason) {
+    return new TrialResult(NOT_TRIED, true, Map.of("reason", reason), List.of());
+  }
+
+  static TrialResult notOffered(String reason) {
+    return new TrialResult(NOT_TRIED, false, Map.of("reason", reason), List.of());
+  }
+}

@@ -1,0 +1,187 @@
+package org.questdbsf.verify.trials;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.questdbsf.admission.Receipts;
+import org.questdbsf.admission.TableCheck;
+import org.questdbsf.audit.LogAudit;
+import org.questdbsf.audit.Mark;
+import org.questdbsf.config.ConfigPreset;
+import org.questdbsf.config.SenderConfig;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.TableCache;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.sender.Sender;
+import org.questdbsf.staged.Removal;
+import org.questdbsf.staged.server.LogFloors;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.verify.sandbox.Expect;
+import org.questdbsf.verify.sandbox.Sandbox;
+import org.questdbsf.verify.sandbox.Tick;
+
+/** What a table's write-ahead log tells the connector. */
+final class LogTrials {
+  /** Far more than the audit allows for the drift of clocks. */
+  private static final long RESTORE_MILLIS = 60_000;
+
+  private static final long DEADLINE_MICROS = 2_000_000;
+
+  private LogTrials() {}
+
+  static List<Trial> all() {
+    return List.of(
+        new Trial(
+            "audit",
+            "the ledger's audit tells stored transactions from lost ones",
+            "await_visible for streams, and trust in health after a restore of the server",
+            LogTrials::audit),
+        new Trial(
+            "pending-changes",
+            "a suspended table shows as such, with the changes that wait in its log",
+            "await_visible, and ALTER TABLE or replacing a range while a table lags",
+            LogTrials::pendingChanges),
+        new Trial(
+            "recovery",
+            "a staged write can see running statements, and a table that was put back",
+            "staged writes while the server may restart",
+            LogTrials::recovery));
+  }
+
+  private static void audit(Sandbox box) throws SqlFailure, InterruptedException {
+    String table = box.tableWith(Tick.series(0, 1));
+    LogAudit audit = new LogAudit(box.sql(), box.host());
+    Mark.Identity server = audit.identify();
+    Receipts.Receipt receipt = writeWithReceipt(box, table);
+    long now = box.db().clock().epochMillis();
+    Mark mark = mark(receipt, receipt.transaction(), now, server);
+    Mark beyond = mark(receipt, receipt.transaction() + 1, now, server);
+    Mark overtaken = mark(receipt, receipt.transaction(), now - RESTORE_MILLIS, server);
+
+    Mark confirmed =
+        expectVerdict(audit, "an acknowledged transaction", mark, "confirmed")
+            .confirmed()
+            .get(mark);
+    expectVerdict(audit, "the same transaction again", confirmed, "confirmed");
+    expectVerdict(audit, "a transaction that the log lacks", beyond, "lost");
+    expectVerdict(audit, "a transaction whose number a later one has", overtaken, "lost");
+    Expect.that(
+        server.database() != null && mark.isOfSameDatabase(audit.identify()),
+        "the same id from each call of current_data_id()",
+        "no id, or another");
+
+    String aside = box.name("aside");
+    box.query("RENAME TABLE " + table + " TO " + aside);
+    expectVerdict(audit, "a renamed table", mark, "obsolete");
+    box.db().drop(aside);
+    box.create(Tick.table(table));
+    expectVerdict(audit, "a table that was created again", mark, "obsolete");
+  }
+
+  /** Writes as a lane of the sink does. */
+  private static Receipts.Receipt writeWithReceipt(Sandbox box, String table)
+      throws InterruptedException {
+    Receipts receipts = new Receipts();
+    TableCheck check = new TableCheck(box.sql());
+    check.recordIn(receipts);
+    check.require(Tick.table(table).build());
+    SenderConfig ofSink = SenderConfig.of(box.config().asMap(), ConfigPreset.SINK);
+    box.write(box.sender(Sender.builder(ofSink).admission(check)), table, Tick.series(1, 2));
+    Expect.equal("the transactions that the OK names", 1, receipts.latest().size());
+    return receipts.latest().get(0);
+  }
+
+  private static Mark mark(
+      Receipts.Receipt of, long transaction, long millis, Mark.Identity server) {
+    return new Mark(
+        of.host().toString(),
+        of.table(),
+        of.tableId(),
+        of.directory(),
+        transaction,
+        millis,
+        server,
+        null);
+  }
+
+  private static LogAudit.Result expectVerdict(
+      LogAudit audit, String what, Mark mark, String expected)
+      throws SqlFailure, InterruptedException {
+    LogAudit.Result result = new LogAudit.Result();
+    audit.inTurn(() -> audit.judge(List.of(mark), List.of(mark), audit.identify(), result));
+    String verdict = "undecided";
+    if (result.confirmed().containsKey(mark)) {
+      verdict = "confirmed";
+    } else if (result.lost().contains(mark)) {
+      verdict = "lost";
+    } else if (result.obsolete().contains(mark)) {
+      verdict = "obsolete";
+    }
+    Expect.equal("by tables() and wal_transactions(), the verdict on " + what, expected, verdict);
+    return result;
+  }
+
+  /** Only a suspension keeps a change in the log for long enough to look at it. */
+  private static void pendingChanges(Sandbox box) throws SqlFailure, InterruptedException {
+    box.refusals().countLookups();
+    StagingSql db = box.db();
+    String table = box.tableWith(Tick.ofDays(0, 0, 1));
+    box.requireOffered("ALTER TABLE " + table + " SUSPEND WAL", "SUSPEND WAL");
+    TableDescription suspended = db.require(table);
+    Expect.equal("table_suspended in tables()", true, suspended.suspended());
+    Expect.equal(
+        "suspended in wal_tables()",
+        List.of(List.of(true)),
+        box.query("SELECT suspended FROM wal_tables() WHERE name = " + Sql.literal(table)));
+    long leftMicros = 0;
+    for (long micros = DEADLINE_MICROS;
+        leftMicros <= 0;
+        micros *= 2) { // a busy server may miss one
+      long deadline = db.nowMicros() + micros;
+      box.requireOffered(
+          Removal.dropUntil(suspended, Tick.day(0), deadline), "changes to a suspended table");
+      leftMicros = deadline - db.nowMicros();
+    }
+    box.query("ALTER TABLE " + table + " ADD COLUMN added INT");
+    TableCache.Log log = LookupTrials.lookUp(box, db.clock().nanoTime(), table).logs().get(table);
+    Expect.that(
+        log.changing() && !log.settled(),
+        "a pending change of columns in wal_transactions()",
+        "none");
+
+    db.clock().sleep(TimeUnit.MICROSECONDS.toMillis(leftMicros));
+    box.query("ALTER TABLE " + table + " RESUME WAL");
+    Expect.soon(
+        "settled columns after RESUME WAL",
+        () -> LookupTrials.lookUp(box, db.clock().nanoTime(), table).logs().get(table).settled());
+    Expect.equal("the added column", "INT", db.require(table).columns().get("added"));
+    box.expect(
+        "the rows after a drop that was logged before its deadline, and applied after it",
+        table,
+        Tick.ofDays(0, 1));
+  }
+
+  private static void recovery(Sandbox box) throws SqlFailure, InterruptedException {
+    StagingSql db = box.db();
+    String table = box.tableWith(Tick.series(0, 1));
+    db.awaitInsertsFrom(table);
+    String itself =
+        "SELECT query_id FROM query_activity() WHERE strpos(query, %s) > 0"
+            .formatted(Sql.literal(table));
+    Expect.that(!box.query(itself).isEmpty(), "a running query in query_activity()", "none");
+
+    String guarded = "SELECT x FROM " + db.floors().guard(table) + "long_sequence(1)";
+    Expect.rows(
+        "a guarded query of a table that has applied its log",
+        List.of(List.of(1L)),
+        box.query(guarded));
+    db.drop(table);
+    box.create(Tick.table(table)); // it has applied less than before, as after a crash
+    Optional<SqlFailure> refusal = box.refusalOf(guarded);
+    Expect.that(
+        refusal.filter(LogFloors::isOfGuard).isPresent(),
+        "the guard's refusal for a table that was put back",
+        refusal.map(SqlFailure::describe).orElse("an answer"));
+  }
+}

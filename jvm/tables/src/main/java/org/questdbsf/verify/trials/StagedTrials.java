@@ -1,0 +1,200 @@
+package org.questdbsf.verify.trials;
+
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Map;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.metadata.PartitionUnit;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.qwp.QwpType;
+import org.questdbsf.staged.Committed;
+import org.questdbsf.staged.Replaced;
+import org.questdbsf.staged.server.Checksums;
+import org.questdbsf.staged.server.LogWindow;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.verify.sandbox.Expect;
+import org.questdbsf.verify.sandbox.Sandbox;
+import org.questdbsf.verify.sandbox.Tick;
+
+/** Each way in which a staged write commits. */
+final class StagedTrials {
+  private static final long OLD = 100;
+  private static final long NEW = 200;
+
+  private StagedTrials() {}
+
+  static List<Trial> all() {
+    return List.of(
+        new Trial(
+            "staged-create",
+            "a staged table appears with all its rows, and is replaced with a new definition",
+            "saveAsTable, CREATE TABLE AS SELECT and REPLACE TABLE",
+            StagedTrials::create),
+        new Trial(
+            "atomic-append",
+            "an atomic append adds each row once, in one transaction",
+            "atomic=on",
+            StagedTrials::append),
+        new Trial(
+            "overwrite",
+            "an overwrite replaces all rows, and keeps the table's definition",
+            "mode(\"overwrite\") and INSERT OVERWRITE",
+            box -> overwrite(box, false)),
+        new Trial(
+            "overwrite-in-place",
+            "an overwrite can keep the table itself",
+            "mode(\"overwrite\") on Enterprise, on a volume, and beside live views",
+            box -> overwrite(box, true)),
+        new Trial(
+            "replace-range",
+            "a day is replaced, and the others stay",
+            "overwrite(condition) and REPLACE WHERE",
+            StagedTrials::replaceRange),
+        new Trial(
+            "dynamic-overwrite",
+            "the days of the new rows are replaced, in a table of nanoseconds",
+            "partitionOverwriteMode=dynamic, and replacing a range of a TIMESTAMP_NS table",
+            StagedTrials::dynamic),
+        new Trial(
+            "upsert-range",
+            "a part of a day is replaced by its keys",
+            "overwrites of a table with dedup_keys",
+            StagedTrials::upsert),
+        new Trial(
+            "delete",
+            "a delete removes a day, or all rows",
+            "DELETE and TRUNCATE TABLE through the catalog",
+            StagedTrials::delete),
+        new Trial(
+            "conflicts",
+            "a write that reads its own table notices another writer's change",
+            "overwrites that read their own table while others write to it",
+            StagedTrials::conflicts));
+  }
+
+  private static void expectOnly(Sandbox box, String table, List<Tick> rows)
+      throws SqlFailure, InterruptedException {
+    box.expect("the table after the write", table, rows);
+    Expect.soon("the end of the staging tables", () -> box.tables().list().equals(List.of(table)));
+  }
+
+  private static void create(Sandbox box) throws SqlFailure, InterruptedException {
+    String table = box.name("t");
+    try (StagedJob job = StagedJob.creating(box, table)) {
+      job.write().create(Tick.table(job.write().staging()).createStatement());
+      job.write().commit(job.stage(Tick.ofDays(OLD, 0, 1), false));
+    }
+    expectOnly(box, table, Tick.ofDays(OLD, 0, 1));
+    Expect.equal("the new table's keys", List.of(), box.db().require(table).dedupKeys());
+    try (StagedJob job = StagedJob.replacing(box, table, new Replaced.All())) {
+      job.write().create(Tick.table(job.write().staging()).partitionBy("MONTH").createStatement());
+      job.write().commit(job.stage(Tick.ofDays(NEW, 2), false));
+    }
+    expectOnly(box, table, Tick.ofDays(NEW, 2));
+    Expect.equal("the new unit of partitions", "MONTH", box.db().require(table).partitionBy());
+  }
+
+  private static void append(Sandbox box) throws SqlFailure, InterruptedException {
+    String table = box.tableWith(Tick.ofDays(OLD, 0));
+    long before = box.db().logged(table);
+    StagedJob.run(box, table, new Replaced.None(), Tick.ofDays(NEW, 0, 1));
+    expectOnly(box, table, Tick.both(Tick.ofDays(OLD, 0), Tick.ofDays(NEW, 0, 1)));
+    Expect.equal("the transactions of the append", 1L, box.db().logged(table) - before);
+  }
+
+  private static void overwrite(Sandbox box, boolean inPlace)
+      throws SqlFailure, InterruptedException {
+    String table = box.tableWith(Tick.ofDays(OLD, 0, 1), "k");
+    TableDescription before = box.db().require(table);
+    String like = box.name("like");
+    box.db().createLike(like, table);
+    expectDefinition(box, "CREATE TABLE (LIKE)", before, like);
+    box.db().drop(like);
+    try (StagedJob job = StagedJob.replacing(box, table, new Replaced.All())) {
+      Committed sent = job.stage(Tick.ofDays(NEW, 1, 2), true);
+      if (inPlace) {
+        job.write().ruleOutSwap();
+      }
+      job.write().commit(sent);
+    }
+    expectOnly(box, table, Tick.ofDays(NEW, 1, 2));
+    expectDefinition(box, "the overwrite", before, table);
+  }
+
+  private static void expectDefinition(
+      Sandbox box, String after, TableDescription model, String table)
+      throws SqlFailure, InterruptedException {
+    TableDescription found = box.db().require(table);
+    Expect.that(
+        found.isDefinedAs(model),
+        "the same columns, keys and partitions after " + after,
+        List.of(found.columns(), found.dedupKeys(), found.partitionBy()));
+  }
+
+  private static void replaceRange(Sandbox box) throws SqlFailure, InterruptedException {
+    String table = box.tableWith(Tick.ofDays(OLD, 0, 1, 2));
+    StagedJob.run(box, table, new Replaced.Times(Tick.day(1)), Tick.ofDays(NEW, 1));
+    expectOnly(box, table, Tick.both(Tick.ofDays(OLD, 0, 2), Tick.ofDays(NEW, 1)));
+  }
+
+  private static void dynamic(Sandbox box) throws SqlFailure, InterruptedException {
+    String table = box.create(Tick.table(box.name("t"), QwpType.TIMESTAMP_NANOS));
+    box.write(table, Tick.ofDays(OLD, 0, 1, 2));
+    StagedJob.run(
+        box,
+        table,
+        new Replaced.Touched(ZoneOffset.UTC, Replaced.Column.NAMED),
+        Tick.ofDays(NEW, 0, 2, 3));
+    expectOnly(box, table, Tick.both(Tick.ofDays(OLD, 1), Tick.ofDays(NEW, 0, 2, 3)));
+  }
+
+  private static void upsert(Sandbox box) throws SqlFailure, InterruptedException {
+    List<Tick> old = Tick.ofDays(OLD, 0);
+    String table = box.tableWith(old, "k");
+    List<Tick> morning = Tick.ofDays(NEW, 0).subList(0, 2);
+    TimeRanges times = TimeRanges.of(old.get(0).time(), old.get(2).time());
+    StagedJob.run(box, table, new Replaced.Times(times), morning);
+    expectOnly(box, table, Tick.both(morning, old.subList(2, old.size())));
+  }
+
+  private static void delete(Sandbox box) throws SqlFailure, InterruptedException {
+    String table = box.tableWith(Tick.ofDays(OLD, 0, 1, 2));
+    StagedJob.delete(box, table, Tick.day(1));
+    expectOnly(box, table, Tick.ofDays(OLD, 0, 2));
+    StagedJob.delete(box, table, TimeRanges.all());
+    expectOnly(box, table, List.of());
+  }
+
+  private static void conflicts(Sandbox box) throws SqlFailure, InterruptedException {
+    StagingSql db = box.db();
+    String table = box.tableWith(Tick.ofDays(OLD, 0, 1), "k");
+    TableDescription described = db.require(table);
+    Checksums sums = Checksums.of(db, described, TimeRanges.all(), PartitionUnit.DAY);
+    LogWindow window = new LogWindow(db, described, null);
+    List<Tick> ofOther = Tick.ofDays(300, 0);
+    try (StagedJob job = StagedJob.replacing(box, table, new Replaced.Times(Tick.day(0)))) {
+      job.write().readsTable(Tick.day(0), Map.of());
+      Committed sent = job.stage(Tick.ofDays(NEW, 0), false);
+      box.write(table, ofOther);
+      Expect.refused(
+          "a write whose input another writer has changed",
+          () -> job.write().commit(sent),
+          ErrorCode.TABLE_MISMATCH);
+    }
+    expectOnly(box, table, Tick.both(ofOther, Tick.ofDays(OLD, 1)));
+    Expect.that(
+        sums.stillHold(db, Tick.day(1)), "the same checksum for an unchanged day", "another");
+
+    box.write(table, Tick.ofDays(NEW, 0));
+    Expect.equal(
+        "the verdict on an upsert that has merged another writer's rows",
+        LogWindow.Verdict.CONFLICT,
+        window.afterUpsert(Tick.day(0), ofOther.size(), ofOther.size()));
+    Expect.equal(
+        "the merged rows in tables()",
+        2L * ofOther.size(),
+        LogWindow.Counts.of(db, described).merged());
+  }
+}

@@ -1,0 +1,83 @@
+package org.questdbsf.verify.trials;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.questdbsf.metadata.RecordedTypes;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.read.ReadSource;
+import org.questdbsf.staged.Replaced;
+import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.verify.sandbox.BareConnection;
+import org.questdbsf.verify.sandbox.Expect;
+import org.questdbsf.verify.sandbox.NotOffered;
+import org.questdbsf.verify.sandbox.OwnTables;
+import org.questdbsf.verify.sandbox.Sandbox;
+import org.questdbsf.verify.sandbox.Tick;
+
+/** Views, as a source of reads and beside staged writes. */
+final class ViewTrials {
+  private ViewTrials() {}
+
+  static List<Trial> all() {
+    return List.of(
+        new Trial(
+            "views",
+            "a view is read, is traced to its table, and refuses rows",
+            "reads of views",
+            ViewTrials::views),
+        new Trial(
+            "materialized-views",
+            "a materialized view follows a replaced day and a delete, which saves its rows",
+            "overwrites and DELETE on a table with materialized views",
+            ViewTrials::materialized));
+  }
+
+  private static void views(Sandbox box) throws Exception {
+    String table = box.tableWith(Tick.series(0, 10));
+    String view = box.name(OwnTables.VIEW);
+    box.query("CREATE VIEW %s AS (SELECT * FROM %s WHERE v >= 5)".formatted(view, table));
+    ReadSource source = ReadSource.named(view);
+    ReadSource.Current current = source.current(box.sql(), box.host(), true);
+    Expect.equal("the view's kind", TableDescription.Kind.VIEW, current.state().table().kind());
+    Expect.that(
+        current.floors().containsKey(table),
+        "the table behind the view, by views()",
+        current.floors().keySet());
+    Expect.rows("the view", Tick.series(5, 10), TrialReads.ticks(box, source));
+    try (BareConnection bare = new BareConnection(box)) {
+      bare.send(view, Tick.series(0, 1));
+      bare.explainedRefusal("rows for a view");
+    }
+  }
+
+  private static void materialized(Sandbox box) throws SqlFailure, InterruptedException {
+    if (LookupTrials.setting(box, "cairo.mat.view.enabled").equals(Optional.of("false"))) {
+      throw new NotOffered("the server's setting cairo.mat.view.enabled is off");
+    }
+    List<Tick> old = Tick.ofDays(100, 0, 1, 2);
+    String table = box.tableWith(old);
+    // Each hour has one row at most, so the view must equal its table.
+    String view = box.name(OwnTables.MATERIALIZED_VIEW);
+    box.query(
+        "CREATE MATERIALIZED VIEW %s AS (SELECT ts, k, sum(v) v FROM %s SAMPLE BY 1h) PARTITION BY MONTH"
+            .formatted(view, table));
+    Expect.soon("the table's rows in its new view", () -> box.ticks(view).equals(old));
+    box.query(
+        "ALTER MATERIALIZED VIEW " + view + " SET REFRESH LIMIT 50 YEARS"); // so that it has a unit
+    TableDescription described = box.db().require(view);
+    Expect.equal("the view's kind", TableDescription.Kind.MATERIALIZED_VIEW, described.kind());
+    Expect.equal(
+        "the view's recorded types", Map.of(), RecordedTypes.of(box.sql(), box.host(), described));
+
+    List<Tick> fewer = List.of(Tick.at(25, 7));
+    List<String> warnings = StagedJob.run(box, table, new Replaced.Times(Tick.day(1)), fewer);
+    Expect.that(warnings.isEmpty(), "a refresh without a warning", warnings);
+    box.expect("the view after a day was replaced", view, Tick.both(Tick.ofDays(100, 0, 2), fewer));
+
+    StagedJob.delete(box, table, TimeRanges.of(null, Tick.day(0).end()));
+    box.expect("the view after a delete", view, Tick.both(Tick.ofDays(100, 2), fewer));
+    box.expect("the rows that the delete has saved", view + "_saved_history", Tick.ofDays(100, 0));
+  }
+}
