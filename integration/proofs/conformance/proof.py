@@ -2,7 +2,7 @@
 
 This covers the tests here, all other tests that need a server, and the demo. Tests that the server cannot support, such
 as scripted ones, are counted as not applicable, with the reason. ``ARGS`` are passed to pytest and skip the demo, e.g.
-``ARGS="-k test_reading"``.
+``ARGS="-k test_reading"``. ``ARGS="-k test_alterations"`` runs only ``questdb-sf verify`` against its altered servers.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ COUNTED = ("predicates", "predicates_differing")
 
 
 def prove(run: Run) -> None:
-    run.verdict.none_of("failed")
+    run.verdict.none_of("failed", "alterations_missed")
     run.verdict.at_least({"passed": 1})
     if os.environ.get("QUESTDB_IMAGE"):
         os.environ["SERVER"] = "image"
@@ -42,13 +42,17 @@ def prove(run: Run) -> None:
     done = pytest(run.options.others)
     if not run.options.others:
         done.append(demo())
+        run.verdict.at_least({"alterations": 30})
     for line in table(done):
         say(line)
     counts = Counter(case.outcome for case in done)
+    altered = Counter(case.outcome for case in done if "alteration" in case.properties)
     run.verdict.figures |= {
         "passed": counts["passed"],
         "failed": counts["failed"],
         "not_applicable": counts["skipped"],
+        "alterations": altered["passed"] + altered["failed"],
+        "alterations_missed": altered["failed"],
         **{key: sum(int(case.properties.get(key, 0)) for case in done) for key in COUNTED},
     }
 
