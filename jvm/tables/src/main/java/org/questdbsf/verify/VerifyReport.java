@@ -8,6 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.ServerRelease;
 import org.questdbsf.net.JsonString;
 import org.questdbsf.verify.sandbox.OwnTables;
 import org.questdbsf.verify.trials.Trial;
@@ -45,6 +46,9 @@ final class VerifyReport {
   void plan(String build, String prefix, List<String> ofOtherRuns) {
     Matcher release = RELEASE.matcher(build);
     String server = release.find() ? release.group() : "a QuestDB of an unknown release";
+    if (ServerRelease.isTrialServer(build)) {
+      server = "the trial server, which only imitates " + server;
+    }
     print(
         "plan",
         Map.of(

@@ -86,12 +86,12 @@ public final class RefusalLog {
     Optional<String> quoted =
         last(refused, failure -> came.contains(String.valueOf(failure.serverMessage())));
     if (quoted.isPresent()) {
-      return "; the statement was " + summary(quoted.get());
+      return " (the statement was " + summary(quoted.get()) + ")";
     }
     return last(counted(), failure -> true)
         .map(
             statement ->
-                "; the server had refused %s with %s"
+                " (the server had refused %s with %s)"
                     .formatted(summary(statement), refused.get(statement).describe()))
         .orElse("");
   }

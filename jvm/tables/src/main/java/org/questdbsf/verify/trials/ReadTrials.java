@@ -83,6 +83,12 @@ final class ReadTrials {
             .toList();
     Expect.rows("table_partitions()", days, stored.pieces(range, StoredRows.NARROW));
 
+    String slowThenQuick = "SELECT count() FROM " + table + " WHERE v >= 0 UNION ALL SELECT 0";
+    Expect.rows(
+        "the parts of a union in their order",
+        List.of(12L, 0L),
+        TrialReads.column(box.query(slowThenQuick), 0));
+
     List<Select> tasks =
         ReadPlan.of(stored, range, 2).selects(TrialReads.select(table, TrialReads.OF_TICKS));
     Expect.equal("the planned ranges", 2, tasks.size());
