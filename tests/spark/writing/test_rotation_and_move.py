@@ -45,6 +45,7 @@ def test_a_stream_waits_for_the_new_secret_of_its_connect_string(
         source.add(rows(50, 100))
         eventually("the batch waits", lambda: "five minutes" in query.status["message"])
         assert "401" in counters(query).health
+        assert "login" in str(counters(query).advice)
         file.write_text(f"ws::addr={relay.addr};token=right;", encoding="utf-8")
         eventually("the second micro-batch", lambda: batches_done(query) == 2)
         await_visible(query)

@@ -63,6 +63,12 @@ public final class Advice {
     if (isUnknownRefusal(health)) {
       return Verdict.of(health, where, investigate(servers) + meanwhile);
     }
+    if (health.kind() == SenderState.Kind.RECONNECTING && ServerTroubles.isOfLogin(health)) {
+      String cure =
+          "Make the server and the job agree on the login, or the write fails with AUTH_FAILED. ";
+      return Verdict.of(
+          health, where, cure + "A secret in a file is read again without a restart.");
+    }
     String advice =
         switch (health.kind()) {
           case RECONNECTING -> reconnect(servers) + meanwhile;

@@ -44,6 +44,10 @@ final class ServerTroubles {
         to.tiers());
   }
 
+  static boolean isOfLogin(Health health) {
+    return OF_LOGIN.matcher(String.valueOf(health.cause())).find();
+  }
+
   private static List<Object> login(ConnectSettings to) {
     return List.of(server(to), to.credentials());
   }
@@ -55,8 +59,8 @@ final class ServerTroubles {
     if (found.isOk()) {
       return !troubles.isEmpty() && troubles.keySet().removeAll(List.of(server(to), login(to)));
     }
-    boolean ofLogin = OF_LOGIN.matcher(String.valueOf(found.cause())).find();
-    troubles.put(ofLogin ? login(to) : server(to), new Trouble(found, now.nanos()));
+
+    troubles.put(isOfLogin(found) ? login(to) : server(to), new Trouble(found, now.nanos()));
     return true;
   }
 
