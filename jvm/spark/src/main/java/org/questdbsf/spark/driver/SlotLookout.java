@@ -46,6 +46,7 @@ final class SlotLookout {
   private final AtomicBoolean requested = new AtomicBoolean();
   private final AtomicBoolean tasksReported = new AtomicBoolean();
   private final AtomicBoolean warned = new AtomicBoolean();
+  private volatile boolean looksAtClose;
   private volatile boolean closed;
 
   /** Call this on the stream's thread. Spark cancels the jobs of the run's group at its end. */
@@ -80,6 +81,11 @@ final class SlotLookout {
     tasksReported.set(true);
   }
 
+  /** Asks for a last look, because the stream's tasks may have kept the cores from earlier ones. */
+  void lookAtClose() {
+    looksAtClose = true;
+  }
+
   void close() {
     closed = true;
   }
@@ -109,9 +115,7 @@ final class SlotLookout {
           if (urgent
               || unfinished
               || !hasPlugin && !executors.isEmpty() && !known.slots().isEmpty()) {
-            registry.reporters(List.of(query)).stream()
-                .filter(WriteSpec::hasSlots)
-                .forEach(write -> asked.addAll(look(registry, write, this::warn)));
+            asked.addAll(lookForAll());
           }
           pause =
               urgent
@@ -120,9 +124,21 @@ final class SlotLookout {
           lastTurn = clock.nanoTime();
         }
       }
+      if (looksAtClose && !context.isStopped() && !Sessions.executors().isEmpty()) {
+        context.setLocalProperty("spark.jobGroup.id", null); // Spark has cancelled the run's group
+        lookForAll();
+      }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /** Returns the ids of the executors that have listed one of the stream's directories. */
+  private List<String> lookForAll() {
+    return registry.reporters(List.of(query)).stream()
+        .filter(WriteSpec::hasSlots)
+        .flatMap(write -> look(registry, write, this::warn).stream())
+        .toList();
   }
 
   private void warn(RuntimeException failure) {

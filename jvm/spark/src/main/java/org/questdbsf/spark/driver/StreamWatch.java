@@ -293,6 +293,9 @@ final class StreamWatch {
     takeProgress();
     poll();
     ended = true;
+    if (keeper != null && keeper.findings().awaitsLook() && !status.isRestarted()) {
+      lookout.lookAtClose();
+    }
     close();
     newest.closeGate();
     String failure = trace.isEmpty() ? null : FailureCause.of(trace);

@@ -40,4 +40,9 @@ public record Findings(
           Set.of(),
           false,
           Verdict.OK);
+
+  /** Whether an alarm stands that an executor's look at {@code sf_dir} may end. */
+  public boolean awaitsLook() {
+    return alarm.state() == Verdict.State.ORPHANED;
+  }
 }

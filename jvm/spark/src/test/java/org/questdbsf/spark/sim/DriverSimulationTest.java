@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 
 /** A sample of the driver's part of {@code make simulate}. */
@@ -16,6 +17,11 @@ class DriverSimulationTest {
     Map<String, Integer> counts = SimulateDriver.run(0, 300, 3, failures::add);
     assertEquals(List.of(), failures);
     assertTrue(counts.get("await returned") > 0 && counts.get("lost") > 0, counts::toString);
+  }
+
+  @Test
+  void anAlarmEndsAlthoughItsStreamStopsBeforeALook() {
+    SimulateDriver.run(18_843, 1, 1, Assertions::fail);
   }
 
   @Test

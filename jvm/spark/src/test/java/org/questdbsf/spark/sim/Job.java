@@ -333,6 +333,9 @@ final class Job {
       failed = failure != null;
       world.post(state -> state.streamEnded(stream, failure));
       world.join(keeper.end());
+      if (keeper.findings().awaitsLook()) {
+        look();
+      }
     }
   }
 
