@@ -620,7 +620,7 @@ class MetricFields:
     """Bytes of frames that wait for acknowledgement. (bytes)"""
 
     oldest_unacked_millis: int = 0
-    """Age of the oldest unacknowledged frame, or of a batch that waits on the driver.
+    """Age of the oldest unacknowledged frame, or of a batch that waits for the server.
     (milliseconds)
     """
 
