@@ -20,7 +20,7 @@ import math
 import os
 import threading
 import time
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
@@ -79,6 +79,14 @@ class ArrowStream(Protocol):
     """A table that can hand its rows to Arrow, such as a polars DataFrame."""
 
     def __arrow_c_stream__(self) -> object: ...
+
+
+def _slices(timeout: float | None) -> Iterator[int]:
+    """Cuts a wait into short ones, in milliseconds: ``close()`` in a signal handler waits for the interrupted call."""
+    end = math.inf if timeout is None else time.monotonic() + timeout
+    while (left := end - time.monotonic()) > _DRAIN_SLICE_SECONDS:
+        yield math.ceil(_DRAIN_SLICE_SECONDS * 1_000)
+    yield max(0, math.ceil(left * 1_000))
 
 
 class Sender:
@@ -419,7 +427,11 @@ class Sender:
         """
         sender = self._sender  # another thread may close this one during the wait
         newest = self._flush_when_there_is_room() if timeout is None else self.flush()
-        return self._wait(partial(sender.awaitAcked, newest), timeout)
+        for millis in _slices(timeout):
+            acknowledged = self._jvm.call(partial(sender.awaitAcked, newest, millis))
+            if acknowledged:
+                return True
+        return False
 
     def await_drainers(self, timeout: float | None = None) -> bool:
         """Waits until the slots that ``drain_orphans`` has found are sent, and ``on_drainer`` has heard of it.
@@ -434,18 +446,10 @@ class Sender:
         sender = self._sender  # another thread may close this one during the wait
         adoption = sender.adoption().orElse(None)
         if adoption is not None:
-            self._wait(adoption.awaitRest, timeout)
+            for millis in _slices(timeout):
+                if self._jvm.call(partial(adoption.awaitRest, millis)):
+                    break
         return bool(self._jvm.call(partial(sender.awaitDrainers, 0)))
-
-    def _wait(self, within_millis: Callable[[int], object], timeout: float | None) -> bool:
-        end = math.inf if timeout is None else time.monotonic() + timeout
-        while True:  # in slices, because close() in a signal handler waits for the interrupted call
-            left = end - time.monotonic()
-            millis = max(0, math.ceil(min(left, _DRAIN_SLICE_SECONDS) * 1_000))
-            if self._jvm.call(partial(within_millis, millis)):
-                return True
-            if left <= _DRAIN_SLICE_SECONDS:
-                return False
 
     def _flush_when_there_is_room(self) -> int:
         while True:
