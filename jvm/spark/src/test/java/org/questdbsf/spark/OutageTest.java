@@ -169,8 +169,10 @@ class OutageTest {
   /** Waits until a micro-batch is held back, and checks that it has left the cores alone. */
   private static void awaitOnDriver(StreamingQuery query, Relay relay) throws Exception {
     Await.until("the driver waits", () -> total(query, "oldest_unacked_millis") > 0);
+    // The age counts from the start of the micro-batch, which Spark may still be planning.
+    String server = "127.0.0.1:" + relay.port();
+    Await.until("the status names the server", () -> query.status().message().contains(server));
     assertEquals(0, total(query, "unacked_frames"));
-    Errors.says(query.status().message(), "127.0.0.1:" + relay.port());
     assertEquals(10, SPARK.range(10).count());
   }
 
