@@ -27,7 +27,8 @@ OF_VALUES = re.compile(
     "md5|min|replace|round|row_number|sha256|starts_with|strpos|substring|sum|timestamp_floor"
 )
 """The functions that only compute with their arguments. Any other one that the server has counts as metadata."""
-OF_SPARK = {
+NOT_OF_SERVER = {
+    "await_drainers",
     "count_if",
     "current_timestamp",
     "format_string",
@@ -36,7 +37,7 @@ OF_SPARK = {
     "timestamp_seconds",
     "try_cast",
 }
-"""The product names these for Spark, and not for the server."""
+"""The product names these for Spark or Python, and not for the server."""
 
 
 def calls_in(text: str) -> set[str]:
@@ -90,7 +91,7 @@ def test_a_run_calls_each_metadata_function_of_the_product(
     metadata = {
         name for name in calls_of_product() if name in listed or re.search("[a-z]_|SHOW", name)
     }
-    metadata = {name for name in metadata - OF_SPARK if not OF_VALUES.fullmatch(name)}
+    metadata = {name for name in metadata - NOT_OF_SERVER if not OF_VALUES.fullmatch(name)}
     assert {"wal_transactions", "live_views", "build", "SHOW PARAMETERS"} <= metadata
     assert metadata - calls_in(" ".join(whole_run["statements"])) == set()
 
