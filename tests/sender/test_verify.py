@@ -150,3 +150,10 @@ def test_without_a_server_the_command_cannot_run() -> None:
     status, report = verify(f"localhost:{free_port()}")
     assert (status, report["error"]["code"]) == (2, "CONNECT_FAILED")
     assert not re.search(r"localhost|127\.0", str(report))
+
+
+@pytest.mark.parametrize("path", ["/home/first second/third fourth", "first/second"])
+def test_a_report_hides_the_whole_path_of_a_missing_secret(path: str) -> None:
+    status, report = verify(f"ws::addr=127.0.0.1:{free_port()};token=${{file:{path}}};")
+    assert (status, report["error"]["code"]) == (2, "SECRET_UNRESOLVED")
+    assert not re.search("first|second|third|fourth", str(report["error"]))

@@ -30,22 +30,30 @@ final class Anonymizer {
   private static final String LOOKS_PRIVATE =
       String.join("|", URL_OR_MAIL, PATH, IPV4, IPV6, HOST, USER);
 
+  private static final Pattern REFERENCE = Pattern.compile("\\$\\{(?:file|env):(.+)}");
+
   private final List<String> names = new ArrayList<>();
+
+  /** The settings' files and variables. A path may have blanks, where the pattern would end. */
+  private final List<String> places = new ArrayList<>();
 
   void hideNamesIn(SenderConfig config) {
     for (Endpoint endpoint : config.endpoints()) {
       Stream.of(endpoint.toString(), endpoint.authority(), endpoint.host()).forEach(this::hide);
       hideProxy(config, endpoint);
     }
-    Stream.of(
-            ConnectKey.USERNAME,
-            ConnectKey.PROXY_USERNAME,
-            ConnectKey.TLS_ROOTS,
-            ConnectKey.CLIENT_CERT,
-            ConnectKey.CLIENT_KEY)
+    Stream.of(ConnectKey.USERNAME, ConnectKey.PROXY_USERNAME)
         .filter(config::isSet)
         .map(config.asMap()::get)
         .forEach(this::hide);
+    Stream.of(ConnectKey.TLS_ROOTS, ConnectKey.CLIENT_CERT, ConnectKey.CLIENT_KEY)
+        .filter(config::isSet)
+        .map(config.asMap()::get)
+        .forEach(places::add);
+    for (String value : config.asMap().values()) {
+      REFERENCE.matcher(value).results().forEach(found -> places.add(found.group(1)));
+    }
+    places.sort(Comparator.comparing(String::length).reversed());
   }
 
   private void hideProxy(SenderConfig config, Endpoint endpoint) {
@@ -64,10 +72,15 @@ final class Anonymizer {
   }
 
   String clean(String message) {
-    String known =
-        names.stream()
-            .map(name -> "|(?<!\\p{Alnum})(?i:" + Pattern.quote(name) + ")(?!\\p{Alnum})")
-            .collect(Collectors.joining());
-    return message.replaceAll(LOOKS_PRIVATE + known, HIDDEN);
+    String text = message;
+    for (String place : places) {
+      text = text.replaceAll(word(place), HIDDEN);
+    }
+    String known = names.stream().map(name -> "|" + word(name)).collect(Collectors.joining());
+    return text.replaceAll(LOOKS_PRIVATE + known, HIDDEN);
+  }
+
+  private static String word(String name) {
+    return "(?<!\\p{Alnum})(?i:" + Pattern.quote(name) + ")(?!\\p{Alnum})";
   }
 }

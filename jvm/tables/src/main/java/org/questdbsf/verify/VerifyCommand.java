@@ -86,6 +86,13 @@ public final class VerifyCommand {
 
   /** Keeps to the first host that takes rows, because the others need not have its tables. */
   private static SenderConfig reach(SenderConfig config) throws InterruptedException {
+    try {
+      config.credentials().resolve(config.endpoints().get(0));
+    } catch (ConnectFailure e) {
+      if (e.getCause() instanceof SfException unresolved) {
+        throw unresolved;
+      }
+    }
     ServerProbe probe = new ServerProbe(Sandbox.connectionOf(config).connectSettings());
     Optional<Endpoint> host = probe.reach();
     if (host.isEmpty()) {
