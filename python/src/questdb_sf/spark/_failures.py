@@ -6,6 +6,7 @@ import re
 from typing import Any
 
 from questdb_sf.errors import ErrorCode, QuestDBSfError, error_of
+from questdb_sf.spark._advice import with_catalog_advice, with_statement
 
 _CODE = re.compile(r"\b(" + "|".join(code.value for code in ErrorCode) + r"): ([^\n]*)")
 _SQLSTATE = re.compile(r"( SQLSTATE: \w{5})+$")
@@ -90,10 +91,11 @@ def _private(error: Any, name: str) -> Any:
 
 def _save_mode_refusal(mode: str) -> str:
     default = ", Spark's default," if mode == "errorifexists" else ""
-    return (
-        f'{ErrorCode.SPARK_UNSUPPORTED.value}: mode("{mode}"){default} is not supported; no row was written. Use '
+    refusal = (
+        f'mode("{mode}"){default} is not supported; no row was written. Use '
         'mode("append") to add rows, or mode("overwrite") with allow_truncate=on to replace all rows of the table.'
     )
+    return f"{ErrorCode.SPARK_UNSUPPORTED.value}: {with_statement(refusal)}"
 
 
 def shorten_errors() -> None:
@@ -124,7 +126,7 @@ def shorten_errors() -> None:
         if mode and is_a("sql.AnalysisException"):
             refusal = _save_mode_refusal(mode[1].lower())
             return captured.AnalysisException(desc=refusal, stackTrace=_trace(error))
-        return convert(error)
+        return with_catalog_advice(convert(error))
 
     def _trace(error: Any) -> str:
         return str(SparkContext._jvm.org.apache.spark.util.Utils.exceptionString(error))

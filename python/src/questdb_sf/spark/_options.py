@@ -47,9 +47,7 @@ class SinkOptions(OptionFields):
 
     def __new__(cls, **options: Any) -> SinkOptions:
         """Suggests the nearest name for an unknown option, which ``__init__`` would only reject."""
-        for name in options:
-            if name not in table():
-                raise unknown(name)
+        _refuse_unknown([name for name in options if name not in table()])
         return super().__new__(cls)
 
     def __post_init__(self) -> None:
@@ -72,16 +70,19 @@ class SinkOptions(OptionFields):
         :raises ~questdb_sf.errors.ConfigError: if an option is unknown, invalid, missing or conflicts with another
         """
         known: dict[str, Any] = {}
+        strange = []
         for name, value in _with_addr(options).items():
             option = _by_alias().get(name.lower())
             if option is None:
-                raise unknown(name.lower())
+                strange.append(name.lower())
+                continue
             key = option["key"]
-            if key in known and known[key] != value:
+            if key in known and known[key] != value and not strange:
                 raise _conflict(
                     f"option {key} is set twice (also as '{name}') with different values; keep one.",
                 )
             known[key] = value
+        _refuse_unknown(strange)
         return cls(**known)
 
     @classmethod
@@ -315,13 +316,22 @@ def _conflict(message: str) -> ConfigError:
     return ConfigError(ErrorCode.CONFIG_CONFLICT, message)
 
 
+def _refuse_unknown(names: list[str]) -> None:
+    if names:
+        problems = " Also, ".join(unknown(name).message for name in names)
+        raise ConfigError(ErrorCode.CONFIG_UNKNOWN_KEY, problems)
+
+
 def unknown(name: str) -> ConfigError:
-    """The error for an option that does not exist, with the nearest name."""
+    """The error for an option that does not exist, with its equivalent or else the nearest name."""
     if len(name) > _MAX_KEY:
         return ConfigError(
             ErrorCode.CONFIG_UNKNOWN_KEY,
             f"'{name[:60]}…' is not a known key; a key has at most {_MAX_KEY} characters.",
         )
+    for foreign in tables()["foreign"]:
+        if re.fullmatch(foreign["pattern"], re.sub("[-_.]", "", name.lower())):
+            return ConfigError(ErrorCode.CONFIG_UNKNOWN_KEY, f"'{name}' {foreign['refusal']}")
     is_address = name in ("host", "port", "url")
     near = ["addr"] if is_address else difflib.get_close_matches(name, _by_alias(), 1, 0.7)
     advice = "`questdb-sf manual options` lists them."

@@ -223,7 +223,7 @@ public final class ConnectString {
   }
 
   /** Returns advice on replacing a refused key. */
-  private static Optional<String> replacement(String key) {
+  public static Optional<String> replacement(String key) {
     String advice = REMOVED.get(key);
     if (advice == null && key.startsWith("sf_fsync")) {
       advice = REMOVED.get("sf_fsync");

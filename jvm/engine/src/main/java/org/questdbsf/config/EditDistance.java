@@ -27,7 +27,7 @@ public final class EditDistance {
   }
 
   /** Returns the edit distance: insertions, deletions, substitutions and adjacent swaps. */
-  static int between(String a, String b) {
+  public static int between(String a, String b) {
     int[][] cost = new int[a.length() + 1][b.length() + 1];
     for (int i = 0; i <= a.length(); i++) {
       cost[i][0] = i;

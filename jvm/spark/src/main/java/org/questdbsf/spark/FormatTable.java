@@ -2,17 +2,24 @@ package org.questdbsf.spark;
 
 import java.util.AbstractSet;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.catalog.SupportsRead;
 import org.apache.spark.sql.connector.catalog.TableCapability;
+import org.apache.spark.sql.connector.expressions.Transform;
 import org.apache.spark.sql.connector.read.ScanBuilder;
 import org.apache.spark.sql.connector.read.streaming.ReportsSinkMetrics;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
+import org.questdbsf.error.SfException;
+import org.questdbsf.spark.correction.FormatWrite;
+import org.questdbsf.spark.correction.ReadCorrection;
+import org.questdbsf.spark.correction.UnplannedWrite;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.SparkRules;
 import org.questdbsf.spark.internals.StreamedReads;
@@ -43,30 +50,42 @@ final class FormatTable implements SupportsRead, WriteTarget, ReportsSinkMetrics
   private final SparkSession session = SparkSession.active();
   private final StructType schema;
   private final Map<String, String> options;
+  private final FormatWrite stated;
   private ReadTable source;
   private SfTable sink;
   private volatile boolean streaming;
 
-  FormatTable(StructType schema, Map<String, String> options) {
+  FormatTable(StructType schema, Transform[] partitioning, Map<String, String> options) {
     this.schema = schema;
     this.options = options;
+    List<String> columns =
+        Stream.of(partitioning)
+            .flatMap(transform -> Stream.of(transform.references()))
+            .map(column -> String.join(".", column.fieldNames()))
+            .toList();
+    this.stated = new FormatWrite(options, schema, columns);
   }
 
   @Override
   public synchronized ReadTable readTable() {
     if (source == null) {
-      source = SinkException.raised(() -> ReadTable.of(options, schema, SinkException::of));
+      source =
+          ReadCorrection.loading(
+              options, schema, () -> ReadTable.of(options, schema, SinkException::of));
     }
     return source;
   }
 
   private synchronized SfTable sink() {
     if (sink == null) {
-      sink =
-          SinkException.raised(
-              () ->
-                  new SfTable(
-                      session, schema, DerivedOptions.apply(SfOptions.of(options), options)));
+      try {
+        sink =
+            new SfTable(
+                session, schema, DerivedOptions.apply(SfOptions.of(options), options), stated);
+      } catch (SfException e) {
+        FormatWrite.Mode mode = streaming ? FormatWrite.Mode.STREAM : FormatWrite.Mode.UNTOLD;
+        throw SinkException.of(stated.corrected(e, mode, any -> {}));
+      }
     }
     return sink;
   }
@@ -103,9 +122,23 @@ final class FormatTable implements SupportsRead, WriteTarget, ReportsSinkMetrics
     streaming = capability == TableCapability.STREAMING_WRITE;
     if (capability == TableCapability.BATCH_READ) {
       readTable();
-    } else if (capability == TableCapability.BATCH_WRITE || streaming) {
+    } else if (streaming) {
       sink();
+    } else if (capability == TableCapability.BATCH_WRITE) {
+      sink();
+      UnplannedWrite.set(stated);
     }
+  }
+
+  /** Spark compares this with {@code partitionBy}, and would blame a table that may not exist. */
+  @Override
+  public synchronized Transform[] partitioning() {
+    if (sink != null && !streaming && !stated.partitionColumns().isEmpty()) {
+      UnplannedWrite.clear();
+      throw SinkException.of(
+          stated.restated(stated.partitioningRefusal(), FormatWrite.Mode.UNTOLD));
+    }
+    return new Transform[0];
   }
 
   @Override
@@ -129,6 +162,7 @@ final class FormatTable implements SupportsRead, WriteTarget, ReportsSinkMetrics
     if (streaming && !info.queryId().equals(Streams.current())) { // built by start() itself
       throw SinkException.of(SparkRules.continuous());
     }
+    UnplannedWrite.clear();
     return sink().newWriteBuilder(info, plan);
   }
 

@@ -29,6 +29,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.spark.catalog.CatalogCorrection;
 import org.questdbsf.spark.catalog.CatalogOptions;
 import org.questdbsf.spark.catalog.CatalogTable;
 import org.questdbsf.spark.catalog.ColumnChanges;
@@ -68,9 +69,13 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
     Redaction.ofCatalog(name, given);
     this.name = name;
     this.cached = new SparkCache(name);
-    this.options = raised(() -> new CatalogOptions(given));
+    try {
+      this.options = new CatalogOptions(given);
+      options.server(); // refuses wrong options at once
+    } catch (SfException e) {
+      throw SinkException.of(CatalogCorrection.ofSettings(e, name, given.asCaseSensitiveMap()));
+    }
     this.pipeline = new PipelineTables(options);
-    raised(options::server); // refuses wrong options at once
   }
 
   @Override

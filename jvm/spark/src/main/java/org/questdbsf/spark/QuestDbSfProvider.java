@@ -9,6 +9,7 @@ import org.apache.spark.sql.sources.DataSourceRegister;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.Stable;
+import org.questdbsf.spark.correction.ReadCorrection;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.internals.Redaction;
 import org.questdbsf.spark.options.JavaRelease;
@@ -33,7 +34,7 @@ public class QuestDbSfProvider implements TableProvider, DataSourceRegister {
   @Override
   public StructType inferSchema(CaseInsensitiveStringMap options) {
     JavaRelease.require();
-    loaded = SinkException.raised(() -> ReadTable.of(options, SinkException::of));
+    loaded = ReadCorrection.loading(options, null, () -> ReadTable.of(options, SinkException::of));
     return loaded.schema();
   }
 
@@ -54,6 +55,6 @@ public class QuestDbSfProvider implements TableProvider, DataSourceRegister {
     }
     Table read = loaded;
     loaded = null;
-    return read != null ? read : new FormatTable(schema, properties);
+    return read != null ? read : new FormatTable(schema, partitioning, properties);
   }
 }

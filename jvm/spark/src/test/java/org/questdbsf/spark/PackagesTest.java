@@ -33,11 +33,12 @@ class PackagesTest {
       state      deadletter ledger options plan report
       driver     deadletter internals internals.ui ledger options plan report state
       ui         driver internals internals.ui options report state
-      write      deadletter driver encode internals json lane options plan read report state ui
-      catalog    driver internals options plan read report write
+      correction driver internals options plan
+      write      correction deadletter driver encode internals json lane options plan read report state ui
+      catalog    correction driver internals options plan read report write
       repair     deadletter internals json ledger options plan report write
       parse      driver encode internals json options plan
-      top        catalog driver internals lane options read report write
+      top        catalog correction driver internals lane options read report write
       """;
 
   private static final JavaClasses SINK = ProductClasses.ofModules(SfTable.class);

@@ -8,6 +8,8 @@ import java.util.stream.Stream;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.ValueType;
 import org.questdbsf.spark.options.Combination;
+import org.questdbsf.spark.options.ForeignOption;
+import org.questdbsf.spark.options.ForeignOptions;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.Json;
@@ -82,6 +84,14 @@ final class PythonTables {
     }
     ObjectNode health = Json.object();
     Stream.of(Verdict.State.values()).forEach(state -> health.put(state.word(), state.code()));
+    List<String> foreign = new ArrayList<>();
+    for (ForeignOption option : ForeignOptions.all()) {
+      foreign.add(
+          Json.object()
+              .put("pattern", option.pattern())
+              .put("refusal", option.refusal())
+              .toString());
+    }
     List<String> combinations = new ArrayList<>();
     for (Combination rule : Combination.all()) {
       combinations.add(
@@ -96,6 +106,8 @@ final class PythonTables {
         + String.join(",\n", options)
         + "\n],\n\"combinations\": [\n"
         + String.join(",\n", combinations)
+        + "\n],\n\"foreign\": [\n"
+        + String.join(",\n", foreign)
         + "\n],\n\"read_options\": [\n"
         + String.join(",\n", readOptions)
         + "\n],\n\"metrics\": [\n"

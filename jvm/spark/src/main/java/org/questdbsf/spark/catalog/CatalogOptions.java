@@ -10,6 +10,7 @@ import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.spark.internals.Redaction;
+import org.questdbsf.spark.options.OptionDraft;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
@@ -20,7 +21,7 @@ import org.questdbsf.spark.read.ReadTable;
 
 /**
  * Holds a catalog's options, and merges them with the overrides of one read or write. Immutable.
- * The options contain secrets, so no message shows them.
+ * The options contain secrets, which no message shows.
  */
 public final class CatalogOptions {
   /**
@@ -37,18 +38,26 @@ public final class CatalogOptions {
   /** Options that have an effect only when a table is created. */
   private static final List<String> CREATION = List.of("partition_by", "ttl", "dedup_keys");
 
+  private static final String NAMES_TABLE = "the statement names the table";
+  private static final String NAMES_SERVER = "the catalog's settings name the server";
+
   private final Map<String, String> own;
 
   /** Takes what follows {@code spark.sql.catalog.NAME.} in Spark's settings. */
   public CatalogOptions(Map<String, String> given) {
-    this.own = lowerCase(given);
-    own.remove("defaultdatabase"); // Spark's
-    own.values().removeIf(Redaction.OF_A_SESSION::equals); // another session's
+    this.own = ownAmong(given);
     refuse(own, TARGET, "each statement names its table");
     refuse(
         own,
         List.of("partition_overwrite_mode", "partitionoverwritemode", "overwrite-mode"),
         "each write sets its mode, or spark.sql.sources.partitionOverwriteMode does");
+  }
+
+  static Map<String, String> ownAmong(Map<String, String> settings) {
+    Map<String, String> own = lowerCase(settings);
+    own.remove("defaultdatabase"); // Spark's
+    own.values().removeIf(Redaction.OF_A_SESSION::equals); // another session's
+    return own;
   }
 
   static Map<String, String> lowerCase(Map<String, String> given) {
@@ -61,8 +70,31 @@ public final class CatalogOptions {
   private static void refuse(Map<String, String> options, List<String> keys, String why) {
     for (String key : keys) {
       if (options.containsKey(key)) {
-        throw OptionRules.conflict(
-            "option %s cannot be used here: in a catalog, %s. Remove it.".formatted(key, why));
+        throw OptionRules.conflict(misplaced(key, why));
+      }
+    }
+  }
+
+  private static String misplaced(String key, String why) {
+    return "option %s cannot be used here: in a catalog, %s. Remove it.".formatted(key, why);
+  }
+
+  /**
+   * Removes from the draft of a read or a write what only its statement or the catalog may name.
+   */
+  static void removeMisplaced(OptionDraft draft) {
+    if (draft.has("query") || draft.has("table_column")) {
+      draft.leaveToUser(
+          "query and table_column need format(\"questdb-sf\") with load() or save().");
+    }
+    for (String key : TARGET) {
+      if (draft.remove(key)) {
+        draft.note(misplaced(key, NAMES_TABLE));
+      }
+    }
+    for (String key : SERVER) {
+      if (draft.remove(key)) {
+        draft.note(misplaced(key, NAMES_SERVER));
       }
     }
   }
@@ -99,10 +131,15 @@ public final class CatalogOptions {
 
   /** The options that define a new table. */
   SfOptions forNew(String table, Map<String, String> ofStatement) {
+    return SfOptions.of(forFormat(table, ofStatement));
+  }
+
+  /** The options with which {@code format(...)} creates the table that the catalog would. */
+  Map<String, String> forFormat(String table, Map<String, String> ofStatement) {
     Map<String, String> all = merged(own, table, ofStatement);
     all.remove(SfOption.ON_MISSING_TABLE.key());
     all.put(SfOption.CREATE_TABLE.key(), "on");
-    return sink(all);
+    return withoutReads(all);
   }
 
   /** The options of a write to a table that exists. */
@@ -116,19 +153,19 @@ public final class CatalogOptions {
     Map<String, String> all = merged(defaults, table, ofWrite);
     all.keySet().removeAll(CREATION);
     all.remove(SfOption.TIMESTAMP.key(), HiddenTime.COLUMN); // no row has that column
-    return sink(all).owning(lowerCase(ofWrite).keySet());
+    return SfOptions.of(withoutReads(all)).owning(lowerCase(ofWrite).keySet());
   }
 
-  private static SfOptions sink(Map<String, String> all) {
+  private static Map<String, String> withoutReads(Map<String, String> all) {
     all.keySet().removeIf(key -> ReadOption.named(key).isPresent());
-    return SfOptions.of(all);
+    return all;
   }
 
   private static Map<String, String> merged(
       Map<String, String> defaults, String table, Map<String, String> given) {
     Map<String, String> over = lowerCase(given);
-    refuse(over, TARGET, "the statement names the table");
-    refuse(over, SERVER, "the catalog's settings name the server");
+    refuse(over, TARGET, NAMES_TABLE);
+    refuse(over, SERVER, NAMES_SERVER);
     Map<String, String> all = new TreeMap<>(defaults);
     all.putAll(over);
     all.put(SfOption.TABLE.key(), table);

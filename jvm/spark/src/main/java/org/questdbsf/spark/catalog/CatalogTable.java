@@ -22,6 +22,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.spark.correction.Correction;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.internals.Answer;
 import org.questdbsf.spark.internals.NamespaceRules;
@@ -29,7 +30,9 @@ import org.questdbsf.spark.internals.StreamedReads;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.internals.WriteTarget;
+import org.questdbsf.spark.options.OptionDraft;
 import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.read.OwnReads;
@@ -141,10 +144,36 @@ public final class CatalogTable
 
   @Override
   public ScanBuilder newScanBuilder(CaseInsensitiveStringMap ofRead) {
-    return SinkException.raised(
-        () ->
-            read.newScanBuilder(
-                new CaseInsensitiveStringMap(options.forRead(table.name(), ofRead))));
+    try {
+      Map<String, String> all = options.forRead(table.name(), ofRead);
+      if (!ofRead.isEmpty()) {
+        ReadOptions.of(all); // the scan would refuse them without a correction
+      }
+      return read.newScanBuilder(new CaseInsensitiveStringMap(all));
+    } catch (SfException e) {
+      throw SinkException.of(
+          new CatalogCorrection(e, cached.catalog(), table.name(), ofRead, OptionDraft.Use.READ)
+              .checkedBy(corrected -> ReadOptions.of(options.forRead(table.name(), corrected)))
+              .ofRead());
+    }
+  }
+
+  @Override
+  public SfException corrected(
+      SfException refusal, LogicalWriteInfo info, WritePlan plan, boolean replaces) {
+    boolean streaming = info.queryId().equals(Streams.current(session));
+    OptionDraft.Use use = streaming ? OptionDraft.Use.STREAM : OptionDraft.Use.BATCH;
+    var correction =
+        new CatalogCorrection(refusal, cached.catalog(), table.name(), info.options(), use);
+    boolean byName = streaming || plan.byName() == Answer.YES;
+    if (replaces || !byName) {
+      return correction.withoutStatement();
+    }
+    StructType rows = insertion().byName(info.schema());
+    correction.checkedBy(
+        corrected ->
+            Correction.rehearse(sink(rows, corrected, streaming).options(), rows, streaming, true));
+    return streaming ? correction.ofStream() : correction.ofAppend();
   }
 
   @Override

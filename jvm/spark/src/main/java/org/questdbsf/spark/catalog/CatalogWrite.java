@@ -1,5 +1,6 @@
 package org.questdbsf.spark.catalog;
 
+import java.util.function.Supplier;
 import org.apache.spark.sql.connector.expressions.filter.Predicate;
 import org.apache.spark.sql.connector.metric.CustomMetric;
 import org.apache.spark.sql.connector.write.BatchWrite;
@@ -10,6 +11,8 @@ import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import org.apache.spark.sql.internal.connector.SupportsStreamingUpdateAsAppend;
+import org.questdbsf.error.SfException;
+import org.questdbsf.spark.correction.Correction;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.internals.Sessions;
@@ -35,6 +38,10 @@ final class CatalogWrite
 
     /** Gives Spark a write, with what it must know about it before it plans the rows. */
     Write planned(SinkWrite write, LogicalWriteInfo info, WritePlan plan, boolean replaces);
+
+    /** Adds to a refusal the write's other problems, and the corrected statement if it is known. */
+    SfException corrected(
+        SfException refusal, LogicalWriteInfo info, WritePlan plan, boolean replaces);
 
     /** The rows that a condition names. Spark asks only a table that offers it. */
     default Replaced where(Predicate[] conditions) {
@@ -88,7 +95,16 @@ final class CatalogWrite
 
   @Override
   public Write build() {
-    return SinkException.raised(() -> target.planned(this, info, plan, replaced != null));
+    return SinkException.raised(
+        () -> correcting(() -> target.planned(this, info, plan, replaced != null)));
+  }
+
+  private <T> T correcting(Supplier<T> step) {
+    try {
+      return step.get();
+    } catch (SfException e) {
+      throw Correction.suits(e) ? target.corrected(e, info, plan, replaced != null) : e;
+    }
   }
 
   @Override
@@ -97,7 +113,7 @@ final class CatalogWrite
   }
 
   private SfWrite open(boolean streaming) {
-    SfWrite write = target.open(info, plan, replaced, streaming);
+    SfWrite write = correcting(() -> target.open(info, plan, replaced, streaming));
     write.expect(arrangement);
     return write;
   }

@@ -10,11 +10,13 @@ import org.apache.spark.sql.connector.read.streaming.ReportsSinkMetrics;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.SfException;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.SparkRules;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.ToTable;
 import org.questdbsf.spark.internals.WritePlan;
+import org.questdbsf.spark.options.OptionDraft;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOptions;
 
@@ -61,12 +63,26 @@ public final class NewStreamTable implements ToTable.Sink, ReportsSinkMetrics {
     try {
       table = lookup.get().orElse(null);
       if (table == null) {
-        Replacement.run(name, () -> creation.run(info, plan.stream(), completeMode));
+        Replacement.run(name, () -> create(info, plan, completeMode));
         cached.uncache(session, name, null);
         table = lookup.get().orElseThrow(() -> SinkException.of(CatalogTable.dropped(name)));
       }
     } finally {
       SparkSession.setActiveSession(ofStream);
+    }
+  }
+
+  private void create(LogicalWriteInfo info, WritePlan plan, boolean completeMode)
+      throws InterruptedException {
+    try {
+      creation.run(info, plan.stream(), completeMode);
+    } catch (SfException e) {
+      Map<String, String> given = CatalogOptions.lowerCase(info.options());
+      given.putAll(creation.properties());
+      throw new CatalogCorrection(
+              e, cached.catalog(), creation.name(), given, OptionDraft.Use.STREAM)
+          .checkedBy(corrected -> creation.check(rows, corrected, plan.stream(), completeMode))
+          .ofStream();
     }
   }
 

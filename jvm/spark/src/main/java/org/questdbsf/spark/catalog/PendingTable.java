@@ -18,13 +18,17 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.spark.correction.FormatWrite;
 import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.driver.SparkRules;
 import org.questdbsf.spark.driver.StartCheck;
 import org.questdbsf.spark.driver.VisibilityWait;
 import org.questdbsf.spark.internals.Answer;
 import org.questdbsf.spark.internals.PlanLookup;
+import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.internals.WriteTarget;
+import org.questdbsf.spark.options.OptionDraft;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -165,6 +169,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
   public SfWrite open(LogicalWriteInfo info, WritePlan plan, Replaced asked, boolean streaming) {
     given = stated(info.options());
     SfOptions ofWrite = options.forWrite(name, given, false);
+    SparkRules.checkReplacement(ofWrite); // before there is a staging table
     boolean bySession = !ofWrite.isSet(SfOption.PARTITION_OVERWRITE_MODE);
     boolean replaces = replaced != null || (orCreates && !ofWrite.isSet(SfOption.SF_DIR));
     Replaced removed =
@@ -229,6 +234,31 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
         new SfWrite(
             table.sink(info.schema(), given, false), info.queryId(), info.schema(), plan, null);
     return write;
+  }
+
+  @Override
+  public SfException corrected(
+      SfException refusal, LogicalWriteInfo info, WritePlan plan, boolean replaces) {
+    var correction =
+        new CatalogCorrection(
+            refusal, cached.catalog(), name, stated(info.options()), OptionDraft.Use.BATCH);
+    if (!saves || ifAbsent) {
+      return correction.withoutStatement();
+    }
+    if (!orCreates && correction.isPlain() && Streams.isOnThisThread()) {
+      Map<String, String> all = options.forFormat(name, correction.options());
+      if (all.getOrDefault(SfOption.EXACTLY_ONCE.key(), "off").matches("(?i)on|true")) {
+        // Spark runs this append as a creation, which exactly_once refuses.
+        return new FormatWrite(all, info.schema(), List.of())
+            .restated(correction.withoutStatement(), FormatWrite.Mode.APPEND);
+      }
+    }
+    correction.checkedBy(
+        corrected -> {
+          SfTable sink = new SfTable(session, info.schema(), options.forNew(name, corrected));
+          SparkRules.checkReplacement(sink.options());
+        });
+    return orCreates ? correction.ofOverwrite(replaced) : correction.ofAppend();
   }
 
   private boolean isDynamicSave() {

@@ -43,6 +43,15 @@ public record StreamCreation(CatalogOptions catalog, String name, Map<String, St
     create(definition);
   }
 
+  /** Refuses options that do not suit the columns or the output mode, without asking a server. */
+  void check(StructType rows, Map<String, String> given, StreamPlan stream, boolean completeMode) {
+    SfOptions options = define(nullable(rows), given).options();
+    if (completeMode) {
+      throw SparkRules.complete(options);
+    }
+    SparkRules.check(options, stream);
+  }
+
   private void create(TableDefinition definition) {
     ServerTables server = catalog.server();
     String statement = definition.statement(name);

@@ -63,13 +63,13 @@ public final class TableProperties {
       StructType schema, Transform[] partitioning, Map<String, String> given) {
     Map<String, String> options = CatalogOptions.lowerCase(given);
     options.keySet().removeIf(TableProperties::isIgnored);
-    for (String key : options.keySet()) {
-      if (!KEYS.contains(key)) {
-        throw new SfException(
-            ErrorCode.CONFIG_UNKNOWN_KEY,
-            "a QuestDB table has no property '%s'; use %s. Other options belong to the catalog or to a write."
-                .formatted(Escaping.value(key), String.join(", ", KEYS)));
-      }
+    List<String> unknown =
+        options.keySet().stream().filter(key -> !KEYS.contains(key)).map(Escaping::value).toList();
+    if (!unknown.isEmpty()) {
+      throw new SfException(
+          ErrorCode.CONFIG_UNKNOWN_KEY,
+          "a QuestDB table has no property '%s'; use %s. Other options belong to the catalog or to a write, so remove them here."
+              .formatted(String.join("' or '", unknown), String.join(", ", KEYS)));
     }
     for (Transform transform : partitioning) {
       String unit = isColumn(schema, transform, "date") ? "DAY" : unitOf(transform);
@@ -79,7 +79,8 @@ public final class TableProperties {
         throw OptionRules.unsupported(
             ("Cannot partition by %s: QuestDB partitions by its designated timestamp alone. Use one"
                  + " column of dates, or one of hours(ts), days(ts), months(ts) and years(ts), or"
-                 + " set timestamp and partition_by.")
+                 + " remove the partitioning and set timestamp and partition_by, as in"
+                 + " partition_by=DAY.")
                 .formatted(transform.describe()));
       }
       agree(options, "timestamp", String.join(".", transform.references()[0].fieldNames()));

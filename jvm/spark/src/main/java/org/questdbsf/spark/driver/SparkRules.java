@@ -103,13 +103,13 @@ public final class SparkRules {
   public static void checkReplacement(SfOptions options) {
     if (options.on(SfOption.EXACTLY_ONCE) && Streams.isOnThisThread()) {
       throw OptionRules.conflict(
-          "exactly_once=on applies only to an append, but this statement creates or overwrites %s. An overwrite can be repeated as it is, so remove exactly_once. To create a table, append with format(\"questdb-sf\") and create_table=on."
+          "exactly_once=on applies only to an append, but this statement creates or overwrites %s. To create a table, append with format(\"questdb-sf\") and create_table=on. Only if you mean an overwrite, which can be repeated as it is, remove exactly_once."
               .formatted(options.target()));
     }
   }
 
   /** Refuses options that do not fit the output mode. */
-  static void check(SfOptions options, StreamPlan stream) {
+  public static void check(SfOptions options, StreamPlan stream) {
 
     checkExactlyOnce(options, stream);
     boolean keys = options.isSet(SfOption.UPDATE_KEYS);

@@ -168,7 +168,7 @@ public final class StartCheck {
    * @param connects false if it is known that no server answers
    * @throws SfException if a check fails
    */
-  PlanPreview preview(boolean connects) throws InterruptedException {
+  public PlanPreview preview(boolean connects) throws InterruptedException {
     check(SparkRules.impliedBy(options), connects ? Reach.READ : Reach.NONE);
     String ddl = tableState.equals(PlanPreview.MISSING) ? spec.createDdl() : null;
     return new PlanPreview(options, plan, tableState, note, ddl, warnings);

@@ -29,6 +29,7 @@ public final class StreamedReads {
       Set<TableCapability> capabilities, Function<SfException, RuntimeException> forSpark) {
     return refusing(
         capabilities,
+        TableCapability.MICRO_BATCH_READ,
         () -> {
           throw forSpark.apply(
               OptionRules.unsupported(REFUSAL.formatted("Data source questdb-sf")));
@@ -39,16 +40,21 @@ public final class StreamedReads {
   public static Set<TableCapability> ofCatalog(Set<TableCapability> capabilities, String table) {
     return refusing(
         capabilities,
-        () ->
-            StreamedReads.<RuntimeException>raise(
-                new AnalysisException(
-                    REFUSAL.formatted("Table " + table),
-                    Option.empty(),
-                    Option.empty(),
-                    Option.empty(),
-                    Option.apply("UNSUPPORTED_FEATURE.TABLE_OPERATION"),
-                    new Map.Map2<>("tableName", table, "operation", "streamed reading"),
-                    new QueryContext[0])));
+        TableCapability.MICRO_BATCH_READ,
+        () -> refuseOperation(REFUSAL.formatted("Table " + table), table, "streamed reading"));
+  }
+
+  /** Throws what Spark throws for an operation that a table lacks, with another message. */
+  static void refuseOperation(String message, String table, String operation) {
+    StreamedReads.<RuntimeException>raise(
+        new AnalysisException(
+            message,
+            Option.empty(),
+            Option.empty(),
+            Option.empty(),
+            Option.apply("UNSUPPORTED_FEATURE.TABLE_OPERATION"),
+            new Map.Map2<>("tableName", table, "operation", operation),
+            new QueryContext[0]));
   }
 
   /** Spark's exception is a checked one to Java, and {@link Set#contains} declares none. */
@@ -57,11 +63,12 @@ public final class StreamedReads {
     throw (E) error;
   }
 
-  private static Set<TableCapability> refusing(Set<TableCapability> capabilities, Runnable refuse) {
+  static Set<TableCapability> refusing(
+      Set<TableCapability> capabilities, TableCapability refused, Runnable refuse) {
     return new AbstractSet<>() {
       @Override
       public boolean contains(Object capability) {
-        if (capability == TableCapability.MICRO_BATCH_READ) {
+        if (capability == refused) {
           refuse.run();
         }
         return capabilities.contains(capability);

@@ -13,6 +13,8 @@ import java.util.Locale;
  * @param message the error's text if the rule is broken
  */
 public record Combination(String first, Kind kind, String second, String message) {
+  public static final String NO_TABLE = "table is not set; set either table or table_column.";
+
   /** How the two settings relate. */
   public enum Kind {
     /** At least one must be set. */
@@ -26,8 +28,8 @@ public record Combination(String first, Kind kind, String second, String message
   /** Returns the rules in the order in which they are checked. */
   public static List<Combination> all() {
     List<Combination> rules = new ArrayList<>();
-    String noTable = "table is not set; set either table or table_column.";
-    rules.add(new Combination("table", Kind.OR, "table_column", noTable));
+
+    rules.add(new Combination("table", Kind.OR, "table_column", NO_TABLE));
     rules.add(excludes("table", "table_column"));
     rules.add(excludes("timestamp", "server_timestamp=on"));
     String noMode =

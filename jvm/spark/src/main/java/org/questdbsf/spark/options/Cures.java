@@ -9,6 +9,13 @@ import org.questdbsf.metadata.Sql;
  * necessary, so that the next run meets no second refusal. {@code make mistakes} follows them all.
  */
 public final class Cures {
+  /** How a running session gets the catalog. */
+  public static final String ADD_CATALOG =
+      "To add the catalog, call spark.conf.set(\"spark.sql.catalog.questdb\","
+          + " \"org.questdbsf.spark.QuestDbCatalog\") and"
+          + " spark.conf.set(\"spark.sql.catalog.questdb.addr\", \"HOST:9000\"), and set a login in"
+          + " the same way.";
+
   private Cures() {}
 
   /** How a table gets a key. The option {@code dedup_keys} alone changes no existing table. */

@@ -27,6 +27,11 @@ public final class DerivedOptions {
     return all;
   }
 
+  /** Whether the connector has made this map, and not a user. */
+  public static boolean areIn(Map<String, String> given) {
+    return given.containsKey(PREFIX + SfOption.TABLE.key());
+  }
+
   private static String valueOf(SfOptions options, SfOption option) {
     return options.isSet(option) ? options.get(option) : "";
   }

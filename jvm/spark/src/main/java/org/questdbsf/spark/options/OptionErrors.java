@@ -12,7 +12,9 @@ public final class OptionErrors {
   private final List<SfException> all = new ArrayList<>();
 
   public void add(SfException refusal) {
-    all.add(refusal);
+    if (all.stream().noneMatch(earlier -> earlier.detail().contains(refusal.detail()))) {
+      all.add(refusal);
+    }
   }
 
   /** Runs a check and keeps its refusal, if any. */

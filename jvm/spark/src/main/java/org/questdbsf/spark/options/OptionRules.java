@@ -5,37 +5,53 @@ import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.ZoneId;
 import java.util.List;
-import java.util.function.Function;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
 
 /** Rules for combinations of options. Each message names both sides and says what to do. */
 public final class OptionRules {
+  static final String NO_ADDR =
+      "addr is not set; set it to the server, for example addr=host:9000, or put a connect string"
+          + " in QDB_CLIENT_CONF before the driver starts.";
+
   private OptionRules() {}
 
   static void requireAddr(SfOptions options) {
     if (!options.isSet(SfOption.ADDR)) {
-      throw missing(
-          "addr is not set; set it to the server, for example addr=host:9000, or put a connect"
-              + " string in QDB_CLIENT_CONF before the driver starts.");
+      throw missing(NO_ADDR);
     }
   }
 
   /** Checks the rules common to streams and batch writes. */
   static void check(SfOptions options) {
-    requireAddr(options);
-    combinations(options, Combination.Kind.OR, OptionRules::missing);
-    combinations(options, Combination.Kind.EXCLUDES, OptionRules::conflict);
-    durable(options);
-    slots(options);
-    versions(options);
-    exactlyOnce(options);
-    combinations(options, Combination.Kind.NEEDS, OptionRules::missing);
-    zone(options);
+    OptionErrors refusals = new OptionErrors();
+    refusals.check(() -> requireAddr(options));
+    broken(options, Combination.Kind.OR).forEach(rule -> refusals.add(missing(rule.message())));
+    broken(options, Combination.Kind.EXCLUDES)
+        .forEach(rule -> refusals.add(conflict(rule.message())));
+    refusals.check(() -> durable(options));
+    refusals.check(() -> slots(options));
+    refusals.check(() -> versions(options));
+    refusals.check(() -> exactlyOnce(options));
+    broken(options, Combination.Kind.NEEDS).forEach(rule -> refusals.add(missing(rule.message())));
+    refusals.check(() -> zone(options));
+    refusals.throwIfAny(""); // their cures may bring an option into its scope
     for (SfOption option : SfOption.values()) {
-      checkScope(options, option);
+      refusals.check(() -> checkScope(options, option));
     }
+    refusals.throwIfAny("");
+  }
+
+  /** Checks only the rules without which the columns of a write cannot be worked out. */
+  public static void checkForColumns(SfOptions options) {
+    for (Combination rule : Combination.all()) {
+      boolean ofColumns = rule.kind() == Combination.Kind.OR || rule.first().startsWith("json_");
+      if (ofColumns && rule.isBrokenBy(options)) {
+        throw missing(rule.message());
+      }
+    }
+    zone(options);
   }
 
   /** Checks the additional rules for a stream. */
@@ -145,13 +161,10 @@ public final class OptionRules {
     }
   }
 
-  private static void combinations(
-      SfOptions options, Combination.Kind kind, Function<String, SfException> error) {
-    for (Combination rule : Combination.all()) {
-      if (rule.kind() == kind && rule.isBrokenBy(options)) {
-        throw error.apply(rule.message());
-      }
-    }
+  private static List<Combination> broken(SfOptions options, Combination.Kind kind) {
+    return Combination.all().stream()
+        .filter(rule -> rule.kind() == kind && rule.isBrokenBy(options))
+        .toList();
   }
 
   private static void durable(SfOptions options) {
@@ -247,9 +260,10 @@ public final class OptionRules {
   public static SfException catalog() {
     return unsupported(
         "Cannot keep a QuestDB table in Spark's own catalog (CREATE TABLE, saveAsTable, toTable)."
-            + " Set spark.sql.catalog.questdb=org.questdbsf.spark.QuestDbCatalog and name it"
-            + " questdb.TABLE (see `questdb-sf manual catalog`), or set the table option and call"
-            + " save() or start().");
+            + " Name it questdb.TABLE, and remove addr and table from the statement's options. "
+            + Cures.ADD_CATALOG
+            + " Or set table, timestamp and create_table=on, and call mode(\"append\").save() or"
+            + " start(). See `questdb-sf manual catalog`.");
   }
 
   public static SfException unsupported(String message) {

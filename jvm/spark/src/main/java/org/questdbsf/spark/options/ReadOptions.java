@@ -19,6 +19,8 @@ import org.questdbsf.error.SfException;
  * options, or one connect string, serves both. Immutable.
  */
 public final class ReadOptions {
+  public static final String NO_TABLE = "table is not set; set either table or query.";
+
   static final int MAX_TASKS = 10_000;
 
   private static final long MIN_TASK_ROWS = 500_000;
@@ -98,7 +100,7 @@ public final class ReadOptions {
   public static ReadOptions of(Map<String, String> given) {
     ReadOptions options = new ReadOptions(given);
     if (options.table == null && options.query().isEmpty()) {
-      throw OptionRules.missing("table is not set; set either table or query.");
+      throw OptionRules.missing(NO_TABLE);
     }
     if (options.table != null && options.query().isPresent()) {
       throw OptionRules.conflict("table and query are both set; keep one.");
@@ -111,6 +113,12 @@ public final class ReadOptions {
     Map<ConnectKey, Setting> keys = options.connectKeys();
     keys.keySet().retainAll(CONNECTION);
     return SenderConfig.ofParsed(keys, ConfigPreset.ENGINE);
+  }
+
+  /** Whether an option, by its lower-case name, says how to reach a server. */
+  public static boolean isOfConnection(String key) {
+    return key.matches("connect_string|host|port")
+        || ConnectKey.named(key).filter(CONNECTION::contains).isPresent();
   }
 
   /** The servers, TLS, credentials and time-outs. */

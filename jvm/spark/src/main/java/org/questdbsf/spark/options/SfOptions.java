@@ -54,20 +54,6 @@ public final class SfOptions implements Serializable {
 
   private static final List<SfOption> LOGIN_SECRETS = List.of(SfOption.PASSWORD, SfOption.TOKEN);
 
-  private static final String USE_KEYS =
-      "To make a repeated batch harmless, give the table dedup_keys, and then remove the option.";
-
-  /** Delta's options that it would be harmful just to remove, each with what does their work. */
-  private static final Map<String, String> OF_DELTA =
-      Map.of(
-          "replacewhere",
-          "Without it, an overwrite replaces all rows. Use writeTo(table).overwrite(condition) or"
-              + " INSERT INTO ... REPLACE WHERE instead; see `questdb-sf manual rerunning`.",
-          "txnappid",
-          USE_KEYS,
-          "txnversion",
-          USE_KEYS);
-
   /** Keys of the plain sender that the sink ignores, because it has its own mechanisms. */
   private static final Set<ConnectKey> PLAIN_SENDER_ONLY =
       Set.of(
@@ -119,11 +105,7 @@ public final class SfOptions implements Serializable {
   static SfOptions parse(Map<String, String> given, Map<String, String> ofReads) {
     SfOptions options = new SfOptions();
     options.ofReads = ofReads;
-    Set<String> otherKeys =
-        Stream.of(ReadOption.values())
-            .filter(any -> ofReads != null)
-            .map(ReadOption::key)
-            .collect(Collectors.toSet());
+    OptionErrors refusals = new OptionErrors();
     Map<String, String> aside = new TreeMap<>();
     given.forEach(
         (name, value) -> {
@@ -134,9 +116,10 @@ public final class SfOptions implements Serializable {
           if (OTHER_FORMS.contains(lower)) {
             aside.put(lower, value);
           } else {
-            readOne(name, value, options.values, otherKeys);
+            refusals.check(() -> readOne(name, value, options.values, ofReads != null));
           }
         });
+    refusals.throwIfAny("");
     Setting connectString = options.values.remove(SfOption.CONNECT_STRING);
     if (connectString != null) {
       options.paste((SecretRef) connectString.value(), SfOption.CONNECT_STRING.key());
@@ -243,37 +226,49 @@ public final class SfOptions implements Serializable {
     }
   }
 
-  private static void readOne(
-      String name, String value, Map<SfOption, Setting> direct, Set<String> otherKeys) {
-    String lower = name.toLowerCase(Locale.ROOT);
-    SfOption option = SfOption.named(lower).orElse(null);
-    if (option == null) {
-      if (lower.startsWith("_") || lower.startsWith(ASYNC_PROGRESS) || SPARK_KEYS.contains(lower)) {
-        return;
-      }
-      if (ConnectKey.named(lower).isPresent()) {
-        throw new SfException(
-            ErrorCode.CONFIG_UNKNOWN_KEY,
-            "option '" + lower + "' applies only to the plain sender, not the sink; remove it.");
-      }
-      if (CATALOG_KEYS.contains(lower)) {
-        throw OptionRules.catalog();
-      }
-      if (ReadOption.named(lower).isPresent()) {
-        throw new SfException(
-            ErrorCode.CONFIG_UNKNOWN_KEY,
-            "option '%s' applies only to reads; remove it.".formatted(lower));
-      }
-      if (OF_DELTA.containsKey(lower)) {
-        throw new SfException(
-            ErrorCode.CONFIG_UNKNOWN_KEY,
-            "option '%s' is Delta's, and is not a known key here. %s"
-                .formatted(lower, OF_DELTA.get(lower)));
-      }
-      Set<String> known = new HashSet<>(extraKeys());
-      known.addAll(otherKeys);
-      throw ConnectString.unknown(lower, known);
+  /** Whether a lower-case key is accepted although it is no {@link SfOption}. */
+  static boolean isSparksOrOtherForm(String key) {
+    return key.startsWith("_")
+        || key.startsWith(ASYNC_PROGRESS)
+        || SPARK_KEYS.contains(key)
+        || OTHER_FORMS.contains(key);
+  }
+
+  /** The error for a lower-case key that is not accepted. Its spelling is the last resort. */
+  static SfException refusal(String key, boolean ofRead) {
+    if (ConnectKey.named(key).isPresent()) {
+      return unknown(
+          "option '" + key + "' applies only to the plain sender, not the sink; remove it.");
     }
+    if (CATALOG_KEYS.contains(key)) {
+      return OptionRules.catalog();
+    }
+    if (ReadOption.named(key).isPresent()) {
+      return unknown("option '%s' applies only to reads; remove it.".formatted(key));
+    }
+    Optional<ForeignOption> foreign = ForeignOptions.named(key);
+    if (foreign.isPresent()) {
+      return unknown("'%s' %s".formatted(Escaping.value(key), foreign.get().refusal()));
+    }
+    Set<String> known = new HashSet<>(extraKeys());
+    known.add(SfOption.CONNECT_STRING.key());
+    if (ofRead) {
+      Stream.of(ReadOption.values()).map(ReadOption::key).forEach(known::add);
+    }
+    return ConnectString.unknown(key, known);
+  }
+
+  private static SfException unknown(String message) {
+    return new SfException(ErrorCode.CONFIG_UNKNOWN_KEY, message);
+  }
+
+  private static void readOne(
+      String name, String value, Map<SfOption, Setting> direct, boolean ofRead) {
+    String lower = name.toLowerCase(Locale.ROOT);
+    if (isSparksOrOtherForm(lower)) {
+      return;
+    }
+    SfOption option = SfOption.named(lower).orElseThrow(() -> refusal(lower, ofRead));
     Setting setting = option.parse(value);
     if (differs(direct.put(option, setting), setting)) {
       throw OptionRules.conflict(

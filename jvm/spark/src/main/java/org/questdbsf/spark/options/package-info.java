@@ -4,7 +4,9 @@
  * <p>Reading order: {@link org.questdbsf.spark.options.SfOption} (the table), {@link
  * org.questdbsf.spark.options.SfOptions} (the values of one query), {@link
  * org.questdbsf.spark.options.OptionRules}, {@link org.questdbsf.spark.options.CommitOn}. {@link
- * org.questdbsf.spark.options.Cures} has the advice that messages share.
+ * org.questdbsf.spark.options.Cures} has the advice that messages share. {@link
+ * org.questdbsf.spark.options.OptionDraft} corrects refused options for an error, by the table in
+ * {@link org.questdbsf.spark.options.ForeignOptions}.
  *
  * <p>Must not depend on: a schema, a server, a running Spark. Validation must give the same result
  * everywhere.

@@ -38,6 +38,7 @@ import org.questdbsf.read.StoredRows;
 import org.questdbsf.read.TableLayout;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.internals.StreamedReads;
+import org.questdbsf.spark.internals.ViewInserts;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
@@ -254,7 +255,8 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
 
   @Override
   public Set<TableCapability> capabilities() {
-    return StreamedReads.ofFormat(Set.of(TableCapability.BATCH_READ), forSpark);
+    return ViewInserts.refusedBy(
+        StreamedReads.ofFormat(Set.of(TableCapability.BATCH_READ), forSpark), name());
   }
 
   /**

@@ -2,6 +2,9 @@ package org.questdbsf.spark.write;
 
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import javax.annotation.Nullable;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.read.streaming.ReportsSinkMetrics;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
@@ -12,6 +15,7 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.spark.correction.FormatWrite;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.SparkRules;
 import org.questdbsf.spark.driver.StartCheck;
@@ -42,14 +46,32 @@ public final class SfTable implements ReportsSinkMetrics {
   private volatile WriteRun.Stream unplanned; // one whose settings fail without a server
   private TableDescription seen; // null until it was found
   private final SparkSession session;
+  @Nullable private final FormatWrite stated;
 
   public SfTable(SparkSession session, StructType schema, SfOptions options) {
+    this(session, schema, options, null);
+  }
+
+  /** Takes the write as its user has stated it, unless the catalog has chosen the options. */
+  public SfTable(
+      SparkSession session, StructType schema, SfOptions options, @Nullable FormatWrite stated) {
+    this.stated = stated;
     this.session = session;
     this.schema = schema;
     SparkRules.checkJar(session);
     this.options = options;
     FlatSchema flat = new FlatSchema(options, schema);
     SchemaCheck.precheck(flat.options(), flat.schema());
+  }
+
+  /** Begins a write, and adds the corrections to a refusal; see {@link FormatWrite#corrected}. */
+  WriteRun correcting(
+      Supplier<WriteRun> start, Supplier<FormatWrite.Mode> mode, Consumer<SfOptions> rulesOfMode) {
+    try {
+      return start.get();
+    } catch (SfException e) {
+      throw stated == null ? e : stated.corrected(e, mode.get(), rulesOfMode);
+    }
   }
 
   public String name() {

@@ -10,6 +10,7 @@ import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.runtime.LogContext;
+import org.questdbsf.spark.correction.FormatWrite;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.RowIdClaims;
 import org.questdbsf.spark.driver.SinkException;
@@ -17,10 +18,12 @@ import org.questdbsf.spark.driver.SparkRules;
 import org.questdbsf.spark.driver.StartCheck;
 import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.internals.Accumulators;
+import org.questdbsf.spark.internals.Answer;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan;
@@ -89,7 +92,9 @@ public final class SfWrite implements SinkWrite {
   @Override
   public BatchWrite toBatch() {
     if (batch == null) {
-      WriteRun run = SinkException.raised(this::startBatch);
+      WriteRun run =
+          SinkException.raised(
+              () -> table.correcting(this::startBatch, this::saveMode, this::checkSaveMode));
       boolean fillsIds = replaced != null && NullIds.isAmong(staged.keys());
       batch =
           new SfBatchWrite(
@@ -109,24 +114,47 @@ public final class SfWrite implements SinkWrite {
   public StreamingWrite toStreaming() {
     return new SfStreamingWrite(
         table.session().sparkContext(),
-        SinkException.raisedInQuery(this::stream),
+        SinkException.raisedInQuery(
+            () -> table.correcting(this::stream, this::outputMode, this::checkOutputMode)),
         schema,
         arrangement,
         new TaskResults(table.session().sparkContext()),
         afterCommit);
   }
 
+  private FormatWrite.Mode saveMode() {
+    return replaced == null ? FormatWrite.Mode.APPEND : FormatWrite.Mode.OVERWRITE;
+  }
+
+  private FormatWrite.Mode outputMode() {
+    return plan.stream().updateMode() == Answer.YES
+        ? FormatWrite.Mode.UPDATE
+        : FormatWrite.Mode.STREAM;
+  }
+
+  private void checkSaveMode(SfOptions options) {
+    if (replaced != null || staged != null) {
+      SparkRules.checkReplacement(options);
+    }
+    if (replaced != null) {
+      OptionRules.checkOverwrite(options);
+    } else if (options.on(SfOption.ATOMIC)) {
+      OptionRules.checkStaged(options, "atomic=on");
+    }
+  }
+
+  private void checkOutputMode(SfOptions options) {
+    if (replaced != null) {
+      throw SparkRules.complete(options);
+    }
+    SparkRules.check(options, plan.stream());
+  }
+
   private WriteRun startBatch() {
     final RowIdClaims claims = registry.batchWriteBegins(table.session().sparkContext());
-    if (replaced != null || staged != null) {
-      SparkRules.checkReplacement(table.options());
-    }
+    checkSaveMode(table.options());
     StartCheck check = new StartCheck(table.options(), schema, false, queryId);
-    if (replaced != null) {
-      OptionRules.checkOverwrite(table.options());
-      check.forStagedWrite();
-    } else if (isStaged()) {
-      OptionRules.checkStaged(table.options(), "atomic=on");
+    if (isStaged()) {
       check.forStagedWrite();
     } else if (loadedAt != null) {
       check.asOf(loadedAt);

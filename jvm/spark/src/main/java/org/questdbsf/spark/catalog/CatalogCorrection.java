@@ -1,0 +1,132 @@
+package org.questdbsf.spark.catalog;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import javax.annotation.Nullable;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.spark.correction.Correction;
+import org.questdbsf.spark.internals.Streams;
+import org.questdbsf.spark.options.OptionDraft;
+
+/** Corrects the options of one refused read or write of the catalog, or the catalog's settings. */
+public final class CatalogCorrection {
+  private final SfException refusal;
+  private final OptionDraft draft;
+  private final Correction correction;
+  private final String table; // as a literal of the statement
+
+  CatalogCorrection(
+      SfException refusal,
+      String catalog,
+      String table,
+      Map<String, String> given,
+      OptionDraft.Use use) {
+    boolean inForeachBatch = use == OptionDraft.Use.BATCH && Streams.isOnThisThread();
+    this.refusal = refusal;
+    this.draft = new OptionDraft(given, inForeachBatch ? OptionDraft.Use.STREAM : use);
+    this.correction = new Correction(refusal, draft);
+    this.table = Correction.literal(quoted(catalog) + "." + quoted(table));
+    CatalogOptions.removeMisplaced(draft);
+  }
+
+  private static String quoted(String name) {
+    return name.matches("[A-Za-z]\\w*") ? name : TableProperties.quoted(name);
+  }
+
+  /** Adds to the refusal of a catalog's settings the calls that correct them. */
+  public static SfException ofSettings(
+      SfException refusal, String catalog, Map<String, String> given) {
+    Map<String, String> own = CatalogOptions.ownAmong(given);
+    OptionDraft draft = new OptionDraft(own, OptionDraft.Use.READ);
+    draft.check(draft::requireAddr);
+    if (!draft.needsUser()) {
+      draft.check(() -> new CatalogOptions(draft.options()).server());
+    }
+    Correction correction = new Correction(refusal, draft);
+    if (!draft.isChanged()) {
+      return correction.error();
+    }
+    Map<String, String> corrected = draft.options();
+    List<String> steps = new ArrayList<>();
+    for (String name : new TreeSet<>(given.keySet())) {
+      String key = name.toLowerCase(Locale.ROOT);
+      if (own.containsKey(key) && !own.get(key).equals(corrected.get(key))) {
+        steps.add(
+            "spark.conf.unset(%s)"
+                .formatted(Correction.literal("spark.sql.catalog." + catalog + "." + name)));
+      }
+    }
+    steps.addAll(correction.settings(catalog, key -> !corrected.get(key).equals(own.get(key))));
+    return correction.error(
+        "A catalog takes its server from its own settings, never from a read or a write. To correct"
+            + " them",
+        String.join("; ", steps));
+  }
+
+  /** The corrected options. */
+  Map<String, String> options() {
+    return draft.options();
+  }
+
+  /**
+   * Whether the options can be corrected without a decision of the user, and need no other call.
+   */
+  boolean isPlain() {
+    return !draft.needsUser() && draft.condition().isEmpty();
+  }
+
+  /** Lets a statement be shown only if its options have changed, and now pass this check. */
+  CatalogCorrection checkedBy(Consumer<Map<String, String>> check) {
+    if (!draft.isChanged() || !Correction.suits(refusal)) {
+      draft.leaveToUser();
+    } else if (!draft.needsUser()) {
+      draft.check(() -> check.accept(draft.options()));
+    }
+    return this;
+  }
+
+  SfException ofRead() {
+    return correction.error(
+        "To read the rows", "spark.read%s.table(%s)".formatted(correction.options(), table));
+  }
+
+  SfException ofStream() {
+    if (!isPlain()) {
+      return correction.error();
+    }
+    return correction.ofStream(
+        "df.writeStream%s.toTable(%s)".formatted(correction.options(), table));
+  }
+
+  SfException ofAppend() {
+    return ofSave("To add the rows", "append");
+  }
+
+  /** Takes the table that is overwritten, or null if it is missing. */
+  SfException ofOverwrite(@Nullable TableDescription replaced) {
+    String condition = draft.condition().orElse("");
+    if (replaced != null && Correction.mentions(condition, replaced.designated())) {
+      return correction.ofCondition("df.writeTo(%s)%s".formatted(table, correction.options()));
+    }
+    return draft.omitsUnknown() ? correction.error() : ofSave("To overwrite", "overwrite");
+  }
+
+  private SfException ofSave(String purpose, String mode) {
+    if (!isPlain()) {
+      return correction.error();
+    }
+    return correction.error(
+        purpose,
+        "df.write.mode(\"%s\")%s.saveAsTable(%s)".formatted(mode, correction.options(), table));
+  }
+
+  /** For a statement that cannot be rebuilt from what Spark tells. */
+  SfException withoutStatement() {
+    return correction.error();
+  }
+}

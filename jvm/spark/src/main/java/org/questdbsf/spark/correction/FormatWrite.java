@@ -1,0 +1,154 @@
+package org.questdbsf.spark.correction;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.SfException;
+import org.questdbsf.spark.options.DerivedOptions;
+import org.questdbsf.spark.options.OptionDraft;
+import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.options.ReadOptions;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
+
+/**
+ * A write with {@code format(...)} as its user has stated it, from which a refusal gets the
+ * corrected statement.
+ *
+ * @param partitionColumns the arguments of {@code partitionBy}
+ */
+public record FormatWrite(
+    Map<String, String> options, StructType schema, List<String> partitionColumns) {
+  private static final String FORMAT = ".format(\"questdb-sf\")";
+  private static final String ADD = "To add the rows";
+  private static final String REPLACE = "To overwrite";
+
+  /** How the rows are written. */
+  public enum Mode {
+    /** A batch write whose mode Spark has not told yet. */
+    UNTOLD,
+    APPEND,
+    OVERWRITE,
+    STREAM,
+    /** A stream that is known to be in update mode. */
+    UPDATE;
+
+    boolean isStream() {
+      return this == STREAM || this == UPDATE;
+    }
+  }
+
+  /**
+   * Corrects a write that was refused for its options, its columns or its table.
+   *
+   * @param rulesOfMode refuses the options that do not suit what Spark has told about the write
+   */
+  public SfException corrected(SfException refusal, Mode mode, Consumer<SfOptions> rulesOfMode) {
+    if (!Correction.suits(refusal) || DerivedOptions.areIn(options)) {
+      return refusal;
+    }
+    WriteCompletion completion = new WriteCompletion(this, mode, refusal);
+    OptionDraft draft = completion.complete();
+    if (!draft.isChanged()) {
+      return new Correction(refusal, draft).error();
+    }
+    completion.verify(rulesOfMode);
+    return shown(refusal, draft, mode);
+  }
+
+  /** Corrects a write that was refused for one of its calls, so even if its options are right. */
+  public SfException restated(SfException refusal, Mode mode) {
+    WriteCompletion completion = new WriteCompletion(this, mode, refusal);
+    OptionDraft draft = completion.complete();
+    completion.verify(any -> {});
+    return shown(refusal, draft, mode);
+  }
+
+  /** The refusal of {@code partitionBy}. */
+  public SfException partitioningRefusal() {
+    return OptionRules.conflict(
+        "partitionBy and clusterBy cannot be used with save(); remove the call. QuestDB partitions"
+            + " a table by the column in timestamp, and partition_by sets the unit, DAY by"
+            + " default.");
+  }
+
+  private SfException shown(SfException refusal, OptionDraft draft, Mode mode) {
+    Correction correction = new Correction(refusal, draft);
+    if (draft.needsUser()) {
+      return correction.error();
+    }
+    if (mode.isStream()) {
+      boolean updates = mode == Mode.UPDATE || draft.has("update_keys");
+      String outputMode = updates ? ".outputMode(\"update\")" : "";
+      return correction.ofStream(
+          "df.writeStream" + FORMAT + outputMode + correction.options() + ".start()");
+    }
+    if (draft.condition().isPresent()) {
+      return correction.ofCondition(throughCatalog(correction, draft.parsed()));
+    }
+    return switch (mode) {
+      case OVERWRITE -> correction.error(REPLACE, save("df", "overwrite", correction));
+      case UNTOLD -> inEitherMode(correction, draft);
+      default -> correction.error(ADD, save("df", "append", correction));
+    };
+  }
+
+  /** An option that allows an overwrite does not prove that one was meant, so the user chooses. */
+  private SfException inEitherMode(Correction correction, OptionDraft draft) {
+    String append = save("df", "append", correction);
+    boolean mayReplaceMore = draft.omitsUnknown() || !partitionColumns.isEmpty();
+    SfOptions corrected = draft.parsed();
+    boolean canOverwrite =
+        corrected.on(SfOption.ALLOW_TRUNCATE)
+            && Stream.of(SfOption.SF_DIR, SfOption.TABLE_COLUMN, SfOption.EXACTLY_ONCE)
+                .noneMatch(corrected::isSet);
+    if (canOverwrite && !mayReplaceMore) {
+      return correction.error(
+          ADD,
+          "%s %s instead, run: %s".formatted(append, REPLACE, save("df", "overwrite", correction)));
+    }
+    return correction.error(
+        "An overwrite needs mode(\"overwrite\") and allow_truncate=on. " + ADD, append);
+  }
+
+  private static String save(String rows, String mode, Correction correction) {
+    return "%s.write%s.mode(\"%s\")%s.save()".formatted(rows, FORMAT, mode, correction.options());
+  }
+
+  /** Only a table of a catalog can be overwritten by a condition, and only if it exists. */
+  private static String throughCatalog(Correction correction, SfOptions corrected) {
+    List<String> steps = new ArrayList<>();
+    if (corrected.createsTable()) {
+      steps.add(save("df.limit(0)", "append", correction));
+    }
+    String catalog = unusedCatalog();
+    steps.add(
+        "spark.conf.set(\"spark.sql.catalog.%s\", \"org.questdbsf.spark.QuestDbCatalog\")"
+            .formatted(catalog));
+    steps.addAll(correction.settings(catalog, ReadOptions::isOfConnection));
+    String table = "%s.`%s`".formatted(catalog, corrected.get(SfOption.TABLE).replace("`", "``"));
+    String ofWrite =
+        correction.options(key -> !ReadOptions.isOfConnection(key) && !key.matches("table|path"));
+    steps.add("df.writeTo(%s)%s".formatted(Correction.literal(table), ofWrite));
+    return String.join("; ", steps);
+  }
+
+  /** A catalog that is in use ignores new settings, and may lead to another server. */
+  private static String unusedCatalog() {
+    String name = "questdb";
+    for (int n = 2; SparkSession.active().conf().contains("spark.sql.catalog." + name); n++) {
+      name = "questdb" + n;
+    }
+    return name;
+  }
+
+  /** Leaves out the options, which hold secrets. */
+  @Override
+  public String toString() {
+    return "FormatWrite" + List.of(schema.fieldNames());
+  }
+}

@@ -1,0 +1,56 @@
+package org.questdbsf.spark.correction;
+
+import java.util.Map;
+import java.util.function.Supplier;
+import javax.annotation.Nullable;
+import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.SfException;
+import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.options.OptionDraft;
+import org.questdbsf.spark.options.ReadOptions;
+import org.questdbsf.spark.options.SfOption;
+
+/** Corrects the options of a read with {@code format(...)}. It asks no server. */
+public final class ReadCorrection {
+  private ReadCorrection() {}
+
+  /**
+   * Loads a table, and adds the corrections to a refusal.
+   *
+   * @param schema the argument of the reader's {@code schema(...)}, if any
+   */
+  public static <T> T loading(
+      Map<String, String> options, @Nullable StructType schema, Supplier<T> load) {
+    try {
+      return load.get();
+    } catch (SfException e) {
+      throw SinkException.of(Correction.suits(e) ? corrected(e, options, schema) : e);
+    }
+  }
+
+  private static SfException corrected(
+      SfException refusal, Map<String, String> options, @Nullable StructType schema) {
+    OptionDraft draft = new OptionDraft(options, OptionDraft.Use.READ);
+    draft.check(() -> complete(draft));
+    Correction correction = new Correction(refusal, draft);
+    if (!draft.isChanged()) {
+      return correction.error();
+    }
+    String reader = "spark.read.format(\"questdb-sf\")";
+    if (schema != null) {
+      reader += ".schema(%s)".formatted(correction.value("schema", schema.toDDL()));
+    }
+    return correction.error("To read the rows", reader + correction.options() + ".load()");
+  }
+
+  private static void complete(OptionDraft draft) {
+    draft.requireAddr();
+    if (!draft.has("query") && !draft.has("table") && !draft.parsed().isSet(SfOption.TABLE)) {
+      draft.note(ReadOptions.NO_TABLE);
+      draft.ask("table", "any");
+    }
+    if (!draft.needsUser()) {
+      ReadOptions.of(draft.options());
+    }
+  }
+}

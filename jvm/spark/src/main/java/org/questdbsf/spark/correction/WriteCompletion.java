@@ -1,0 +1,276 @@
+package org.questdbsf.spark.correction;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import javax.annotation.Nullable;
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.types.StructField;
+import org.apache.spark.sql.types.StructType;
+import org.questdbsf.admission.TableSpec;
+import org.questdbsf.check.ServerProbe;
+import org.questdbsf.convert.ValueKind;
+import org.questdbsf.error.Escaping;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.spark.internals.Streams;
+import org.questdbsf.spark.options.Combination;
+import org.questdbsf.spark.options.Cures;
+import org.questdbsf.spark.options.OptionDraft;
+import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.options.ReadOptions;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.FlatSchema;
+import org.questdbsf.spark.plan.SchemaCheck;
+import org.questdbsf.spark.plan.SparkType;
+
+/**
+ * Adds to the draft of a refused write what its rows, its table and its mode need, and then puts
+ * the draft through the checks of a real write. An instance serves one refusal.
+ */
+final class WriteCompletion {
+  /** Options that make refused columns acceptable without losing a value, the fewest first. */
+  private static final List<Map<SfOption, String>> COLUMN_CURES =
+      List.of(
+          Map.of(SfOption.COLUMN_NAMES, "clean"),
+          Map.of(SfOption.UNSUPPORTED, "flatten"),
+          Map.of(SfOption.COLUMN_NAMES, "clean", SfOption.UNSUPPORTED, "flatten"));
+
+  private final FormatWrite write;
+  private final FormatWrite.Mode mode;
+  private final SfException refusal;
+  private final OptionDraft draft;
+  private boolean tableIsMissing;
+  @Nullable private TableDescription live; // null if the table is missing, or nobody has told
+
+  WriteCompletion(FormatWrite write, FormatWrite.Mode mode, SfException refusal) {
+    this.write = write;
+    this.mode = mode;
+    this.refusal = refusal;
+    boolean inStream = mode.isStream() || Streams.isOnThisThread();
+    this.draft =
+        new OptionDraft(write.options(), inStream ? OptionDraft.Use.STREAM : OptionDraft.Use.BATCH);
+  }
+
+  /** Takes each step even if an earlier one has failed, so that the error names every problem. */
+  OptionDraft complete() {
+    if (!write.partitionColumns().isEmpty()) {
+      draft.note(write.partitioningRefusal().detail());
+    }
+    draft.check(draft::requireAddr);
+    draft.check(this::findTable);
+    draft.check(this::completeCreation);
+    draft.check(this::completeColumns);
+    draft.check(this::completeTime);
+    draft.check(this::completeMode);
+    draft.condition().ifPresent(condition -> draft.check(() -> checkCondition(condition)));
+    return draft;
+  }
+
+  /** Runs the checks of the write's start, or only those of its options if a decision is open. */
+  void verify(Consumer<SfOptions> rulesOfMode) {
+    if (!draft.needsUser()) {
+      draft.check(() -> rehearse(rulesOfMode));
+    } else if (!draft.hasWrongValue()) {
+      draft.check(() -> SfOptions.of(draft.options()));
+    }
+  }
+
+  private void rehearse(Consumer<SfOptions> rulesOfMode) {
+    SfOptions options = SfOptions.of(draft.options());
+    rulesOfMode.accept(options);
+    // An overwrite adds the column of row ids itself, and these checks would miss it in the rows.
+    boolean addsIds =
+        mode == FormatWrite.Mode.OVERWRITE
+            && live != null
+            && live.dedupKeys().contains(TableSpec.ROW_ID);
+    boolean connects = draft.mayConnect() && !draft.isAsked("table") && !addsIds;
+    Correction.rehearse(options, write.schema(), mode.isStream(), connects);
+  }
+
+  private boolean lacks(SfOption... any) {
+    SfOptions options = draft.parsed();
+    return Stream.of(any).noneMatch(option -> options.isSet(option) || draft.has(option.key()));
+  }
+
+  /** Sets an option, and says why unless the refusal has advised it. */
+  private void add(SfOption option, String value, String why) {
+    draft.set(option.key(), value);
+    if (!refusal.detail().contains(option + "=" + value)) {
+      draft.note("set %s=%s, %s.".formatted(option, Escaping.excerpt(value), why));
+    }
+  }
+
+  private void findTable() {
+    SfOptions options = draft.parsed();
+    if (lacks(SfOption.TABLE, SfOption.TABLE_COLUMN)) {
+      draft.note(Combination.NO_TABLE);
+      draft.ask("table", "any");
+    } else if (draft.mayConnect() && options.isSet(SfOption.TABLE)) {
+      ServerProbe probe = new ServerProbe(ReadOptions.connectionOf(options).connectSettings());
+      try {
+        live = new ServerTables(probe.bounded()).describe(options.get(SfOption.TABLE)).orElse(null);
+        tableIsMissing = live == null;
+      } catch (SfException e) {
+        tableIsMissing = false; // the rehearsal tells a wrong login or port from an outage
+      }
+    }
+  }
+
+  private void completeCreation() {
+    SfOptions options = draft.parsed();
+    if (options.createsTable()) {
+      return;
+    }
+    if (!lacks(SfOption.CREATE_TABLE, SfOption.ON_MISSING_TABLE)) {
+      if (tableIsMissing) {
+        draft.leaveToUser("the options forbid creating the missing " + options.target() + ".");
+      }
+    } else if (tableIsMissing) {
+      add(SfOption.CREATE_TABLE, "on", "because " + options.target() + " does not exist");
+    } else if (live == null) {
+      add(SfOption.CREATE_TABLE, "on", "unless the table exists");
+    } else if (options.isSet(SfOption.DEDUP_KEYS) && !hasKeys(options.list(SfOption.DEDUP_KEYS))) {
+      draft.leaveToUser(
+          "the table exists without these dedup_keys, so give it them in QuestDB and remove the"
+              + " option.");
+    } else if (!lacks(SfOption.DEDUP_KEYS, SfOption.PARTITION_BY, SfOption.TTL)) {
+      draft.note("the table exists, and no option changes its keys, partitions or TTL.");
+      add(SfOption.CREATE_TABLE, "on", "which the options that define a table need");
+    }
+  }
+
+  private boolean hasKeys(List<String> keys) {
+    Set<String> wanted =
+        Stream.concat(keys.stream(), live.designated().stream())
+            .map(Names::fold)
+            .collect(Collectors.toSet());
+    return wanted.equals(live.dedupKeys().stream().map(Names::fold).collect(Collectors.toSet()));
+  }
+
+  private void completeColumns() {
+    Optional<SfException> fault = columnFault(Map.of());
+    if (fault.isEmpty()) {
+      return;
+    }
+    draft.note(fault.get().detail());
+    for (Map<SfOption, String> cure : COLUMN_CURES) {
+      if (lacks(cure.keySet().toArray(SfOption[]::new)) && columnFault(cure).isEmpty()) {
+        cure.forEach((option, value) -> draft.set(option.key(), value));
+        return;
+      }
+    }
+    draft.leaveToUser();
+  }
+
+  private Optional<SfException> columnFault(Map<SfOption, String> cure) {
+    SfOptions options = draft.parsed();
+    for (Map.Entry<SfOption, String> entry : cure.entrySet()) {
+      options = options.with(entry.getKey(), entry.getValue());
+    }
+    try {
+      FlatSchema flat = flat(options);
+      SchemaCheck.precheck(flat.options(), flat.schema());
+      return Optional.empty();
+    } catch (SfException e) {
+      return Optional.of(e);
+    }
+  }
+
+  private FlatSchema flat(SfOptions options) {
+    OptionRules.checkForColumns(options);
+    return new FlatSchema(options, write.schema());
+  }
+
+  private void completeTime() {
+    SfOptions options = draft.parsed();
+    boolean takesTimeOfTable =
+        live != null && !mode.isStream() && !options.on(SfOption.EXACTLY_ONCE);
+    if (takesTimeOfTable || !lacks(SfOption.TIMESTAMP) || options.on(SfOption.SERVER_TIMESTAMP)) {
+      return;
+    }
+    List<String> times = timeColumns(flat(options).schema());
+    if (times.size() == 1) {
+      add(SfOption.TIMESTAMP, times.get(0), "so that this column orders the table");
+    } else if (!times.isEmpty()) {
+      draft.note("set timestamp to the column that is to order the table, one of " + times + ".");
+      draft.ask("timestamp", times.get(0));
+    } else {
+      draft.note(
+          "no column has a type of time; if one holds times as ISO text or as numbers, name it in"
+              + " timestamp.");
+      if (lacks(
+          SfOption.SERVER_TIMESTAMP,
+          SfOption.DEDUP_KEYS,
+          SfOption.UPDATE_KEYS,
+          SfOption.VERSION_COLUMN,
+          SfOption.EXACTLY_ONCE)) {
+        add(SfOption.SERVER_TIMESTAMP, "on", "if the rows are to get the server's time instead");
+      } else {
+        draft.leaveToUser();
+      }
+    }
+  }
+
+  /** The columns of the best kind that the rows have. */
+  private List<String> timeColumns(StructType rows) {
+    String designated = live == null ? "" : live.designated().orElse("");
+    Predicate<StructField> isTime =
+        field -> SparkType.of(field.dataType()).valueKind() == ValueKind.TIME;
+    Predicate<StructField> isTimestamp =
+        isTime.and(field -> SparkType.of(field.dataType()) != SparkType.DATE);
+    List<Predicate<StructField>> kinds =
+        List.of(
+            field -> field.name().equalsIgnoreCase(designated),
+            isTimestamp.and(field -> write.partitionColumns().contains(field.name())),
+            isTimestamp,
+            isTime);
+    return kinds.stream()
+        .map(kind -> Stream.of(rows.fields()).filter(kind).map(StructField::name).toList())
+        .filter(names -> !names.isEmpty())
+        .findFirst()
+        .orElse(List.of());
+  }
+
+  private void completeMode() {
+    if (mode.isStream()) {
+      boolean hasCheckpoint =
+          draft.has("checkpointlocation")
+              || SparkSession.active().conf().contains("spark.sql.streaming.checkpointLocation");
+      if (!hasCheckpoint) {
+        draft.note("set checkpointLocation to a lasting directory that no other stream uses.");
+        draft.ask("checkpointlocation", "any");
+      }
+      return;
+    }
+    boolean mayOverwrite =
+        mode == FormatWrite.Mode.OVERWRITE
+            || (mode == FormatWrite.Mode.UNTOLD && !lacks(SfOption.PARTITION_OVERWRITE_MODE));
+    if (mayOverwrite && lacks(SfOption.ALLOW_TRUNCATE)) {
+      add(SfOption.ALLOW_TRUNCATE, "on", "which an overwrite needs");
+    }
+    if (!Streams.isOnThisThread()) { // foreachBatch gives its writes a sender_id
+      OptionRules.checkBatch(draft.parsed());
+    }
+  }
+
+  private void checkCondition(String condition) {
+    SfOptions options = draft.parsed();
+    Optional<String> time = live == null ? options.text(SfOption.TIMESTAMP) : live.designated();
+    boolean namesTable = options.isSet(SfOption.TABLE) && !draft.isAsked("table");
+    if (mode.isStream() || !namesTable || !Correction.mentions(condition, time)) {
+      draft.leaveToUser(
+          "replaceWhere has an equivalent only in a batch write to one table, for a condition on"
+              + " its designated timestamp. "
+              + Cures.ADD_CATALOG);
+    }
+  }
+}

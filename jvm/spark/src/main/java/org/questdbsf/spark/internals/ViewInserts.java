@@ -1,0 +1,21 @@
+package org.questdbsf.spark.internals;
+
+import java.util.Set;
+import org.apache.spark.sql.connector.catalog.TableCapability;
+import org.questdbsf.spark.options.Cures;
+
+/** Refuses an INSERT into a temporary view of a read, with Spark's exception and our advice. */
+public final class ViewInserts {
+  private ViewInserts() {}
+
+  /** The capabilities of a table that was loaded for a read. */
+  public static Set<TableCapability> refusedBy(Set<TableCapability> capabilities, String table) {
+    String message =
+        "Table %s does not support append or overwrite, because a temporary view only reads. Use INSERT INTO questdb.TABLE. %s"
+            .formatted(table, Cures.ADD_CATALOG);
+    return StreamedReads.refusing(
+        capabilities,
+        TableCapability.BATCH_WRITE,
+        () -> StreamedReads.refuseOperation(message, table, "append in batch mode"));
+  }
+}
