@@ -75,6 +75,7 @@ FIRST_WRITES = {
             "batchsize": "9",
         },
     ),
+    "Parquet": (UNKNOWN, {"addr": "{}", "path": "/data/t", "compression": "snappy"}),
     "Kafka": (UNKNOWN, {"kafka.bootstrap.servers": "{}", "topic": "t", "kafka.acks": "all"}),
     "MongoDB": (
         UNKNOWN,
@@ -92,6 +93,7 @@ FIRST_WRITES = {
             "conf": f"http::addr={{}};username=admin;password={SECRET};",
             "table_name": "t",
             "at": "ts",
+            "symbols": "auto",
         },
     ),
 }
@@ -153,35 +155,46 @@ def test_an_overwrite_stays_one(df, server, old_rows):
     server.assert_rows("t", "id", IDS)
 
 
-@pytest.mark.parametrize("through_catalog", [False, True])
-def test_replace_where_keeps_the_other_rows(spark, df, server, old_rows, catalog, through_catalog):
-    condition = "ts < '1970-01-15'"
-    if through_catalog:
-        error = refusal(
-            df.write.saveAsTable, f"{catalog}.t", mode="overwrite", replaceWhere=condition
-        )
-    else:
-        writer = df.write.format("questdb-sf").mode("overwrite")
-        error = refusal(writer.save, addr=server.addr, table="t", replaceWhere=condition)
-        spark = spark.newSession()  # the statement adds a catalog
-        df = spark.range(3).selectExpr("id", "timestamp_seconds(id) AS ts")
-        spark._jvm.SparkSession.setActiveSession(spark._jsparkSession)
-    run_shown(error, df=df, spark=spark)
+@pytest.fixture
+def fresh(spark, monkeypatch):
+    """An active session of its own, for a statement that adds a catalog."""
+    session = spark.newSession()
+    spark._jvm.SparkSession.setActiveSession(session._jsparkSession)
+    monkeypatch.setattr(type(spark), "_instantiatedSession", session)
+    yield session
+    spark._jvm.SparkSession.setActiveSession(spark._jsparkSession)
+
+
+def test_replace_where_keeps_the_other_rows(fresh, server, old_rows):
+    rows = fresh.range(0, 3, 1, 1).selectExpr("id", "timestamp_seconds(id) AS ts")
+    writer = rows.write.format("questdb-sf").mode("overwrite")
+    error = refusal(writer.save, addr=server.addr, table="t", replaceWhere="ts < '1970-01-15'")
+    run_shown(error, df=rows, spark=fresh)
     server.assert_rows("t", "id", [*IDS, [9]])
 
 
-@pytest.mark.parametrize("way", ["shortest", "txnAppId", "toTable"])
+def test_replace_where_in_the_catalog(df, server, old_rows, catalog):
+    save = df.write.mode("overwrite").saveAsTable
+    run_shown(refusal(save, f"{catalog}.t", replaceWhere="ts < '1970-01-15'"), df=df)
+    server.assert_rows("t", "id", [*IDS, [9]])
+
+
+@pytest.mark.parametrize("way", ["shortest", "no checkpoint", "txnAppId", "toTable"])
 def test_a_first_stream(spark, server, catalog, tmp_path, way):
     rows = feed(tmp_path / "feed", 1, 3).stream(spark)
     writer = rows.writeStream.format("questdb-sf").trigger(availableNow=True)
     writer.options(addr=server.addr, checkpointLocation=str(tmp_path / "checkpoint"))
     start = {
         "shortest": lambda: writer.start(table="t"),
+        "no checkpoint": lambda: rows.writeStream.start("t", "questdb-sf", addr=server.addr),
         "txnAppId": lambda: writer.start(topic="t", txnAppId="a"),
         "toTable": lambda: writer.toTable(f"{catalog}.t", mergeSchema=True),
     }[way]
-    query = run_shown(refusal(lambda: finish(start())), df=rows)
+    query = run_shown(
+        refusal(lambda: finish(start())), df=rows, checkpointlocation=str(tmp_path / "own")
+    )
     query.processAllAvailable()
+    query.stop()
     server.assert_rows("t", "id", IDS)
 
 
@@ -227,9 +240,7 @@ def test_the_settings_of_a_catalog(spark, server, old_rows, table):
 
 
 @pytest.mark.oldest_spark
-def test_a_session_without_the_catalog(spark, server, old_rows, monkeypatch):
-    fresh = spark.newSession()
-    monkeypatch.setattr(type(spark), "_instantiatedSession", fresh)
+def test_a_session_without_the_catalog(fresh, server, old_rows):
     run_shown(refusal(fresh.sql, "SELECT * FROM questdb.t"), spark=fresh, addr=server.addr)
     assert fresh.sql("SELECT * FROM questdb.t").columns == ["id", "ts"]
     assert " run: " not in str(refusal(fresh.sql, "SELECT * FROM questdb.absent"))

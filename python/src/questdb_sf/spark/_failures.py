@@ -6,7 +6,7 @@ import re
 from typing import Any
 
 from questdb_sf.errors import ErrorCode, QuestDBSfError, error_of
-from questdb_sf.spark._advice import with_catalog_advice, with_statement
+from questdb_sf.spark._advice import with_advice, with_statement
 
 _CODE = re.compile(r"\b(" + "|".join(code.value for code in ErrorCode) + r"): ([^\n]*)")
 _SQLSTATE = re.compile(r"( SQLSTATE: \w{5})+$")
@@ -126,7 +126,7 @@ def shorten_errors() -> None:
         if mode and is_a("sql.AnalysisException"):
             refusal = _save_mode_refusal(mode[1].lower())
             return captured.AnalysisException(desc=refusal, stackTrace=_trace(error))
-        return with_catalog_advice(convert(error))
+        return with_advice(convert(error))
 
     def _trace(error: Any) -> str:
         return str(SparkContext._jvm.org.apache.spark.util.Utils.exceptionString(error))

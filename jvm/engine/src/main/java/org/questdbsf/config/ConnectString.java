@@ -89,6 +89,7 @@ public final class ConnectString {
   private final Map<ConnectKey, String> values = new EnumMap<>(ConnectKey.class);
   private final Map<String, String> extras = new LinkedHashMap<>();
   private final Set<String> ignored = new LinkedHashSet<>();
+  private final List<SfException> refusals = new ArrayList<>();
   private boolean lazy;
 
   private ConnectString() {}
@@ -128,18 +129,38 @@ public final class ConnectString {
     if (!name.matches("[A-Za-z]{1,8}")) { // other text before a :: may hold a secret
       throw malformed("the connect string has no scheme; " + FORM);
     }
-    if (!name.equals("ws") && !name.equals("wss")) {
-      throw malformed(
-          "the connect string has scheme %s, but only ws and wss are supported; %s"
-              .formatted(printable(name), FORM));
+    if (name.matches("(http|tcp)s?")) {
+      result.refusals.add(wrongScheme(name)); // the keys of these clients are checked too
+    } else if (!name.matches("wss?")) {
+      throw wrongScheme(name);
     }
-    result.readPairs(text, scheme + 2, extraKeys);
+    try {
+      result.readPairs(text, scheme + 2, extraKeys);
+    } catch (SfException e) {
+      result.refusals.add(e);
+    }
+    result.throwRefusals();
     result.addTls(name.equals("wss"));
     if (result.lazy) {
       result.values.putIfAbsent(ConnectKey.INITIAL_CONNECT_RETRY, "async");
     }
 
     return result;
+  }
+
+  private static SfException wrongScheme(String name) {
+    String port = name.startsWith("tcp") ? ", with QuestDB's HTTP port, usually 9000" : "";
+    return malformed(
+        "the connect string has scheme %s, but only ws and wss are supported; %s%s"
+            .formatted(printable(name), FORM, port));
+  }
+
+  /** Names all problems in one error, which has the code of the first. */
+  private void throwRefusals() {
+    if (!refusals.isEmpty()) {
+      List<String> problems = refusals.stream().map(SfException::detail).distinct().toList();
+      throw new SfException(refusals.get(0).code(), String.join(" Also, ", problems));
+    }
   }
 
   /** The keys that are set, by their canonical name. */
@@ -187,6 +208,9 @@ public final class ConnectString {
       String key = text.substring(at, eq);
       if (previous != null && previous.isSecret() && !isKnown(key, extraKeys)) {
         throw afterSecret(previous, key, at, extraKeys);
+      }
+      if (!refusals.isEmpty() && !isKnown(key, extraKeys)) {
+        return; // it may be the rest of a secret whose key is mistyped
       }
       checkKey(key, at);
       StringBuilder value = new StringBuilder();
@@ -300,7 +324,7 @@ public final class ConnectString {
     } else if (name.equals(LAZY_CONNECT) || isIgnored(name)) {
       ignored.add(name);
     } else if (!value.equalsIgnoreCase(ALWAYS_SO.get(name))) {
-      throw unknown(name, extraKeys);
+      refusals.add(unknown(name, extraKeys));
     }
   }
 

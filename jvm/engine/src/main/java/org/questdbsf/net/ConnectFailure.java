@@ -49,7 +49,8 @@ public final class ConnectFailure extends Exception {
   }
 
   public static ConnectFailure transport(Endpoint endpoint, String message, Throwable cause) {
-    return new ConnectFailure(Kind.TRANSPORT, endpoint, 0, message, cause);
+    return new ConnectFailure(
+        Kind.TRANSPORT, endpoint, 0, PortProbe.withHint(endpoint, message), cause);
   }
 
   public static ConnectFailure misconfigured(Endpoint endpoint, String message, Throwable cause) {

@@ -6,6 +6,7 @@ import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.runtime.Clock;
@@ -24,6 +25,12 @@ import org.questdbsf.runtime.Clock;
  * NUL, which no table name may contain.
  */
 public final class PortProbe {
+  /** Ends the message about a port that was recognized. */
+  public static final String ADVICE = "set addr to QuestDB's HTTP port, usually 9000";
+
+  private static final Map<Integer, String> USUAL_PORTS =
+      Map.of(8812, "PostgreSQL's protocol", 9009, "ILP over TCP");
+
   private static final byte[] SSL_REQUEST = {0, 0, 0, 8, 0x04, (byte) 0xd2, 0x16, 0x2f};
 
   /** More than the header of a TLS record, so that a TLS server does not wait for the rest. */
@@ -59,10 +66,20 @@ public final class PortProbe {
     if (port == null) {
       return failure;
     }
-    String message =
-        "cannot use %s: this is %s; set addr to QuestDB's HTTP port, usually 9000"
-            .formatted(endpoint, port);
+    String message = "cannot use %s: this is %s; %s".formatted(endpoint, port, ADVICE);
     return new ConnectFailure(Kind.WRONG_PORT, endpoint, 0, message, null);
+  }
+
+  /** A port that is closed or silent cannot be recognized, but its number gives a hint. */
+  static String withHint(Endpoint endpoint, String failure) {
+    String protocol = USUAL_PORTS.get(endpoint.port());
+    if (protocol == null) {
+      return failure;
+    }
+    String hint =
+        "; this port is usually for %s, but addr needs the HTTP port, usually 9000"
+            .formatted(protocol);
+    return failure.contains(hint) ? failure : failure + hint;
   }
 
   private static String identify(Endpoint endpoint, int millis, Clock clock) throws IOException {

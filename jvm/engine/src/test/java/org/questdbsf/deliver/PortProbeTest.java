@@ -62,6 +62,15 @@ class PortProbeTest {
     assertRecognized(PortProbeTest::ilp, "ILP");
   }
 
+  @Test
+  void aSilentPortIsSuspectedByItsNumberButStaysAnOutage() {
+    var hosts = SenderConfig.parse("ws::addr=h:8812,h:9000;").connectSettings().endpoints();
+    ConnectFailure failure = ConnectFailure.transport(hosts.get(0), "silent", null);
+    assertEquals(ConnectFailure.Kind.TRANSPORT, failure.kind());
+    assertNames(failure.getMessage(), "PostgreSQL", "9000");
+    assertEquals("silent", ConnectFailure.transport(hosts.get(1), "silent", null).getMessage());
+  }
+
   static Stream<Named<Script>> proxies() {
     return Stream.of(
         Named.of("closes at once", peer -> {}),

@@ -124,9 +124,10 @@ final class FormatTable implements SupportsRead, WriteTarget, ReportsSinkMetrics
       readTable();
     } else if (streaming) {
       sink();
+      UnplannedWrite.setStream(stated);
     } else if (capability == TableCapability.BATCH_WRITE) {
       sink();
-      UnplannedWrite.set(stated);
+      UnplannedWrite.setBatch(stated);
     }
   }
 

@@ -23,6 +23,8 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.internals.Pipelines;
 import org.questdbsf.spark.options.ColumnLists;
+import org.questdbsf.spark.options.ForeignOptions;
+import org.questdbsf.spark.options.OptionErrors;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -65,12 +67,28 @@ public final class TableProperties {
     options.keySet().removeIf(TableProperties::isIgnored);
     List<String> unknown =
         options.keySet().stream().filter(key -> !KEYS.contains(key)).map(Escaping::value).toList();
+    OptionErrors refusals = new OptionErrors();
     if (!unknown.isEmpty()) {
-      throw new SfException(
-          ErrorCode.CONFIG_UNKNOWN_KEY,
-          "a QuestDB table has no property '%s'; use %s. Other options belong to the catalog or to a write, so remove them here."
-              .formatted(String.join("' or '", unknown), String.join(", ", KEYS)));
+      refusals.add(unknownProperties(unknown));
     }
+    refusals.check(() -> addPartitioning(schema, partitioning, options));
+    refusals.throwIfAny("");
+    return options;
+  }
+
+  private static SfException unknownProperties(List<String> keys) {
+    String text =
+        "a QuestDB table has no property '%s'; use %s. Other options belong to the catalog or to a write, so remove them here."
+            .formatted(String.join("' or '", keys), String.join(", ", KEYS));
+    for (String key : keys) {
+      text +=
+          ForeignOptions.named(key).map(other -> " '" + key + "' " + other.refusal()).orElse("");
+    }
+    return new SfException(ErrorCode.CONFIG_UNKNOWN_KEY, text);
+  }
+
+  private static void addPartitioning(
+      StructType schema, Transform[] partitioning, Map<String, String> options) {
     for (Transform transform : partitioning) {
       String unit = isColumn(schema, transform, "date") ? "DAY" : unitOf(transform);
       // A pipeline can name no function. It never overwrites partitions, so their unit is free.
@@ -79,8 +97,8 @@ public final class TableProperties {
         throw OptionRules.unsupported(
             ("Cannot partition by %s: QuestDB partitions by its designated timestamp alone. Use one"
                  + " column of dates, or one of hours(ts), days(ts), months(ts) and years(ts), or"
-                 + " remove the partitioning and set timestamp and partition_by, as in"
-                 + " partition_by=DAY.")
+                 + " set timestamp and partition_by. For the latter, remove the partitioning, and"
+                 + " give a unit such as DAY.")
                 .formatted(transform.describe()));
       }
       agree(options, "timestamp", String.join(".", transform.references()[0].fieldNames()));
@@ -88,7 +106,6 @@ public final class TableProperties {
         agree(options, "partition_by", unit);
       }
     }
-    return options;
   }
 
   private static String unitOf(Transform transform) {

@@ -12,6 +12,7 @@ import org.questdbsf.config.ConnectKey;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
+import org.questdbsf.net.PortProbe;
 import org.questdbsf.spark.driver.StartCheck;
 import org.questdbsf.spark.options.ForeignAddress;
 import org.questdbsf.spark.options.OptionDraft;
@@ -52,7 +53,7 @@ public final class Correction {
 
   /** Whether other options could cure an error. */
   public static boolean suits(SfException error) {
-    return OF_STATEMENTS.contains(error.code());
+    return OF_STATEMENTS.contains(error.code()) || error.detail().contains(PortProbe.ADVICE);
   }
 
   /** Whether a condition names a column. Only Spark's plan can show whether it is a range. */
@@ -146,7 +147,7 @@ public final class Correction {
     if (draft.needsUser()) {
       return error();
     }
-    String text = problems();
+    String text = asSentence(problems());
     if (!variables.isEmpty()) {
       text += " Put in your own %s below.".formatted(String.join(" and ", variables));
     }
@@ -177,10 +178,14 @@ public final class Correction {
     String text = refusal.detail();
     for (String problem : draft.problems()) {
       if (!text.contains(problem)) {
-        text += " Also, " + problem;
+        text = asSentence(text) + " Also, " + problem;
       }
     }
     return text;
+  }
+
+  private static String asSentence(String text) {
+    return text.endsWith(".") ? text : text + ".";
   }
 
   private SfException withText(String text) {

@@ -68,6 +68,12 @@ public record FormatWrite(
     return shown(refusal, draft, mode);
   }
 
+  /** Whether these options or the session tell a stream where to keep its checkpoint. */
+  static boolean hasCheckpoint(Map<String, String> options) {
+    return options.keySet().stream().anyMatch("checkpointLocation"::equalsIgnoreCase)
+        || SparkSession.active().conf().contains("spark.sql.streaming.checkpointLocation");
+  }
+
   /** The refusal of {@code partitionBy}. */
   public SfException partitioningRefusal() {
     return OptionRules.conflict(
@@ -79,6 +85,9 @@ public record FormatWrite(
   private SfException shown(SfException refusal, OptionDraft draft, Mode mode) {
     Correction correction = new Correction(refusal, draft);
     if (draft.needsUser()) {
+      if (mode == Mode.UNTOLD && draft.condition().isEmpty()) {
+        draft.note("save() needs mode(\"append\"), or mode(\"overwrite\") with allow_truncate=on.");
+      }
       return correction.error();
     }
     if (mode.isStream()) {

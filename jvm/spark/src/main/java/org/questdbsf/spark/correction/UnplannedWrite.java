@@ -5,31 +5,44 @@ import org.questdbsf.runtime.PerContext;
 import org.questdbsf.spark.options.OptionRules;
 
 /**
- * The batch write that Spark has begun on this thread, but not planned yet. Spark refuses its
- * default save mode in between, without telling the sink. Python then asks here for the corrected
- * statement.
+ * The write that Spark has begun on this thread, but not planned yet. In between, Spark refuses its
+ * default save mode or a stream without a checkpoint, and does not tell the sink. Python then asks
+ * here for the corrected statement.
  */
 public final class UnplannedWrite {
-  private static final PerContext<ThreadLocal<FormatWrite>> OF_THREAD =
+  private static final PerContext<ThreadLocal<UnplannedWrite>> OF_THREAD =
       PerContext.of(() -> new ThreadLocal<>());
 
-  private UnplannedWrite() {}
+  private final FormatWrite write;
+  private final FormatWrite.Mode mode;
 
-  public static void set(FormatWrite write) {
-    OF_THREAD.in(EngineContext.shared()).set(write);
+  private UnplannedWrite(FormatWrite write, FormatWrite.Mode mode) {
+    this.write = write;
+    this.mode = mode;
+  }
+
+  public static void setBatch(FormatWrite write) {
+    OF_THREAD.in(EngineContext.shared()).set(new UnplannedWrite(write, FormatWrite.Mode.APPEND));
+  }
+
+  /** Keeps only a stream that Spark will refuse, since another thread plans the others. */
+  public static void setStream(FormatWrite write) {
+    if (!FormatWrite.hasCheckpoint(write.options())) {
+      OF_THREAD.in(EngineContext.shared()).set(new UnplannedWrite(write, FormatWrite.Mode.STREAM));
+    }
   }
 
   public static void clear() {
     OF_THREAD.in(EngineContext.shared()).remove();
   }
 
-  /** For Python: adds the write's other problems and its statement to the refusal of its mode. */
-  public static String corrected(String refusal) {
-    FormatWrite write = OF_THREAD.in(EngineContext.shared()).get();
+  /** For Python: adds the write's other problems and its statement to Spark's refusal. */
+  public static String corrected(String refusal, boolean ofStream) {
+    UnplannedWrite begun = OF_THREAD.in(EngineContext.shared()).get();
     clear();
-    if (write == null) {
+    if (begun == null || begun.mode.isStream() != ofStream) {
       return refusal;
     }
-    return write.restated(OptionRules.unsupported(refusal), FormatWrite.Mode.APPEND).detail();
+    return begun.write.restated(OptionRules.unsupported(refusal), begun.mode).detail();
   }
 }

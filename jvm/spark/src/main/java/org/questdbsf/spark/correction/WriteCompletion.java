@@ -9,7 +9,6 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.annotation.Nullable;
-import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.admission.TableSpec;
@@ -66,8 +65,11 @@ final class WriteCompletion {
       draft.note(write.partitioningRefusal().detail());
     }
     draft.check(draft::requireAddr);
+    draft.check(this::replacePath);
     draft.check(this::findTable);
     draft.check(this::completeCreation);
+    draft.check(this::completeWindow);
+    draft.check(this::removeAutoSymbols);
     draft.check(this::completeColumns);
     draft.check(this::completeTime);
     draft.check(this::completeMode);
@@ -106,6 +108,13 @@ final class WriteCompletion {
     draft.set(option.key(), value);
     if (!refusal.detail().contains(option + "=" + value)) {
       draft.note("set %s=%s, %s.".formatted(option, Escaping.excerpt(value), why));
+    }
+  }
+
+  private void replacePath() {
+    if (draft.options().getOrDefault("path", "").contains("/")) {
+      draft.remove("path");
+      draft.note("the sink writes no files, so remove the path.");
     }
   }
 
@@ -154,6 +163,32 @@ final class WriteCompletion {
             .map(Names::fold)
             .collect(Collectors.toSet());
     return wanted.equals(live.dedupKeys().stream().map(Names::fold).collect(Collectors.toSet()));
+  }
+
+  /** The column of Spark's {@code window(...)} is a struct, whose start can order a table. */
+  private void completeWindow() {
+    boolean hasWindow = Stream.of(write.schema().fields()).anyMatch(WriteCompletion::isWindow);
+    if (hasWindow && lacks(SfOption.TIMESTAMP, SfOption.SERVER_TIMESTAMP, SfOption.UNSUPPORTED)) {
+      add(SfOption.TIMESTAMP, "window.start", "so that the windows order the table");
+      if (mode.isStream() && lacks(SfOption.UPDATE_KEYS, SfOption.DEDUP_KEYS)) {
+        draft.leaveToUser("in update mode, set update_keys to the other columns of the groups.");
+      }
+    }
+  }
+
+  private static boolean isWindow(StructField field) {
+    return field.name().equals("window")
+        && field.dataType() instanceof StructType parts
+        && List.of(parts.fieldNames()).equals(List.of("start", "end"));
+  }
+
+  /** QuestDB's Python client takes pandas' categories for symbols, and Spark has no such type. */
+  private void removeAutoSymbols() {
+    boolean namesColumn = List.of(write.schema().fieldNames()).contains("auto");
+    if ("auto".equals(draft.options().get("symbols")) && !namesColumn) {
+      draft.remove("symbols");
+      draft.note("symbols=auto needs pandas; remove it, or list the columns.");
+    }
   }
 
   private void completeColumns() {
@@ -242,10 +277,7 @@ final class WriteCompletion {
 
   private void completeMode() {
     if (mode.isStream()) {
-      boolean hasCheckpoint =
-          draft.has("checkpointlocation")
-              || SparkSession.active().conf().contains("spark.sql.streaming.checkpointLocation");
-      if (!hasCheckpoint) {
+      if (!FormatWrite.hasCheckpoint(draft.options())) {
         draft.note("set checkpointLocation to a lasting directory that no other stream uses.");
         draft.ask("checkpointlocation", "any");
       }

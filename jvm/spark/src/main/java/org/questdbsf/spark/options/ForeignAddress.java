@@ -38,7 +38,11 @@ public final class ForeignAddress {
   static boolean isIn(String key, String value) {
     boolean ofOtherProtocol = value.matches("(?s)\\s*+(jdbc:|postgres\\w*+://|(http|tcp)s?::).*");
     return switch (key) {
-      case "addr", "host" -> ofOtherProtocol || CONNECT_STRING.matcher(value).matches();
+      case "addr", "host" ->
+          ofOtherProtocol
+              || CONNECT_STRING.matcher(value).matches()
+              || value.matches("[\\w.-]++:(8812|9009)");
+      case "port" -> value.matches("8812|9009");
       case "connect_string" ->
           ofOtherProtocol || KEY_OF_HTTP.matcher(value).find() || value.matches("\\w++://.*");
       default -> false;
@@ -64,6 +68,8 @@ public final class ForeignAddress {
     boolean isOurs = text.matches("(?s)\\s*+wss?::.*") && !KEY_OF_HTTP.matcher(text).find();
     if (isOurs || text.startsWith("${")) {
       draft.offer("connect_string", text);
+    } else if (text.matches("\\d++")) {
+      draft.offer("port", "9000");
     } else if (string.matches()) {
       ofConnectString(draft, string);
     } else if (url.matches()) {

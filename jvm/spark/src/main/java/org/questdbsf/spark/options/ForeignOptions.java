@@ -1,6 +1,7 @@
 package org.questdbsf.spark.options;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -14,6 +15,7 @@ import java.util.stream.Stream;
 public final class ForeignOptions {
   private static final String JDBC = "JDBC's";
   private static final String DELTA = "Delta's";
+  private static final String ICEBERG = "Iceberg's";
   private static final String KAFKA = "Kafka's";
   private static final String MONGO = "MongoDB's";
   private static final String CLIENT = "the QuestDB client's";
@@ -26,16 +28,34 @@ public final class ForeignOptions {
   private static final Pattern SUBQUERY =
       Pattern.compile("(?is)\\s*+\\((.*)\\)\\s*+(?:as\\s++)?\\w*+\\s*+");
 
+  /** Patterns of SQL's types, each with QuestDB's name. */
+  private static final Map<String, String> SQL_TYPES =
+      Map.of(
+          "(VAR)?CHAR ?\\(\\d+\\)|TEXT|STRING",
+          "VARCHAR",
+          "BIGINT",
+          "LONG",
+          "INTEGER",
+          "INT",
+          "SMALLINT",
+          "SHORT",
+          "TINYINT",
+          "BYTE",
+          "REAL",
+          "FLOAT",
+          "DOUBLE PRECISION",
+          "DOUBLE");
+
   private ForeignOptions() {}
 
   /** All entries. The first that matches a name applies. */
   public static List<ForeignOption> all() {
-    return Stream.of(ofServers(), ofTables(), ofWrites(), ofReads(), ofTuning())
+    return Stream.of(ofServers(), ofTables(), ofWrites(), ofReads(), ofFiles(), ofTuning())
         .flatMap(List::stream)
         .toList();
   }
 
-  static Optional<ForeignOption> named(String name) {
+  public static Optional<ForeignOption> named(String name) {
     String squeezed = ForeignOption.squeezed(name);
     return all().stream().filter(option -> squeezed.matches(option.pattern())).findFirst();
   }
@@ -48,7 +68,7 @@ public final class ForeignOptions {
                 + " server servers hosts es.nodes sfUrl dsn",
             "use addr=HOST:PORT with QuestDB's HTTP port, usually 9000",
             ForeignAddress::translate),
-        renamed(OTHER, "hostname serverName", "host"),
+        renamed(OTHER, "hostname serverName *connection.host", "host"),
         new ForeignOption(
             CLIENT,
             "conf config conf_str from_conf client.conf client.conf.string connectionString",
@@ -88,9 +108,10 @@ public final class ForeignOptions {
     return List.of(
         new ForeignOption(
             JDBC, "dbtable", "use table, or query to read a SELECT", ForeignOptions::tableOrQuery),
-        renamed(CLIENT, "table_name measurement", "table"),
+        renamed(CLIENT, "table_name measurement hoodie.table.name", "table"),
         renamed(CLIENT, "table_name_col", "table_column"),
         renamed(KAFKA, "topic topics", "table"),
+        renamed(OTHER, "es.resource", "table"),
         renamed(MONGO, "collection", "table"),
         new ForeignOption(
             CLIENT,
@@ -126,12 +147,16 @@ public final class ForeignOptions {
             "mergeSchema",
             "a write adds columns with new_columns=add, and a read needs no option",
             ForeignOptions::newColumns),
-        new ForeignOption(OTHER, "auto.evolve", "use new_columns=add", ForeignOptions::newColumns),
+        new ForeignOption(
+            OTHER,
+            "auto.evolve *accept-any-schema",
+            "use new_columns=add",
+            ForeignOptions::newColumns),
         new ForeignOption(
             DELTA,
             "overwriteSchema",
             "remove it: saveAsTable in overwrite mode replaces the columns of a table in the"
-                + " catalog, whereas save() keeps them and adds new ones",
+                + " catalog, whereas save() keeps them, adds new ones and needs allow_truncate=on",
             ForeignOptions::overwrite),
         needless(OTHER, "tableComment userMetadata", "QuestDB keeps no comments"));
   }
@@ -140,14 +165,15 @@ public final class ForeignOptions {
     return List.of(
         new ForeignOption(
             JDBC,
-            "truncate",
+            "truncate confirm.truncate",
             "mode(\"overwrite\") needs allow_truncate=on, and keeps the table's definition",
             ForeignOptions::overwrite),
         needless(JDBC, "cascadeTruncate", "QuestDB has no foreign keys"),
         new ForeignOption(
             OTHER,
             "mode saveMode",
-            "call mode(\"append\"), or mode(\"overwrite\") with allow_truncate=on",
+            "remove it; a write calls mode(\"append\"), or mode(\"overwrite\") with"
+                + " allow_truncate=on",
             ForeignOptions::mode),
         new ForeignOption(
             DELTA,
@@ -181,13 +207,14 @@ public final class ForeignOptions {
         new ForeignOption(
             OTHER,
             "idFieldList primaryKey primaryKeys pk.fields keys keyColumns upsertKeys"
-                + " dedupUpsertKeys mergeKey mergeKeys shardKey *recordkey.field es.mapping.id",
+                + " dedupUpsertKeys mergeKey mergeKeys shardKey *recordkey.field es.mapping.id"
+                + " identifier-fields equality-field-columns",
             "use dedup_keys: " + KEYS,
             (draft, value) -> draft.offer("dedup_keys", value)),
         new ForeignOption(
             OTHER,
             "operationType upsertDocument replaceDocument upsert dedup insert.mode"
-                + " *write.operation",
+                + " *write.operation *upsert.enabled",
             "remove it, and set dedup_keys if rows are to replace each other",
             ForeignOptions::upsert),
         renamed(OTHER, "*precombine.field", "version_column"),
@@ -268,6 +295,39 @@ public final class ForeignOptions {
             "it belongs to a stream's source, which a QuestDB table cannot be"));
   }
 
+  private static List<ForeignOption> ofFiles() {
+    return List.of(
+        renamed(ICEBERG, "overwrite-mode", "partitionoverwritemode"),
+        needless(
+            ICEBERG,
+            "check-nullability check-ordering",
+            "columns are matched by name, and none is declared NOT NULL"),
+        needless(
+            ICEBERG,
+            "write-format write.format.default format-version fanout-enabled *distribution-mode"
+                + " *target-file-size-bytes split-size vectorization-enabled snapshot-property.*",
+            "QuestDB manages its own files"),
+        byHand(
+            ICEBERG,
+            "snapshot-id start-snapshot-id end-snapshot-id as-of-timestamp stream-from-timestamp"
+                + " branch tag",
+            "QuestDB keeps no snapshots or branches, so remove it to use the table as it is now"),
+        byHand(
+            OTHER,
+            "parquet.encryption.* orc.encrypt",
+            "remove it if the server may store the rows without encryption"),
+        needless(
+            OTHER,
+            "parquet.* orc.* codec *compression-codec *RebaseMode sep delimiter quote quoteAll"
+                + " escape encoding lineSep multiLine basePath recursiveFileLookup"
+                + " ignoreCorruptFiles ignoreMissingFiles",
+            "the connector reads and writes no files"),
+        byHand(
+            OTHER,
+            "pathGlobFilter modifiedAfter modifiedBefore",
+            "remove it, and filter on the designated timestamp"));
+  }
+
   private static List<ForeignOption> ofTuning() {
     return List.of(
         tuning(
@@ -338,9 +398,12 @@ public final class ForeignOptions {
     }
   }
 
-  /** QuestDB's texts have no length. */
   private static void columnTypes(OptionDraft draft, String value) {
-    draft.offer("column_types", value.replaceAll("(?i)\\b(VAR)?CHAR ?\\(\\d+\\)", "VARCHAR"));
+    String types = value;
+    for (Map.Entry<String, String> type : SQL_TYPES.entrySet()) {
+      types = types.replaceAll("(?i)\\s(" + type.getKey() + ")\\s*(?=,|$)", " " + type.getValue());
+    }
+    draft.offer("column_types", types);
   }
 
   private static void newColumns(OptionDraft draft, String value) {
@@ -357,6 +420,8 @@ public final class ForeignOptions {
   private static void mode(OptionDraft draft, String value) {
     if (value.equalsIgnoreCase("overwrite")) {
       draft.offer("allow_truncate", "on");
+    } else if (!value.equalsIgnoreCase("append")) {
+      draft.leaveToUser(); // the other modes protect a table that exists
     }
   }
 

@@ -117,6 +117,8 @@ public final class OptionDraft {
     Optional<ForeignOption> foreign = ForeignOptions.named(key);
     if (foreign.isPresent()) {
       foreign.get().translation().accept(this, value);
+    } else if (SfOptions.isOfSparksCatalog(key)) {
+      leaveToUser();
     } else if (key.equals("query") || key.matches("store_and_forward|sf_fsync.*")) {
       leaveToUser(); // without these, the write would store other rows, or keep them less safely
     } else if (!isOfSenders(key) && ReadOption.named(key).isEmpty()) {

@@ -260,10 +260,12 @@ public final class OptionRules {
   public static SfException catalog() {
     return unsupported(
         "Cannot keep a QuestDB table in Spark's own catalog (CREATE TABLE, saveAsTable, toTable)."
-            + " Name it questdb.TABLE, and remove addr and table from the statement's options. "
+            + " Set spark.sql.catalog.questdb=org.questdbsf.spark.QuestDbCatalog and name it"
+            + " questdb.TABLE (see `questdb-sf manual catalog`), or set the table option and call"
+            + " save() or start(). With the catalog, remove addr and table from the statement. "
             + Cures.ADD_CATALOG
-            + " Or set table, timestamp and create_table=on, and call mode(\"append\").save() or"
-            + " start(). See `questdb-sf manual catalog`.");
+            + " Without it, save() needs mode(\"append\"), a new table needs create_table=on and"
+            + " timestamp, and SQL reads through CREATE TEMPORARY VIEW.");
   }
 
   public static SfException unsupported(String message) {

@@ -234,6 +234,11 @@ public final class SfOptions implements Serializable {
         || OTHER_FORMS.contains(key);
   }
 
+  /** Whether Spark's own catalog has added a key. It repeats each of OPTIONS with a prefix. */
+  static boolean isOfSparksCatalog(String key) {
+    return CATALOG_KEYS.contains(key) || key.startsWith("option.");
+  }
+
   /** The error for a lower-case key that is not accepted. Its spelling is the last resort. */
   static SfException refusal(String key, boolean ofRead) {
     if (ConnectKey.named(key).isPresent()) {
@@ -242,6 +247,9 @@ public final class SfOptions implements Serializable {
     }
     if (CATALOG_KEYS.contains(key)) {
       return OptionRules.catalog();
+    }
+    if (isOfSparksCatalog(key)) {
+      return unknown(OptionRules.catalog().detail());
     }
     if (ReadOption.named(key).isPresent()) {
       return unknown("option '%s' applies only to reads; remove it.".formatted(key));

@@ -2,6 +2,7 @@ package org.questdbsf.spark.options;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
@@ -11,7 +12,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.questdbsf.config.ConnectString;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.spark.Errors;
 import org.questdbsf.spark.correction.Correction;
 
@@ -53,6 +56,10 @@ class OptionDraftTest {
           mergeSchema | false | {new_columns=error}
           createTable | on | {create_table=on}
           tabel | t | {table=t}
+          addr | h:8812 | {addr=h:9000}
+          port | 8812 | {port=9000}
+          createTableColumnTypes | text TEXT, b BIGINT | {column_types=text VARCHAR, b LONG}
+          fanout-enabled | true | {}
           batchsize | 10 | {}
           """)
   void translates(String key, String value, String expected) {
@@ -67,7 +74,7 @@ class OptionDraftTest {
       Errors.of(
           ErrorCode.CONFIG_UNKNOWN_KEY,
           () -> SfOptions.of(Map.of(name, "1")),
-          "is not a known key, but");
+          "is not a known key here");
       assertFalse(shown(draft(name, "1")).contains("did you mean"), name);
     }
   }
@@ -89,8 +96,24 @@ class OptionDraftTest {
   }
 
   @Test
+  void oneErrorNamesEachProblemOfAnotherClientsString() {
+    Errors.of(
+        ErrorCode.CONFIG_INVALID_VALUE,
+        () -> ConnectString.parse("tcp::addr=h:9009;protocol_version=2;retry_timeout=1;"),
+        "ws::",
+        "9000",
+        "protocol_version",
+        "reconnect_max_duration_millis");
+    SfException error =
+        assertThrows(SfException.class, () -> ConnectString.parse("ws::pasword=a;hush=b;"));
+    assertFalse(error.getMessage().contains("hush"));
+  }
+
+  @Test
   void noStatementLeavesOutWhatDecidesTheRows() {
-    for (String key : List.of("versionAsOf", "pipeline", "operationType", "txnAppId", "sslcert")) {
+    for (String key :
+        List.of(
+            "versionAsOf", "branch", "mode", "pipeline", "operationType", "txnAppId", "sslcert")) {
       OptionDraft draft = new OptionDraft(Map.of(key, "x"), OptionDraft.Use.BATCH);
       assertFalse(shown(draft).contains("run:"), key);
     }
