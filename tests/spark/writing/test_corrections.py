@@ -149,6 +149,13 @@ def test_no_statement_is_shown_that_would_fail_or_mean_less(df, server, old_rows
     assert " run: " not in str(error)
 
 
+@pytest.mark.parametrize("key", ["primaryKey", "dedup_keys"])
+def test_keys_are_not_lost_on_an_unchecked_table(df, server, old_rows, key):
+    error = refusal(df.write.format("questdb-sf").save, url=server.addr, table="t", **{key: "id"})
+    assert "require_dedup" in str(refusal(run_shown, error, df=df))
+    server.assert_count("t", 2)
+
+
 def test_an_overwrite_stays_one(df, server, old_rows):
     writer = df.write.format("questdb-sf").mode("overwrite")
     run_shown(refusal(writer.save, addr=server.addr, dbtable="t", truncate=True), df=df)
@@ -211,6 +218,18 @@ def test_a_first_save_as_table_in_foreach_batch_leads_to_exactly_once(
     finish(writer.trigger(availableNow=True).start(checkpointLocation=str(tmp_path / "checkpoint")))
     server.assert_rows("t", "id", IDS)
     assert server.sql("SELECT count() FROM t WHERE sf_row_id IS NOT NULL") == [[3]]
+
+
+def test_a_first_save_as_table_with_slots_needs_no_correction(spark, server, catalog, tmp_path):
+    def write(batch, _):
+        writer = batch.write.options(
+            commit_on="store", sf_dir=str(tmp_path / "sf"), sender_id="job", sf_min_free_bytes=0
+        )
+        writer.saveAsTable(f"{catalog}.t", mode="append", exactly_once="on", timestamp="ts")
+
+    writer = feed(tmp_path / "feed", 1, 3).stream(spark).writeStream.foreachBatch(write)
+    finish(writer.trigger(availableNow=True).start(checkpointLocation=str(tmp_path / "checkpoint")))
+    server.assert_rows("t", "id", IDS)
 
 
 def test_writes_of_the_catalog(df, server, catalog):

@@ -70,8 +70,10 @@ public final class PortProbe {
     return new ConnectFailure(Kind.WRONG_PORT, endpoint, 0, message, null);
   }
 
-  /** A port that is closed or silent cannot be recognized, but its number gives a hint. */
-  static String withHint(Endpoint endpoint, String failure) {
+  /**
+   * Adds what its number suggests to the failure of a port that is closed, silent or not probed.
+   */
+  public static String withHint(Endpoint endpoint, String failure) {
     String protocol = USUAL_PORTS.get(endpoint.port());
     if (protocol == null) {
       return failure;

@@ -26,6 +26,7 @@ import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.HttpExchange;
 import org.questdbsf.net.HttpExchange.Response;
+import org.questdbsf.net.PortProbe;
 import org.questdbsf.net.ProxyRefusal;
 import org.questdbsf.net.Server;
 import org.questdbsf.net.sql.JsonReader.MalformedJsonException;
@@ -102,7 +103,8 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
 
   @Override
   protected SqlFailure failure(String what, Throwable cause) {
-    SqlFailure failure = new SqlFailure(0, "cannot run SQL on " + endpoint + ": " + what, cause);
+    String message = "cannot run SQL on " + endpoint + ": " + PortProbe.withHint(endpoint, what);
+    SqlFailure failure = new SqlFailure(0, message, cause);
     failure.hungUp = !timedOut();
     return failure.finalIf(request.costly() && timedOut());
   }

@@ -147,6 +147,12 @@ final class WriteCompletion {
       add(SfOption.CREATE_TABLE, "on", "because " + options.target() + " does not exist");
     } else if (live == null) {
       add(SfOption.CREATE_TABLE, "on", "unless the table exists");
+      if (options.isSet(SfOption.DEDUP_KEYS) && lacks(SfOption.REQUIRE_DEDUP)) {
+        add(
+            SfOption.REQUIRE_DEDUP,
+            "on",
+            "because dedup_keys gives no keys to a table that exists");
+      }
     } else if (options.isSet(SfOption.DEDUP_KEYS) && !hasKeys(options.list(SfOption.DEDUP_KEYS))) {
       draft.leaveToUser(
           "the table exists without these dedup_keys, so give it them in QuestDB and remove the"

@@ -210,7 +210,7 @@ public final class ForeignOptions {
                 + " dedupUpsertKeys mergeKey mergeKeys shardKey *recordkey.field es.mapping.id"
                 + " identifier-fields equality-field-columns",
             "use dedup_keys: " + KEYS,
-            (draft, value) -> draft.offer("dedup_keys", value)),
+            ForeignOptions::keys),
         new ForeignOption(
             OTHER,
             "operationType upsertDocument replaceDocument upsert dedup insert.mode"
@@ -297,7 +297,6 @@ public final class ForeignOptions {
 
   private static List<ForeignOption> ofFiles() {
     return List.of(
-        renamed(ICEBERG, "overwrite-mode", "partitionoverwritemode"),
         needless(
             ICEBERG,
             "check-nullability check-ordering",
@@ -440,6 +439,12 @@ public final class ForeignOptions {
     if (draft.use() == OptionDraft.Use.BATCH && !isOff(value)) {
       draft.offer("atomic", "on");
     }
+  }
+
+  /** A table that exists ignores {@code dedup_keys}, and without keys would store rows twice. */
+  private static void keys(OptionDraft draft, String value) {
+    draft.offer("dedup_keys", value);
+    draft.offer("require_dedup", "on");
   }
 
   private static void upsert(OptionDraft draft, String value) {
