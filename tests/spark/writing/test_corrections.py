@@ -220,18 +220,6 @@ def test_a_first_save_as_table_in_foreach_batch_leads_to_exactly_once(
     assert server.sql("SELECT count() FROM t WHERE sf_row_id IS NOT NULL") == [[3]]
 
 
-def test_a_first_save_as_table_with_slots_needs_no_correction(spark, server, catalog, tmp_path):
-    def write(batch, _):
-        writer = batch.write.options(
-            commit_on="store", sf_dir=str(tmp_path / "sf"), sender_id="job", sf_min_free_bytes=0
-        )
-        writer.saveAsTable(f"{catalog}.t", mode="append", exactly_once="on", timestamp="ts")
-
-    writer = feed(tmp_path / "feed", 1, 3).stream(spark).writeStream.foreachBatch(write)
-    finish(writer.trigger(availableNow=True).start(checkpointLocation=str(tmp_path / "checkpoint")))
-    server.assert_rows("t", "id", IDS)
-
-
 def test_writes_of_the_catalog(df, server, catalog):
     for rows in (df, df.selectExpr("*", "1 AS more")):
         save = rows.write.mode("append").saveAsTable

@@ -169,9 +169,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
   public SfWrite open(LogicalWriteInfo info, WritePlan plan, Replaced asked, boolean streaming) {
     given = stated(info.options());
     SfOptions ofWrite = options.forWrite(name, given, false);
-    if (!ofWrite.commitOn().onDisk()) { // a write through slots may run as an append
-      SparkRules.checkReplacement(ofWrite); // here, so that the error names no staging table
-    }
+    SparkRules.checkReplacement(ofWrite); // here, so that the error names no staging table
     boolean bySession = !ofWrite.isSet(SfOption.PARTITION_OVERWRITE_MODE);
     boolean replaces = replaced != null || (orCreates && !ofWrite.isSet(SfOption.SF_DIR));
     Replaced removed =
