@@ -23,6 +23,7 @@ from questdb_sf.spark._events import (
     on_event,
 )
 from questdb_sf.spark._failures import failure
+from questdb_sf.spark._files import check_files
 from questdb_sf.spark._history import History, history
 from questdb_sf.spark._options import SinkOptions
 from questdb_sf.spark._parse import parse_messages
@@ -45,6 +46,7 @@ __all__ = [
     "WritePlan",
     "WriteSummary",
     "await_visible",
+    "check_files",
     "configure",
     "counters",
     "failure",

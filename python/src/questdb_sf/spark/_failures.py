@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Any
 
 from questdb_sf.errors import ErrorCode, QuestDBSfError, error_of
@@ -77,6 +79,17 @@ def _java_trace(error: Any) -> str:
     # query.exception() has the classes in its cause only.
     parts = (_private(one, "stackTrace") for one in (error, _private(error, "cause")))
     return "\n".join(str(part) for part in parts if part)
+
+
+@contextmanager
+def own_errors() -> Iterator[None]:
+    """Raises the sink's error in place of the exception that carries it out of the JVM."""
+    try:
+        yield
+    except Exception as error:
+        if (found := failure(error)) is None:
+            raise
+        raise found from None
 
 
 def _parse(text: str, pattern: re.Pattern[str] = _CODE) -> QuestDBSfError | None:

@@ -6,13 +6,12 @@ import json
 import os
 import re
 import warnings
-from collections.abc import Iterable, Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 from urllib.parse import unquote
 
 from questdb_sf.errors import ConfigError, ErrorCode
-from questdb_sf.spark._failures import failure
+from questdb_sf.spark._failures import own_errors
 from questdb_sf.spark._options import SinkOptions, _text
 from questdb_sf.spark._session import connector, context_of
 
@@ -50,13 +49,15 @@ class Repair:
         self._logged_folders: set[str] = set()
         texts = {name: _text(value) for name, value in dict(options).items() if value is not None}
         create = connector(context_of(spark, "Repair"), "repair.StreamRepair")
-        with _own_errors():
+        with own_errors():
             self._java = create(
                 spark._jsparkSession, self._checkpoint, os.fspath(alarm_file), texts
             )
 
     def kafka_options(self, source: int = 0) -> dict[str, str]:
         """Returns the options with which a batch read of Kafka gets the messages of those micro-batches.
+
+        The checkpoint does not record the stream's ``kafka.isolation.level``, so give the reader that too.
 
         :param source: the position of the source among the alarm's offsets
         """
@@ -127,7 +128,7 @@ class Repair:
         :param rows: all rows of those micro-batches, from all sources, after the stream's transformations
         :raises ~questdb_sf.errors.QuestDBSfError: if the repair could double rows, or a write fails
         """
-        with _own_errors():
+        with own_errors():
             doubts = self._java.write(rows._jdf)
         for doubt in doubts:
             warnings.warn(doubt, stacklevel=2)
@@ -147,7 +148,7 @@ class Repair:
             is_declared = field["name"].lower() in map(str.lower, declared.names)
             if field["name"] in levels and not is_declared:
                 glob, folders = levels[field["name"]]
-                with _own_errors():
+                with own_errors():
                     field["type"] = json.loads(self._java.folderType(glob, sorted(folders)))
         if schema == rows.schema.jsonValue():
             return rows
@@ -188,7 +189,7 @@ class Repair:
         return named.drop(*places.columns, *own)
 
     def _offsets(self, source: int) -> Any:
-        with _own_errors():
+        with own_errors():
             return json.loads(self._java.offsets(source))
 
     def _log(self, source: int) -> str:
@@ -241,13 +242,3 @@ def _other_source(source: int, kind: str) -> ConfigError:
         ErrorCode.CONFIG_INVALID_VALUE,
         f"source {source} of the stream does not read {kind}; give the position of one that does.",
     )
-
-
-@contextmanager
-def _own_errors() -> Iterator[None]:
-    try:
-        yield
-    except Exception as error:
-        if (found := failure(error)) is None:
-            raise
-        raise found from None

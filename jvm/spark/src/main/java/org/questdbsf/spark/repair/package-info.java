@@ -8,6 +8,9 @@
  * exactly_once}) with {@code MissingRows}; {@code SavedLetters}, {@code Scratch} and {@code
  * RepairIo}.
  *
+ * <p>{@link org.questdbsf.spark.repair.SkippedFiles} with {@code FileLog} and {@code SourceFolder}
+ * serves Python's {@code check_files}, which finds input that never reached the sink.
+ *
  * <p>Must not depend on: lanes. All rows go through Spark's ordinary reads and writes.
  */
 @org.questdbsf.Internal
