@@ -29,7 +29,7 @@ done_file = Path(tempfile.mkdtemp()) / "done"
 
 
 def trips(day):
-    """A day's rows, the same every time; in production `spark.read.parquet(f"/data/{day}")`."""
+    """A day's rows, the same every time; in production, read them as load_parquet.py does."""
     return spark.range(1000).selectExpr(
         "id AS trip",
         "id / 4 AS fare",

@@ -27,6 +27,7 @@ bound = {} if arguments.real_time else {"maxOffsetsPerTrigger": 1_000_000}
 messages = (
     spark.readStream.format("kafka")
     .option("kafka.bootstrap.servers", arguments.brokers)
+    .option("kafka.isolation.level", "read_committed")  # by default, aborted messages are read too
     .option("subscribe", arguments.topic)
     .option("startingOffsets", "earliest")
     .options(**bound)

@@ -16,7 +16,13 @@ spark.range(1000).selectExpr(
     "TIMESTAMP'2026-01-01 00:00:00Z' + id * INTERVAL '1' HOUR AS sold",
 ).write.parquet(folder)
 
-sales = spark.read.parquet(folder)
+# Without mergeSchema, Spark drops the columns that only some files have.
+sales = spark.read.parquet(folder, mergeSchema=True)
+if skipped := spark.read.parquet(folder, recursiveFileLookup=True).count() - sales.count():
+    raise ValueError(
+        f"Spark would skip {skipped} rows in {folder} or its subfolders. Read it with "
+        "recursiveFileLookup=True, or put all files into folders such as year=2026."
+    )
 (
     sales.write.format("questdb-sf")
     .option("addr", os.environ.get("QUESTDB_ADDR", "localhost:9000"))

@@ -10,7 +10,7 @@ import os
 from pyspark.sql import SparkSession
 from pyspark.sql import functions as sf
 
-from questdb_sf.spark import await_visible, configure, parse_messages
+from questdb_sf.spark import await_visible, check_files, configure, parse_messages
 
 parser = argparse.ArgumentParser(description=__doc__)
 source = parser.add_mutually_exclusive_group(required=True)
@@ -43,17 +43,25 @@ rides = {
 
 # Both sources have a bound, or the backlog of an outage would come as one batch.
 if arguments.brokers:
+    reading = {
+        "kafka.bootstrap.servers": arguments.brokers,
+        "kafka.isolation.level": "read_committed",  # by default, aborted messages are read too
+        "failOnDataLoss": True,
+    }
     messages = (
         spark.readStream.format("kafka")
-        .option("kafka.bootstrap.servers", arguments.brokers)
-        .options(subscribe=arguments.topic, startingOffsets="earliest")
+        .options(subscribe=arguments.topic, startingOffsets="earliest", **reading)
         .option("maxOffsetsPerTrigger", 1_000_000)
         .load()
         .select("value", "topic", "partition", "offset")
     )
     rides |= {"dedup_keys": "topic,partition,offset", "symbols": "city,topic"}
 else:
-    messages = spark.readStream.option("maxFilesPerTrigger", 10).text(arguments.files)
+    reading = {
+        "maxFileAge": "36500d",  # by default, a file is skipped if it is a week older than the newest
+        "recursiveFileLookup": False,  # True would store a file again when it moves to a subfolder
+    }
+    messages = spark.readStream.options(maxFilesPerTrigger=10, **reading).text(arguments.files)
     rides |= {"exactly_once": "on"}  # a line has no key, so the sink gives each row an id
 
 # Only a lone, well-formed heartbeat is skipped. A plain != would also drop malformed messages without a
@@ -93,11 +101,20 @@ def start(rows, mode, options):
     return (writer.trigger(availableNow=True) if arguments.once else writer).start()
 
 
+def check_source():
+    """Fails the job if Spark has skipped a file, such as one in a subfolder or with a reused name."""
+    if arguments.files:
+        checkpoint = f"{arguments.state}/checkpoints/{rides['table']}"
+        check_files(spark, arguments.files, checkpoint, recursive=reading["recursiveFileLookup"])
+
+
 queries = [start(messages, "append", rides), start(bars, "update", ride_bars)]
 if arguments.once:
     for query in queries:
         query.awaitTermination()
     for query in queries:
         await_visible(query)  # the job fails if its rows cannot be queried
+    check_source()
 else:
-    spark.streams.awaitAnyTermination()  # the job fails if either stream does
+    while not spark.streams.awaitAnyTermination(60):  # the job fails if either stream does
+        check_source()

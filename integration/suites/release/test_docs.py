@@ -54,7 +54,7 @@ def test_every_block_is_run() -> None:
         "README.md": 2,
         "docs/installation.md": 3,  # of sbt's block, only the coordinates are checked
         "docs/catalog.md": 1,
-        "docs/job.md": 2,  # test_examples.py and `make clusters`
+        "docs/job.md": 4,  # test_examples.py, test_sources.py and `make clusters`
         "docs/testing.md": 2,
         "docs/kafka.md": 5,  # `make clusters` runs the commands of these three pages.
         "docs/cloud.md": 3,

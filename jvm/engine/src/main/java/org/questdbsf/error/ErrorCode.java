@@ -168,7 +168,8 @@ public enum ErrorCode {
           + " are missing, copy them from there. Then drop the staging table, and run the job"
           + " again only if all its rows are missing."),
   ROWS_NOT_VISIBLE(
-      "`await_visible` could not confirm that the rows of a write can be queried.",
+      "`await_visible` could not confirm that the rows of a write can be queried. Or"
+          + " `check_files` found [files that a stream has skipped](sources.md#folders).",
       "The message has the write's health and its cure. Rows that wait on disk are kept, and the"
           + " next run sends them.");
 
