@@ -39,6 +39,9 @@ def broker_settings(host: str, port: int, controller_port: int, folder: Path) ->
         "num.partitions": PARTITIONS,
         "offsets.topic.num.partitions": 1,
         "offsets.topic.replication.factor": 1,
+        "transaction.state.log.num.partitions": 1,
+        "transaction.state.log.replication.factor": 1,
+        "transaction.state.log.min.isr": 1,
     }
 
 

@@ -6,7 +6,9 @@ import re
 import subprocess
 
 import pytest
-from confluent_kafka import Producer
+from confluent_kafka import OFFSET_END, IsolationLevel, Producer, TopicPartition
+from confluent_kafka.admin import AdminClient, OffsetSpec
+from pyspark.errors import StreamingQueryException
 
 from integration.proofs import runner
 from integration.proofs.clusters import kafka, messages, proof, software
@@ -15,7 +17,9 @@ from questdb_sf.spark import await_visible
 from tests.harness.pages import block
 from tests.harness.ports import free_port
 from tests.harness.server import REPOSITORY
-from tests.harness.spark import keyed, session, write_stream
+from tests.harness.spark import end_writes, keyed, session, shared_settings, write_stream
+from tests.harness.waiting import eventually
+from tests.harness.whole_job import Job, ride
 
 
 def test_the_manuals_job_survives_a_kill_of_its_driver(capsys):
@@ -31,8 +35,9 @@ def test_the_manuals_job_survives_a_kill_of_its_driver(capsys):
     assert status == 0
 
 
-@pytest.fixture
-def brokers(tmp_path):
+@pytest.fixture(scope="module")
+def brokers(tmp_path_factory):
+    tmp_path = tmp_path_factory.mktemp("broker")
     port, file = free_port(), tmp_path / "kafka.properties"
     settings = kafka.broker_settings("127.0.0.1", port, free_port(), tmp_path / "kafka")
     file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
@@ -44,19 +49,53 @@ def brokers(tmp_path):
             broker.kill()
 
 
-@pytest.fixture
-def kafka_spark(tmp_path):
+@pytest.fixture(scope="module")
+def kafka_spark(tmp_path_factory):
     jars = os.pathsep.join(map(str, software.kafka_source()))
     settings = {"spark.driver.extraClassPath": jars, "spark.sql.session.timeZone": "Asia/Kolkata"}
-    with session("repair", tmp_path / "spark", settings=settings) as spark:
+    with session(
+        "repair", tmp_path_factory.mktemp("spark"), settings=shared_settings() | settings
+    ) as spark:
         yield spark
 
 
-def test_the_manuals_repair_brings_back_each_message(brokers, kafka_spark, start_server, tmp_path):
+@pytest.fixture(scope="module")
+def send(brokers):
+    """Sends messages as a producer does that aborts its first attempt."""
+    producer = Producer({"bootstrap.servers": brokers, "transactional.id": "t", "log_level": 2})
+    producer.init_transactions(60)
+
+    def send(topic, partition, values):
+        for end in (producer.abort_transaction, producer.commit_transaction):
+            producer.begin_transaction()
+            for value in values:
+                producer.produce(topic, value, partition=partition)
+            assert producer.flush(60) == 0
+            end(60)
+        # The broker answers a commit before it marks the partition.
+        eventually("the commit shows", lambda: is_settled(topic, partition))
+
+    def is_settled(topic, partition):
+        place = TopicPartition(topic, partition)
+        ends = {
+            admin.list_offsets({place: OffsetSpec.latest()}, isolation_level=level)[place]
+            .result()
+            .offset
+            for level in IsolationLevel
+        }
+        return len(ends) == 1
+
+    admin = AdminClient({"bootstrap.servers": brokers, "log_level": 2})
+    return send
+
+
+def test_the_manuals_repair_brings_back_each_message(
+    brokers, send, kafka_spark, start_server, tmp_path
+):
     server, spark = start_server(), kafka_spark
-    producer = Producer({"bootstrap.servers": brokers, "log_level": 2})
     columns = ["timestamp_seconds(offset % 2) ts", "partition id", "string(value) v"]
     source = spark.readStream.format("kafka").option("kafka.bootstrap.servers", brokers)
+    source = source.option("kafka.isolation.level", "read_committed")
     source = source.load(subscribePattern="rides.*", startingOffsets="earliest").selectExpr(columns)
     once = {"dedup_keys": None, "exactly_once": "on"}
     streams = {
@@ -74,9 +113,7 @@ def test_the_manuals_repair_brings_back_each_message(brokers, kafka_spark, start
         return server.sql(f"SELECT ts, id, v FROM {table} ORDER BY ts, id, v")
 
     def feed(topic, partition, values):
-        for value in values:
-            producer.produce(topic, value, partition=partition)
-        assert producer.flush(60) == 0
+        send(topic, partition, values)
         for table in streams:
             run(table)
 
@@ -97,6 +134,31 @@ def test_the_manuals_repair_brings_back_each_message(brokers, kafka_spark, start
                 alarm.unlink()
             run(table)
             assert stored(table) == before[table]
+    end_writes(spark)
+
+
+def test_the_whole_job_is_exact_after_aborts_a_loss_and_expired_offsets(
+    brokers, send, kafka_spark, server, tmp_path
+):
+    job = Job(server, tmp_path, "--brokers", brokers, "--topic", "fares")
+    send("fares", 0, [ride(1, 3), ride(1, 3), ride(60, 5)])
+    job.run()
+    job.assert_tables([3, 3, 5], [[3, 3, 2], [5, 5, 1]])
+    job.lose_and_repair("fare = 5")
+    job.assert_tables([3, 3, 5], [[3, 3, 2], [5, 5, 1]])
+
+    send("fares", 0, [ride(61, 99)])
+    admin = AdminClient({"bootstrap.servers": brokers, "log_level": 2})
+    for deletion in admin.delete_records([TopicPartition("fares", 0, OFFSET_END)]).values():
+        deletion.result()
+    send("fares", 0, [ride(62, 7)])
+    with pytest.raises(StreamingQueryException, match="Some data may have been lost"):
+        job.run()
+    end_writes(kafka_spark)
+    job.edit('"failOnDataLoss": True', '"failOnDataLoss": False')
+    job.run()
+    job.assert_tables([3, 3, 5, 7], [[3, 3, 2], [5, 7, 2]])
+    end_writes(kafka_spark)
 
 
 def letter(offset, sent):
