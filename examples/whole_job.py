@@ -68,7 +68,9 @@ else:
 # dead letter, and get_json_object overlooks a second message in the same line.
 alone = "json_array_length('[' || string(value) || ']') <=> 1"
 heartbeat = "get_json_object(string(value), '$.type') <=> 'heartbeat'"
-messages = messages.where(f"NOT ({heartbeat} AND {alone})")
+# Both functions parse the message, so a search for the word or for an escape comes first.
+suspect = "contains(string(value), 'heartbeat') OR contains(string(value), chr(92))"
+messages = messages.where(f"NOT (({suspect}) AND {heartbeat} AND {alone})")
 
 bars = (
     parse_messages(messages, rides)
