@@ -21,6 +21,7 @@ from integration.bench import (
     batches,
     jfr,
     jmh,
+    job,
     picture,
     programs,
     reads,
@@ -66,6 +67,7 @@ CASES: dict[Case, tuple[str, ...]] = {
     reads.read: ("read_vs_jdbc", "read_vs_released", "read_day_bytes"),
     reads.pushdown: ("group_vs_query", "join_bytes"),
     shapes.database: shapes.DATABASE_KEYS,
+    job.whole: ("job_vs_by_hand",),
 }
 """The cases in the order in which they run, and the keys that each measures."""
 
