@@ -52,24 +52,16 @@ final class MessageBuffers implements AutoCloseable {
     return (int) Math.min(Integer.MAX_VALUE - 8L, (bytes + STEP - 1L) / STEP * STEP);
   }
 
-  /**
-   * Releases a message and returns its bytes in a direct buffer, for {@link #recycle}. The event
-   * loop would copy them too, but only when they have left the cache.
-   */
-  ByteBuf moveOffHeap(ByteBuf message) {
-    try {
-      ByteBuf direct = directs.poll();
-      if (direct != null && direct.capacity() < message.readableBytes()) {
-        direct.release();
-        direct = null;
-      }
-      if (direct == null) {
-        direct = Unpooled.directBuffer(roundUp(message.readableBytes()));
-      }
-      return direct.clear().writeBytes(message);
-    } finally {
-      message.release();
+  /** Returns an empty direct buffer with at least the given capacity, for {@link #recycle}. */
+  ByteBuf allocateDirect(int bytes) {
+    ByteBuf direct = directs.poll();
+    if (direct != null && direct.capacity() >= bytes) {
+      return direct.clear();
     }
+    if (direct != null) {
+      direct.release();
+    }
+    return Unpooled.directBuffer(roundUp(bytes));
   }
 
   /** Takes back a direct buffer. One that the channel still refers to is not used again. */

@@ -138,15 +138,22 @@ public final class QwpConnection implements AutoCloseable {
       message.release();
       return;
     }
-    ClientFrame.seal(message, ThreadLocalRandom.current().nextInt());
+    int mask = ThreadLocalRandom.current().nextInt();
     // TLS reads from the heap, and Netty's own caches serve small frames well.
     if (message.readableBytes() < MessageBuffers.STEP
         || channel.pipeline().get(SslHandler.class) != null) {
+      ClientFrame.seal(message, mask);
       channel.writeAndFlush(message);
       return;
     }
-    ByteBuf direct = buffers.moveOffHeap(message);
-    channel.writeAndFlush(direct.retain()).addListener(written -> buffers.recycle(direct));
+    // The event loop would copy the bytes off the heap too, but only when they have left the cache.
+    try {
+      ByteBuf direct = buffers.allocateDirect(ClientFrame.HEADROOM + message.readableBytes());
+      ClientFrame.seal(message, mask, direct);
+      channel.writeAndFlush(direct.retain()).addListener(written -> buffers.recycle(direct));
+    } finally {
+      message.release();
+    }
   }
 
   /**

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http.websocketx.BinaryWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.WebSocket13FrameDecoder;
@@ -23,7 +24,11 @@ class ClientFrameTest {
   private static ByteBuf sealed(byte[] message, int mask) {
     ByteBuf buffer = new MessageBuffers().allocate(ClientFrame.HEADROOM + message.length);
     buffer.setIndex(ClientFrame.HEADROOM, ClientFrame.HEADROOM).writeBytes(message);
+    ByteBuf direct = Unpooled.directBuffer(ClientFrame.HEADROOM + message.length);
+    ClientFrame.seal(buffer, mask, direct);
     ClientFrame.seal(buffer, mask);
+    assertEquals(buffer, direct, "the frame off the heap");
+    direct.release();
     return buffer;
   }
 

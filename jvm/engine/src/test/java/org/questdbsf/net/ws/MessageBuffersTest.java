@@ -17,9 +17,9 @@ class MessageBuffersTest {
   private static final int MEGABYTE = 1 << 20;
 
   private ByteBuf offHeap(int bytes, int last) {
-    ByteBuf message = buffers.allocate(bytes).writeZero(bytes - 1).writeByte(last);
-    ByteBuf direct = buffers.moveOffHeap(message);
-    assertEquals(0, message.refCnt());
+    ByteBuf direct = buffers.allocateDirect(bytes);
+    assertTrue(direct.isDirect() && direct.capacity() >= bytes);
+    direct.writeZero(bytes - 1).writeByte(last);
     assertEquals(bytes, direct.readableBytes());
     assertEquals(last, direct.getByte(bytes - 1));
     return direct;
