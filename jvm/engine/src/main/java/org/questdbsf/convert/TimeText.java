@@ -139,10 +139,19 @@ public final class TimeText {
       int hours = digits(at + 1 == end || at + 1 < end && chars[at + 1] == ':' ? 1 : 2);
       int minutes = skip(':') || isDigit() ? digits(2) : 0;
       int seconds = skip(':') || isDigit() ? digits(2) : 0;
-      found = ZoneOffset.ofHoursMinutesSeconds(sign * hours, sign * minutes, sign * seconds);
+      found = offsetOf(sign * hours, sign * minutes, sign * seconds);
     }
     require(at == end || ZONE_NAME.matcher(new String(chars, at, end - at)).matches());
     return found;
+  }
+
+  /** A feed keeps its offset, so the last one spares a lookup in Java's shared cache. */
+  private ZoneOffset offsetOf(int hours, int minutes, int seconds) {
+    boolean wholeHours = minutes == 0 && seconds == 0;
+    if (wholeHours && offset != null && offset.getTotalSeconds() == hours * 3600) {
+      return offset;
+    }
+    return ZoneOffset.ofHoursMinutesSeconds(hours, minutes, seconds);
   }
 
   private int digits(int count) {

@@ -19,11 +19,13 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
+import org.apache.spark.sql.catalyst.expressions.UnsafeRow;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.Metadata;
 import org.apache.spark.sql.types.MetadataBuilder;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
+import org.apache.spark.sql.types.TimestampType;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.config.SafeMaximum;
 import org.questdbsf.error.ErrorCode;
@@ -94,9 +96,14 @@ public final class FlatSchema {
     /** Every field of a null struct is null. */
     Object read(InternalRow row) {
       InternalRow holder = parent == null ? row : (InternalRow) parent.read(row);
-      return holder == null || holder.isNullAt(ordinal)
-          ? null
-          : holder.get(ordinal, field.dataType());
+      if (holder == null || holder.isNullAt(ordinal)) {
+        return null;
+      }
+      // exactly_once reads each time three times, and a binary row's get() searches the types.
+      if (holder instanceof UnsafeRow && field.dataType() instanceof TimestampType) {
+        return holder.getLong(ordinal);
+      }
+      return holder.get(ordinal, field.dataType());
     }
   }
 

@@ -151,10 +151,15 @@ final class IdColumns {
   private static Column message(MessageColumn message) {
     int at = message.ordinal();
     DataType type = message.column().dataType();
+    // The typed getters spare each message a search of the types.
+    Function<InternalRow, Object> reader =
+        SparkType.of(type) == SparkType.BINARY
+            ? row -> row.getBinary(at)
+            : row -> row.getUTF8String(at);
     return new Column(
         message.column(),
         frame -> "`" + frame.fields()[at].name().replace("`", "``") + "`",
-        row -> row.isNullAt(at) ? null : row.get(at, type));
+        row -> row.isNullAt(at) ? null : reader.apply(row));
   }
 
   private Column outer(int at, StructField field) {

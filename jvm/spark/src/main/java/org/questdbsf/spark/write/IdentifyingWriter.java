@@ -7,14 +7,12 @@ import java.util.UUID;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import org.apache.spark.sql.catalyst.InternalRow;
-import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
-import org.apache.spark.sql.catalyst.expressions.JoinedRow;
 import org.apache.spark.sql.connector.write.DataWriter;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.types.StructType;
-import org.apache.spark.unsafe.types.UTF8String;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.spark.internals.TextAppender;
 import org.questdbsf.spark.internals.UnsafeRows;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.LaneSettings;
@@ -46,8 +44,7 @@ final class IdentifyingWriter extends ForwardingWriter {
   private final long batch;
   private final ToLongFunction<InternalRow> tableHash; // null unless a column names the tables
   private final byte[] text = new UUID(0, 0).toString().getBytes(StandardCharsets.US_ASCII);
-  private final InternalRow id = new GenericInternalRow(new Object[] {UTF8String.fromBytes(text)});
-  private final JoinedRow joined = new JoinedRow();
+
   private long lastHigh;
   private long lastLow;
   private long position = -1;
@@ -65,8 +62,8 @@ final class IdentifyingWriter extends ForwardingWriter {
     // The binary form lets rows be encoded in runs, which messages never are.
     this.withId =
         flat.message().isPresent()
-            ? UnaryOperator.identity()
-            : UnsafeRows.copier(FlatSchema.withRowId(frame));
+            ? TextAppender.joining(text)
+            : new TextAppender(frame, text)::append;
     this.batch = settings.microBatch(epoch);
   }
 
@@ -99,7 +96,7 @@ final class IdentifyingWriter extends ForwardingWriter {
     putDigits(low, low ^ lastLow, PLACES.length);
     lastHigh = high;
     lastLow = low;
-    writer.write(withId.apply(joined.apply(row, id)));
+    writer.write(withId.apply(row));
   }
 
   /** Notes that a row, whose last column is its id, has become a dead letter. */
