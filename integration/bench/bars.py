@@ -66,7 +66,7 @@ BARS = {
         Bar("catch_up_vs_batch", "Catching up on 1,000 micro-batches, against one write", 0.7),
         Bar("far_catch_up_vs_stream", "Catching up at 80 ms, against 5 micro-batches a second", 1),
         Bar("ordered_vs_unordered", "Keeping batches in order, against 0.5.0", 0.9),
-        Bar("once_vs_keys", "A stream with exactly_once, against one with keys", 0.5),
+        Bar("once_vs_keys", "A stream with exactly_once, against one with keys", 0.714),
         Bar("job_vs_by_hand", "The whole job, against one written by hand", 1.5),
         Bar("kafka_shape_vs_java", "A stream from 32 tasks, against the Java client", 2.5),
         Bar("arrow_vs_released", "Arrow without Spark, against the Python client", 3),

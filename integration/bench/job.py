@@ -38,7 +38,9 @@ def write_messages(directory: Path, rides: int) -> None:
             for line, (at, city, fare) in enumerate(zip(times, cities, cents, strict=True)):
                 if line % _HEARTBEAT_EVERY == 0:
                     lines.write('{"type": "heartbeat"}\n')
-                lines.write(f'{{"at": "{at}+01:00", "city": "City {city}", "fare": {fare / 100}}}\n')
+                lines.write(
+                    f'{{"at": "{at}+01:00", "city": "City {city}", "fare": {fare / 100}}}\n'
+                )
 
 
 def whole(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:

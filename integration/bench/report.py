@@ -20,6 +20,7 @@ Results = Mapping[str, Comparison]
 
 _START, _END = "<!-- Written by `make bench ARGS=--write`. -->\n", "<!-- End of the figures. -->"
 _JAVA, _PYTHON = "QuestDB's Java client", "QuestDB's Python client"
+_BY_HAND = f"a job written by hand with `from_json` and {_PYTHON}"
 _TASKS = {
     "A batch write, until its rows are visible": {
         "database_vs_java": f"{_JAVA} in Spark",
@@ -36,6 +37,9 @@ _TASKS = {
     },
     "A stream from 32 tasks, until its rows are visible": {
         "kafka_shape_vs_java": f"{_JAVA} in Spark"
+    },
+    "The whole job, from its start until its rows are visible": {
+        "job_vs_by_hand": "a job written by hand"
     },
     "A stream with `exactly_once`": {"once_vs_keys": "a stream with keys of its own"},
     "Catching up after an outage": {"catch_up_vs_batch": "one batch write of those rows"},
@@ -175,7 +179,7 @@ def _compared(row: Row, rival: str) -> str:
 
 
 def headlines(rows: Mapping[str, Row]) -> str:
-    """Returns what the README repeats: a write into a database and a scan, each against its closest rival."""
+    """Returns what the README repeats: the whole job, and a write and a scan against their closest rivals."""
     lines = []
     for what, rivals in _HEADLINES.items():
         key = min((key for key in rivals if key in rows), key=lambda key: rows[key].value)
@@ -184,6 +188,12 @@ def headlines(rows: Mapping[str, Row]) -> str:
             f"- {what} {rate:.1f} million rows a second. That is {_compared(rows[key], rivals[key])}, "
             "which came closest of the alternatives measured."
         )
+    job = rows["job_vs_by_hand"]
+    lines.append(
+        f"- [The whole job](docs/job.md) stores {job.ours.split()[0]} JSON messages a second with their bars, "
+        f"Spark's start included. That is {_compared(job, _BY_HAND)}, "
+        "which has neither dead letters nor exactly once."
+    )
     return "\n".join(lines)
 
 

@@ -88,7 +88,8 @@ def test_the_readme_names_the_closest_rival_and_no_difference_within_the_spread(
     results = dict.fromkeys(BARS, Comparison([3e6], [1e6]))
     results["database_vs_released"] = Comparison([2e6], [1e6])
     results["read_vs_jdbc"] = Comparison([0.8e6, 0.9e6, 1.2e6, 1.3e6, 1.4e6], [1e6] * 5)
-    write, read = report.headlines(report.rows_of(results)).splitlines()
+    write, read, job = report.headlines(report.rows_of(results)).splitlines()
+    assert "3,000,000 JSON messages a second" in job and "3.0 times as fast as a job" in job
     assert "2.0 times as fast as QuestDB's Python client" in write
     assert "about as fast as Spark's JDBC source" in read
 
