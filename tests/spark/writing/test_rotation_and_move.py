@@ -44,8 +44,9 @@ def test_a_stream_waits_for_the_new_secret_of_its_connect_string(
         relay.cut()
         source.add(rows(50, 100))
         eventually("the batch waits", lambda: "five minutes" in query.status["message"])
-        assert "401" in counters(query).health
-        assert "login" in str(counters(query).advice)
+        waiting = counters(query)
+        assert "HTTP 401" in waiting.health
+        assert "login" in str(waiting.advice)
         file.write_text(f"ws::addr={relay.addr};token=right;", encoding="utf-8")
         eventually("the second micro-batch", lambda: batches_done(query) == 2)
         await_visible(query)
@@ -66,7 +67,7 @@ def test_health_shows_a_refused_file_while_open_connections_send(
     await_visible(query)
     file.write_text("early", encoding="utf-8")
     source.add(rows(50, 100))
-    eventually("the refusal", lambda: "401" in counters(query).health, seconds=60)
+    eventually("the refusal", lambda: "HTTP 401" in counters(query).health, seconds=60)
     file.write_text("right", encoding="utf-8")
     eventually("the recovery", lambda: counters(query).health == "ok")
     assert_written(server, "t", 100)

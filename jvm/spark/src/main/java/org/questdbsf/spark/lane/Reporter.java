@@ -1,7 +1,6 @@
 package org.questdbsf.spark.lane;
 
 import java.io.IOException;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -143,9 +142,14 @@ public final class Reporter {
     // The slots come first, so that the counters and the receipts cover all that has left a slot.
     List<SlotStatus> survey = surveyOf(own, sources);
     List<SlotStatus> lanes = each(sources, MeteredPool::progress);
-    List<SlotStatus> adopted = each(sources, MeteredPool::adopted);
-    MetricValues gauges = gauges(sources);
-    sources.forEach(pool -> series.counters.add(pool.takeUnassigned()));
+    // An adopter's counters must not be ahead of its slots either, so a change repeats the reading.
+    List<SlotStatus> adopted;
+    MetricValues gauges;
+    do {
+      adopted = each(sources, MeteredPool::adopted);
+      gauges = gauges(sources);
+      sources.forEach(pool -> series.counters.add(pool.takeUnassigned()));
+    } while (!adopted.equals(each(sources, MeteredPool::adopted)));
     Snapshot snapshot =
         new Snapshot(
             ExecutorId.here(),
@@ -220,7 +224,7 @@ public final class Reporter {
   }
 
   private static Health worst(List<Health> states) {
-    return states.stream().max(Comparator.comparing(Health::kind)).orElse(Health.OK);
+    return states.stream().max(Health::compareGravity).orElse(Health.OK);
   }
 
   /** Reports on every query that has open lanes or something new. Never waits. */

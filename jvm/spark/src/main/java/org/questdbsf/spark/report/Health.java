@@ -26,6 +26,22 @@ public record Health(SenderState.Kind kind, Instant since, String cause, String 
     return kind == SenderState.Kind.OK;
   }
 
+  /**
+   * Whether a lane has lost its connection, and no attempt to connect has ended since. Its cause
+   * then says less than that of any failed attempt, such as a refused login.
+   */
+  public boolean isJustDisconnected() {
+    return kind == SenderState.Kind.RECONNECTING && host != null && attempts == 0;
+  }
+
+  /** Orders from the best to the worst. A failed attempt is worse than a lost connection. */
+  public int compareGravity(Health other) {
+    if (kind != other.kind) {
+      return kind.compareTo(other.kind);
+    }
+    return Boolean.compare(other.isJustDisconnected(), isJustDisconnected());
+  }
+
   /** What users see: {@code ok}, or the state followed by details. */
   public String text() {
     if (isOk()) {

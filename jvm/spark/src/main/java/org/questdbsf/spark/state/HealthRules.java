@@ -43,10 +43,12 @@ final class HealthRules {
 
   private final QueryState query;
   private final Moment now;
+  private final ServerTroubles troubles;
 
   HealthRules(QueryState query, DriverState driver) {
     this.query = query;
     this.now = driver.now;
+    this.troubles = driver.servers;
     this.live =
         query.destinations.values().stream()
             .filter(destination -> isLive(destination, driver.slots))
@@ -92,9 +94,13 @@ final class HealthRules {
         && destination.batch >= query.newest.destination.batch - 1;
   }
 
+  /** A run checks its server when it begins, which outdates earlier findings. */
+  private Health knownOfServer(Destination to) {
+    return troubles.of(to.newest.login, query.began, now);
+  }
+
   private Verdict ofServer(Destination to, DriverState driver) {
-    // A run checks its server when it begins, which outdates earlier findings.
-    Health known = driver.servers.of(to.newest.login, query.began, now);
+    Health known = knownOfServer(to);
     if (known.isOk() || query.stream == null) {
       return Verdict.OK;
     }
@@ -119,21 +125,25 @@ final class HealthRules {
     }
     return to.links.keySet().stream()
         .filter(executor -> !to.links.get(executor).health.isOk())
-        .max(Comparator.comparing(executor -> to.links.get(executor).health.kind()))
+        .max(
+            Comparator.comparing(executor -> to.links.get(executor).health, Health::compareGravity))
         .map(executor -> ofExecutor(to, executor))
         .orElse(Verdict.OK);
   }
 
-  private static Verdict ofExecutor(Destination to, ExecutorId executor) {
+  private Verdict ofExecutor(Destination to, ExecutorId executor) {
     Health health = to.links.get(executor).health;
     // Only a lane gives up after its limit. An adopter has no limit.
     boolean limited =
         health.kind() == SenderState.Kind.RECONNECTING && !to.group.openLanes(executor).isEmpty();
-    return Advice.of(
-        health,
-        " (executor " + executor.id() + ")",
-        to.newest.spec,
-        limited ? health.since() : null);
+    Instant waitsSince = limited ? health.since() : null;
+    if (health.isJustDisconnected()) {
+      Health known = knownOfServer(to);
+      if (known.compareGravity(health) > 0) {
+        return Advice.of(known, "", to.newest.spec, waitsSince);
+      }
+    }
+    return Advice.of(health, " (executor " + executor.id() + ")", to.newest.spec, waitsSince);
   }
 
   private Verdict ofStream(StreamState stream) {

@@ -52,27 +52,46 @@ final class ServerTroubles {
     return List.of(server(to), to.credentials());
   }
 
+  /** A lost connection has a key of its own, so that it replaces no failed attempt. */
+  private static List<Object> connection(ConnectSettings to) {
+    return List.of(server(to));
+  }
+
+  private static List<Object> keyOf(ConnectSettings to, Health found) {
+    if (isOfLogin(found)) {
+      return login(to);
+    }
+    return found.isJustDisconnected() ? connection(to) : server(to);
+  }
+
   /**
    * Takes an attempt that has failed, or OK for an answer. Returns whether anything has changed.
    */
   boolean attempted(ConnectSettings to, Health found, Moment now) {
     if (found.isOk()) {
-      return !troubles.isEmpty() && troubles.keySet().removeAll(List.of(server(to), login(to)));
+      return !troubles.isEmpty()
+          && troubles.keySet().removeAll(List.of(server(to), login(to), connection(to)));
     }
 
-    troubles.put(isOfLogin(found) ? login(to) : server(to), new Trouble(found, now.nanos()));
+    troubles.put(keyOf(to, found), new Trouble(found, now.nanos()));
     return true;
   }
 
-  /** The newest trouble of these settings that was found after some moment; OK if none is known. */
+  /**
+   * The newest failed attempt with these settings after some moment, or else a connection that was
+   * lost since then. OK if neither is known.
+   */
   Health of(ConnectSettings to, Moment after, Moment now) {
     if (troubles.isEmpty()) {
       return Health.OK;
     }
     troubles.values().removeIf(trouble -> now.nanos() - trouble.atNanos > TTL_NANOS);
-    return Stream.of(troubles.get(login(to)), troubles.get(server(to)))
+    return Stream.of(
+            troubles.get(login(to)), troubles.get(server(to)), troubles.get(connection(to)))
         .filter(trouble -> trouble != null && trouble.atNanos - after.nanos() >= 0)
-        .min(Comparator.comparingLong(trouble -> now.nanos() - trouble.atNanos))
+        .min(
+            Comparator.comparing((Trouble trouble) -> trouble.health.isJustDisconnected())
+                .thenComparingLong(trouble -> now.nanos() - trouble.atNanos))
         .map(Trouble::health)
         .orElse(Health.OK);
   }

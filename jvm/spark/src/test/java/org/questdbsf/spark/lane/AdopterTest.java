@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -16,7 +17,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.spark.Await;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.Planned;
@@ -89,5 +92,58 @@ class AdopterTest {
     executor.pass(Duration.ofHours(2));
     assertTrue(executor.pools.report(draining).isPresent());
     assertFalse(executor.pools.report(idle).isPresent());
+  }
+
+  /** Lets something happen in the middle of any code that reads the clock on the test's thread. */
+  private static final class InterruptingClock implements Clock {
+    private final Thread test = Thread.currentThread();
+    private int readingsLeft;
+    private Runnable event;
+
+    void atReading(int number, Runnable happening) {
+      readingsLeft = number;
+      event = happening;
+    }
+
+    @Override
+    public long nanoTime() {
+      if (Thread.currentThread() == test && --readingsLeft == 0) {
+        event.run();
+      }
+      return SYSTEM.nanoTime();
+    }
+
+    @Override
+    public long epochMillis() {
+      return SYSTEM.epochMillis();
+    }
+
+    @Override
+    public Instant now() {
+      return SYSTEM.now();
+    }
+  }
+
+  @Test
+  void aDrainThatEndsDuringAReportIsInItsSlotsAndItsCountersOrInNeither() throws Exception {
+    InterruptingClock clock = new InterruptingClock();
+    LaneSettings run = Planned.stream("q", Planned.store(dir, "drain_orphans", "own"));
+    try (EngineContext engine = new EngineContext(clock, DiskIo.PRODUCTION);
+        LanePools pools = new LanePools(engine)) {
+      TaskLanes task = new TaskLanes(pools, run);
+      new TestExecutor.Loan(task, task.borrow()).publishRow(); // its age needs the clock
+      Adopter adopter = pools.of(run).adopter();
+      long listed = 0;
+      for (int reading = 1; reading <= 10; reading++) {
+        clock.atReading(reading, () -> adopter.drained("orphan", 0));
+        Snapshot snapshot = pools.report(run).orElseThrow().snapshot();
+        listed =
+            snapshot.slots(SlotStatus.State.DRAINED).stream()
+                .filter(status -> status.slot().endsWith("orphan"))
+                .count();
+        assertEquals(listed, snapshot.metrics().get(SfMetric.DRAINERS_SUCCEEDED));
+      }
+      assertTrue(listed > 2, "drains have ended at the start, the middle and the end of a report");
+    }
   }
 }

@@ -76,8 +76,16 @@ class GaugesTest {
         executor.borrow(Planned.stream("ended", orphaned)).publishRow(table).lane().slot();
     executor.pools.closeLanes();
     TestSpark.SERVER.script().reset();
-    AtomicReference<Snapshot> newest = new AtomicReference<>();
-    executor.pools.reporter().connect(report -> newest.set(report.snapshot()));
+    AtomicReference<Snapshot> firstWithDrain = new AtomicReference<>();
+    executor
+        .pools
+        .reporter()
+        .connect(
+            report -> {
+              if (report.snapshot().metrics().get(SfMetric.DRAINERS_SUCCEEDED) == 1) {
+                firstWithDrain.compareAndSet(null, report.snapshot());
+              }
+            });
     executor.pools.of(
         Planned.stream(
             "q", Planned.store(dir, "addr", addr, "table", table, "drain_orphans", "own")));
@@ -85,9 +93,8 @@ class GaugesTest {
         "the drain is published",
         () -> {
           executor.pools.reporter().publishAll();
-          return newest.get() != null
-              && newest.get().metrics().get(SfMetric.DRAINERS_SUCCEEDED) == 1;
+          return firstWithDrain.get() != null;
         });
-    assertEquals(slot, newest.get().slots(SlotStatus.State.DRAINED).get(0).slot());
+    assertEquals(slot, firstWithDrain.get().slots(SlotStatus.State.DRAINED).get(0).slot());
   }
 }

@@ -61,6 +61,11 @@ public final class Reports {
     return this;
   }
 
+  Reports health(Health ofWorstLane) {
+    health = ofWorstLane;
+    return this;
+  }
+
   Reports wrote(long rows, TaskReport.Part... parts) {
     output = new TaskReport.Output(List.of(parts), rows, 0, 0);
     return this;

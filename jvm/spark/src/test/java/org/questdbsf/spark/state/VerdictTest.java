@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.spark.Await;
 import org.questdbsf.spark.plan.LaneSettings;
@@ -213,5 +214,36 @@ class VerdictTest {
     assertEquals(List.of(), List.copyOf(events));
     new Reports("1").at(1, 2).to(tables.get(1));
     assertEquals("ok", events.remove().message());
+  }
+
+  private static Health reconnecting(String cause, int attempts) {
+    return new Health(Kind.RECONNECTING, Instant.EPOCH, cause, "db:9000", attempts);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"HTTP 401", "HTTP 503"})
+  void aLostConnectionHidesNoFailedAttempt(String refusal) {
+    TestDriver.Write neighbour = driver.begin(Planned.stream("neighbour"));
+    neighbour.apply((state, its) -> state.streamIsInBatch(its.query, true));
+    write.apply((state, own) -> state.serverTried(own.login, reconnecting(refusal, 1)));
+
+    driver.clock.pass(1);
+    after(new Reports("1").at(0, 1).health(reconnecting("connection lost", 0)));
+    assertEquals(refusal, write.verdict().cause());
+    assertEquals(refusal.contains("401"), write.verdict().advice().contains("login"));
+    assertEquals(refusal, neighbour.verdict().cause());
+
+    driver.clock.pass(1);
+    after(new Reports("2").at(0, 1).health(reconnecting("no route", 1)));
+    assertEquals("no route (executor 2)", write.verdict().cause());
+    assertEquals("no route", neighbour.verdict().cause());
+  }
+
+  @Test
+  void aLostConnectionShowsIfAnAnswerHasOutdatedTheFailedAttempts() {
+    write.apply((state, own) -> state.serverTried(own.login, reconnecting("HTTP 401", 1)));
+    write.apply((state, own) -> state.serverTried(own.login, Health.OK));
+    after(new Reports("1").health(reconnecting("connection lost", 0)));
+    assertEquals("connection lost (executor 1)", write.verdict().cause());
   }
 }
