@@ -26,6 +26,7 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.LogContext;
+import org.questdbsf.runtime.Wait;
 import org.questdbsf.slot.dir.SlotInfo;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
@@ -49,6 +50,7 @@ import org.slf4j.Logger;
 final class Adopter implements DrainListener, AutoCloseable {
   private static final Logger LOG = EscapingLogger.of(Adopter.class);
   private static final int MAX_REMEMBERED = 256;
+  private static final long HANDOVER_MILLIS = 60_000;
 
   private final EngineContext engine;
   private final Runnable onEvent;
@@ -83,6 +85,9 @@ final class Adopter implements DrainListener, AutoCloseable {
   private volatile LaneSettings newest;
 
   private volatile long lastUse;
+
+  /** The time after a {@link #takeOver} in which this adopter scans often. */
+  @Nullable private volatile Wait handover;
 
   /**
    * Starts draining immediately.
@@ -268,6 +273,23 @@ final class Adopter implements DrainListener, AutoCloseable {
   /** Looks for orphans at once. */
   void scanNow() {
     drainers.scanNow();
+  }
+
+  /** Looks for the slots of a replaced run, whose lanes and adopter have just closed. */
+  void takeOver() {
+    handover = Wait.every(engine.clock(), 0).atMost(HANDOVER_MILLIS);
+    scanNow();
+  }
+
+  /**
+   * Call this every second. A slot that the replaced adopter was still opening stays locked beyond
+   * that adopter's close, so a single scan may miss it.
+   */
+  void continueTakeOver() {
+    Wait time = handover;
+    if (time != null && !time.isOver() && isAtRest()) {
+      scanNow();
+    }
   }
 
   /** See {@link DrainerPool#isAtRest}. */

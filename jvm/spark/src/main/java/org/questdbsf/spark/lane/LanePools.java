@@ -304,6 +304,7 @@ public final class LanePools implements AutoCloseable {
    * While the old address works they stay, because frames in flight would be sent twice.
    */
   private void followMove(MeteredPool successor) {
+    successor.adopter().continueTakeOver();
     LaneSettings run = successor.lastUser();
     List<MeteredPool> earlier =
         pools.values().stream().filter(pool -> Moves.replaces(run, pool.lastUser())).toList();
@@ -329,7 +330,7 @@ public final class LanePools implements AutoCloseable {
       reporter.publish(pool.user(), pool);
       reporter.remove(pool);
     }
-    successor.scanNow();
+    successor.takeOver();
   }
 
   private void closeUnused(List<Resting> newestFirst) {

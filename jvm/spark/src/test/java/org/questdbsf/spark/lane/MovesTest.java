@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.questdbsf.fixture.StuckDisk;
 import org.questdbsf.spark.Await;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.Moves;
@@ -34,6 +35,29 @@ class MovesTest {
       executor.pools.look(moved);
       Adopter adopter = executor.pools.of(moved).adopter();
       executor.awaitInTime("the slot is adopted", adopter::isDraining);
+    }
+  }
+
+  @Test
+  void aSlotThatTheOldAdopterWasOpeningIsAdoptedOnceItIsFree() throws Exception {
+    LaneSettings stopped = run("q", 1, 1, "db");
+    executor.borrow(stopped).publishRow();
+    executor.pools.closeLanes();
+    StuckDisk disk = new StuckDisk("open", stopped.senderId() + "-0", 1);
+    TestExecutor slow = new TestExecutor(disk.io());
+    try {
+      slow.pools.of(stopped);
+      disk.awaitStuck();
+      slow.borrow(stopped).giveBack();
+
+      Adopter successor = slow.pools.of(run("q", 2, 2, "db")).adopter();
+      slow.awaitInTime("the old pool is gone", () -> slow.pools.report(stopped).isEmpty());
+      Await.until("the scan has passed the locked slot", successor::isAtRest);
+      disk.letGo();
+      slow.awaitInTime("the slot is adopted", successor::isDraining);
+    } finally {
+      disk.letGo();
+      slow.afterEach(null);
     }
   }
 
