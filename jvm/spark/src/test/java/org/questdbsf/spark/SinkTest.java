@@ -82,7 +82,8 @@ class SinkTest {
     for (int n = 0; n < 3; n++) {
       executions.add(runToItsEnd());
     }
-    Await.until("one is freed", () -> Garbage.alive(executions) < 3);
+    TestSpark.SESSION.sparkContext().listenerBus().waitUntilEmpty(Await.MILLIS);
+    assertTrue(Garbage.alive(executions) < 3, "one is freed");
   }
 
   private WeakReference<StreamingQuery> runToItsEnd() throws Exception {

@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.lang.ref.WeakReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
@@ -18,7 +18,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
-import org.questdbsf.fixture.Garbage;
 import org.questdbsf.spark.Await;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.Planned;
@@ -46,9 +45,9 @@ class RestingPoolsTest {
   }
 
   /** Opens a pool, a moment after the last. */
-  private WeakReference<Adopter> open(LaneSettings settings) {
+  private Adopter open(LaneSettings settings) {
     executor.clock.pass(1_000_000);
-    return new WeakReference<>(executor.pools.of(settings).adopter());
+    return executor.pools.of(settings).adopter();
   }
 
   private boolean isOpen(LaneSettings settings) {
@@ -59,27 +58,31 @@ class RestingPoolsTest {
     IntStream.range(0, LanePools.MAX_RESTING).forEach(n -> open(Planned.stream("other" + n)));
   }
 
-  private void awaitAlive(int number, List<? extends WeakReference<?>> all) throws Exception {
-    executor.awaitInTime(number + " are left", () -> Garbage.alive(all) == number);
+  /** Waits until the executor has these adopters, and holds no other in any field or timer. */
+  private void awaitOnly(List<Adopter> kept) throws Exception {
+    Await.until("their scans end", () -> kept.stream().allMatch(Adopter::isAtRest));
+    executor.awaitInTime(
+        kept.size() + " adopters are left", () -> executor.pools.adopting().size() == kept.size());
+    Await.until(
+        "no other is held", () -> Reachable.from(executor, Adopter.class).equals(Set.copyOf(kept)));
   }
 
   @Test
   void rotatedTokensLeaveAFewPoolsAndThenOneAdopterThatStillAdopts() throws Exception {
     executor.pools.reporter().connect(received::add);
-    List<WeakReference<Adopter>> adopters =
+    List<Adopter> adopters =
         IntStream.range(0, 20).mapToObj(n -> open(adopting("job", "token" + n))).toList();
     executor.pass(REST);
     assertFalse(isOpen(adopting("job", "token11")));
     assertTrue(isOpen(adopting("job", "token12")));
-    awaitAlive(LanePools.MAX_RESTING, adopters);
-    var lastPool = new WeakReference<>(executor.pools.of(adopting("job", "token19")));
+    awaitOnly(adopters.subList(20 - LanePools.MAX_RESTING, 20));
     executor.pass(HOURS);
-    awaitAlive(1, adopters);
-    awaitAlive(0, List.of(lastPool));
+    Adopter last = adopters.get(19);
+    awaitOnly(List.of(last));
+    Await.until("no pool is held", () -> Reachable.from(executor, MeteredPool.class).isEmpty());
 
     neighbour.borrow(adopting("job", "other")).publishRow();
     neighbour.pools.closeLanes();
-    Adopter last = adopters.get(19).get();
     last.leftAlone(); // scans at once; its timer does not follow this clock
     Await.until("the orphan is adopted", last::isDraining);
   }
@@ -89,15 +92,11 @@ class RestingPoolsTest {
     neighbour.borrow(adopting("failed", "t")).publishRow();
     neighbour.pools.closeLanes();
     Files.writeString(dir.resolve("failed-0/.failed"), "until an operator has looked");
-    WeakReference<Adopter> waiting = open(adopting("failed", "t"));
-    WeakReference<Adopter> oldest = open(adopting("oldest", "t"));
-    List<WeakReference<Adopter>> all = new ArrayList<>(List.of(waiting, oldest));
-    IntStream.range(0, Adopters.MAX_KEPT).forEach(n -> all.add(open(adopting("q" + n, "t"))));
+    List<Adopter> kept = new ArrayList<>(List.of(open(adopting("failed", "t"))));
+    open(adopting("oldest", "t"));
+    IntStream.range(0, Adopters.MAX_KEPT).forEach(n -> kept.add(open(adopting("q" + n, "t"))));
     executor.pass(HOURS);
-    // Each count of the living runs the collector, so the cheap sign comes first.
-    executor.awaitInTime("one has ended", () -> executor.pools.adopting().size() < all.size());
-    awaitAlive(Adopters.MAX_KEPT + 1, all);
-    assertTrue(oldest.refersTo(null));
+    awaitOnly(kept);
   }
 
   @Test
