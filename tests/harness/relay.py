@@ -18,6 +18,7 @@ class Relay:
         self._server = server
         self._port = free_port()
         self._sockets: list[socket.socket] = []
+        self._closing = threading.Lock()
         self.addr = f"127.0.0.1:{self._port}"
         self.allowance: int | None = None
         """How many bytes each new connection may send. The rest is swallowed, as by a network that failed."""
@@ -45,7 +46,8 @@ class Relay:
 
     def close(self) -> None:
         """Begins an outage: ends the open connections, and refuses new ones."""
-        sockets, self._sockets = self._sockets, []
+        with self._closing:
+            sockets, self._sockets = self._sockets, []
         for one in sockets:
             hang_up(one)
             one.close()
@@ -59,7 +61,12 @@ class Relay:
                 except ConnectionError:
                     client.close()
                     continue
-                self._sockets += [client, server]
+                with self._closing:
+                    if listener not in self._sockets:  # the outage has begun meanwhile
+                        client.close()
+                        server.close()
+                        return
+                    self._sockets += [client, server]
                 for one in (client, server):
                     one.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 self._join(client, server)

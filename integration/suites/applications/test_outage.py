@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import socket
 import subprocess
 import sys
@@ -52,8 +53,8 @@ def application(work: Path) -> None:
         query = write_stream(source.stream(spark), work / "no-route", options)
         query.processAllAvailable()
         server.assert_count("t", SIZE)
-        eventually("audits keep failing", lambda: "cannot be checked" in counters(query).health)
-        assert counters(query).health.startswith("unknown")
+        unchecked = re.compile("unknown .*cannot be checked")
+        eventually("audits keep failing", lambda: unchecked.match(counters(query).health))
         query.stop()
 
         lacking = options | {"token": "${env:DRIVER_ONLY}"}
@@ -83,7 +84,7 @@ def application(work: Path) -> None:
             assert sink_metrics(query)["health"].startswith("reconnecting")
             server.start()
             eventually("the third micro-batch", lambda: batches_done(query) == 3)
-            assert counters(query).health == "ok"
+            eventually("the ledger is checked again", lambda: counters(query).health == "ok")
         query.stop()
         spark.stop()
 

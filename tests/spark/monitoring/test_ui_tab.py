@@ -35,6 +35,10 @@ def as_json(spark, query):
     return next(write for write in found["writes"] if write["id"] == str(query.id))
 
 
+def is_of_outage(sample):
+    return sample["oldest_unacked_millis"] > 0 and not sample["healthy"]
+
+
 def shown(spark, query):
     """The query's part of the page, which must agree with its counters."""
     before, page, after = vars(counters(query)), tab.fetch(spark), vars(counters(query))
@@ -72,12 +76,15 @@ def test_an_outage(spark, server, table, gateway, tmp_path, way):
     if way == "ack":  # the driver must know before the micro-batch begins
         eventually("the outage", lambda: counters(query).health != "ok")
     add(50)
-    eventually("rows wait", lambda: counters(query).oldest_unacked_millis > 2500)
+    planning_millis = 0
+    if way == "ack":  # the age counts from the micro-batch's start, and the driver waits later
+        eventually("the driver waits", lambda: gateway.addr in query.status["message"])
+        planning_millis = counters(query).oldest_unacked_millis
+    eventually("rows wait", lambda: counters(query).oldest_unacked_millis > planning_millis + 2500)
     during = shown(spark, query)
     assert (during.texts["state"], "<img" in during.texts["cause"]) == ("reconnecting", True)
     assert during.values.get("undelivered_rows") == (50 if way == "store" else None)
-    eventually("the chart", lambda: as_json(spark, query)["history"][-1]["oldest_unacked_millis"])
-    assert not as_json(spark, query)["history"][-1]["healthy"]
+    eventually("the chart", lambda: is_of_outage(as_json(spark, query)["history"][-1]))
 
     gateway.status = lambda request: None
     server.await_count(table, 100)

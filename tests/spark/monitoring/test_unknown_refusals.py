@@ -26,9 +26,10 @@ def test_the_advice_does_not_promise_that_the_write_resumes(spark, server, table
 
         def waiting():
             now = counters(query)
-            return now if now.health.startswith("unanswered") else None
+            return now if "later release" in now.health else None
 
         seen = eventually("the task waits", waiting)
+        assert seen.health.startswith("unanswered")
         assert "later release (questdb-sf does not know this error" in seen.health
         assert f"questdb-sf check {gateway.addr}" in seen.advice
         assert "resumes" not in seen.advice

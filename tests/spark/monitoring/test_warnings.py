@@ -243,8 +243,15 @@ def test_units_and_nulls_apply_once_their_columns_have_the_type(
 def test_a_warning_of_the_start_is_logged_once_and_is_an_event(spark, options, spark_log):
     events = []
     del options["timestamp"]
+
+    def of_this_write():
+        """Earlier tests' streams may still announce something, but none of them starts."""
+        started = {one.query_id for one in events if one.kind == "started"}
+        return [one for one in events if one.query_id in started]
+
     with on_event(spark, events.append):
         spark.range(1).write.format("questdb-sf").mode("append").options(**options).save()
-        eventually("the end", lambda: any(one.kind == "ended" for one in events))
-    assert [one.kind for one in events] == ["started", "warning", "ended"]
-    assert spark_log().count(events[1].message) == 1
+        eventually("the end", lambda: any(one.kind == "ended" for one in of_this_write()))
+    heard = of_this_write()
+    assert [one.kind for one in heard] == ["started", "warning", "ended"]
+    assert spark_log().count(heard[1].message) == 1

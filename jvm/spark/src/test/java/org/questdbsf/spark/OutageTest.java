@@ -170,6 +170,7 @@ class OutageTest {
   private static void awaitOnDriver(StreamingQuery query, Relay relay) throws Exception {
     Await.until("the driver waits", () -> total(query, "oldest_unacked_millis") > 0);
     // The age counts from the start of the micro-batch, which Spark may still be planning.
+    Await.until("an attempt has failed", () -> total(query, "reconnect_attempts") > 0);
     String server = "127.0.0.1:" + relay.port();
     Await.until("the status names the server", () -> query.status().message().contains(server));
     assertEquals(0, total(query, "unacked_frames"));
