@@ -447,8 +447,9 @@ class OptionFields:
     max_dead_letter_rows: int | None = None
     """Maximum number of a task's rows that on_row_error may make dead letters before the task
     fails. If it is not set, a stream only warns unless most messages of the micro-batch are bad.
-    A slot that is sent after its lane or process has ended halts above it only if its rows are
-    mostly unfit. Default: 10000.
+    A slot that is sent after its lane or process has ended halts above it if most of its rows
+    are bad. In a batch job, or if this option is set, one task's stretch of mostly bad rows can
+    halt the slot too. Default: 10000.
     """
 
     max_frame_rejections: int | None = None

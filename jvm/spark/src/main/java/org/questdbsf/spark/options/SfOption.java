@@ -371,7 +371,8 @@ public enum SfOption {
       "Maximum number of a task's rows that on_row_error may make dead letters before the task"
           + " fails. If it is not set, a stream only warns unless most"
           + " messages of the micro-batch are bad. A slot that is sent after its lane or process"
-          + " has ended halts above it only if its rows are mostly unfit."),
+          + " has ended halts above it if most of its rows are bad. In a batch job, or if this"
+          + " option is set, one task's stretch of mostly bad rows can halt the slot too."),
   MAX_FRAME_REJECTIONS(ConnectKey.MAX_FRAME_REJECTIONS),
   POISON_MIN_ESCALATION_WINDOW_MILLIS(ConnectKey.POISON_MIN_ESCALATION_WINDOW_MILLIS),
 
