@@ -15,7 +15,7 @@ PROVE = .venv/bin/python -m integration.proofs $@ $(ARGS)
 build: setup ## build the jars, build/m2 and the wheel, and print their paths as JSON
 	@tools/build.sh
 
-test: ## the everyday tests: linters, types, JUnit, and pytest on one Spark and one server; ARGS="junit" selects parts
+test: ## the fast tier: tests without Spark or QuestDB, quick linters, and one stream through an outage; ARGS=catalog runs a subject
 	@tools/setup.sh system python
 	@.venv/bin/python tools/run_tests.py $(or $(ARGS),fast)
 
@@ -33,7 +33,7 @@ demo: build ## stream flights into QuestDB through an outage; SERVER=real; ARGS=
 
 ##@ More tests
 
-test-slow: ## the rest of what a change must pass: executors, restarts, earlier releases, docs, the wheel, Spark 3.5
+test-slow: ## the rest of what a change must pass: all on Spark or QuestDB, Java's linters, restarts, earlier releases, docs, the wheel, Spark 3.5
 	@$(MAKE) --no-print-directory test ARGS=slow
 
 test-all: ## both of the above, and the nightly tests: more clusters, more installs, and all of Spark 3.5

@@ -1,4 +1,4 @@
-"""What is too slow for ``make test``.
+"""What needs more than the one Spark session and server of ``tests``.
 
 - ``suites``: the pytest tests of the slow and the nightly tier
 - ``proofs``: the long programs that have ``make`` targets of their own

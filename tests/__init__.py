@@ -1,1 +1,1 @@
-"""The everyday tests, which `make test` runs on one Spark session and one server."""
+"""The tests that share one Spark session and one server, or need neither."""

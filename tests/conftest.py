@@ -1,4 +1,4 @@
-"""Keeps the everyday tests on one Spark."""
+"""Keeps the tests of this folder on one Spark."""
 
 from pathlib import Path
 

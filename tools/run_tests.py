@@ -1,8 +1,10 @@
-"""Runs the tiers ``fast`` (``make test``), ``slow`` (``make test-slow``) and ``nightly``, or single parts of them.
+"""Runs the tiers ``fast`` (``make test``), ``slow`` (``make test-slow``) and ``nightly``, subjects, or single parts.
 
-A test's folder makes it fast or slow, unless it is marked ``nightly``. The parts of a tier run side by side, each as
-soon as those it needs are done. A failed part does not stop the others. A check that is not a test (a linter, a
-compilation) counts as one, and the last line is ``N passed, N failed``.
+The fast tier has the tests in ``tests`` and ``jvm/*/src/test`` that need neither Spark nor QuestDB, and one stream
+through an outage. The slow tier has all other tests, except those marked ``nightly``.
+
+The parts of a tier run side by side, each as soon as those it needs are done. A failed part does not stop the others.
+A check that is not a test (a linter, a compilation) counts as one, and the last line is ``N passed, N failed``.
 
 This script needs only the standard library: it installs the packages of its own environment while Gradle builds.
 """
@@ -21,6 +23,7 @@ from pathlib import Path
 from threading import Event
 
 import python_lint
+import selection
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
@@ -31,7 +34,9 @@ RESULTS = REPO / "build/test-results"
 OLDEST_SPARK = "3.5"
 PYTHON = Path(sys.executable)
 OLDEST_PYTHON = REPO / f"build/venvs/{OLDEST_SPARK}/bin/python"
-FAST_PATIENCE_SECONDS = 30
+SHORT_PATIENCE_SECONDS = 30
+COLD_PATIENCE_SECONDS = 120
+"""For the fast tier's stream, which is the first query of its Spark."""
 PART_SECONDS = 5400
 SUITES = "integration/suites"
 WITH_SPARK = (f"{SUITES}/applications", f"{SUITES}/release", f"{SUITES}/sink")
@@ -50,6 +55,11 @@ INTEGRATION = (
 OF_TABLES = ("tests/compat", "tests/spark/catalog", "tests/spark/reading")
 """The share of a second Spark session, chosen so that both sessions and Gradle end together."""
 TWO_WORKERS = ("-n2", "--dist=loadfile", "--no-loadscope-reorder")
+QUICK = "quick and not nightly"
+NOT_QUICK = "not quick and not nightly"
+JAVA_SOURCES = selection.java_sources()
+SERVER_CLASSES = selection.on_servers(JAVA_SOURCES)
+QUICK_CLASSES = JAVA_SOURCES.keys() - SERVER_CLASSES
 
 Step = Callable[[Tally], None]
 
@@ -120,10 +130,31 @@ def suite(name: str, words: Sequence[str | Path], folders: Sequence[Path]) -> St
     return step
 
 
+def junit_reports(task: str) -> list[Path]:
+    """The folders to which one of Gradle's test tasks writes."""
+    return [module / "build/test-results" / task for module in sorted(REPO.glob("jvm/*"))]
+
+
 def junit(task: str, otherwise: str = "") -> Step:
     """Runs one of Gradle's test tasks in all modules."""
-    reports = [module / "build/test-results" / task for module in sorted(REPO.glob("jvm/*"))]
-    return suite(task, gradle_command(task, otherwise), reports)
+    return suite(task, gradle_command(task, otherwise), junit_reports(task))
+
+
+def junit_classes(name: str, classes: set[str], jvms: int = 1) -> Step:
+    """Runs some classes of ``src/test``, in at most ``jvms`` modules at a time."""
+    names = sorted(classes)
+    filters = " ".join(f"--tests {one}" for one in names)
+    words = gradle_command(f"-PtestJvms={jvms} test {filters}", f"test {' '.join(names)}")
+    folders = junit_reports("test")
+
+    def step(tally: Tally) -> None:
+        shutil.rmtree(RESULTS / name, ignore_errors=True)
+        suite(name, words, folders)(tally)
+        # The next tier runs the same task, which replaces its reports.
+        for folder in filter(Path.is_dir, folders):
+            shutil.copytree(folder, RESULTS / name / folder.parents[2].name)
+
+    return step
 
 
 def pytest(
@@ -140,10 +171,15 @@ def pytest(
     return suite(name, words, [RESULTS / name])
 
 
-def everyday(name: str, *folders: str, but: Sequence[str] = ()) -> Step:
-    """Runs everyday tests, whose waits fail early."""
+def on_one_spark(name: str, markers: str, *paths: str, but: Sequence[str] = ()) -> Step:
+    """Runs tests of the folder ``tests``, whose waits fail early."""
     ignored = (f"--ignore={folder}" for folder in but)
-    return pytest(name, "-m", "not nightly", *folders, *ignored, patience=FAST_PATIENCE_SECONDS)
+    return pytest(name, "-m", markers, *paths, *ignored, patience=SHORT_PATIENCE_SECONDS)
+
+
+def not_quick(name: str, *folders: str, but: Sequence[str] = ()) -> Step:
+    """Runs what the fast tier leaves of these folders."""
+    return on_one_spark(name, NOT_QUICK, *folders, but=but)
 
 
 @dataclass(frozen=True)
@@ -156,7 +192,7 @@ class Part:
 
 
 PARTS = {
-    # The everyday tier.
+    # The fast tier.
     "venv": Part([command("tools/setup.sh", "venv"), class_archive(PYTHON, "spark")]),
     "java": Part([gradle("fatJar", otherwise="jars")]),
     "jars": Part(
@@ -168,20 +204,40 @@ PARTS = {
         ("java", "venv"),
     ),
     "lint": Part([lint, pytest("wording", "tests/lint")], ("venv",)),
-    "junit": Part([junit("test", otherwise="test")], ("java",)),
-    # It waits for JUnit, so that Gradle runs one build at a time.
-    "java-lint": Part([gradle("lint apiCheck", otherwise="lint")], ("java",), after=("junit",)),
-    "pytest-4.3": Part([everyday("pytest-4.3", "tests/spark", but=OF_TABLES)], ("jars",)),
-    "pytest-python": Part(
-        [everyday("pytest-python", "tests", but=("tests/lint", "tests/spark", *OF_TABLES))],
+    "junit-quick": Part([junit_classes("junit-quick", QUICK_CLASSES, jvms=2)], ("java",)),
+    "pytest-quick": Part(
+        [
+            on_one_spark("pytest-quick", QUICK, "tests", but=("tests/lint", "tests/spark")),
+            pytest("stream", "-m", QUICK, "tests/spark", patience=COLD_PATIENCE_SECONDS),
+        ],
         ("jars",),
     ),
-    # It waits only so that fewer JVMs share the cores.
-    "pytest-tables": Part(
-        [everyday("pytest-tables", *OF_TABLES)], ("jars",), after=("pytest-python",)
+    # All of src/test, which is junit-quick and junit-server in one run. It is in no tier.
+    "junit": Part([junit("test", otherwise="test")], ("java",), after=("junit-quick",)),
+    # The slow tier. The waits of tests have limits, so `after` lets at most three parts run tests at a time.
+    # It also lets Gradle run one build at a time. These three chains come first, and take about equally long:
+    #   pytest-4.3
+    #   pytest-python, pytest-tables
+    #   junit-server, java-lint, maven, package, pytest-3.5
+    "pytest-4.3": Part([not_quick("pytest-4.3", "tests/spark", but=OF_TABLES)], ("jars",)),
+    "pytest-python": Part(
+        [not_quick("pytest-python", "tests", but=("tests/lint", "tests/spark", *OF_TABLES))],
+        ("jars",),
     ),
-    # The slow tier. Gradle reuses what the everyday tier has built, and builds what is missing.
-    "venv-3.5": Part([command("tools/setup.sh", "maven", "spark", OLDEST_SPARK)], ("venv",)),
+    "pytest-tables": Part(
+        [not_quick("pytest-tables", *OF_TABLES)], ("jars",), after=("pytest-python",)
+    ),
+    "junit-server": Part(
+        [junit_classes("junit-server", SERVER_CLASSES)], ("java",), after=("junit-quick", "junit")
+    ),
+    "java-lint": Part(
+        [gradle("lint apiCheck", otherwise="lint")],
+        ("java",),
+        after=("junit-quick", "junit", "junit-server"),
+    ),
+    "venv-3.5": Part(
+        [command("tools/setup.sh", "maven", "spark", OLDEST_SPARK)], ("venv",), after=("java-lint",)
+    ),
     "maven": Part([gradle("assemble publishToMavenLocal")], after=("java", "java-lint")),
     "package": Part(
         [
@@ -192,16 +248,19 @@ PARTS = {
         ("maven", "venv-3.5"),
         after=("jars",),
     ),
-    "junit-integration": Part([junit("integrationTest")], ("maven",)),
-    "pytest-integration": Part(
-        [pytest("pytest-integration", "-m", "not nightly", *TWO_WORKERS, *INTEGRATION)],
-        ("package",),
-    ),
     "pytest-3.5": Part(
         [pytest("pytest-3.5", "-m", "oldest_spark", "tests/spark", python=OLDEST_PYTHON)],
         ("package",),
     ),
-    # It waits for JUnit only so that fewer JVMs share the cores.
+    # The other parts start many threads or JVMs, so each takes the place of two chains.
+    "junit-integration": Part(
+        [junit("integrationTest")], ("maven",), after=("pytest-tables", "pytest-3.5")
+    ),
+    "pytest-integration": Part(
+        [pytest("pytest-integration", "-m", "not nightly", *TWO_WORKERS, *INTEGRATION)],
+        ("package",),
+        after=("pytest-tables", "pytest-4.3"),
+    ),
     "samples": Part([pytest("samples", SAMPLES)], ("package",), after=("junit-integration",)),
     # The nightly tier.
     "venv-delta": Part([command("tools/setup.sh", "gradle", "delta", "dbt")], ("venv",)),
@@ -230,8 +289,11 @@ PARTS = {
 }
 """A part comes after those that it waits for."""
 TIERS = {
-    "fast": ("lint", "junit", "java-lint", "pytest-4.3", "pytest-tables", "pytest-python"),
-    "slow": ("junit-integration", "pytest-integration", "pytest-3.5", "samples"),
+    "fast": ("lint", "junit-quick", "pytest-quick"),
+    "slow": (
+        *("junit-server", "java-lint", "pytest-4.3", "pytest-python", "pytest-tables"),
+        *("pytest-3.5", "junit-integration", "pytest-integration", "samples"),
+    ),
     "nightly": ("junit-nightly", "pytest-nightly", "nightly-3.5", "last-release"),
 }
 
@@ -269,18 +331,38 @@ class Ran:
     end: Clocks
 
 
-def with_needs(names: Iterable[str]) -> set[str]:
-    """The parts, and all that they need."""
-    return {part for name in names for part in (name, *with_needs(PARTS[name].needs))}
+def with_needs(names: Iterable[str]) -> dict[str, Part]:
+    """The parts, and all that they need, in the order of :data:`PARTS`."""
+    wanted = {part for name in names for part in (name, *with_needs(PARTS[name].needs))}
+    return {name: part for name, part in PARTS.items() if name in wanted}
 
 
-def run_part(name: str, after: Sequence[Future[Ran]], stopped: Event) -> Ran:
+def subject_parts(name: str) -> dict[str, Part]:
+    """A part for each language, after the build."""
+    subject = selection.SUBJECTS[name]
+    java, python = f"junit-{name}", f"pytest-{name}"
+    return with_needs(["jars"]) | {
+        java: Part([junit_classes(java, subject.classes(JAVA_SOURCES))], ("java",)),
+        python: Part([on_one_spark(python, "not nightly", *subject.paths())], ("jars",)),
+    }
+
+
+def rounds(names: Sequence[str]) -> list[dict[str, Part]]:
+    """What runs one after the other: the named parts together, then each subject, then each tier."""
+    return [
+        with_needs(name for name in names if name in PARTS),
+        *(subject_parts(name) for name in names if name in selection.SUBJECTS),
+        *(with_needs(TIERS[name]) for name in names if name in TIERS),
+    ]
+
+
+def run_part(name: str, part: Part, after: Sequence[Future[Ran]], stopped: Event) -> Ran:
     """Waits for other parts, then runs this one. An exception counts as a failure."""
     wait(after)
     tally = Tally()
     start = Clocks.now()
     say(f"== {name}")
-    for step in PARTS[name].steps:
+    for step in part.steps:
         try:
             if not stopped.is_set():
                 step(tally)
@@ -289,16 +371,16 @@ def run_part(name: str, after: Sequence[Future[Ran]], stopped: Event) -> Ran:
     return Ran(tally, start, Clocks.now())
 
 
-def run_parts(names: set[str]) -> dict[str, Ran]:
+def run_parts(parts: dict[str, Part]) -> dict[str, Ran]:
     """Runs parts side by side. Those that they need and that are not named count as done."""
     started: dict[str, Future[Ran]] = {}
     stopped = Event()
     with ThreadPoolExecutor(len(PARTS)) as pool:
         try:
-            for name in (name for name in PARTS if name in names):
-                earlier = (*PARTS[name].needs, *PARTS[name].after)
+            for name, part in parts.items():
+                earlier = (*part.needs, *part.after)
                 after = [started[other] for other in earlier if other in started]
-                started[name] = pool.submit(run_part, name, after, stopped)
+                started[name] = pool.submit(run_part, name, part, after, stopped)
             return {name: part.result() for name, part in started.items()}
         except KeyboardInterrupt:
             stopped.set()
@@ -327,10 +409,13 @@ def report(ran: dict[str, Ran], began: Clocks) -> int:
 
 
 def main(names: Sequence[str]) -> int:
-    """Runs the named parts, then the named tiers one after the other. Returns the exit status."""
-    unknown = [name for name in names if name not in PARTS and name not in TIERS]
+    """Runs the named parts, subjects and tiers. Returns the exit status."""
+    unknown = [name for name in names if name not in (*PARTS, *selection.SUBJECTS, *TIERS)]
     if unknown or not names:
-        say(f"unknown parts {unknown}: name any of {', '.join([*TIERS, *PARTS])}")
+        say(f"unknown names {unknown}: choose from these")
+        say(f"subjects: {', '.join(selection.SUBJECTS)}")
+        say(f"tiers: {', '.join(TIERS)}")
+        say(f"parts: {', '.join(PARTS)}")
         return 2
     for name in (
         "MAKEFLAGS",
@@ -347,9 +432,8 @@ def main(names: Sequence[str]) -> int:
             say(f"no batch scheduling, so the tests take longer: {error}")
     began = Clocks.now()
     ran: dict[str, Ran] = {}
-    parts = [name for name in names if name in PARTS]
-    for chosen in (parts, *(TIERS[name] for name in names if name in TIERS)):
-        ran |= run_parts(with_needs(chosen) - ran.keys())
+    for parts in rounds(names):
+        ran |= run_parts({name: part for name, part in parts.items() if name not in ran})
     return report(ran, began)
 
 

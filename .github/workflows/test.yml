@@ -41,7 +41,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [junit-integration, pytest-integration, pytest-3.5, samples]
+        part: [junit-server, java-lint, pytest-4.3, pytest-python, pytest-tables, pytest-3.5, junit-integration, pytest-integration, samples]
         java: ["17", "21"]
         exclude:
           - part: pytest-3.5
@@ -114,6 +114,7 @@ jobs:
         with:
           python-version: "3.12"
       - run: make test
+      - run: make test ARGS="junit-server java-lint pytest-4.3 pytest-python pytest-tables"
 
   # Only real cores put the concurrent tests under ARM's memory order.
   arm:

@@ -27,6 +27,8 @@ APPLICABLE = {
 """The servers on which tests with each marker can run."""
 NEEDS_SERVER = {"shared_server", "new_server"}
 """Fixtures that start a server."""
+NOT_QUICK = {*NEEDS_SERVER, "shared_spark"}
+"""Fixtures that keep a test out of the fast tier."""
 MIN_OPEN_FILES = 1024
 """The default of Linux. That of macOS is 256."""
 
@@ -49,9 +51,12 @@ def pytest_configure() -> None:
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Marks the tests that need a server, and skips those that the selected server cannot run."""
+    """Marks each test by what it needs, and skips those that the selected server cannot run."""
     for item in items:
-        if NEEDS_SERVER.intersection(getattr(item, "fixturenames", ())):
+        fixtures = getattr(item, "fixturenames", ())
+        if NOT_QUICK.isdisjoint(fixtures):
+            item.add_marker(pytest.mark.quick)
+        if NEEDS_SERVER.intersection(fixtures):
             item.add_marker(pytest.mark.on_server)
         for name, kinds in APPLICABLE.items():
             if item.get_closest_marker(name) and servers.kind() not in kinds:

@@ -1,7 +1,7 @@
 """Builds without the wrapper's Gradle: for ``pip install``, and for ``make`` on a machine that cannot get it.
 
 It needs a JDK, and Maven or any Gradle, which only resolves libraries. javac compiles, and FatJar.java packs, as it
-does in the Gradle build. As a program it takes one step: ``jars``, ``test`` or ``lint``.
+does in the Gradle build. As a program it takes one step: ``jars``, ``test [CLASS...]`` or ``lint``.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from string import Template
 
@@ -276,11 +276,15 @@ def _jars_in_place(work: Path) -> int:
     return 0
 
 
-def _test(work: Path) -> int:
-    """Does what Gradle's ``test`` does, after the step ``jars``."""
+def _test(work: Path, classes: Sequence[str]) -> int:
+    """Does what Gradle's ``test`` does, after the step ``jars``. If classes are named, only those run."""
     jdk = _jdk()
     plain = f"{_OF_ENGINE} {_OF_TESTS} org.slf4j:slf4j-simple:${{slf4jVersion}}"
     wanted = {"engine": plain, "tables": plain, "spark": f"{_OF_ENGINE} {_OF_TESTS} {_SPARK}"}
+    if classes:
+        chosen = [rf"--include-classname={re.escape(name)}(\$.*)?" for name in classes]
+    else:
+        chosen = ["--fail-if-no-tests"]
     status = 0
     for module, libraries in _resolve(jdk, work, wanted).items():
         tests, results = _classes(module, "test"), REPO / f"jvm/{module}/build/test-results"
@@ -302,7 +306,7 @@ def _test(work: Path) -> int:
             os.pathsep.join(class_path),
             "org.junit.platform.console.ConsoleLauncher",
         ]
-        command += ["execute", "--details=summary", "--fail-if-no-tests", "--exclude-tag=nightly"]
+        command += ["execute", "--details=summary", "--exclude-tag=nightly", *chosen]
         command += [f"--scan-classpath={tests}", f"--reports-dir={results}/test"]
         status |= subprocess.run(command, cwd=REPO / "jvm" / module, check=False).returncode
     return status
@@ -316,5 +320,9 @@ def _lint(work: Path) -> int:
 if __name__ == "__main__":
     (REPO / "build").mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory(dir=REPO / "build") as temporary:
-        steps = {"jars": _jars_in_place, "test": _test, "lint": _lint}
+        steps: dict[str, Callable[[Path], int]] = {
+            "jars": _jars_in_place,
+            "test": lambda work: _test(work, sys.argv[2:]),
+            "lint": _lint,
+        }
         sys.exit(steps[sys.argv[1]](Path(temporary)))

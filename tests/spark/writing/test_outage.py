@@ -25,7 +25,9 @@ from tests.harness.waiting import eventually
 
 BATCHES, SIZE = 6, 50
 ROWS = BATCHES * SIZE
-BOTH_MODES = pytest.mark.parametrize("commit_on", ["ack", "store"])
+IN_FAST_TIER = pytest.param("store", marks=pytest.mark.quick)
+"""The one real stream that ``make test`` runs."""
+BOTH_MODES = pytest.mark.parametrize("commit_on", ["ack", IN_FAST_TIER])
 
 
 @pytest.mark.scripted
