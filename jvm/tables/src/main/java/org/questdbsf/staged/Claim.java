@@ -20,16 +20,16 @@ import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.staged.server.Views;
 
 /**
- * What a write is about to do to its table. It is stored as a small table, which keeps other writes
- * out of these times, and whose last row tells the next one how to finish. Its first column is all
- * that 0.4.0 stores and reads.
+ * What a write is about to do to its table. A claim is stored as a small table, which keeps other
+ * writes out of the claimed times. If the write dies, the last row of that table tells the next
+ * write how to finish. Release 0.4.0 stores and reads only the first column.
  *
- * @param identity that of the table
- * @param removes false for an append
+ * @param identity the identity of the target table
+ * @param removes whether the write removes old rows; false for an append
  * @param before how many rows the table had in these times
  * @param views the materialized views that may get a full refresh
- * @param alone whether it keeps out writes that replace other times too
- * @param begun whether it may have left these times without some of their rows
+ * @param alone whether the claim also keeps out writes that replace other times
+ * @param begun whether the write may have left these times without some of their rows
  */
 record Claim(
     String identity,
@@ -50,7 +50,7 @@ record Claim(
     return new Claim(table.identity(), false, times, before, rows, List.of(), false, false);
   }
 
-  /** This claim just before it removes so many rows. */
+  /** This claim just before the write removes {@code old} rows. */
   Claim begun(long old, List<String> stale) {
     return new Claim(identity, removes, times, old, rows, stale, alone, true);
   }
@@ -69,7 +69,10 @@ record Claim(
     db.repeatable("INSERT INTO %s %s".formatted(identifier(name), row()));
   }
 
-  /** No table's name has a slash or a comma. */
+  /**
+   * The query that yields the claim's row. No table's name has a slash or a comma, so those
+   * separate the fields.
+   */
   private String row() {
     String text =
         Stream.<Object>of(
@@ -83,17 +86,23 @@ record Claim(
                 rows.count(),
                 rows.cuts(),
                 views)
-            .map(
-                field ->
-                    field instanceof List<?> list
-                        ? list.stream().map(String::valueOf).collect(Collectors.joining(","))
-                        : field.toString())
+            .map(Claim::fieldText)
             .collect(Collectors.joining("/"));
     return "SELECT %s claim, %s alone, %s begun FROM long_sequence(1)"
         .formatted(literal(text), alone, begun);
   }
 
-  /** Empty if it is gone, or if the server died while it was stored. */
+  private static String fieldText(Object field) {
+    if (field instanceof List<?> list) {
+      return list.stream().map(String::valueOf).collect(Collectors.joining(","));
+    }
+    return field.toString();
+  }
+
+  /**
+   * Reads a stored claim. Empty if its table is gone, or if the server died while storing the
+   * claim.
+   */
   static Optional<Claim> load(StagingSql db, String name, String staging)
       throws SqlFailure, InterruptedException {
     try {
@@ -127,15 +136,17 @@ record Claim(
             Long.parseLong(fields[7]),
             list(fields[8], Instant::parse));
     boolean removes = Boolean.parseBoolean(fields[2]);
-    return new Claim(
-        fields[1],
-        removes,
-        new TimeRanges(list(fields[3], Instant::parse)),
-        Long.parseLong(fields[4]),
-        rows,
-        list(fields[9], view -> view),
-        row.size() > 1 && (Boolean) row.get(1),
-        row.size() > 1 ? (Boolean) row.get(2) : removes);
+    String identity = fields[1];
+    TimeRanges times = new TimeRanges(list(fields[3], Instant::parse));
+    long before = Long.parseLong(fields[4]);
+    List<String> views = list(fields[9], view -> view);
+    boolean alone = false;
+    boolean begun = removes;
+    if (row.size() > 1) { // a claim of 0.4.0 lacks these columns
+      alone = (Boolean) row.get(1);
+      begun = (Boolean) row.get(2);
+    }
+    return new Claim(identity, removes, times, before, rows, views, alone, begun);
   }
 
   private static <T> List<T> list(String field, Function<String, T> parse) {
@@ -149,7 +160,12 @@ record Claim(
 
   /** Whether the two writes must not run at once. */
   boolean excludes(Claim other) {
-    return (removes && other.removes && (alone || other.alone))
-        || ((removes || other.removes) && times.overlaps(other.times));
+    boolean bothRemove = removes && other.removes;
+    boolean eitherRunsAlone = alone || other.alone;
+    if (bothRemove && eitherRunsAlone) {
+      return true;
+    }
+    boolean eitherRemoves = removes || other.removes;
+    return eitherRemoves && times.overlaps(other.times);
   }
 }

@@ -15,9 +15,15 @@ import org.questdbsf.staged.server.Partitions;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 
-/** The times that the dynamic mode replaces, and what the user should know about them. */
+/**
+ * Spark's dynamic partition overwrite, which replaces only the days that get new rows. This record
+ * finds those times, and words the warning about them.
+ */
 record DynamicMode(StagingSql db, TableDescription table, Replaced.Touched mode) {
-  /** Such a table is one partition to Spark, and has no days that a user could mean. */
+  /**
+   * Whether the table's only time is the hidden timestamp. Such a table is one partition to Spark,
+   * and has no days that a user could mean.
+   */
   static boolean isTimeless(TableDescription table) {
     return HiddenTime.hides(table.designated()) && timeColumns(table) == 1;
   }
@@ -31,6 +37,8 @@ record DynamicMode(StagingSql db, TableDescription table, Replaced.Touched mode)
   /**
    * The days of the zone that have new rows, or its hours if the partitions are hours. Partitions
    * of minutes are taken as they are.
+   *
+   * @param from the new rows, as a FROM clause
    */
   TimeRanges times(String from) throws SqlFailure, InterruptedException {
     Partitions partitions = new Partitions(db, table);
@@ -62,18 +70,17 @@ record DynamicMode(StagingSql db, TableDescription table, Replaced.Touched mode)
   }
 
   /**
-   * Says what it has gone by, if nobody chose that column.
+   * A warning that names the column by which the overwrite went, if nobody chose that column.
    *
    * @param removed how many rows these times had
    */
   Optional<String> warning(TimeRanges times, long removed) throws SqlFailure, InterruptedException {
-    if (mode.column() == Replaced.Column.NAMED
-        || (mode.column() == Replaced.Column.OF_TABLE
-            && !RecordedTypes.isTimeGuessed(db.sql(), db.host(), table))) {
+    if (wasColumnChosen()) {
       return Optional.empty();
     }
     long kept = db.count(table, TimeRanges.all()) - db.count(table, times);
-    if (kept <= 0 && (removed == 0 || timeColumns(table) == 1)) {
+    boolean choiceCannotMatter = removed == 0 || timeColumns(table) == 1;
+    if (kept <= 0 && choiceCannotMatter) {
       return Optional.empty();
     }
     String column = table.designated().orElseThrow();
@@ -83,5 +90,12 @@ record DynamicMode(StagingSql db, TableDescription table, Replaced.Touched mode)
                 + " rows, set partitionOverwriteMode=static. If you mean this, set the option"
                 + " timestamp=%s.")
             .formatted(table.name(), column, removed, times, Math.max(kept, 0), column));
+  }
+
+  private boolean wasColumnChosen() throws SqlFailure, InterruptedException {
+    if (mode.column() == Replaced.Column.OF_TABLE) {
+      return !RecordedTypes.isTimeGuessed(db.sql(), db.host(), table);
+    }
+    return mode.column() == Replaced.Column.NAMED;
   }
 }

@@ -19,12 +19,13 @@ import org.slf4j.Logger;
  * has no locks that end with their client.
  */
 final class Heartbeat {
-  /** A write counts as dead once another has watched it for this long without a beat. */
+  /** A write counts as dead once another write has seen no beat for this long. */
   static final long SILENCE_MILLIS = 10_000;
 
   private static final Logger LOG = EscapingLogger.of(Heartbeat.class);
   static final long BEAT_MILLIS = 2_000;
 
+  /** Ends the latest beating thread. Each start has its own latch, so no stopped thread resumes. */
   private volatile CountDownLatch stopped = new CountDownLatch(0);
 
   /** Starts to beat, also after {@link #stop}. */
@@ -51,6 +52,7 @@ final class Heartbeat {
           "this write was silent for so long that another has dropped its table '%s'. Unless that was its retry, run it again."
               .formatted(staging));
     }
+    // Setting a parameter to its present value changes nothing, but logs a transaction.
     db.repeatable(
         statement("ALTER TABLE %s SET PARAM maxUncommittedRows = ", staging) + own.get(0).get(1));
     return (Long) own.get(0).get(0);

@@ -19,23 +19,25 @@ record KeyCover(StagingSql db, TableDescription table, TableDescription staging,
   private static final long MAX_SLICE_ROWS = 1_000_000;
 
   /**
-   * Whether each old row of these times has a key of its own, and a new row has that key. A table
-   * has equal keys if it got its keys after its rows.
+   * Whether each old row of these times has a unique key, and a new row has the same key. Old rows
+   * can share a key if the table got its keys after its rows.
    *
+   * @param old how many rows the table has in these times
    * @param values as for {@link RowCopy#send}
    */
   boolean holds(TimeRanges times, long old, UnaryOperator<String> values)
       throws SqlFailure, InterruptedException {
-    if (rows.count() < old || !rows.cuts().isEmpty() || rows.restamped()) {
+    boolean needsSeveralTransactions = !rows.cuts().isEmpty();
+    if (rows.count() < old || needsSeveralTransactions || rows.restamped()) {
       return false;
     }
     List<TimeRanges> slices = db.slices(staging, times, rows.count(), SLICE_ROWS);
     for (TimeRanges slice : slices) {
-      long wanted = slices.size() == 1 ? old : db.count(table, slice);
-      if (wanted == 0) {
+      long oldInSlice = slices.size() == 1 ? old : db.count(table, slice);
+      if (oldInSlice == 0) {
         continue;
       }
-      String shared =
+      String sharedKeys =
           "(SELECT %s FROM %s s WHERE %s INTERSECT SELECT %s FROM %s)"
               .formatted(
                   keys(NewRows::value),
@@ -43,7 +45,7 @@ record KeyCover(StagingSql db, TableDescription table, TableDescription staging,
                   slice.sql(table),
                   keys(values),
                   rows.from(table, slice));
-      if (isTooLarge(slice) || count(shared) != wanted) {
+      if (isTooLarge(slice) || count(sharedKeys) != oldInSlice) {
         return false;
       }
     }
@@ -80,7 +82,7 @@ record KeyCover(StagingSql db, TableDescription table, TableDescription staging,
     return rows.count() > MAX_SLICE_ROWS && db.count(staging, slice) > MAX_SLICE_ROWS;
   }
 
-  /** Returns -1 if the server will not do it, as for want of memory. */
+  /** Counts rows. Returns -1 if the server refuses the query, as when memory is short. */
   private long count(String from) throws SqlFailure, InterruptedException {
     try {
       return db.count(from);

@@ -18,17 +18,22 @@ import org.questdbsf.staged.server.Views;
 import org.slf4j.Logger;
 
 /**
- * The tables of other staged writes to one table. Those of a dead write are dropped only when their
- * rows are in the table, have been replaced, or were never complete. One thread at a time.
+ * The tables that other staged writes to the same table have made. The tables of a dead write are
+ * dropped only when their rows are in the target, have been replaced, or were never complete. One
+ * thread at a time.
  */
 final class Leftovers {
   private static final Logger LOG = EscapingLogger.of(Leftovers.class);
 
-  /** When another write's table was first seen, and its number of transactions then. */
+  /**
+   * When another write's staging table was looked at, and how many transactions its log had then.
+   */
   private record Seen(long millis, long logged) {}
 
   private final StagingSql db;
   private final StagingTables own;
+
+  /** For each other write, the look from which its silence is measured. */
   private final Map<StagingTables, Seen> seen = new LinkedHashMap<>();
 
   /** The claims of dead writes whose rows are kept. */
@@ -37,7 +42,8 @@ final class Leftovers {
   /** The writes whose claims were taken over and dropped. */
   private final Set<StagingTables> dead = new HashSet<>();
 
-  private boolean found;
+  /** Whether any pass has found a table of another write. If not, there is nothing to sweep. */
+  private boolean foundAny;
 
   Leftovers(StagingSql db, StagingTables own) {
     this.db = db;
@@ -45,7 +51,7 @@ final class Leftovers {
   }
 
   /**
-   * Finishes what dead writes have begun to do to the table, and returns the claims of live ones.
+   * Finishes what dead writes have begun to do to the table, and returns the claims of live writes.
    */
   List<Claim> recover() throws SqlFailure, InterruptedException {
     while (true) {
@@ -56,10 +62,13 @@ final class Leftovers {
     }
   }
 
-  /** Empty if the tables have changed meanwhile, or while another write finishes a dead one. */
+  /**
+   * Looks once at each other write, and returns the live claims. Empty if the pass must be
+   * repeated: the tables have changed meanwhile, or another write is finishing a dead write.
+   */
   private Optional<List<Claim>> pass() throws SqlFailure, InterruptedException {
     Set<String> tables = list();
-    found |= !tables.isEmpty();
+    foundAny |= !tables.isEmpty();
     List<Claim> live = new ArrayList<>();
     for (StagingTables other : StagingTables.owners(own.table(), tables)) {
       if (!seen.containsKey(other)) {
@@ -78,7 +87,7 @@ final class Leftovers {
         }
         live.add(claim.get());
       } else if (tables.contains(other.kept()) && !kept.containsKey(other)) {
-        load(other);
+        loadKept(other);
       }
     }
     return Optional.of(live);
@@ -105,20 +114,22 @@ final class Leftovers {
     long left =
         Math.max(
             Heartbeat.SILENCE_MILLIS - (db.millis() - first.millis), 2 * Heartbeat.BEAT_MILLIS);
-    for (long asked = db.millis();
-        db.logged(other.staging()) == first.logged && db.find(table).isPresent();
-        asked = db.millis()) {
+    while (true) {
+      long asked = db.millis();
+      boolean hasBeaten = db.logged(other.staging()) != first.logged;
+      if (hasBeaten || db.find(table).isEmpty()) {
+        return false;
+      }
       left -= StagingSql.POLL_MILLIS + Math.min(db.millis() - asked, StagingSql.POLL_MILLIS);
       if (left <= 0) {
         return true;
       }
       db.clock().sleep(StagingSql.POLL_MILLIS);
     }
-    return false;
   }
 
-  /** A user gives up kept rows by dropping their table. */
-  private void load(StagingTables other) throws SqlFailure, InterruptedException {
+  /** Remembers a kept claim, unless the user has given up the kept rows by dropping their table. */
+  private void loadKept(StagingTables other) throws SqlFailure, InterruptedException {
     Optional<Claim> claim = Claim.load(db, other.kept(), other.staging());
     if (claim.isPresent() && db.find(other.staging()).isPresent()) {
       kept.put(other, claim.get());
@@ -127,13 +138,13 @@ final class Leftovers {
     }
   }
 
-  /** Of several writes that try this, only one gets true. */
+  /** Renames a claim's table. Of several writes that try this, only one write gets true. */
   private boolean rename(String claim, String to) throws SqlFailure, InterruptedException {
     try {
       db.rows(StagingTables.rename(claim, to));
       return true;
     } catch (SqlFailure e) {
-      db.clock().sleep(StagingSql.POLL_MILLIS); // another's rename may hold the table
+      db.clock().sleep(StagingSql.POLL_MILLIS); // another write's rename may hold the table
       if (db.find(claim).isPresent()) {
         throw e;
       }
@@ -141,9 +152,11 @@ final class Leftovers {
     }
   }
 
+  /** Takes the claim from a dead write, finishes that write, and then drops or keeps the claim. */
   private void takeOver(StagingTables other, String held) throws SqlFailure, InterruptedException {
     String taken = other.takenFrom(held);
-    db.awaitInsertsFrom(other.staging()); // they read the claim, which keeps it from being renamed
+    // Running inserts read the claim's table, which cannot be renamed meanwhile.
+    db.awaitInsertsFrom(other.staging());
     if (!rename(held, taken)) {
       return;
     }
@@ -151,16 +164,18 @@ final class Leftovers {
     Heartbeat heartbeat = new Heartbeat();
     heartbeat.start(db, other.staging());
     try {
-      if (hasWoken) { // it may have a deadline that has not passed
+      if (hasWoken) { // the woken write may have a deadline that has not passed
         db.clock().sleep(Heartbeat.SILENCE_MILLIS);
       }
       db.awaitInsertsFrom(other.staging());
       Claim claim = Claim.load(db, taken, other.staging()).orElse(null);
-      if (claim != null && claim.removes()) {
+      boolean removes = claim != null && claim.removes();
+      if (removes) {
         finish(other, claim, taken);
       }
-      if (claim != null && claim.removes() && (!claim.begun() || claim.rows().count() == 0)) {
-        db.drop(taken); // the table lacks nothing that this write has
+      boolean tableLacksNoRow = removes && (!claim.begun() || claim.rows().count() == 0);
+      if (tableLacksNoRow) {
+        db.drop(taken);
         dead.add(other);
       } else {
         rename(taken, other.kept());
@@ -171,8 +186,8 @@ final class Leftovers {
   }
 
   /**
-   * Inserts the rows of a dead write where it has left the table empty. It removes nothing, because
-   * others may have written there since.
+   * Inserts the rows of a dead write into the times which that write has left empty. Nothing is
+   * removed, because other writers may have written there since.
    */
   private void finish(StagingTables other, Claim claim, String taken)
       throws SqlFailure, InterruptedException {
@@ -185,22 +200,24 @@ final class Leftovers {
       db.awaitApplied(table.name());
       table = db.findAtFloor(table.name()).orElse(table);
     }
-    if (claim.begun()
-        && claim.identity().equals(table.identity())
-        && canFill(table, claim.rows())) {
+    boolean isSameTable = claim.identity().equals(table.identity());
+    if (claim.begun() && isSameTable && canFill(table, claim.rows())) {
       RowCopy copy = new RowCopy(db, claim.rows(), table, taken);
       long present = db.count(table, claim.times());
-      if (present == 0 || present != claim.before()) {
+      boolean mayBeRemoved = present == 0 || present != claim.before();
+      if (mayBeRemoved) {
         fill(copy, claim.times());
       }
-      if (present == 0
-          && db.awaitApplied(table.name())
-          && copy.hasArrived(claim.times(), db.count(table, claim.times()))) {
+      boolean isRefilled =
+          present == 0
+              && db.awaitApplied(table.name())
+              && copy.hasArrived(claim.times(), db.count(table, claim.times()));
+      if (isRefilled) {
         db.discard(other.backup());
         db.discard(other.staging());
       }
     }
-    boolean changed = claim.begun() || !claim.identity().equals(table.identity());
+    boolean changed = claim.begun() || !isSameTable;
     if (changed || !claim.views().isEmpty()) {
       new Views(db, table.name(), text -> LOG.warn("{}", text))
           .revive(claim.views(), changed ? claim.times() : TimeRanges.none(), claim.change());
@@ -209,10 +226,9 @@ final class Leftovers {
 
   private boolean canFill(TableDescription table, NewRows rows)
       throws SqlFailure, InterruptedException {
-    return db.findAtFloor(rows.staging())
-            .filter(staging -> staging.keepsColumnsOf(table))
-            .isPresent()
-        && rows.areStaged(db, table);
+    boolean hasAllColumns =
+        db.findAtFloor(rows.staging()).filter(staging -> staging.keepsColumnsOf(table)).isPresent();
+    return hasAllColumns && rows.areStaged(db, table);
   }
 
   private void fill(RowCopy copy, TimeRanges times) throws SqlFailure, InterruptedException {
@@ -228,13 +244,16 @@ final class Leftovers {
     }
   }
 
-  /** Refuses to let a write read times that a dead one has left with a part of their rows. */
+  /** Refuses to let a write read times that a dead write has left with a part of their rows. */
   void requireWhole(TargetTable target, TimeRanges read) throws SqlFailure, InterruptedException {
     for (Claim claim : kept.values()) {
-      if (claim.removes()
-          && claim.times().overlaps(read)
-          && !List.of(claim.before(), claim.rows().count())
-              .contains(db.count(target.table(), claim.times()))) {
+      boolean removesReadRows = claim.removes() && claim.times().overlaps(read);
+      if (!removesReadRows) {
+        continue;
+      }
+      long present = db.count(target.table(), claim.times());
+      boolean isAllOldOrAllNew = present == claim.before() || present == claim.rows().count();
+      if (!isAllOldOrAllNew) {
         throw target.unchanged(
             ("this write reads the table, whose rows %s may be incomplete, because an earlier write"
                  + " stopped while it replaced them. Its new rows are in table '%s'. Copy what is"
@@ -244,18 +263,21 @@ final class Leftovers {
     }
   }
 
-  /** Refuses an append if one that looks the same has died, and may have been committed. */
+  /** Refuses an append if a dead append looks the same, and may have been committed. */
   void requireFirst(Claim append, TableDescription table, boolean serverTime)
       throws SqlFailure, InterruptedException {
     for (StagingTables other : List.copyOf(kept.keySet())) {
       Claim claim = kept.get(other);
-      if (claim.removes()
-          || claim.rows().count() != append.rows().count()
-          || !(serverTime || claim.times().equals(append.times()))) {
+      boolean hasSameCount = claim.rows().count() == append.rows().count();
+      boolean timesMayMatch = serverTime || claim.times().equals(append.times());
+      boolean looksTheSame = !claim.removes() && hasSameCount && timesMayMatch;
+      if (!looksTheSame) {
         continue;
       }
       long present = db.count(table, claim.times());
-      if (present != claim.before() && (serverTime || table.dedupKeys().isEmpty())) {
+      boolean mayBeCommitted = present != claim.before();
+      boolean wouldDoubleRows = serverTime || table.dedupKeys().isEmpty();
+      if (mayBeCommitted && wouldDoubleRows) {
         throw new SfException(
             ErrorCode.OUTCOME_UNKNOWN,
             ("an earlier atomic append of %s rows %s to table '%s' has an unknown outcome, and this"
@@ -273,9 +295,12 @@ final class Leftovers {
     }
   }
 
-  /** After a write has replaced these times, drops what nobody needs. Returns what is left. */
+  /**
+   * After a write has replaced these times, drops the tables that nobody needs. Returns the tables
+   * that remain, except those of writes that were seen running.
+   */
   Set<String> sweep(TimeRanges replaced) throws SqlFailure, InterruptedException {
-    if (!found) {
+    if (!foundAny) {
       return Set.of();
     }
     Set<String> tables = list();
@@ -287,11 +312,12 @@ final class Leftovers {
         }
         continue;
       }
+      boolean hasClaim = other.claimIn(tables).isPresent() || tables.contains(other.kept());
+      if (hasClaim) {
+        continue;
+      }
       for (String name : List.of(other.old(), other.backup(), other.copy(), other.staging())) {
-        if (!tables.contains(name)
-            || other.claimIn(tables).isPresent()
-            || tables.contains(other.kept())
-            || !isObsolete(name, replaced)) {
+        if (!tables.contains(name) || !isObsolete(name, replaced)) {
           continue;
         }
         if (dead.contains(other) || isDead(other, name)) {
@@ -309,16 +335,22 @@ final class Leftovers {
   }
 
   /**
-   * A table without the hidden column may have had the table's name, and so rows of other writers.
+   * Whether nobody needs the rows of a leftover table. A table without the hidden column may once
+   * have had the target's name, and so may hold rows of other writers.
    */
   private boolean isObsolete(String name, TimeRanges replaced)
       throws SqlFailure, InterruptedException {
     db.awaitApplied(name); // a crash may have brought the hidden column back
     TableDescription table = db.findAtFloor(name).orElse(null);
-    return table != null
-        && (table.columns().containsKey(Numbering.COLUMN)
-            || ((replaced.equals(TimeRanges.all()) || db.count(table, TimeRanges.all()) == 0)
-                && db.detached(name).isEmpty()));
+    if (table == null) {
+      return false;
+    }
+    if (table.columns().containsKey(Numbering.COLUMN)) {
+      return true;
+    }
+    boolean isReplacedOrEmpty =
+        replaced.equals(TimeRanges.all()) || db.count(table, TimeRanges.all()) == 0;
+    return isReplacedOrEmpty && db.detached(name).isEmpty();
   }
 
   private void drop(StagingTables other) throws SqlFailure, InterruptedException {

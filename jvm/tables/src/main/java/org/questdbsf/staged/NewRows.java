@@ -12,13 +12,13 @@ import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 
 /**
- * The rows of a staging table that count.
+ * The rows of a staging table that are to reach the target: each row of a committed task, once.
  *
- * @param attempts those whose rows count; empty if all do
+ * @param attempts the task attempts whose rows count; empty if all rows count
  * @param restamped whether resent rows may have got another time from the server, and so are there
  *     twice
- * @param count how many there are, before the table's keys merge those of different tasks
- * @param cuts the times at which they are cut into transactions
+ * @param count the number of rows, before the table's keys merge rows of different tasks
+ * @param cuts the times at which the rows are cut into transactions
  */
 record NewRows(
     String staging, List<Long> attempts, boolean restamped, long count, List<Instant> cuts) {
@@ -28,18 +28,16 @@ record NewRows(
 
   /** These rows within some times, for a FROM clause. */
   String from(TableDescription table, TimeRanges times) {
-    String committed =
-        attempts.isEmpty()
-            ? ""
-            : " AND %s IN (%s)"
-                .formatted(
-                    Numbering.ATTEMPT,
-                    attempts.stream().map(String::valueOf).collect(Collectors.joining(",")));
-    String once =
-        restamped
-            ? statement(
-                " LATEST ON %s PARTITION BY %s", table.designated().orElseThrow(), Numbering.COLUMN)
-            : "";
+    String committed = "";
+    if (!attempts.isEmpty()) {
+      String list = attempts.stream().map(String::valueOf).collect(Collectors.joining(","));
+      committed = " AND %s IN (%s)".formatted(Numbering.ATTEMPT, list);
+    }
+    String once = "";
+    if (restamped) {
+      String time = table.designated().orElseThrow();
+      once = statement(" LATEST ON %s PARTITION BY %s", time, Numbering.COLUMN);
+    }
     return statement("%s s WHERE ", staging) + times.sql(table) + committed + once;
   }
 
@@ -53,7 +51,10 @@ record NewRows(
     return count == 0 ? List.of() : times.cutAt(cuts);
   }
 
-  /** Whether the staging table still has them all. Under a TTL, a count cannot tell. */
+  /**
+   * Whether the staging table still has all these rows. True under a TTL, where a count cannot
+   * tell.
+   */
   boolean areStaged(StagingSql db, TableDescription table) throws SqlFailure, InterruptedException {
     return table.ttl().isPresent() || db.count(from(table, TimeRanges.all())) >= count;
   }

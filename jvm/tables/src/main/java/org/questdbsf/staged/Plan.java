@@ -24,7 +24,7 @@ enum Plan {
   REMOVE_AND_INSERT,
   /** As {@link #REMOVE_AND_INSERT}, for all rows, which are copied first. */
   BACK_UP_AND_REPLACE,
-  /** The staging table takes the place of the table. It copies no row, but ends the old table. */
+  /** The staging table takes the place of the table. No row is copied, but the old table ends. */
   SWAP;
 
   /** What the write is meant to do. */
@@ -34,10 +34,17 @@ enum Plan {
     REPLACE_TIMES,
     REPLACE_ALL,
     /** Replace all rows and the definition. */
-    REDEFINE
+    REDEFINE;
+
+    static Aim of(Replaced rows) {
+      if (rows instanceof Replaced.All) {
+        return REPLACE_ALL;
+      }
+      return rows instanceof Replaced.None ? ADD_ROWS : REPLACE_TIMES;
+    }
   }
 
-  /** What is known of the table and the rows. One that is not listed does not hold. */
+  /** What is known of the table and the rows. A fact that is not in the set does not hold. */
   enum Fact {
     HAS_NEW_ROWS,
     /** The replaced times have rows. */
@@ -56,21 +63,45 @@ enum Plan {
 
   /** Chooses the plan. */
   static Plan of(Aim aim, Set<Fact> facts) {
-    boolean hasOld = facts.contains(Fact.HAS_OLD_ROWS);
-    boolean hasNew = facts.contains(Fact.HAS_NEW_ROWS);
-    boolean upserts = hasOld && hasNew && facts.contains(Fact.KEYS_COVER);
     return switch (aim) {
-      case CREATE ->
-          !facts.contains(Fact.NAME_TAKEN)
-              ? RENAME
-              : facts.contains(Fact.IF_NOT_EXISTS)
-                  ? GIVE_WAY
-                  : facts.contains(Fact.MAY_JOIN) ? JOIN : REFUSE;
-      case ADD_ROWS -> hasNew ? APPEND : NOTHING;
-      case REPLACE_TIMES -> upserts ? UPSERT : hasOld ? REMOVE_AND_INSERT : hasNew ? FILL : NOTHING;
-      case REPLACE_ALL ->
-          upserts ? UPSERT : facts.contains(Fact.SWAP_LOSES_NOTHING) ? SWAP : BACK_UP_AND_REPLACE;
+      case CREATE -> toCreate(facts);
+      case ADD_ROWS -> facts.contains(Fact.HAS_NEW_ROWS) ? APPEND : NOTHING;
+      case REPLACE_TIMES -> toReplaceTimes(facts);
+      case REPLACE_ALL -> toReplaceAll(facts);
       case REDEFINE -> SWAP;
     };
+  }
+
+  private static Plan toCreate(Set<Fact> facts) {
+    if (!facts.contains(Fact.NAME_TAKEN)) {
+      return RENAME;
+    }
+    if (facts.contains(Fact.IF_NOT_EXISTS)) {
+      return GIVE_WAY;
+    }
+    return facts.contains(Fact.MAY_JOIN) ? JOIN : REFUSE;
+  }
+
+  private static Plan toReplaceTimes(Set<Fact> facts) {
+    if (canUpsert(facts)) {
+      return UPSERT;
+    }
+    if (facts.contains(Fact.HAS_OLD_ROWS)) {
+      return REMOVE_AND_INSERT;
+    }
+    return facts.contains(Fact.HAS_NEW_ROWS) ? FILL : NOTHING;
+  }
+
+  private static Plan toReplaceAll(Set<Fact> facts) {
+    if (canUpsert(facts)) {
+      return UPSERT;
+    }
+    return facts.contains(Fact.SWAP_LOSES_NOTHING) ? SWAP : BACK_UP_AND_REPLACE;
+  }
+
+  private static boolean canUpsert(Set<Fact> facts) {
+    return facts.contains(Fact.HAS_OLD_ROWS)
+        && facts.contains(Fact.HAS_NEW_ROWS)
+        && facts.contains(Fact.KEYS_COVER);
   }
 }

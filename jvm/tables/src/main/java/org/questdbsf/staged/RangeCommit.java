@@ -11,36 +11,47 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.server.LogWindow;
+import org.questdbsf.staged.server.LogWindow.Interference;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.staged.server.Views;
 
 /**
- * Changes the rows of a table within some times, in its {@link RangeLock}. It removes nothing
- * unless it must: if the new rows have all keys of the old ones, one upsert replaces them.
- * Otherwise it drops partitions and inserts, which are two transactions. An instance serves one
- * write.
+ * Changes the rows of a table within some times, under the write's {@link RangeLock}. If the new
+ * rows have all keys of the old rows, one upsert replaces the old rows, and nothing is removed.
+ * Otherwise the commit drops partitions and then inserts, in separate transactions. An instance
+ * serves one write.
  */
 final class RangeCommit {
   private final StagingSql db;
   private final TargetTable target;
   private final StagingTables names;
-  private final RangeLock lease;
+  private final RangeLock lock;
   private final ReadRows read;
   private final Views views;
   private final Consumer<String> notes;
   private final Remains remains;
+
+  /** Null until {@link #begin} or {@link #append} has taken the lock. */
   private Claim claim;
+
+  /** How many rows the claimed times had once the lock was held; 0 for an append under keys. */
   private long before;
-  private LogWindow window; // null if no time is watched
+
+  /** The transactions of other writers since the last check; null if no time is watched. */
+  private LogWindow window;
+
+  /** The length of the table's log just before this write changes the rows. */
   private long logged;
+
+  /** From a column's name to the SQL of its upserted value; see {@link #keysCover}. */
   private UnaryOperator<String> upserted = NewRows::value;
 
   RangeCommit(
       StagingSql db,
       TargetTable target,
       StagingTables names,
-      RangeLock lease,
+      RangeLock lock,
       ReadRows read,
       Views views,
       Remains remains,
@@ -49,7 +60,7 @@ final class RangeCommit {
     this.db = db;
     this.target = target;
     this.names = names;
-    this.lease = lease;
+    this.lock = lock;
     this.read = read;
     this.views = views;
     this.notes = notes;
@@ -65,19 +76,24 @@ final class RangeCommit {
    */
   void begin(TimeRanges times, NewRows rows) throws SqlFailure, InterruptedException {
     TableDescription table = target.table();
-    boolean alone =
-        views.exist()
-            || !read.within(times).isEmpty()
-            || !target.partitions().cutBy(times).isEmpty();
-    claim = lease.take(() -> Claim.toReplace(table, times, rows, alone));
+    boolean alone = mustRunAlone(times);
+    claim = lock.take(() -> Claim.toReplace(table, times, rows, alone));
     before = db.count(table, times);
+  }
+
+  private boolean mustRunAlone(TimeRanges times) throws SqlFailure, InterruptedException {
+    if (views.exist()) {
+      return true;
+    }
+    boolean readsWhatItReplaces = !read.within(times).isEmpty();
+    return readsWhatItReplaces || !target.partitions().cutBy(times).isEmpty();
   }
 
   Claim claim() {
     return claim;
   }
 
-  /** How many rows the times had when the lease began. */
+  /** How many rows the times had when the lock was taken. */
   long before() {
     return before;
   }
@@ -96,7 +112,8 @@ final class RangeCommit {
     TimeRanges times = claim.times();
     KeyCover cover = new KeyCover(db, target.table(), staging.described(), claim.rows());
     boolean covers = cover.holds(times, before, upserted);
-    if (!covers && fresh != null && target.partitions().holdOthers(times)) {
+    boolean needsNullsBack = !covers && fresh != null && target.partitions().holdOthers(times);
+    if (needsNullsBack) {
       upserted = fresh::original;
       covers = cover.holds(times, before, upserted) && cover.keepsApart(times, upserted);
     }
@@ -113,15 +130,18 @@ final class RangeCommit {
     watch(read.within(times));
     TableDescription table = staging.widenTarget();
     RowCopy copy = new RowCopy(db, rows, table, names.ready());
-    boolean once = sendUpsert(copy);
-    LogWindow.Verdict verdict;
+    boolean ranOnce = sendUpsert(copy);
+    Interference interference;
     try {
-      verdict =
-          window == null
-              ? LogWindow.Verdict.HARMLESS
-              : once ? window.afterUpsert(times, before, rows.count()) : LogWindow.Verdict.UNPROVEN;
+      if (window == null) {
+        interference = Interference.HARMLESS;
+      } else if (ranOnce) {
+        interference = window.afterUpsert(times, before, rows.count());
+      } else {
+        interference = Interference.UNPROVEN;
+      }
       copy.requireLogged(logged);
-      verify(copy, once ? 1 : 2);
+      verify(copy, ranOnce ? 1 : 2);
       if (!rows.areStaged(db, table)) { // the old rows would make up the table's count
         throw new SfException(ErrorCode.TABLE_MISMATCH, Staging.LOST);
       }
@@ -131,10 +151,12 @@ final class RangeCommit {
       throw unverified(e.code(), e.detail(), e);
     }
     views.after(rebuilt);
-    report(verdict, read.within(times));
+    report(interference, read.within(times));
   }
 
-  /** An upsert may run twice. Returns false if it may have. */
+  /**
+   * Sends the upsert, again if the answer is lost. Returns false if the upsert may have run twice.
+   */
   private boolean sendUpsert(RowCopy copy) throws SqlFailure, InterruptedException {
     try {
       copy.send(claim.times(), upserted);
@@ -164,7 +186,10 @@ final class RangeCommit {
         cause);
   }
 
-  /** Throws if what was read has changed, and from then on notes the transactions of others. */
+  /**
+   * Throws if the rows that were read have changed, and from then on notes the transactions of
+   * other writers.
+   */
   private void watch(TimeRanges watched) throws SqlFailure, InterruptedException {
     if (watched.isEmpty()) {
       logged = db.logged(target.name());
@@ -186,67 +211,81 @@ final class RangeCommit {
   void replace(Staging staging, ZoneId zone, boolean savesHistory, boolean backup)
       throws SqlFailure, InterruptedException {
     TimeRanges times = claim.times();
+    boolean hasOldRows = before > 0;
     TimeRanges partitions =
-        before == 0 ? TimeRanges.none() : target.partitions().holding(times, zone);
+        hasOldRows ? target.partitions().holding(times, zone) : TimeRanges.none();
     if (staging != null) {
       staging.requireUnexpired(claim.rows(), times);
       staging.requireWritable(claim.rows(), partitions);
       staging.requireWhole(claim.rows());
     }
     target.requireRunning();
-    List<String> rebuilt =
-        before == 0
-            ? views.before(Views.Change.ADDS, staging == null ? times : staging.span())
-            : views.before(claim.change(), times);
-    rebuilt = savesHistory && before > 0 ? views.saved(rebuilt) : rebuilt;
+    List<String> rebuilt = prepareViews(staging, savesHistory);
     claim = claim.begun(before, rebuilt);
     TableDescription table = staging == null ? target.table() : staging.widenTarget();
-    if (staging != null && before > 0 && db.release().mayHavePolicies()) {
-      // A login that lacks this grant must learn of it before the rows are gone.
+    if (staging != null && hasOldRows && db.release().mayHavePolicies()) {
+      // A login that may not insert must fail before the old rows are gone.
       db.atFloors(statement("INSERT INTO %1$s SELECT * FROM %1$s WHERE false", table.name()));
     }
     TimeRanges beyond = partitions.and(times.not());
     TimeRanges watched = read.within(times).or(beyond);
     Removal removal = new Removal(db, table, partitions, remains);
     Remains.Kind settled = remains.kind();
-    LogWindow.Verdict verdict = LogWindow.Verdict.HARMLESS;
+    Interference interference = Interference.HARMLESS;
     try {
-      if (before == 0) {
-        logged = db.logged(table.name());
-        lease.announce(claim);
+      if (hasOldRows) {
+        interference = remove(removal, partitions, watched);
       } else {
-        verdict = remove(removal, partitions, watched);
+        logged = db.logged(table.name());
+        lock.announce(claim);
       }
       remains.now(Remains.Kind.ROWS_AND_CLAIM);
       RowCopy copy = new RowCopy(db, claim.rows(), table, names.ready());
       for (TimeRanges part : claim.rows().parts(times)) {
         copy.fill(part);
       }
-      verify(copy, claim.rows().parts(times).size() + (before == 0 ? 0 : 1));
+      int inserts = claim.rows().parts(times).size();
+      int removals = hasOldRows ? 1 : 0;
+      verify(copy, inserts + removals);
     } catch (SqlFailure e) {
-      if (!isUnfinished() || lease.wasLost()) {
+      if (!isUnfinished() || lock.wasLost()) {
         throw e;
       }
       throw new SfException(StagingSql.code(e), failure(e.describe(), backup), e);
     } catch (SfException e) {
-      if (lease.wasLost()) {
-        throw lease.lost(e);
+      if (lock.wasLost()) {
+        throw lock.lost(e);
       }
-      throw isUnfinished() ? new SfException(e.code(), failure(e.detail(), backup), e) : e;
+      if (isUnfinished()) {
+        throw new SfException(e.code(), failure(e.detail(), backup), e);
+      }
+      throw e;
     }
     remains.now(settled);
     views.after(rebuilt);
-    if (before > 0) {
+    if (hasOldRows) {
       views.warnOfLive();
     }
-    report(verdict, watched);
+    report(interference, watched);
   }
 
-  private LogWindow.Verdict remove(Removal removal, TimeRanges partitions, TimeRanges watched)
+  /** Judges the views before a replacement, and returns the views that may get a full refresh. */
+  private List<String> prepareViews(Staging staging, boolean savesHistory)
+      throws SqlFailure, InterruptedException {
+    if (before == 0) {
+      TimeRanges added = staging == null ? claim.times() : staging.span();
+      return views.before(Views.Change.ADDS, added);
+    }
+    List<String> rebuilt = views.before(claim.change(), claim.times());
+    return savesHistory ? views.saved(rebuilt) : rebuilt;
+  }
+
+  /** Drops the partitions, and tells whether rows of other writers may have gone with them. */
+  private Interference remove(Removal removal, TimeRanges partitions, TimeRanges watched)
       throws SqlFailure, InterruptedException {
     TableDescription table = target.table();
     TimeRanges beyond = partitions.and(claim.times().not());
-    long[] dropped = {0};
+    long[] dropped = {0}; // the rows of the partitions at the latest check
     removal.run(
         wasLate -> {
           watch(watched);
@@ -255,18 +294,20 @@ final class RangeCommit {
             throw intruded(beyond);
           }
           dropped[0] = watched.isEmpty() ? 0 : db.count(table, partitions);
-          long deadline = lease.deadline(claim, wasLate);
+          long deadline = lock.deadline(claim, wasLate);
           // The last look waits for no new transaction, or a long log would use up the deadline.
-          if (!watched.isEmpty()
-              && db.count(statement("%s WHERE ", table.name()) + watched.sql(table)) != rows) {
+          boolean hasChanged =
+              !watched.isEmpty()
+                  && db.count(statement("%s WHERE ", table.name()) + watched.sql(table)) != rows;
+          if (hasChanged) {
             throw beyond.isEmpty() ? target.unchanged(ReadRows.WRITTEN) : intruded(watched);
           }
           return deadline;
         });
-    LogWindow.Verdict verdict =
-        window == null ? LogWindow.Verdict.HARMLESS : window.afterRemoval(watched, dropped[0]);
+    Interference interference =
+        window == null ? Interference.HARMLESS : window.afterRemoval(watched, dropped[0]);
     removal.confirm(logged, before);
-    return verdict;
+    return interference;
   }
 
   private SfException intruded(TimeRanges times) {
@@ -290,7 +331,8 @@ final class RangeCommit {
   }
 
   /**
-   * A surplus is another writer's, if there is one.
+   * Throws unless the new rows are in the table. A surplus of rows is accepted only if another
+   * writer has had a transaction.
    *
    * @param own how many transactions this write may have made since the last check
    */
@@ -299,8 +341,8 @@ final class RangeCommit {
     long sent = claim.rows().count();
     long found = db.count(table, claim.times());
     copy.confirm(claim.times(), found);
-    if ((found > sent && db.logged(table.name()) - logged <= own)
-        || !db.require(table.name()).identity().equals(table.identity())) {
+    boolean hasUnexplainedRows = found > sent && db.logged(table.name()) - logged <= own;
+    if (hasUnexplainedRows || wasRecreated(table)) {
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
           "another writer has changed them meanwhile (%s rows were inserted, and %s are there)"
@@ -308,15 +350,19 @@ final class RangeCommit {
     }
   }
 
-  private void report(LogWindow.Verdict verdict, TimeRanges watched) {
-    if (verdict == LogWindow.Verdict.CONFLICT) {
+  private boolean wasRecreated(TableDescription table) throws SqlFailure, InterruptedException {
+    return !db.require(table.name()).identity().equals(table.identity());
+  }
+
+  private void report(Interference interference, TimeRanges watched) {
+    if (interference == Interference.CONFLICT) {
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
           ("table '%s' has the new rows %s, but another writer changed it between the last check"
                + " and their replacement, and what it wrote %s may have been removed with the old"
                + " rows. Let that writer send those rows again.")
               .formatted(target.name(), claim.times(), watched));
-    } else if (verdict == LogWindow.Verdict.UNPROVEN) {
+    } else if (interference == Interference.UNPROVEN) {
       notes.accept(
           ("Others wrote to table '%s' in the moment before its rows %s were replaced. Its counts"
                   + " show no row of theirs in these times, but only a log that keeps each"
@@ -335,7 +381,7 @@ final class RangeCommit {
       throws SqlFailure, InterruptedException {
     TableDescription found = target.table();
     TimeRanges times = staging.span();
-    claim = lease.take(() -> Claim.toAppend(found, times, db.count(found, times), rows));
+    claim = lock.take(() -> Claim.toAppend(found, times, db.count(found, times), rows));
     leftovers.requireFirst(claim, found, serverTime);
     staging.requireUnexpired(rows, TimeRanges.none());
     staging.requireWritable(rows, TimeRanges.none());
@@ -344,7 +390,7 @@ final class RangeCommit {
     RowCopy copy = new RowCopy(db, rows, table, names.ready());
     staging.requireWhole(rows);
     logged = db.logged(table.name());
-    // The claim's count is older than the lease. Under keys, each old row may become a new one.
+    // The claim's count is older than the lock. Under keys, new rows may replace all old rows.
     before = table.dedupKeys().isEmpty() ? visible(table) : 0;
     int done = 0;
     try {
@@ -379,7 +425,10 @@ final class RangeCommit {
     confirmAppend(copy);
   }
 
-  /** A table that applies nothing has the rows in its log, and shows them when it is resumed. */
+  /**
+   * Throws unless the appended rows have arrived. For a suspended table the log is proof enough,
+   * since the rows show once the table is resumed.
+   */
   private void confirmAppend(RowCopy copy) {
     try {
       copy.requireLogged(logged);

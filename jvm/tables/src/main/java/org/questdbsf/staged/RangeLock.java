@@ -10,16 +10,16 @@ import org.questdbsf.runtime.Wait;
 import org.questdbsf.staged.server.StagingSql;
 
 /**
- * A write's hold on some times of its table, which other writes respect while its {@link Heartbeat}
- * goes on. Once they take it for dead, they rename its {@link Claim}.
+ * A write's hold on some times of its table, which other writes respect while the holder's {@link
+ * Heartbeat} goes on. A write that takes the holder for dead renames the holder's {@link Claim}.
  *
- * <p>The write may only have stalled, so the server must refuse whatever it sends after that. An
- * insert reads the claim's table, and fails without it. A DROP PARTITION can read no table, so it
- * has a {@link #deadline} instead, which passes before anybody may take over. One thread at a time.
+ * <p>The holder may only have stalled, so the server must refuse whatever the holder sends after
+ * that. An insert reads the claim's table, and fails if that table is gone. A DROP PARTITION can
+ * read no table, so it has a {@link #deadline} instead, which passes before anybody may take over.
+ * One thread at a time.
  *
- * <p>A write waits for another that has the same times. It also waits for one with other times if
- * either reads what it replaces, if a bound cuts a partition, or if the table has materialized
- * views.
+ * <p>Two writes to the same times take turns. So do two writes to different times if either reads
+ * what it replaces, if a bound cuts a partition, or if the table has materialized views.
  *
  * <p>A DELETE that may create no table has no claim, and so has only the deadline. A table without
  * a WAL or without partitions is truncated, which takes no deadline.
@@ -31,8 +31,17 @@ final class RangeLock {
   private final TargetTable target;
   private final StagingTables names;
   private final Leftovers leftovers;
+
+  /** The write's latest claim; null before {@link #take}. */
   private Claim claim;
-  private boolean stored = true;
+
+  /** Whether the claim is kept in a table, where other writes can see it. */
+  private boolean storesClaim = true;
+
+  /**
+   * Whether the lock was taken with a stored claim. Stays true after a takeover; see {@link
+   * #wasLost}.
+   */
   private boolean held;
 
   RangeLock(StagingSql db, TargetTable target, StagingTables names, Leftovers leftovers) {
@@ -42,29 +51,35 @@ final class RangeLock {
     this.leftovers = leftovers;
   }
 
-  /** Makes this a lock that others cannot see. It only waits for theirs. */
+  /** Hides this lock from other writes. This write still waits for their locks. */
   void doWithoutClaim() {
-    stored = false;
+    storesClaim = false;
   }
 
-  /** Each write stores its claim before it looks for others, so of two at least one gives way. */
+  /**
+   * Waits for the lock. Each write stores its claim before looking for rivals, so of two rivals at
+   * least one gives way.
+   */
   Claim take(SqlOverHttp.Statements<Claim> wanted) throws SqlFailure, InterruptedException {
-    for (Wait wait = db.poll(); ; ) {
+    Wait wait = db.poll();
+    while (true) {
       claim = wanted.run();
-      if (stored) {
+      if (storesClaim) {
         claim.store(db, names.ready());
       }
       List<Claim> rivals = rivals();
       if (rivals.isEmpty()) {
-        held = stored;
+        held = storesClaim;
         target.requireSame();
         return claim;
       }
-      if (stored) {
+      if (storesClaim) {
         db.drop(names.ready());
       }
       while (!rivals.isEmpty()) {
-        if (rivals.stream().noneMatch(rival -> rival.times().overlaps(claim.times()))) {
+        boolean wantSameTimes =
+            rivals.stream().anyMatch(rival -> rival.times().overlaps(claim.times()));
+        if (!wantSameTimes) {
           wait.extend(); // a queue of writes to other times is no fault
         } else if (wait.isOver()) {
           throw target.unchanged("another write is still replacing its rows " + claim.times());
@@ -79,24 +94,25 @@ final class RangeLock {
     return leftovers.recover().stream().filter(claim::excludes).toList();
   }
 
-  /** Tells the next write what is about to be done, in case this one does not end. */
+  /** Tells the next write what is about to be done, in case this write dies. */
   void announce(Claim next) throws SqlFailure, InterruptedException {
     claim = next;
-    if (stored) {
+    if (storesClaim) {
       claim.update(db, names.ready());
     }
   }
 
   /**
-   * Announces a removal, and returns the server's time before which it is safe. The beat comes
-   * before the look at the claim, and a write that takes over does these in the other order.
+   * Announces a removal, and returns the server's time before which the removal is safe. The holder
+   * beats and then touches the claim. A write that takes over renames the claim and then looks for
+   * a beat. So at least one of the two writes notices its rival.
    */
   long deadline(Claim removal, boolean wasLate) throws SqlFailure, InterruptedException {
-    if (wasLate && !stored) {
+    if (wasLate && !storesClaim) {
       throw new SfException(
           ErrorCode.CONNECT_FAILED, "the removal came too late, and others may have written since");
     }
-    long beat = stored ? Heartbeat.beat(db, names.staging()) : db.nowMicros();
+    long beat = storesClaim ? Heartbeat.beat(db, names.staging()) : db.nowMicros();
     announce(removal);
     return beat + Removal.LEASE_MICROS;
   }

@@ -12,8 +12,8 @@ import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 
 /**
- * The rows that a write has read from its own table. It must not replace those that another writer
- * has changed since, which would undo that change. One thread at a time.
+ * The rows that a write has read from its own table. The write must not replace rows that another
+ * writer has changed since, which would undo that change. One thread at a time.
  */
 final class ReadRows {
   /**
@@ -28,9 +28,15 @@ final class ReadRows {
   private final StagingSql db;
   private final TargetTable target;
   private final TableDescription table;
+
+  /** The times that the write reads and may replace. */
   private TimeRanges read = TimeRanges.none();
+
+  /** The table's counts before the read; null while no such time is read. */
   private LogWindow.Counts began;
-  private Checksums checksums; // null where any transaction counts as a change
+
+  /** The checksums of the rows that are read; null where any transaction counts as a change. */
+  private Checksums checksums;
 
   ReadRows(StagingSql db, TargetTable target) {
     this.db = db;
@@ -46,7 +52,9 @@ final class ReadRows {
       return;
     }
     began = LogWindow.Counts.of(db, table);
-    if (!Map.of(table.identity(), began.first()).entrySet().containsAll(earlier.entrySet())) {
+    Map<String, Long> current = Map.of(table.identity(), began.first());
+    boolean earlierReadsAreCurrent = current.entrySet().containsAll(earlier.entrySet());
+    if (!earlierReadsAreCurrent) {
       throw target.unchanged(
           WRITTEN
               + ". Spark keeps the rows of that read, so unpersist the DataFrame and load it"
@@ -64,15 +72,17 @@ final class ReadRows {
       checksums = Checksums.of(db, table, read, PartitionUnit.DAY);
     }
     // An earlier read is older than the checksums, so nothing may have come between them.
-    checksums = earlier.isEmpty() || !wasWritten(table.name()) ? checksums : null;
+    if (!earlier.isEmpty() && wasWritten(table.name())) {
+      checksums = null;
+    }
   }
 
-  /** Those of these times that were read. */
+  /** The part of these times that was read. */
   TimeRanges within(TimeRanges times) {
     return read.and(times);
   }
 
-  /** The table's counts before the first read; null without one. */
+  /** The table's counts before the first read; null if nothing was read. */
   LogWindow.Counts began() {
     return began;
   }
@@ -81,10 +91,11 @@ final class ReadRows {
    * Whether the table, which may have another name by now, has got a transaction since the read.
    */
   boolean wasWritten(String name) throws SqlFailure, InterruptedException {
-    return began != null
-        && db.logged(name) != began.first()
-        && (db.count(StagingSql.writes(name, began.first())) > 0
-            || !db.logReaches(name, began.first()));
+    if (began == null || db.logged(name) == began.first()) {
+      return false;
+    }
+    boolean logShowsWrites = db.count(StagingSql.writes(name, began.first())) > 0;
+    return logShowsWrites || !db.logReaches(name, began.first());
   }
 
   /** Throws unless what was read of these times is known to be unchanged. */

@@ -1,8 +1,8 @@
 package org.questdbsf.staged;
 
 /**
- * What a staged write leaves on the server if it ends now. Each step says so before it sends
- * anything, and {@link StagedWrite#close} drops the rest. One thread at a time.
+ * What a staged write must leave on the server if the write ends now. Each step records that here
+ * before sending anything, and {@link StagedWrite#close} drops the rest. One thread at a time.
  */
 final class Remains {
   /** The tables that stay. */
@@ -12,7 +12,8 @@ final class Remains {
     /** The table is unchanged, or has all the new rows, so the write's own tables go. */
     NOTHING,
     /**
-     * The table may lack rows. The new ones stay, with the claim by which a later write ends it.
+     * The table may lack rows. The new rows stay, with the claim that tells a later write how to
+     * finish.
      */
     ROWS_AND_CLAIM,
     /**

@@ -14,13 +14,17 @@ import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Drops partitions with a statement that has no effect after a deadline. A server takes {@code
- * now()} from the moment at which it logged the statement, however late it applies it.
+ * now()} from the moment at which the statement was logged, however late the statement is applied.
  */
 public final class Removal {
-  /** It is shorter than the silence after which another write takes over. */
+  /**
+   * From a heartbeat to the deadline. Must be shorter than the silence after which another write
+   * takes over.
+   */
   static final long LEASE_MICROS = TimeUnit.MILLISECONDS.toMicros(Heartbeat.SILENCE_MILLIS - 2_000);
 
-  private static final int MAX_LOGGED = 5;
+  /** How many tries may reach the server without effect before the removal fails. */
+  private static final int MAX_LATE_TRIES = 5;
 
   /** Runs before each try. */
   interface Check {
@@ -36,15 +40,23 @@ public final class Removal {
   private final TableDescription table;
   private final TimeRanges partitions;
   private final Remains remains;
+
+  /** Whether to send TRUNCATE, which has no deadline. True only if all rows are to go. */
   private boolean truncates;
-  private RowSample oldest; // null if the table has no log, and so is changed at once
+
+  /** Rows from before the removal; null if the table has no log, and so is changed at once. */
+  private RowSample oldest;
 
   Removal(StagingSql db, TableDescription table, TimeRanges partitions, Remains remains) {
     this.db = db;
     this.remains = remains;
     this.table = table;
     this.partitions = partitions;
-    this.truncates = isWhole() && (!table.walEnabled() || !table.isPartitioned());
+    this.truncates = isWhole() && !takesDeadline();
+  }
+
+  private boolean takesDeadline() {
+    return table.walEnabled() && table.isPartitioned();
   }
 
   private boolean isWhole() {
@@ -54,19 +66,21 @@ public final class Removal {
   /** Returns when the server has logged the removal in time, and no other try can follow it. */
   void run(Check check) throws SqlFailure, InterruptedException {
     oldest = table.walEnabled() ? RowSample.of(db, table, partitions) : null;
-    int late = 0;
+    int lateTries = 0;
     Remains.Kind before = remains.kind();
-    for (Wait wait = db.poll(); late < MAX_LOGGED; ) {
-      long deadline = check.deadline(late > 0);
+    Wait wait = db.poll();
+    while (lateTries < MAX_LATE_TRIES) {
+      long deadline = check.deadline(lateTries > 0);
       remains.now(Remains.Kind.ROWS_AND_CLAIM);
       try {
         db.sendOnce(statementUntil(deadline));
-        if (truncates || db.nowMicros() < deadline || isEmpty()) {
+        boolean wasInTime = truncates || db.nowMicros() < deadline;
+        if (wasInTime || isEmpty()) {
           return;
         }
       } catch (SqlFailure e) {
         if (!e.mayHaveRun()) {
-          remains.now(late > 0 ? Remains.Kind.ROWS_AND_CLAIM : before);
+          remains.now(lateTries > 0 ? Remains.Kind.ROWS_AND_CLAIM : before);
           pauseOrThrow(e, wait);
           continue;
         }
@@ -76,11 +90,11 @@ public final class Removal {
           throw e;
         }
       }
-      late++;
+      lateTries++;
     }
     throw new SfException(
         ErrorCode.CONNECT_FAILED,
-        "the server did not take the removal in time, in %s tries".formatted(MAX_LOGGED));
+        "the server did not take the removal in time, in %s tries".formatted(MAX_LATE_TRIES));
   }
 
   private String statementUntil(long deadline) {
@@ -95,7 +109,7 @@ public final class Removal {
    *
    * <p>In a table of nanoseconds, {@code now()} has micro- or nanoseconds, depending on the
    * server's release. No time in microseconds comes near a hundred times the deadline, so the size
-   * tells.
+   * of the value tells its unit.
    */
   public static String dropUntil(TableDescription table, TimeRanges partitions, long deadline) {
     String inTime =
@@ -105,17 +119,21 @@ public final class Removal {
         + "%s AND %s".formatted(partitions.sql(table), inTime);
   }
 
-  /** The server has turned the statement away unrun. */
+  /** Prepares the next try after the server has refused to run the statement, or gives up. */
   private void pauseOrThrow(SqlFailure e, Wait wait) throws SqlFailure, InterruptedException {
-    if (e.isDenied() && isWhole() && !truncates) {
-      truncates = true; // that is another grant
+    boolean canTruncateInstead = isWhole() && !truncates;
+    if (e.isDenied() && canTruncateInstead) {
+      truncates = true; // TRUNCATE needs a different grant, which the login may have
     } else if (e.isPermanent() || wait.isOver()) {
       throw e;
     }
     wait.pause();
   }
 
-  /** A statement whose answer was lost may still be on its way until the deadline. */
+  /**
+   * Whether the partitions are empty by the deadline. Until then, a statement whose answer was lost
+   * may still be on its way.
+   */
   private boolean endsEmpty(long deadline) throws SqlFailure, InterruptedException {
     for (Wait wait = db.poll(); ; wait.pause()) {
       boolean over = db.nowMicros() >= deadline;
@@ -144,7 +162,8 @@ public final class Removal {
         return;
       }
       boolean othersWrote = db.logged(table.name()) > logged + 1;
-      if (othersWrote && (left < before || oldest.isGone(db))) {
+      boolean leftRowsAreNew = othersWrote && (left < before || oldest.isGone(db));
+      if (leftRowsAreNew) {
         return;
       }
     } catch (SfException e) {

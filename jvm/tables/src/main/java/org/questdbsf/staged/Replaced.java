@@ -5,13 +5,16 @@ import org.questdbsf.staged.server.TimeRanges;
 
 /** The old rows that a staged write removes. */
 public sealed interface Replaced {
-  /** All of them. */
+  /** All rows of the table. */
   record All() implements Replaced {}
 
-  /** Those of these times. */
+  /** The rows of these times. */
   record Times(TimeRanges ranges) implements Replaced {}
 
-  /** Those of the days of this zone that get new rows, or of a table's shorter partitions. */
+  /**
+   * The rows of each day in this zone that gets new rows, or of each such partition if partitions
+   * are shorter. See {@code DynamicMode}.
+   */
   record Touched(ZoneId days, Column column) implements Replaced {
     public Touched in(ZoneId zone) {
       return new Touched(zone, column);
@@ -20,7 +23,7 @@ public sealed interface Replaced {
 
   /** Who has chosen the column by which the dynamic mode goes. */
   enum Column {
-    /** The statement names it. */
+    /** The statement names the column. */
     NAMED,
     /** Whoever created the table, which may have been the catalog. */
     OF_TABLE,
@@ -28,6 +31,6 @@ public sealed interface Replaced {
     UNNAMED
   }
 
-  /** None: the new rows are added in one transaction. */
+  /** No rows: the new rows are added in one transaction. */
   record None() implements Replaced {}
 }

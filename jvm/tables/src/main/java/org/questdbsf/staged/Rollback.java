@@ -22,6 +22,8 @@ public final class Rollback {
   private final ServerTables server;
   private final TableDescription created;
   private final long timeoutMillis;
+
+  /** The table's present name, which changes just before the drop. */
   private String name;
 
   public Rollback(ServerTables server, TableDescription created, long timeoutMillis) {
@@ -34,8 +36,17 @@ public final class Rollback {
   /** Never throws, which would hide why the statement failed. */
   public void run() {
     try {
-      if (server.describe(name).filter(now -> now.identity().equals(created.identity())).isPresent()
-          && !server.run((sql, host) -> drop(new StagingSql(sql, host, timeoutMillis)))) {
+      boolean isSameTable =
+          server
+              .describe(name)
+              .filter(now -> now.identity().equals(created.identity()))
+              .isPresent();
+      if (!isSameTable) {
+        return;
+      }
+      boolean dropped =
+          server.run((sql, host) -> dropIfEmpty(new StagingSql(sql, host, timeoutMillis)));
+      if (!dropped) {
         warn("it may have rows of another job");
       }
     } catch (SfException e) {
@@ -43,14 +54,14 @@ public final class Rollback {
     }
   }
 
-  private boolean drop(StagingSql db) throws SqlFailure, InterruptedException {
+  private boolean dropIfEmpty(StagingSql db) throws SqlFailure, InterruptedException {
     long counted = db.logged(name);
     if (db.count(created, TimeRanges.all()) > 0) {
       return false;
     }
     // No row can arrive under the new name, so none is lost between this check and the drop.
     rename("failed_" + UUID.randomUUID().toString().replace("-", ""));
-    if (db.logged(name) > counted + 1) { // the rename is one
+    if (db.logged(name) > counted + 1) { // the rename itself is one transaction
       rename(created.name());
       return false;
     }

@@ -18,8 +18,8 @@ import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 
 /**
- * Copies staged rows into a table, and shows that they are there. A server's OK does not say how
- * many rows it has copied.
+ * Copies staged rows into a table, and checks that the rows have arrived. A server's OK does not
+ * say how many rows were copied.
  *
  * @param claim the table without which a copy must fail, or null; see {@link RangeLock}
  */
@@ -46,7 +46,10 @@ record RowCopy(StagingSql db, NewRows rows, TableDescription into, String claim)
     return into.columns().keySet().stream().map(asSql).collect(Collectors.joining(","));
   }
 
-  /** Copies one part into times that are empty, which is how a lost answer is made up for. */
+  /**
+   * Copies one part into times that are empty. So if the answer is lost, a count tells whether the
+   * copy has run.
+   */
   void fill(TimeRanges part) throws SqlFailure, InterruptedException {
     try {
       send(part, NewRows::value);
@@ -62,9 +65,7 @@ record RowCopy(StagingSql db, NewRows rows, TableDescription into, String claim)
     }
   }
 
-  /**
-   * Throws unless the table's log has grown. Of rows that replace others, a count shows nothing.
-   */
+  /** Throws unless the table's log has grown. A count cannot show rows that replace other rows. */
   void requireLogged(long before) throws SqlFailure, InterruptedException {
     if (into.walEnabled() && db.logged(into.name()) <= before) {
       throw new SfException(
@@ -85,8 +86,8 @@ record RowCopy(StagingSql db, NewRows rows, TableDescription into, String claim)
   /**
    * Whether the table has all rows, apart from those that its keys merge or its TTL removes.
    *
-   * @param times all rows are within these
-   * @param found how many of the table's rows in these times can be the new ones
+   * @param times times that include all new rows
+   * @param found how many of the table's rows in these times can be new rows
    */
   boolean hasArrived(TimeRanges times, long found) throws SqlFailure, InterruptedException {
     if (found >= rows.count()) {
@@ -121,13 +122,16 @@ record RowCopy(StagingSql db, NewRows rows, TableDescription into, String claim)
     long fewest = 0;
     for (TimeRanges slice : slices) {
       long distinct = keys.countKeys(slice);
-      fewest += distinct >= 0 ? distinct : staged(slice, List.of(into.designated().orElseThrow()));
+      if (distinct < 0) { // too many keys to count, but each distinct time keeps a row
+        distinct = staged(slice, List.of(into.designated().orElseThrow()));
+      }
+      fewest += distinct;
     }
     return fewest;
   }
 
   /**
-   * Counts the staged rows of some times that differ in these columns, or all if there are none.
+   * Counts the distinct keys among the staged rows of some times. Without keys, counts the rows.
    */
   private long staged(TimeRanges times, List<String> keys) throws SqlFailure, InterruptedException {
     String from = rows.from(into, times);

@@ -52,26 +52,31 @@ public final class StagedWrite {
   private final Heartbeat heartbeat = new Heartbeat();
   private final List<String> notes = new ArrayList<>();
   private StagingTables names;
+  private Staging staging; // null until the staging table is created, and for a DELETE
+
+  // Null until prepare() has chosen the host.
   private StagingSql db;
   private Leftovers leftovers;
+
+  // Null until prepare(). Only useTarget() sets these, so all refer to the same table.
   private TargetTable target;
-  private Staging staging;
   private ReadRows read;
   private Views views;
-  private RangeLock lease;
+  private RangeLock lock;
   private RangeCommit range;
+
   private Consumer<String> warnings = text -> LOG.warn("{}", text);
   private TableCreation.Rival rival; // null unless the write creates its table
-  private Plan.Aim aim;
-  private Plan plan; // null until the commit has chosen it
+  private Plan.Aim aim; // follows from `replaced`, unless the write defines the table
+  private Plan plan; // null until the commit
   private Replaced replaced;
   private Numbering numbering = Numbering.NONE;
   private FreshIds freshIds; // null unless the tasks give ids
-  private boolean isLikeTarget;
-  private boolean refused;
-  private boolean serverTime;
-  private boolean committed;
-  private boolean mayGetRows; // from tasks that were killed, or from lost connections
+  private boolean isLikeTarget; // an overwrite's staging table has the target's definition
+  private boolean refused; // some host has answered prepare() with an error
+  private boolean serverTime; // the rows get their timestamps from the server
+  private boolean committed; // the commit or the DELETE has succeeded
+  private boolean mayGetRows; // killed tasks or lost connections may still deliver rows
 
   /**
    * Touches no server yet.
@@ -98,10 +103,7 @@ public final class StagedWrite {
 
   private void aimAt(Replaced rows) {
     replaced = rows;
-    aim =
-        rows instanceof Replaced.All
-            ? Plan.Aim.REPLACE_ALL
-            : rows instanceof Replaced.None ? Plan.Aim.ADD_ROWS : Plan.Aim.REPLACE_TIMES;
+    aim = Plan.Aim.of(rows);
   }
 
   /** A write that creates its table, with the statement that {@link #create} gets. */
@@ -141,12 +143,13 @@ public final class StagedWrite {
     return names.staging();
   }
 
-  /** Puts the user's table in place of the staging table, if an error of a check names that. */
+  /** Rewords an error that names the staging table, so that it names the user's table. */
   public SfException forUser(SfException error) {
-    return staging == null || !error.detail().contains(staging())
-        ? error
-        : new SfException(
-            error.code(), error.detail().replace(staging(), table()), error.getCause());
+    if (staging == null || !error.detail().contains(staging())) {
+      return error;
+    }
+    String detail = error.detail().replace(staging(), table());
+    return new SfException(error.code(), detail, error.getCause());
   }
 
   public Replaced replaced() {
@@ -154,8 +157,8 @@ public final class StagedWrite {
   }
 
   /**
-   * Finishes what dead writes have left, and checks that this one can be done. Call it before the
-   * write reads anything.
+   * Finishes what dead writes have left, and checks that this write can be done. Call this before
+   * the write reads anything.
    */
   public void prepare() throws InterruptedException {
     try {
@@ -169,7 +172,7 @@ public final class StagedWrite {
     try {
       TableOverwrite.recover(sql.with(Retry.NEVER), host, table()); // another host may be up
       db = new StagingSql(sql, host, timeoutMillis);
-      if (hosts.size() > 1) { // replicas refuse this
+      if (hosts.size() > 1) { // passes over replicas, which refuse to create a table
         db.create(staging(), names.createBare());
         db.drop(staging());
       }
@@ -192,8 +195,8 @@ public final class StagedWrite {
     names = new StagingTables(target.name(), staging());
     read = new ReadRows(db, target);
     views = new Views(db, table(), this::note);
-    lease = new RangeLock(db, target, names, leftovers);
-    range = new RangeCommit(db, target, names, lease, read, views, remains, this::note);
+    lock = new RangeLock(db, target, names, leftovers);
+    range = new RangeCommit(db, target, names, lock, read, views, remains, this::note);
   }
 
   /** Without keys, bounds that cut other rows can be refused before any task runs. */
@@ -211,18 +214,20 @@ public final class StagedWrite {
         ("cannot %s table '%s', because no staging table could be created: %s. The table is"
              + " unchanged. This write needs a server that lets this user create, alter, rename and"
              + " drop tables; or use a plain mode(\"append\").")
-            .formatted(
-                creates()
-                    ? "create"
-                    : replaced instanceof Replaced.None ? "append to" : "overwrite",
-                table(),
-                why));
+            .formatted(verb(), table(), why));
+  }
+
+  private String verb() {
+    if (creates()) {
+      return "create";
+    }
+    return replaced instanceof Replaced.None ? "append to" : "overwrite";
   }
 
   /**
    * Makes the commit fail if rows that the write reads and replaces change from now on.
    *
-   * @param times those that it may read
+   * @param times the times that the write may read
    * @param earlier for reads that have run already, the fewest transactions that they have seen, by
    *     the table's identity
    */
@@ -241,7 +246,9 @@ public final class StagedWrite {
    * @param statement null if only the recorded types change
    */
   public void create(String statement) throws InterruptedException {
-    aim = creates() ? aim : Plan.Aim.REDEFINE;
+    if (!creates()) {
+      aim = Plan.Aim.REDEFINE;
+    }
     createStaging(statement);
   }
 
@@ -263,7 +270,7 @@ public final class StagedWrite {
   /**
    * Says what tasks must add to their rows.
    *
-   * @param columns those of the rows, without the designated timestamp
+   * @param columns the columns of the rows, without the designated timestamp
    * @param timedByServer whether the rows lack that timestamp
    */
   public Numbering numbering(Collection<String> columns, boolean timedByServer) {
@@ -279,8 +286,10 @@ public final class StagedWrite {
             .map(Names::fold)
             .collect(Collectors.toSet());
     serverTime = timedByServer;
-    if (all.size() < QwpLimits.MAX_COLUMNS && !all.contains(Numbering.COLUMN)) {
-      numbering = table.dedupKeys().isEmpty() || serverTime ? Numbering.ROWS : Numbering.ATTEMPTS;
+    boolean hasRoom = all.size() < QwpLimits.MAX_COLUMNS && !all.contains(Numbering.COLUMN);
+    if (hasRoom) {
+      boolean keysTellRowsApart = !table.dedupKeys().isEmpty() && !serverTime;
+      numbering = keysTellRowsApart ? Numbering.ATTEMPTS : Numbering.ROWS;
     }
     return numbering;
   }
@@ -311,33 +320,33 @@ public final class StagedWrite {
     }
   }
 
-  /**
-   * After {@link #open}, makes an overwrite keep its table, as if that had grants or live views.
-   */
+  /** After {@link #open}, makes an overwrite keep its table, as grants or live views would. */
   public void ruleOutSwap() {
     isLikeTarget = false;
   }
 
-  /** Moves the rows of these tasks to the table. Call it when they are acknowledged. */
+  /** Moves the rows of these tasks to the table. Call this once the rows are acknowledged. */
   public void commit(Committed sent) throws InterruptedException {
     mayGetRows = sent.repeated();
     try {
       NewRows rows = staging.rows(sent);
-      sweep(creates() ? createTable(rows) : change(rows));
+      TimeRanges replacedTimes = creates() ? createTable(rows) : change(rows);
+      sweep(replacedTimes);
       committed = true;
     } catch (SqlFailure e) {
       throw unchanged(e);
     }
   }
 
-  /** Returns the times that it has replaced, as do the following. */
+  /** Commits a write that creates its table, and returns the replaced times. */
   private TimeRanges createTable(NewRows rows) throws SqlFailure, InterruptedException {
     TableDescription finished = staging.finished(rows);
     heartbeat.stop();
+    boolean gotName = TableCreation.commit(db, finished, table());
     Set<Plan.Fact> facts = EnumSet.noneOf(Plan.Fact.class);
-    know(facts, Plan.Fact.NAME_TAKEN, !TableCreation.commit(db, finished, table()));
-    know(facts, Plan.Fact.IF_NOT_EXISTS, rival == TableCreation.Rival.IS_LEFT_ALONE);
-    know(facts, Plan.Fact.MAY_JOIN, rival != TableCreation.Rival.FAILS_IT);
+    addIf(facts, Plan.Fact.NAME_TAKEN, !gotName);
+    addIf(facts, Plan.Fact.IF_NOT_EXISTS, rival == TableCreation.Rival.IS_LEFT_ALONE);
+    addIf(facts, Plan.Fact.MAY_JOIN, rival != TableCreation.Rival.FAILS_IT);
     plan = Plan.of(aim, facts);
     String taken =
         "table '%s' already exists: another writer created it while this statement ran"
@@ -380,12 +389,13 @@ public final class StagedWrite {
     return times;
   }
 
-  private static void know(Set<Plan.Fact> facts, Plan.Fact fact, boolean holds) {
+  private static void addIf(Set<Plan.Fact> facts, Plan.Fact fact, boolean holds) {
     if (holds) {
       facts.add(fact);
     }
   }
 
+  /** Commits a write to a table that exists, and returns the replaced times. */
   private TimeRanges change(NewRows rows) throws SqlFailure, InterruptedException {
     TimeRanges times = replaced instanceof Replaced.All ? TimeRanges.all() : TimeRanges.none();
     DynamicMode mode = null;
@@ -415,17 +425,18 @@ public final class StagedWrite {
     return times;
   }
 
-  /** Takes the lease of the replaced times, so that the facts hold until the plan has run. */
+  /** Takes the lock on the replaced times, so that the facts hold until the plan has run. */
   private Set<Plan.Fact> facts(TimeRanges times, NewRows rows)
       throws SqlFailure, InterruptedException {
     Set<Plan.Fact> facts = EnumSet.noneOf(Plan.Fact.class);
-    know(facts, Plan.Fact.HAS_NEW_ROWS, rows.count() > 0);
+    addIf(facts, Plan.Fact.HAS_NEW_ROWS, rows.count() > 0);
     if (!times.isEmpty()) {
       range.begin(times, rows);
-      know(facts, Plan.Fact.HAS_OLD_ROWS, range.before() > 0);
+      addIf(facts, Plan.Fact.HAS_OLD_ROWS, range.before() > 0);
       boolean mayUpsert = aim != Plan.Aim.REDEFINE && rows.count() > 0;
-      know(facts, Plan.Fact.KEYS_COVER, mayUpsert && range.keysCover(staging, freshIds));
-      know(facts, Plan.Fact.SWAP_LOSES_NOTHING, isLikeTarget && target.belongings(views).isEmpty());
+      addIf(facts, Plan.Fact.KEYS_COVER, mayUpsert && range.keysCover(staging, freshIds));
+      addIf(
+          facts, Plan.Fact.SWAP_LOSES_NOTHING, isLikeTarget && target.belongings(views).isEmpty());
     }
     return facts;
   }
@@ -438,7 +449,7 @@ public final class StagedWrite {
     List<String> ended = aim == Plan.Aim.REDEFINE ? target.belongings(views) : List.of();
     TableDescription finished = staging.finished(rows);
     List<String> rebuilt = views.before(range.claim().change(), TimeRanges.all());
-    lease.announce(range.claim().invalidating(rebuilt));
+    lock.announce(range.claim().invalidating(rebuilt));
     heartbeat.stop();
     overwrite().commit(finished, () -> views.after(rebuilt));
     if (!ended.isEmpty()) {
@@ -464,13 +475,14 @@ public final class StagedWrite {
   public void delete(boolean savesHistory) throws InterruptedException {
     TimeRanges times = ((Replaced.Times) replaced).ranges();
     try {
-      if (db.count(target.table(), times) > 0 || !leftovers.recover().isEmpty()) {
+      boolean hasRows = db.count(target.table(), times) > 0;
+      if (hasRows || !leftovers.recover().isEmpty()) { // a live write may yet bring rows
         remains.now(Remains.Kind.NOTHING);
-        if (target.table().walEnabled() && hasBareStaging()) {
+        if (target.table().walEnabled() && tryCreateBareStaging()) {
           heartbeat.start(db, staging());
         } else {
           remains.now(Remains.Kind.NONE_MADE);
-          lease.doWithoutClaim();
+          lock.doWithoutClaim();
         }
         plan = Plan.of(aim, facts(times, NewRows.none(staging())));
         if (plan == Plan.REMOVE_AND_INSERT) {
@@ -487,7 +499,7 @@ public final class StagedWrite {
   }
 
   /** A DELETE must also work for a login that may create no table, and on a disk that is full. */
-  private boolean hasBareStaging() throws SqlFailure, InterruptedException {
+  private boolean tryCreateBareStaging() throws SqlFailure, InterruptedException {
     try {
       db.once().create(staging(), names.createBare());
       return true;
@@ -501,7 +513,7 @@ public final class StagedWrite {
   }
 
   private SfException unchanged(SqlFailure e) throws InterruptedException {
-    return lease.wasLost() ? lease.lost(e) : target.unchanged(StagingSql.code(e), e.describe(), e);
+    return lock.wasLost() ? lock.lost(e) : target.unchanged(StagingSql.code(e), e.describe(), e);
   }
 
   /** Never throws, because the write has succeeded. */
@@ -522,7 +534,7 @@ public final class StagedWrite {
     }
   }
 
-  /** What the user should know about views, and about tables that are left. Each was a warning. */
+  /** The warnings that this write has given, as about views and about tables that are left. */
   public List<String> notes() {
     return List.copyOf(notes);
   }
@@ -538,8 +550,8 @@ public final class StagedWrite {
    */
   public void close() {
     heartbeat.stop();
-    boolean cleans = remains.kind() == Remains.Kind.NOTHING;
-    if (!cleans && remains.kind() != Remains.Kind.TABLES) {
+    boolean dropsTables = remains.kind() == Remains.Kind.NOTHING;
+    if (!dropsTables && remains.kind() != Remains.Kind.TABLES) {
       return;
     }
     remains.now(Remains.Kind.NONE_MADE);
@@ -550,14 +562,11 @@ public final class StagedWrite {
       if (!creates()) {
         cleanup.drop(names.ready());
       }
-      if (cleans && replaced instanceof Replaced.All) {
+      if (dropsTables && replaced instanceof Replaced.All) {
         cleanup.discard(plan == Plan.BACK_UP_AND_REPLACE ? names.backup() : names.copy());
       }
-      // Drop repeatedly: the server recreates the table when it reads late frames of killed tasks.
-      for (int i = 0;
-          cleans && i < DROP_ATTEMPTS && cleanup.discard(staging()) && mayGetRows;
-          i++) {
-        db.clock().sleep(DROP_PAUSE_MILLIS);
+      if (dropsTables) {
+        dropStaging(cleanup);
       }
     } catch (SqlFailure | InterruptedException e) {
       StagingSql.keepInterrupt(e);
@@ -570,6 +579,17 @@ public final class StagedWrite {
       if (interrupted) {
         Thread.currentThread().interrupt();
       }
+    }
+  }
+
+  /** Drops repeatedly, because late frames of killed tasks make the server recreate the table. */
+  private void dropStaging(StagingSql cleanup) throws SqlFailure, InterruptedException {
+    for (int i = 0; i < DROP_ATTEMPTS; i++) {
+      boolean existed = cleanup.discard(staging());
+      if (!existed || !mayGetRows) {
+        return;
+      }
+      db.clock().sleep(DROP_PAUSE_MILLIS);
     }
   }
 }

@@ -30,7 +30,7 @@ import org.questdbsf.staged.server.TimeRanges;
  * been repeated, or if the table has keys and the times of two tasks overlap.
  */
 final class Staging {
-  /** A server holds a transaction in memory while it merges it. */
+  /** Bounds a transaction, which a server holds in memory during the merge. */
   private static final long TRANSACTION_BYTES = 512L << 20;
 
   static final String LOST = "the server has lost rows of the staging table";
@@ -38,15 +38,34 @@ final class Staging {
   private final StagingSql db;
   private final StagingTables names;
   private final String name;
-  private final TableDescription created;
-  private TargetTable target;
-  private TableDescription table;
-  private Numbering numbering = Numbering.NONE;
-  private boolean serverTime;
-  private TimeRanges span = TimeRanges.none();
-  private boolean complete = true; // whether it could be the table as it stands
 
-  /** Creates the table with a statement, or like the target if that is null. */
+  /** The staging table as it was created, without the hidden column or columns that rows add. */
+  private final TableDescription created;
+
+  /** Changes only in {@link #aimAt}. */
+  private TargetTable target;
+
+  /** The staging table once all rows are applied; null before {@link #rows}. */
+  private TableDescription table;
+
+  private Numbering numbering = Numbering.NONE;
+
+  /** Whether numbered rows get their timestamps from the server. */
+  private boolean serverTime;
+
+  /** One range from the first committed row to the last; empty before {@link #rows}. */
+  private TimeRanges span = TimeRanges.none();
+
+  /** Whether the staging table may hold rows that the finished table must not have. */
+  private boolean needsCopy;
+
+  /** The staged rows of one task attempt, with their first and last stored timestamp. */
+  private record Attempt(Object id, long rows, long first, long last) {}
+
+  /**
+   * Creates the staging table with the statement {@code create}, or like the target if there is no
+   * statement.
+   */
   Staging(StagingSql db, TargetTable target, StagingTables names, String create)
       throws SqlFailure, InterruptedException {
     this.db = db;
@@ -83,20 +102,22 @@ final class Staging {
     }
   }
 
-  private void setKeys(String of, Collection<String> keys) throws SqlFailure, InterruptedException {
+  private void setKeys(String tableName, Collection<String> keys)
+      throws SqlFailure, InterruptedException {
     String list = keys.stream().map(Sql::identifier).collect(Collectors.joining(","));
     String mode = target.skipsKeys() ? "SKIP" : "UPSERT";
     db.repeatable(
-        statement("ALTER TABLE %s DEDUP ", of)
+        statement("ALTER TABLE %s DEDUP ", tableName)
             + (keys.isEmpty() ? "DISABLE" : "ENABLE %s KEYS(%s)".formatted(mode, list)));
   }
 
-  private TableDescription requireApplied(String of) throws SqlFailure, InterruptedException {
-    if (!db.awaitApplied(of)) {
+  private TableDescription requireApplied(String tableName)
+      throws SqlFailure, InterruptedException {
+    if (!db.awaitApplied(tableName)) {
       throw target.unchanged("the server did not apply the new rows (see its log)");
     }
-    return db.findAtFloor(of)
-        .filter(now -> !of.equals(name) || now.identity().equals(created.identity()))
+    return db.findAtFloor(tableName)
+        .filter(now -> !tableName.equals(name) || now.identity().equals(created.identity()))
         .orElseThrow(() -> target.unchanged("its staging table was dropped"));
   }
 
@@ -108,47 +129,64 @@ final class Staging {
     boolean keyed = !created.dedupKeys().isEmpty();
     boolean repeated = sent.repeated();
     long count = 0;
+    for (Attempt attempt : stagedAttempts(numbered)) {
+      if (numbered && !committed.contains(attempt.id())) {
+        repeated = true;
+        continue;
+      }
+      count += attempt.rows();
+      Instant first = TimeRanges.time(attempt.first(), table);
+      if (keyed && span.contains(first)) {
+        needsCopy = true; // two tasks may have the same key
+      }
+      Instant start = span.isEmpty() ? first : span.start();
+      span = span.or(TimeRanges.of(start, TimeRanges.time(attempt.last() + 1, table)));
+    }
+    boolean filtersAttempts = numbered && (repeated || count > sent.rows());
+    boolean hasUnmergedKeys = keyed && serverTime; // each row has a number of its own
+    if (filtersAttempts || hasUnmergedKeys) {
+      needsCopy = true;
+    }
+    List<Long> attempts = filtersAttempts ? List.copyOf(committed) : List.of();
+    boolean restamped = filtersAttempts && serverTime;
+    if (restamped) {
+      NewRows uncounted = new NewRows(name, attempts, restamped, count, List.of());
+      count = db.count(uncounted.from(table, TimeRanges.all()));
+    }
+    boolean lacksRows = count < sent.rows() && !mayHaveFewerRows(sent);
+    if (count > sent.rows() || lacksRows) {
+      throw target.unchanged(
+          "its tasks sent %s rows, but the staging table has %s".formatted(sent.rows(), count));
+    }
+    List<Instant> cuts = restamped ? List.of() : cuts(count, sent.bytes());
+    return new NewRows(name, attempts, restamped, count, cuts);
+  }
+
+  /** Keys, dead letters and a TTL each explain why fewer rows are staged than were sent. */
+  private boolean mayHaveFewerRows(Committed sent) {
+    return !created.dedupKeys().isEmpty() || sent.mayDrop() || table.ttl().isPresent();
+  }
+
+  /** The attempts that have rows, by their first time. Unnumbered rows count as one attempt. */
+  private List<Attempt> stagedAttempts(boolean numbered) throws SqlFailure, InterruptedException {
     String time = "s." + identifier(table.designated().orElseThrow());
     String query =
         "SELECT %s, count(), cast(min(%s) AS long), cast(max(%2$s) AS long) FROM %s s"
             .formatted(numbered ? Numbering.ATTEMPT : "0", time, identifier(name));
-    List<List<Object>> found = new ArrayList<>(db.slow(query));
-    found.removeIf(attempt -> attempt.get(1).equals(0L));
-    found.sort(Comparator.comparing(attempt -> (Long) attempt.get(2)));
-    for (List<Object> attempt : found) {
-      if (numbered && !committed.contains(attempt.get(0))) {
-        repeated = true;
-      } else {
-        count += (Long) attempt.get(1);
-        Instant first = TimeRanges.time((Long) attempt.get(2), table);
-        complete &= !(keyed && span.contains(first)); // two tasks may have the same key
-        span =
-            span.or(
-                TimeRanges.of(
-                    span.isEmpty() ? first : span.edges().get(0),
-                    TimeRanges.time((Long) attempt.get(3) + 1, table)));
+    List<Attempt> found = new ArrayList<>();
+    for (List<Object> row : db.slow(query)) {
+      long rows = (Long) row.get(1);
+      if (rows != 0) {
+        found.add(new Attempt(row.get(0), rows, (Long) row.get(2), (Long) row.get(3)));
       }
     }
-    repeated = numbered && (repeated || count > sent.rows());
-    complete &= !repeated && !(keyed && serverTime);
-    List<Long> attempts = repeated ? List.copyOf(committed) : List.of();
-    NewRows rows = new NewRows(name, attempts, repeated && serverTime, count, List.of());
-    count = rows.restamped() ? db.count(rows.from(table, TimeRanges.all())) : count;
-    if (count > sent.rows()
-        || (count < sent.rows() && !keyed && !sent.mayDrop() && table.ttl().isEmpty())) {
-      throw target.unchanged(
-          "its tasks sent %s rows, but the staging table has %s".formatted(sent.rows(), count));
-    }
-    return new NewRows(
-        name,
-        attempts,
-        rows.restamped(),
-        count,
-        rows.restamped() ? List.of() : cuts(count, sent.bytes()));
+    found.sort(Comparator.comparingLong(Attempt::first));
+    return found;
   }
 
   private List<Instant> cuts(long rows, long bytes) throws SqlFailure, InterruptedException {
-    long step = rows / (bytes / TRANSACTION_BYTES + 1) + 1;
+    long transactions = bytes / TRANSACTION_BYTES + 1;
+    long step = rows / transactions + 1;
     return db.slices(table, span, rows, step).stream().skip(1).map(TimeRanges::start).toList();
   }
 
@@ -203,7 +241,8 @@ final class Staging {
   }
 
   /**
-   * Refuses rows whose partitions the target's TTL would remove at once. Tasks see only their own.
+   * Refuses rows whose partitions the target's TTL would remove at once. A task cannot check this,
+   * since it sees only its own rows.
    */
   void requireUnexpired(NewRows rows, TimeRanges replaced) throws SqlFailure, InterruptedException {
     TableDescription into = target.table();
@@ -211,10 +250,9 @@ final class Staging {
       return;
     }
     Instant newest = db.newest(into, replaced.not()).orElse(Instant.EPOCH);
+    Instant newestStaged = span.edges().get(1).minusNanos(1);
     TimeRanges expired =
-        target
-            .partitions()
-            .expired(Collections.max(List.of(newest, span.edges().get(1).minusNanos(1))));
+        target.partitions().expired(Collections.max(List.of(newest, newestStaged)));
     long refused = countIn(rows, expired);
     if (refused > 0) {
       throw new SfException(
@@ -229,51 +267,50 @@ final class Staging {
     return times.overlaps(span) ? db.count(rows.from(table, times)) : 0;
   }
 
-  /** Gives the target the columns that the rows have added, and describes it. */
+  /** Gives the target the columns that the rows have added, and describes the target. */
   TableDescription widenTarget() throws SqlFailure, InterruptedException {
     Map<String, String> added = new LinkedHashMap<>(table.columns());
-    added
-        .keySet()
-        .removeIf(
-            column ->
-                target.table().columnType(column).isPresent()
-                    || (numbering != Numbering.NONE && column.equals(Numbering.COLUMN)));
+    added.keySet().removeIf(column -> target.table().columnType(column).isPresent());
+    if (numbering != Numbering.NONE) {
+      added.remove(Numbering.COLUMN);
+    }
     if (added.isEmpty()) {
       return target.table();
     }
-    String of = target.table().name();
+    String tableName = target.table().name();
     for (Map.Entry<String, String> column : added.entrySet()) {
       db.repeatable(
-          statement("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s ", of, column.getKey())
+          statement("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s ", tableName, column.getKey())
               + column.getValue());
     }
-    TableDescription widened = requireApplied(of);
-    recordTypes(of);
+    TableDescription widened = requireApplied(tableName);
+    recordTypes(tableName);
     return widened;
   }
 
-  private void recordTypes(String of) throws SqlFailure, InterruptedException {
-    RecordedTypes.record(db.server(), of, RecordedTypes.of(db.sql(), db.host(), table));
+  private void recordTypes(String tableName) throws SqlFailure, InterruptedException {
+    RecordedTypes.record(db.server(), tableName, RecordedTypes.of(db.sql(), db.host(), table));
   }
 
   /**
-   * Returns a table with just these rows and no hidden column: this one if it can be, or a copy.
+   * Returns a table with just these rows and no hidden column: the staging table if possible, or
+   * else a copy.
    */
   TableDescription finished(NewRows rows) throws SqlFailure, InterruptedException {
     requireWhole(rows);
-    if (complete) {
-      return numbering == Numbering.NONE ? table : unnumbered(name);
+    if (!needsCopy) {
+      return numbering == Numbering.NONE ? table : dropHiddenColumn(name);
     }
     db.createLike(names.copy(), name);
-    TableDescription copy = unnumbered(names.copy());
+    TableDescription copy = dropHiddenColumn(names.copy());
     recordTypes(copy.name());
     RowCopy filling = new RowCopy(db, rows, copy, null);
     for (TimeRanges part : rows.parts(TimeRanges.all())) {
       filling.fill(part);
     }
     requireApplied(copy.name());
-    if (!copy.columns().keySet().containsAll(ownColumns())
-        || !filling.hasArrived(span, db.count(copy, span))) {
+    boolean hasAllColumns = copy.columns().keySet().containsAll(ownColumns());
+    if (!hasAllColumns || !filling.hasArrived(span, db.count(copy, span))) {
       throw target.unchanged("the server did not copy all of the new rows (see its log)");
     }
     db.discard(name);
@@ -287,8 +324,8 @@ final class Staging {
   }
 
   /**
-   * Turns the {@link #finished} table of a creation into the staging table of one that another
-   * writer has created meanwhile, and returns its rows.
+   * Makes the {@link #finished} table a staging table again, because another writer has created the
+   * target meanwhile. Returns the staged rows.
    */
   NewRows aimAt(TargetTable rival, TableDescription finished, NewRows rows)
       throws SqlFailure, InterruptedException {
@@ -309,11 +346,12 @@ final class Staging {
     return new NewRows(name, List.of(), false, db.count(table, TimeRanges.all()), rows.cuts());
   }
 
-  private TableDescription unnumbered(String of) throws SqlFailure, InterruptedException {
-    setKeys(of, created.dedupKeys());
+  private TableDescription dropHiddenColumn(String tableName)
+      throws SqlFailure, InterruptedException {
+    setKeys(tableName, created.dedupKeys());
     db.until(
-        () -> !requireApplied(of).columns().containsKey(Numbering.COLUMN),
-        statement("ALTER TABLE %s DROP COLUMN %s", of, Numbering.COLUMN));
-    return requireApplied(of);
+        () -> !requireApplied(tableName).columns().containsKey(Numbering.COLUMN),
+        statement("ALTER TABLE %s DROP COLUMN %s", tableName, Numbering.COLUMN));
+    return requireApplied(tableName);
   }
 }

@@ -18,31 +18,38 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 
 /**
- * The names of the tables that one staged write uses. They derive from the table's name, so a later
- * write finds those that were left. Their id ends in a checksum, so no table of a user is taken for
- * one.
+ * The names of the tables that one staged write uses. The names derive from the target's name, so a
+ * later write finds the tables that were left. The write's id ends in a checksum, so no table of a
+ * user is taken for a staging table.
  *
  * @param staging the table that receives the new rows
  */
 record StagingTables(String table, String staging) {
-  /** With four bytes each and the suffixes, these still fit the server's limit for a name. */
+  /**
+   * So many characters of four bytes each, with the suffixes, still fit the server's limit for a
+   * name.
+   */
   private static final int NAME_CHARACTERS = 24;
 
   private static final int CHARACTERS_BEFORE_HASH = 22;
   private static final int RANDOM_DIGITS = 6;
   private static final int ID_DIGITS = 13;
 
-  /** Ids of eight digits are those of 0.3.0, or dates. Such tables are named, but never touched. */
+  /**
+   * What follows the prefix. An id of eight digits comes from 0.3.0, or is a date. Such tables are
+   * reported, but never touched.
+   */
   private static final Pattern SUFFIX =
       Pattern.compile(
           "([0-9a-f]{8}|[0-9a-f]{13})(_old|_copy|_backup|_ready|_taken(_[0-9]+)?|_kept|_aside|_late_[0-9]+)?");
 
   static StagingTables fresh(String table) {
     return new StagingTables(
-        table, checked(prefix(table) + UUID.randomUUID().toString().substring(0, RANDOM_DIGITS)));
+        table,
+        withChecksum(prefix(table) + UUID.randomUUID().toString().substring(0, RANDOM_DIGITS)));
   }
 
-  private static String checked(String start) {
+  private static String withChecksum(String start) {
     CRC32 checksum = new CRC32();
     checksum.update(Names.fold(start).getBytes(StandardCharsets.UTF_8));
     return "%s%07x".formatted(start, checksum.getValue() >>> 4);
@@ -50,11 +57,11 @@ record StagingTables(String table, String staging) {
 
   /** The writes that made any of these tables, which {@link #list} has found. */
   static List<StagingTables> owners(String table, Collection<String> tables) {
-    int id = prefix(table).length();
+    int idStart = prefix(table).length();
     return tables.stream()
-        .filter(name -> name.length() >= id + ID_DIGITS)
-        .map(name -> name.substring(0, id + ID_DIGITS))
-        .filter(name -> name.equals(checked(name.substring(0, id + RANDOM_DIGITS))))
+        .filter(name -> name.length() >= idStart + ID_DIGITS)
+        .map(name -> name.substring(0, idStart + ID_DIGITS))
+        .filter(name -> name.equals(withChecksum(name.substring(0, idStart + RANDOM_DIGITS))))
         .distinct()
         .map(name -> new StagingTables(table, name))
         .toList();
@@ -65,8 +72,12 @@ record StagingTables(String table, String staging) {
     return ids.keySet().stream()
         .filter(name -> name.matches(".*_(?![0-9]+$)[0-9a-f]{8}"))
         .map(name -> new StagingTables(table, name))
-        .filter(names -> ids.getOrDefault(names.old(), Long.MAX_VALUE) < ids.get(names.staging))
+        .filter(names -> names.hasOlderTableAside(ids))
         .findAny();
+  }
+
+  private boolean hasOlderTableAside(Map<String, Long> ids) {
+    return ids.getOrDefault(old(), Long.MAX_VALUE) < ids.get(staging);
   }
 
   /** A long name is cut, and its hash keeps it apart from other names that begin alike. */
@@ -83,12 +94,12 @@ record StagingTables(String table, String staging) {
     return staging + "_old";
   }
 
-  /** The rows that count, if the staging table has others too. */
+  /** The table for the rows that count, if the staging table has other rows too. */
   String copy() {
     return staging + "_copy";
   }
 
-  /** The write's {@link Claim}. */
+  /** The table that holds the write's {@link Claim}. */
   String ready() {
     return staging + "_ready";
   }
@@ -100,15 +111,20 @@ record StagingTables(String table, String staging) {
         .findAny();
   }
 
-  /** The claim's name for the write that takes it over. No name returns, so each is a fence. */
+  /**
+   * The claim's name after a takeover. No name is used twice, so each takeover locks the previous
+   * holder out.
+   */
   String takenFrom(String claim) {
     String taken = staging + "_taken";
     if (!claim.startsWith(taken)) {
       return taken;
     }
-    return taken
-        + "_"
-        + (claim.equals(taken) ? 2 : Long.parseLong(claim.substring(taken.length() + 1)) + 1);
+    if (claim.equals(taken)) {
+      return taken + "_2";
+    }
+    long takeovers = Long.parseLong(claim.substring(taken.length() + 1));
+    return taken + "_" + (takeovers + 1);
   }
 
   /** The old rows, while an overwrite replaces them in place. */
@@ -121,7 +137,7 @@ record StagingTables(String table, String staging) {
     return statement("CREATE TABLE %s (ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY YEAR WAL", staging);
   }
 
-  /** That claim afterwards, if the rows are kept. */
+  /** The claim's last name, if a takeover keeps the dead write's rows. */
   String kept() {
     return staging + "_kept";
   }
@@ -151,9 +167,9 @@ record StagingTables(String table, String staging) {
   }
 
   /**
-   * Tells the user how to finish. Nobody knows what the tables will be when the statements run, or
-   * how often they will run. So they drop nothing, and the last one undoes the first if there was
-   * no staging table to take the name.
+   * Tells the user how to finish a swap. Nobody knows what the tables will be when the statements
+   * run, or how often the statements will run. So nothing is dropped, and the last rename undoes
+   * the first if there was no staging table to take the name.
    */
   String howToFinish(String fresh) {
     String aside = staging + "_aside";

@@ -21,12 +21,13 @@ import org.questdbsf.staged.server.StagingSql;
 import org.slf4j.Logger;
 
 /**
- * Gives a staging table the name of a table that does not exist, so that it appears whole.
+ * Gives a staging table the name of a table that does not exist, so that the new table appears with
+ * all its rows.
  *
  * <p>If another writer takes the name first, {@link Rival} says what happens. A {@code saveAsTable}
- * first waits a while for another that is creating its table. The dynamic mode creates its table
- * before the rows, so that several jobs can bring their days at once. So does a {@code saveAsTable}
- * with slots, whose rows may arrive after the job.
+ * first waits a while for another statement that is creating the table. The dynamic mode creates
+ * its table before the rows, so that several jobs can bring their days at once. So does a {@code
+ * saveAsTable} with slots, whose rows may arrive after the job.
  */
 public final class TableCreation {
   private static final Logger LOG = EscapingLogger.of(TableCreation.class);
@@ -35,10 +36,13 @@ public final class TableCreation {
 
   /** What a write does if another writer creates its table first. */
   public enum Rival {
+    /** The write fails. */
     FAILS_IT,
-    /** It writes nothing, as IF NOT EXISTS asks. */
+    /** The write adds nothing, as IF NOT EXISTS asks. */
     IS_LEFT_ALONE,
+    /** The write appends its rows to the rival's table. */
     GETS_THE_ROWS,
+    /** The write overwrites the rival's table. */
     LOSES_ITS_ROWS
   }
 
@@ -49,10 +53,7 @@ public final class TableCreation {
       throws SqlFailure, InterruptedException {
     if (rival.kind() != TableDescription.Kind.TABLE || !rival.walEnabled()) {
       return Optional.of("it is no table with a write-ahead log");
-    } else if (!rival
-        .designated()
-        .map(Names::fold)
-        .equals(finished.designated().map(Names::fold))) {
+    } else if (!designated(rival).equals(designated(finished))) {
       return Optional.of("it has another designated timestamp");
     } else if (!finished.dedupKeys().isEmpty() && !keys(finished).equals(keys(rival))) {
       return Optional.of("it has other keys");
@@ -66,15 +67,26 @@ public final class TableCreation {
       if (to == null) {
         continue;
       }
-      if (!from.equals(to)
-          && !TEXTS.containsAll(List.of(from, to))
-          && !(from.equals("INT") && to.equals("LONG"))) {
+      if (!copiesUnchanged(from, to)) {
         return Optional.of("its column '%s' is %s, and not %s".formatted(name, to, from));
       } else if (!Objects.equals(ours.get(name), theirs.get(name))) {
         return Optional.of("its column '%s' has another Spark type".formatted(name));
       }
     }
     return Optional.empty();
+  }
+
+  /**
+   * Whether each value of the type {@code from} stays the same in a column of the type {@code to}.
+   */
+  private static boolean copiesUnchanged(String from, String to) {
+    boolean bothAreText = TEXTS.containsAll(List.of(from, to));
+    boolean widens = from.equals("INT") && to.equals("LONG");
+    return from.equals(to) || bothAreText || widens;
+  }
+
+  private static Optional<String> designated(TableDescription table) {
+    return table.designated().map(Names::fold);
   }
 
   private static Set<String> keys(TableDescription table) {
@@ -89,7 +101,9 @@ public final class TableCreation {
     return types;
   }
 
-  /** Returns false if the name is taken by now. That other table is untouched. */
+  /**
+   * Renames the finished table. Returns false, and changes nothing, if the name is taken by now.
+   */
   static boolean commit(StagingSql db, TableDescription finished, String table)
       throws SqlFailure, InterruptedException {
     try {
@@ -128,7 +142,8 @@ public final class TableCreation {
       List<StagingTables> others = StagingTables.owners(table, tables);
       for (StagingTables other : others) {
         Long now = db.logged(other.staging());
-        if (!now.equals(logged.put(other, now))) {
+        Long before = logged.put(other, now);
+        if (!now.equals(before)) { // a new write, or a heartbeat
           silence.extend();
         }
       }

@@ -31,6 +31,7 @@ public final class TableOverwrite {
   /** A live overwrite is past its renames within this time. */
   private static final long SWAP_MILLIS = 2_000;
 
+  /** A replaced table that has changed since the last check, and so must get its name back. */
   private record Changed(Party table, String how) {}
 
   private final TargetTable target;
@@ -38,7 +39,11 @@ public final class TableOverwrite {
   private final StagingTables names;
   private final Consumer<String> notes;
   private final Remains remains;
+
+  /** Waits only briefly for the server once the swap begins. */
   private StagingSql db;
+
+  /** The name of the table with the new rows; null before {@link #commit}. */
   private String staging;
 
   TableOverwrite(
@@ -57,9 +62,9 @@ public final class TableOverwrite {
   }
 
   /**
-   * Deals with an overwrite that is between its two renames, and stays there. If the table's name
-   * is still free, the old table gets it back. Otherwise the table with that name may be one that
-   * the server created, whose definition a new write must not copy.
+   * Deals with an overwrite that has stopped between its two renames. If the table's name is still
+   * free, the old table gets the name back. Otherwise the server may have created the table with
+   * that name, and a new write must not copy its definition.
    *
    * @return whether the table exists
    * @throws SfException TABLE_MISMATCH if the user must decide
@@ -70,17 +75,13 @@ public final class TableOverwrite {
       Map<String, Long> ids = StagingTables.list(sql, host, table);
       Set<String> tables = ids.keySet();
       boolean exists = tables.remove(table);
-      StagingTables.unchecked(table, ids)
-          .ifPresent(
-              names -> {
-                throw undecided(names, tables);
-              });
+      Optional<StagingTables> unchecked = StagingTables.unchecked(table, ids);
+      if (unchecked.isPresent()) {
+        throw undecided(unchecked.get(), tables);
+      }
       List<StagingTables> stopped =
           StagingTables.owners(table, tables).stream()
-              .filter(
-                  names ->
-                      tables.contains(names.old())
-                          && (tables.contains(names.staging()) || tables.contains(names.copy())))
+              .filter(names -> isBetweenRenames(names, tables))
               .toList();
       if (stopped.isEmpty()) {
         if (!exists && !tables.isEmpty()) {
@@ -102,6 +103,11 @@ public final class TableOverwrite {
       }
       sql.context().clock().sleep(StagingSql.POLL_MILLIS);
     }
+  }
+
+  private static boolean isBetweenRenames(StagingTables names, Set<String> tables) {
+    boolean newRowsWait = tables.contains(names.staging()) || tables.contains(names.copy());
+    return tables.contains(names.old()) && newRowsWait;
   }
 
   private static SfException undecided(StagingTables names, Set<String> left) {
@@ -130,7 +136,7 @@ public final class TableOverwrite {
   }
 
   /**
-   * Copies the old rows for a write that replaces them in place, without keys and without a TTL.
+   * Copies the old rows for a write that replaces them in place. The backup has no keys and no TTL.
    */
   void backUp() throws SqlFailure, InterruptedException {
     TableDescription table = target.table();
@@ -156,7 +162,8 @@ public final class TableOverwrite {
     db = db.briefly();
     TableSwap swap = new TableSwap(db.sql(), db.host(), names);
     Party fresh = new Party(staging, finished.id());
-    remains.now(Remains.Kind.TABLES); // from here on it may be all that there is under a known name
+    // From here on, the write's tables may be the only tables that have the rows.
+    remains.now(Remains.Kind.TABLES);
     try {
       exchange(swap, new Party(names.old(), target.table().id()), fresh);
       Optional<Changed> changed = dropUnlessChanged(names.old());
@@ -181,13 +188,19 @@ public final class TableOverwrite {
     try {
       swap.exchange(outgoing, incoming);
     } catch (SqlFailure e) {
-      boolean keepsOld = swap.undo(outgoing, incoming) && incoming.name().equals(staging);
+      boolean keepsOld = undo(swap, outgoing, incoming);
       throw new SfException(StagingSql.code(e), unfinished(swap, keepsOld, e.describe()), e);
     } catch (InterruptedException e) {
-      boolean keepsOld = swap.undo(outgoing, incoming) && incoming.name().equals(staging);
+      boolean keepsOld = undo(swap, outgoing, incoming);
       LOG.error("{}", unfinished(swap, keepsOld, "interrupted"));
       throw e;
     }
+  }
+
+  /** Takes a failed exchange back. Returns whether that has left the name with the old rows. */
+  private boolean undo(TableSwap swap, Party outgoing, Party incoming) throws InterruptedException {
+    boolean undone = swap.undo(outgoing, incoming);
+    return undone && incoming.name().equals(staging);
   }
 
   private String unfinished(TableSwap swap, boolean keepsOld, String why) {
@@ -207,8 +220,8 @@ public final class TableOverwrite {
   }
 
   /**
-   * Drops the table that was replaced. It could still change between the last check and its rename,
-   * so it is checked once more, and returned instead if it did.
+   * Drops the replaced table. That table could still change between the last check and the rename,
+   * so the check is repeated. A table that has changed is returned, and not dropped.
    */
   private Optional<Changed> dropUnlessChanged(String old) {
     try {
@@ -221,8 +234,8 @@ public final class TableOverwrite {
       if (change.isPresent()) {
         return Optional.of(new Changed(new Party(old, now.id()), change.get()));
       }
-      db.awaitApplied(
-          names.table()); // after a crash, the new rows show only when they are replayed
+      // After a crash, the new rows show only when they are replayed.
+      db.awaitApplied(names.table());
       db.discard(old);
     } catch (SqlFailure | InterruptedException | SfException e) {
       StagingSql.keepInterrupt(e);
@@ -239,12 +252,15 @@ public final class TableOverwrite {
   }
 
   /**
-   * Drops a late table if it is empty, and names it otherwise. Its rows are not copied: the server
-   * chose their types, and by now they could replace newer rows with the same keys.
+   * Drops a late table (see {@link TableSwap}) if it is empty, and warns otherwise. Its rows are
+   * not copied: the server chose their types, and by now they could replace newer rows with the
+   * same keys.
    */
   private void settleLateTable(String late) {
     try {
-      if (db.awaitApplied(late) && db.slow(statement("SELECT 1 FROM %s LIMIT 1", late)).isEmpty()) {
+      boolean isEmpty =
+          db.awaitApplied(late) && db.slow(statement("SELECT 1 FROM %s LIMIT 1", late)).isEmpty();
+      if (isEmpty) {
         db.drop(late);
         return;
       }

@@ -12,7 +12,8 @@ import org.questdbsf.net.sql.SqlOverHttp;
 /**
  * Passes a table's name from one table to another. The server cannot do that in one step. Between
  * the two renames the name is free, and another writer's row makes the server create a table with
- * it. Such a late table holds acknowledged rows, so it is moved out of the way and not dropped.
+ * that name. Such a late table holds acknowledged rows, so it is moved out of the way and not
+ * dropped.
  *
  * <p>The answer to a rename may be lost, so after any failure the ids of the tables tell what has
  * happened. Blocking and interruptible; one thread at a time.
@@ -25,7 +26,11 @@ final class TableSwap {
   private final SqlOverHttp sql;
   private final Endpoint host;
   private final StagingTables names;
+
+  /** How many late tables may have been moved. A move is counted before its rename is sent. */
   private int lateTables;
+
+  /** Set once the outgoing table has lost the name. An undo does not clear this. */
   private boolean renamed;
 
   TableSwap(SqlOverHttp sql, Endpoint host, StagingTables names) {
@@ -34,7 +39,7 @@ final class TableSwap {
     this.names = names;
   }
 
-  /** A table's id, and the name that it has while it does not have the table's. */
+  /** A table in the swap: its id, and the name that it has while it stands aside. */
   record Party(String name, long id) {}
 
   /** Renames the table to {@code outgoing}, and gives its name to {@code incoming}. */
@@ -44,7 +49,9 @@ final class TableSwap {
     install(incoming, outgoing, false);
   }
 
-  /** After a failed exchange, gives the name back. Returns whether {@code outgoing} has it. */
+  /**
+   * After a failed exchange, gives the name back. Returns whether {@code outgoing} has the name.
+   */
   boolean undo(Party outgoing, Party incoming) throws InterruptedException {
     try {
       return install(outgoing, incoming, true);
@@ -72,7 +79,7 @@ final class TableSwap {
         if (isAt(list(), outgoing.name(), outgoing)) {
           return;
         }
-        pause(attempt, e);
+        pauseOrThrow(attempt, e);
       }
     }
   }
@@ -80,11 +87,12 @@ final class TableSwap {
   /**
    * Gives the table's name to {@code incoming}.
    *
-   * @param other the table that had the name, or was to get it
-   * @param undoing whether the other keeps the name if it has it
-   * @return false if it does
+   * @param displaced the table that had the name, or in an undo the table that was to get the name
+   * @param undoing whether this takes back a failed exchange
+   * @return false if an undo finds that the exchange has succeeded after all, in which case {@code
+   *     displaced} keeps the name
    */
-  private boolean install(Party incoming, Party other, boolean undoing)
+  private boolean install(Party incoming, Party displaced, boolean undoing)
       throws SqlFailure, InterruptedException {
     int attempt = 0;
     while (true) {
@@ -96,30 +104,36 @@ final class TableSwap {
         if (isAt(ids, names.table(), incoming)) {
           return true;
         }
-        if (undoing && isAt(ids, names.table(), other)) {
+        if (undoing && isAt(ids, names.table(), displaced)) {
           return false;
         }
         // If the old table has moved on, this write has stalled, and the name is another write's.
-        boolean overtaken = !undoing && !ids.containsKey(other.name());
-        if (overtaken || !ids.containsKey(incoming.name()) || lateTables == MAX_LATE_TABLES) {
+        boolean overtaken = !undoing && !ids.containsKey(displaced.name());
+        boolean incomingIsGone = !ids.containsKey(incoming.name());
+        if (overtaken || incomingIsGone || lateTables == MAX_LATE_TABLES) {
           throw e;
         }
         // The server reserves the name of a new table before it lists the table.
-        if (!ids.containsKey(names.table()) || !moveLateTable()) {
-          pause(++attempt, e);
+        boolean freedName = ids.containsKey(names.table()) && moveLateTable();
+        if (!freedName) {
+          attempt++;
+          pauseOrThrow(attempt, e);
         }
       }
     }
   }
 
   private boolean moveLateTable() throws SqlFailure, InterruptedException {
-    String name = names.late(++lateTables);
+    lateTables++;
+    String name = names.late(lateTables);
     try {
       rename(names.table(), name);
       return true;
     } catch (SqlFailure e) {
       boolean moved = list().containsKey(name);
-      lateTables -= moved ? 0 : 1;
+      if (!moved) {
+        lateTables--;
+      }
       return moved;
     }
   }
@@ -128,7 +142,7 @@ final class TableSwap {
     return Objects.equals(ids.get(name), table.id());
   }
 
-  private void pause(int attempt, SqlFailure e) throws SqlFailure, InterruptedException {
+  private void pauseOrThrow(int attempt, SqlFailure e) throws SqlFailure, InterruptedException {
     if (attempt >= ATTEMPTS) {
       throw e;
     }

@@ -18,15 +18,18 @@ import org.questdbsf.staged.server.Views;
 
 /** The table of a staged write, as it was when the write began. One thread at a time. */
 final class TargetTable {
-  /** The table's name, which a rename changes, and capacities, which the server raises itself. */
+  /**
+   * What comparisons of definitions ignore: the table's name, which a rename changes, and
+   * capacities, which the server raises itself.
+   */
   private static final Pattern INCIDENTAL = Pattern.compile("^[^(]*| CAPACITY [0-9]+");
 
   static final String ALTERED = "it was altered, dropped or recreated meanwhile";
 
   private final StagingSql db;
   private final String name;
-  private final TableDescription table; // null if the write creates it
-  private final String ddl;
+  private final TableDescription table; // null if the write creates the table
+  private final String ddl; // the definition without INCIDENTAL; empty if unknown
 
   private TargetTable(StagingSql db, String name, TableDescription table)
       throws SqlFailure, InterruptedException {
@@ -59,17 +62,17 @@ final class TargetTable {
     return new Partitions(db, table);
   }
 
-  /** Whether its keys keep the first row, and not the last. */
+  /** Whether the table keeps the first row of each key, and not the last. */
   boolean skipsKeys() {
     return ServerTables.skipsKeys(ddl);
   }
 
-  /** Whether a row is known to replace the one with its keys. */
+  /** Whether a new row is known to replace an old row with the same keys. */
   boolean upserts() {
     return !table.dedupKeys().isEmpty() && !ddl.isEmpty() && !skipsKeys();
   }
 
-  /** What belongs to the table, and does not pass to another that takes its name. */
+  /** What belongs to the table, and does not pass to another table that takes its name. */
   List<String> belongings(Views views) throws SqlFailure, InterruptedException {
     List<String> found = new ArrayList<>();
     if (db.release().mayHavePolicies()) {
@@ -103,7 +106,7 @@ final class TargetTable {
     }
   }
 
-  /** The table may have another name by now. */
+  /** Whether the table is gone or has another definition by now. A new name does not count. */
   boolean isAltered(TableDescription now) throws SqlFailure, InterruptedException {
     return now == null
         || now.id() != table.id()
@@ -115,8 +118,8 @@ final class TargetTable {
 
   /** A suspended table would take a change, and apply it whenever it is resumed. */
   void requireRunning() throws SqlFailure, InterruptedException {
-    if (!db.rows("SELECT 1 FROM wal_tables() WHERE suspended AND name = " + literal(name))
-        .isEmpty()) {
+    String suspended = "SELECT 1 FROM wal_tables() WHERE suspended AND name = " + literal(name);
+    if (!db.rows(suspended).isEmpty()) {
       throw unchanged(ErrorCode.TABLE_SUSPENDED, "it is suspended, so first run " + resume(), null);
     }
   }
@@ -135,8 +138,10 @@ final class TargetTable {
     return statement("ALTER TABLE %s RESUME WAL", name);
   }
 
-  private String ddl(String of) throws SqlFailure, InterruptedException {
-    return INCIDENTAL.matcher(ServerTables.definition(db.sql(), db.host(), of)).replaceAll("");
+  private String ddl(String tableName) throws SqlFailure, InterruptedException {
+    return INCIDENTAL
+        .matcher(ServerTables.definition(db.sql(), db.host(), tableName))
+        .replaceAll("");
   }
 
   /** The error of a write that has failed before it touched the table. */

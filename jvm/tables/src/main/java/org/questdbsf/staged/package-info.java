@@ -1,9 +1,22 @@
 /**
- * Staged writes, whose rows reach their table only when all of them are in a staging table. Read
- * {@link org.questdbsf.staged.StagedWrite} first. {@code Staging} finds the rows that count. In the
- * write's {@code RangeLock}, {@code RangeCommit} upserts or inserts them, or {@code TableOverwrite}
- * swaps them for the whole table. {@code RowCopy} and {@code Removal} confirm their statements by
- * the effect. {@code Leftovers} deals with what a dead write has left.
+ * Staged writes, whose rows reach their table, the target, only when all rows are in a staging
+ * table. Overwrites, atomic appends, creations and DELETE run here. "Times" are always values of
+ * the designated timestamp. Read {@link org.questdbsf.staged.StagedWrite} first.
+ *
+ * <ul>
+ *   <li>The request: {@code TargetTable} is the target, and {@code Replaced} with {@code
+ *       DynamicMode} says which old rows go. {@code ReadRows} guards rows that the write has read.
+ *   <li>The new rows: tasks mark rows by {@code Numbering} and {@code FreshIds}. {@code Staging}
+ *       compares the staging table with what was {@code Committed}, and finds the {@code NewRows}.
+ *   <li>The commit: {@code Plan} chooses the way, for which {@code KeyCover} tests an upsert.
+ *       {@code RangeCommit} changes the target in place, by {@code RowCopy} and {@code Removal}.
+ *       {@code TableOverwrite} replaces the whole table by a {@code TableSwap}. {@code
+ *       TableCreation} gives the staging table a free name.
+ *   <li>Other writes: a {@code RangeLock} is a stored {@code Claim} with a {@code Heartbeat}.
+ *   <li>Failures: {@code Remains} says which of a write's {@code StagingTables} must stay, and
+ *       {@code Leftovers} deals with the tables of dead writes. {@code Rollback} drops the empty
+ *       table of a failed statement.
+ * </ul>
  *
  * <p>May depend on: {@code metadata}, {@code net}, {@code net.sql}, {@code staged.server}, {@code
  * qwp}, {@code error}, {@code runtime}.

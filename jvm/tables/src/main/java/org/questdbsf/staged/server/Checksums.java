@@ -17,6 +17,7 @@ import org.questdbsf.net.sql.SqlFailure;
  * which times a transaction has changed, and a count misses an upsert and an UPDATE.
  *
  * @param columns the table as it was at first, so that a column which was added changes nothing
+ * @param sums the count and the checksum in one number, by the start of each unit that has rows
  */
 public record Checksums(
     TableDescription columns, TimeRanges times, PartitionUnit unit, Map<Instant, BigInteger> sums) {
@@ -71,7 +72,7 @@ public record Checksums(
     };
   }
 
-  /** Whether the table is known to have the same rows at some times. Reads these again. */
+  /** Reads the rows of some times again, and tells whether they are known to be unchanged. */
   public boolean stillHold(StagingSql db, TimeRanges some) throws SqlFailure, InterruptedException {
     if (!times.covers(some)) {
       return false;
@@ -79,7 +80,8 @@ public record Checksums(
     Map<Instant, BigInteger> before = new HashMap<>(sums);
     before.keySet().removeIf(start -> !some.overlaps(unitAt(start)));
     TimeRanges whole = TimeRanges.union(before.keySet().stream().map(this::unitAt).toList());
-    return before.equals(of(db, columns, whole.or(some).and(times), unit).sums);
+    Checksums now = of(db, columns, whole.or(some).and(times), unit);
+    return before.equals(now.sums);
   }
 
   private TimeRanges unitAt(Instant start) {

@@ -13,12 +13,12 @@ import org.questdbsf.metadata.WalProgress;
 import org.questdbsf.net.sql.SqlFailure;
 
 /**
- * For each table, the last transaction that a write has seen applied. Thread-safe.
+ * Each table's floor, which is the last transaction that a write has seen applied. Thread-safe.
  *
- * <p>After a crash, a server in the adaptive commit mode puts its tables back, and runs statements
- * while it replays their logs. No statement need fail for that, so {@link StagingSql} compares the
- * tables with their floors around each statement that reads rows. Only the floor is awaited, so
- * that neither a feed nor a later suspension holds the write up.
+ * <p>After a crash, a server in the adaptive commit mode puts its tables back to an earlier
+ * transaction, and runs statements while it replays their logs. No statement need fail for that, so
+ * {@link StagingSql} compares the tables with their floors around each statement that reads rows.
+ * Only the floor is awaited, so that neither a feed nor a later suspension holds the write up.
  */
 public final class LogFloors {
   /** The server quotes this text when it refuses a statement for its {@link #guard}. */
@@ -26,14 +26,17 @@ public final class LogFloors {
 
   private record Position(String table, long applied, long logged) {}
 
+  /** By table name. A floor falls only if the table's log has become shorter. */
   private final Map<String, Long> floors = new ConcurrentHashMap<>();
 
   /** Waits for what a table's log holds now, and makes that its floor. */
   boolean awaitApplied(StagingSql db, String table) throws SqlFailure, InterruptedException {
     for (Position log : positions(db, List.of(table))) {
-      if (log.applied < log.logged
-          && WalProgress.await(db.sql(), db.host(), table, db.timeoutMillis())
-              != WalProgress.APPLIED) {
+      boolean isApplied =
+          log.applied >= log.logged
+              || WalProgress.await(db.sql(), db.host(), table, db.timeoutMillis())
+                  == WalProgress.APPLIED;
+      if (!isApplied) {
         return false;
       }
       floors.put(table, log.logged);
@@ -51,7 +54,7 @@ public final class LogFloors {
   /**
    * Waits until the tables that a statement names are at their floors.
    *
-   * @return whether one had been put back
+   * @return whether any of these tables had been put back
    */
   boolean awaitReplay(StagingSql db, String statement) throws SqlFailure, InterruptedException {
     List<String> named =
@@ -81,8 +84,8 @@ public final class LogFloors {
 
   /**
    * The start of a FROM clause that fails its statement while a table is below its floor. A copy of
-   * too few rows cannot be taken back, so a look after it would come too late. QuestDB's SQL cannot
-   * raise an error, so the guard compares a time with a text that is no time.
+   * too few rows cannot be taken back, so a check after the copy would come too late. QuestDB's SQL
+   * cannot raise an error, so the guard compares a time with a text that is no time.
    */
   public String guard(String table) {
     Long floor = floors.get(table);

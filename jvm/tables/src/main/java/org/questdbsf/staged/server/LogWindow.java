@@ -15,20 +15,20 @@ import org.questdbsf.runtime.Wait;
 
 /**
  * The transactions of other writers between the last check of some times and the statement that
- * changes them. No statement of a server can depend on its log, so these can only be judged
- * afterwards, and the rows of a dropped partition are gone by then.
+ * changes those times. No statement can depend on a table's log, so these transactions can only be
+ * judged afterwards, and the rows of a dropped partition are gone by then.
  *
  * <p>A log in parts has the first and the last time of each transaction, which settles the matter.
- * The default log has neither, so the table's counts must speak for it: each transaction that was
- * harmless has added or merged a row. That finds a lost row unless a larger transaction hides it,
- * so it proves nothing, and the verdict says so. The same holds if the server has deleted the part
- * of the log in which the window begins.
+ * The default log has neither, so the table's counts must serve: each harmless transaction has
+ * added or merged a row. The counts reveal a lost row unless a larger transaction hides the loss,
+ * so they prove nothing, and the result is {@code UNPROVEN}. The same holds if the server has
+ * deleted the part of the log in which the window begins.
  */
 public final class LogWindow {
-  /** What the other writers' transactions may have met. */
-  public enum Verdict {
+  /** Whether other writers have written to the times that this write has changed. */
+  public enum Interference {
     HARMLESS,
-    /** Nothing shows that they wrote to these times, but the log cannot prove it. */
+    /** Nothing shows a write to these times, but the log cannot rule such a write out. */
     UNPROVEN,
     CONFLICT
   }
@@ -42,23 +42,24 @@ public final class LogWindow {
   /**
    * A table's counts.
    *
-   * @param first the counts include the transactions up to this one
-   * @param last they include none after this one
+   * @param first the last transaction that the counts surely include
+   * @param last the last transaction that the counts may include
    * @param merged the rows that keys have merged since the server started
    */
   public record Counts(long first, long last, long rows, long merged) {
-    /** Reads them, after the server has applied the log. */
+    /** Reads the counts, after the server has applied the log. */
     public static Counts of(StagingSql db, TableDescription table)
         throws SqlFailure, InterruptedException {
       long first = db.logged(table.name());
       for (int attempt = 1; ; attempt++) {
         long rows = db.count(table, TimeRanges.all());
-        long merged =
-            table.dedupKeys().isEmpty()
-                ? 0
-                : db.number(
-                    "SELECT wal_dedup_row_count_since_start FROM tables() WHERE table_name = "
-                        + literal(table.name()));
+        long merged = 0;
+        if (!table.dedupKeys().isEmpty()) {
+          merged =
+              db.number(
+                  "SELECT wal_dedup_row_count_since_start FROM tables() WHERE table_name = "
+                      + literal(table.name()));
+        }
         long last = db.logged(table.name());
         if (last == first || attempt == ATTEMPTS) {
           return new Counts(first, last, rows, merged);
@@ -73,8 +74,8 @@ public final class LogWindow {
 
   private final StagingSql db;
   private final TableDescription table;
-  private final Counts began;
-  private final Counts opened;
+  private final Counts began; // at the job's start, or the same as `opened` if unknown
+  private final Counts opened; // at the last check, where the window begins
 
   /**
    * Opens the window.
@@ -95,15 +96,15 @@ public final class LogWindow {
   }
 
   /**
-   * Call it right after partitions were dropped.
+   * Judges the window. Call this right after partitions were dropped.
    *
-   * @param rows how many they had at the check
+   * @param rows how many rows the partitions had at the check
    */
-  public Verdict afterRemoval(TimeRanges watched, long rows)
+  public Interference afterRemoval(TimeRanges watched, long rows)
       throws SqlFailure, InterruptedException {
     long end = db.logged(table.name());
-    if (end - opened.last <= 1) {
-      return Verdict.HARMLESS;
+    if (end - opened.last <= 1) { // the removal itself is one transaction
+      return Interference.HARMLESS;
     }
     Counts now = Counts.of(db, table);
     List<Entry> span = entries(now.first);
@@ -114,56 +115,72 @@ public final class LogWindow {
       return byCountsAlone(gained, now, merged);
     }
     if (window.size() <= 1) {
-      return Verdict.HARMLESS;
+      return Interference.HARMLESS;
     }
     if (window.stream().anyMatch(entry -> entry.times != null)) {
-      List<Entry> rowless = window.stream().filter(entry -> entry.times == null).toList();
-      long drop = rowless.isEmpty() ? end : rowless.get(rowless.size() - 1).number;
-      boolean hit = window.stream().anyMatch(entry -> entry.number < drop && hits(entry, watched));
-      return hit || rowless.size() > 1 ? Verdict.CONFLICT : Verdict.HARMLESS;
+      return byLoggedTimes(window, watched, end);
     }
-    long surplus = gained - (span.size() - 1);
-    return surplus < 0 || isNewMerge(merged) || (surplus > 0 && hasStranger(window, span, watched))
-        ? Verdict.CONFLICT
-        : Verdict.UNPROVEN;
+    long surplus = gained - (span.size() - 1); // beyond one row for each foreign transaction
+    if (surplus < 0 || isNewMerge(merged)) {
+      return Interference.CONFLICT;
+    }
+    boolean mayHideLoss = surplus > 0 && hasStranger(window, span, watched);
+    return mayHideLoss ? Interference.CONFLICT : Interference.UNPROVEN;
+  }
+
+  /** Judges a removal by a log that has times. Only the removal itself may be without rows. */
+  private static Interference byLoggedTimes(List<Entry> window, TimeRanges watched, long end) {
+    List<Entry> rowless = window.stream().filter(entry -> entry.times == null).toList();
+    long drop = rowless.isEmpty() ? end : rowless.get(rowless.size() - 1).number;
+    boolean hit = window.stream().anyMatch(entry -> entry.number < drop && hits(entry, watched));
+    if (hit || rowless.size() > 1) {
+      return Interference.CONFLICT;
+    }
+    return Interference.HARMLESS;
   }
 
   /**
-   * Call it right after an upsert, which removes another's row only by merging it.
+   * Judges the window. Call this right after an upsert, which removes another writer's row only by
+   * merging.
    *
    * @param before how many rows these times had at the check
-   * @param sent how many the upsert has brought
+   * @param sent how many rows the upsert has brought
    */
-  public Verdict afterUpsert(TimeRanges times, long before, long sent)
+  public Interference afterUpsert(TimeRanges times, long before, long sent)
       throws SqlFailure, InterruptedException {
     long end = db.logged(table.name());
-    if (end - opened.last <= 1) {
-      return Verdict.HARMLESS;
+    if (end - opened.last <= 1) { // the upsert itself is one transaction
+      return Interference.HARMLESS;
     }
     Counts now = Counts.of(db, table);
     List<Entry> span = entries(now.first);
-    boolean whole = db.logReaches(table.name(), opened.last);
-    if (whole
-        && span.stream().filter(entry -> entry.number <= end).filter(mayHit(times)).count() <= 1) {
-      return Verdict.HARMLESS;
+    boolean logIsWhole = db.logReaches(table.name(), opened.last);
+    long possibleHits =
+        span.stream().filter(entry -> entry.number <= end).filter(mayHit(times)).count();
+    if (logIsWhole && possibleHits <= 1) {
+      return Interference.HARMLESS;
     }
     long merged = now.merged - opened.merged;
-    long ofOthers = merged - Math.max(before, sent - (db.count(table, times) - before));
+    long growth = db.count(table, times) - before;
+    long mergedByUpsert = Math.max(before, sent - growth);
+    long mergedByOthers = merged - mergedByUpsert;
     long gained = now.rows - opened.rows + merged - sent;
-    if (!whole) {
-      return byCountsAlone(gained, now, ofOthers);
+    if (!logIsWhole) {
+      return byCountsAlone(gained, now, mergedByOthers);
     }
-    if (gained < span.size() - 1 || isNewMerge(ofOthers)) {
-      return Verdict.CONFLICT;
+    if (gained < span.size() - 1 || isNewMerge(mergedByOthers)) {
+      return Interference.CONFLICT;
     }
-    return ofOthers > 0 ? Verdict.UNPROVEN : Verdict.HARMLESS;
+    return mergedByOthers > 0 ? Interference.UNPROVEN : Interference.HARMLESS;
   }
 
-  /** Takes each transaction but this write's for one with rows, since the log does not tell. */
-  private Verdict byCountsAlone(long gained, Counts now, long merged) {
-    return gained < now.first - opened.last - 1 || isNewMerge(merged)
-        ? Verdict.CONFLICT
-        : Verdict.UNPROVEN;
+  /** Assumes that each transaction of another writer had rows, since the log does not tell. */
+  private Interference byCountsAlone(long gained, Counts now, long merged) {
+    long foreignTransactions = now.first - opened.last - 1;
+    if (gained < foreignTransactions || isNewMerge(merged)) {
+      return Interference.CONFLICT;
+    }
+    return Interference.UNPROVEN;
   }
 
   private static boolean hits(Entry entry, TimeRanges times) {
@@ -188,8 +205,8 @@ public final class LogWindow {
             .collect(Collectors.toSet());
     List<Entry> unknown =
         new ArrayList<>(window.stream().filter(entry -> !feeds.contains(entry.writer)).toList());
-    if (unknown.size() <= 1 // this write is one
-        || span.stream().noneMatch(entry -> feeds.contains(entry.writer))) {
+    boolean feedHasWritten = span.stream().anyMatch(entry -> feeds.contains(entry.writer));
+    if (unknown.size() <= 1 || !feedHasWritten) { // one unknown transaction is the removal
       return false;
     }
     long end = window.get(window.size() - 1).number;
@@ -204,14 +221,18 @@ public final class LogWindow {
 
   /**
    * Whether a writer has taken a feed over, as happens when the server's pool hands that feed
-   * another: it goes on after the window, and a known one has stopped when it began.
+   * another writer. The new writer then goes on after the window, and a known writer has stopped
+   * since the new writer began.
    */
   private static boolean carriesOn(long writer, Set<Object> feeds, List<Entry> log, long end) {
     List<Entry> since = log.stream().dropWhile(entry -> entry.writer != writer).toList();
-    return since.stream().anyMatch(entry -> entry.writer == writer && entry.number > end)
-        && feeds.stream() // the removal itself may have used the known one
-            .anyMatch(
-                feed -> since.stream().filter(entry -> feed.equals(entry.writer)).count() <= 1);
+    boolean goesOn = since.stream().anyMatch(entry -> entry.writer == writer && entry.number > end);
+    return goesOn && feeds.stream().anyMatch(feed -> hasStopped(feed, since));
+  }
+
+  /** Allows one transaction, because the removal itself may have used the feed's writer. */
+  private static boolean hasStopped(Object feed, List<Entry> log) {
+    return log.stream().filter(entry -> feed.equals(entry.writer)).count() <= 1;
   }
 
   private List<Entry> entries(long last) throws SqlFailure, InterruptedException {
@@ -224,11 +245,12 @@ public final class LogWindow {
   }
 
   private static TimeRanges times(Object first, Object last) {
-    return first instanceof Long from && last instanceof Long to
-        ? TimeRanges.of(
-            Instant.EPOCH.plus(from, ChronoUnit.MICROS),
-            Instant.EPOCH.plus(to + 1, ChronoUnit.MICROS))
-        : null;
+    if (first instanceof Long from && last instanceof Long to) {
+      return TimeRanges.of(
+          Instant.EPOCH.plus(from, ChronoUnit.MICROS),
+          Instant.EPOCH.plus(to + 1, ChronoUnit.MICROS));
+    }
+    return null;
   }
 
   private String log(long after, long last) {

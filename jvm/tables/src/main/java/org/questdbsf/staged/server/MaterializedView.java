@@ -14,8 +14,8 @@ import org.questdbsf.qwp.Names;
 /**
  * A materialized view, as {@code materialized_views()} has shown it.
  *
- * @param appliedTxn the last transaction of its base that it has seen; negative if none
- * @param immediate whether the server refreshes it after each transaction
+ * @param appliedTxn the last transaction of the base that the view has seen; negative if none
+ * @param immediate whether the server refreshes the view after each transaction
  * @param frozen the times before its REFRESH LIMIT, which the server does not refresh
  */
 record MaterializedView(
@@ -41,10 +41,11 @@ record MaterializedView(
     List<List<Object>> all = db.rows(LIST);
     List<MaterializedView> found = new ArrayList<>();
     List<String> names = new ArrayList<>(List.of(Names.fold(table)));
-    for (int i = 0; i < names.size(); i++) {
+    for (int i = 0; i < names.size(); i++) { // the list grows as views are found
       for (List<Object> row : all) {
         String name = Names.fold((String) row.get(0));
-        if (Names.fold((String) row.get(1)).equals(names.get(i)) && !names.contains(name)) {
+        String base = Names.fold((String) row.get(1));
+        if (base.equals(names.get(i)) && !names.contains(name)) {
           names.add(name);
           found.add(of(row));
         }

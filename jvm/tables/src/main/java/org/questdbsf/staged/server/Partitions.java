@@ -60,8 +60,9 @@ public record Partitions(StagingSql db, TableDescription table) {
   /** The partitions that the table's TTL removes once it has a row of this time. */
   public TimeRanges expired(Instant newest) throws SqlFailure, InterruptedException {
     Instant now = Instant.EPOCH.plus(db.nowMicros(), ChronoUnit.MICROS);
+    Instant reference = newest.isBefore(now) ? newest : now;
     Instant floor =
-        (newest.isBefore(now) ? newest : now)
+        reference
             .atOffset(ZoneOffset.UTC)
             .minus(table.retention().value(), table.ttlUnit())
             .toInstant();
@@ -78,12 +79,11 @@ public record Partitions(StagingSql db, TableDescription table) {
             .stream()
             .map(row -> (String) row.get(0))
             .toList();
-    return TimeRanges.union(
-        names.stream()
-            .map(
-                name ->
-                    table.isPartitioned() ? around(unit().startOfNamed(name)) : TimeRanges.all())
-            .toList());
+    return TimeRanges.union(names.stream().map(this::named).toList());
+  }
+
+  private TimeRanges named(String partition) {
+    return table.isPartitioned() ? around(unit().startOfNamed(partition)) : TimeRanges.all();
   }
 
   /** The partitions that are partly within these times. */
@@ -100,7 +100,7 @@ public record Partitions(StagingSql db, TableDescription table) {
    * them only if it has such rows.
    *
    * @param zone whose days or hours the dynamic mode has chosen as these times; else null
-   * @throws SfException SPARK_UNSUPPORTED if they have other rows too
+   * @throws SfException SPARK_UNSUPPORTED if the partitions have rows of other times too
    */
   public TimeRanges holding(TimeRanges times, ZoneId zone) throws SqlFailure, InterruptedException {
     TimeRanges cut = cutBy(times);
@@ -115,7 +115,9 @@ public record Partitions(StagingSql db, TableDescription table) {
     return times.and(cut.not()).or(taken);
   }
 
-  /** Whether the rows of these times share a partition with others, so {@link #holding} refuses. */
+  /**
+   * Whether the rows of these times share a partition with other rows, so {@link #holding} refuses.
+   */
   public boolean holdOthers(TimeRanges times) throws SqlFailure, InterruptedException {
     TimeRanges cut = cutBy(times);
     return !cut.isEmpty() && count(withRows(cut.and(times)).and(times.not())) > 0;
@@ -144,15 +146,15 @@ public record Partitions(StagingSql db, TableDescription table) {
                             bound, around(bound).edges().get(0), around(bound).edges().get(1)))
             .collect(Collectors.joining());
     TimeRanges fewer = times.and(taken.not());
+    String narrower = "";
+    if (!fewer.isEmpty()) {
+      narrower = "To leave those partitions out, use %s. ".formatted(fewer.condition(table));
+    }
     String wider =
         "To take the whole partitions, use %s.".formatted(times.or(taken).condition(table));
     return refusal(
         "Cannot remove the rows %s without %s others".formatted(times, rows),
-        edges
-            + (fewer.isEmpty()
-                ? ""
-                : "To leave those partitions out, use %s. ".formatted(fewer.condition(table)))
-            + wider,
+        edges + narrower + wider,
         times);
   }
 

@@ -14,7 +14,7 @@ import org.questdbsf.net.sql.SqlFailure;
  * because a feed has added more rows since than were removed.
  *
  * @param hash the SQL for the hash of a row
- * @param rows the time and the hash of each
+ * @param rows the time and the hash of each sampled row
  */
 public record RowSample(TableDescription table, String hash, List<List<Object>> rows) {
   private static final int ROWS = 16;
@@ -25,7 +25,8 @@ public record RowSample(TableDescription table, String hash, List<List<Object>> 
     try {
       return of(db, table, times, Checksums.hash(table));
     } catch (SqlFailure e) {
-      if (!e.isPermanent() && e.httpStatus() != 500) {
+      boolean cannotHash = e.isPermanent() || e.httpStatus() == 500;
+      if (!cannotHash) {
         throw e;
       }
       return of(db, table, times, "'no hash'");
@@ -47,7 +48,7 @@ public record RowSample(TableDescription table, String hash, List<List<Object>> 
   }
 
   /**
-   * Whether one of its times has lost rows, or none of its rows is left. Fewer changed rows prove
+   * Whether a sampled time has lost rows, or no sampled row is left. Fewer changed rows prove
    * nothing, because another writer may have replaced them by their keys.
    */
   public boolean isGone(StagingSql db) throws SqlFailure, InterruptedException {

@@ -11,7 +11,7 @@ import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 
-/** The plain table that keeps the rows of a materialized view which DELETE takes from it. */
+/** The plain table that keeps the rows which a DELETE takes from a materialized view. */
 record SavedHistory(StagingSql db, TableDescription view) {
   String name() {
     return view.name() + "_saved_history";
@@ -29,32 +29,31 @@ record SavedHistory(StagingSql db, TableDescription view) {
     if (rows == 0) {
       return 0;
     }
-    TableDescription saved = table(warnings);
+    TableDescription saved = prepareTable(warnings);
     Instant oldest = db.timeOfRow(view, TimeRanges.all(), 0).orElse(baseStart);
     // An earlier DELETE has cut this bucket, and has saved it while it was whole.
-    boolean isRest = db.count(saved, TimeRanges.of(oldest, baseStart)) > 0;
-    TimeRanges wanted = times.and(TimeRanges.of(isRest ? baseStart : oldest, null));
+    boolean oldestIsSaved = db.count(saved, TimeRanges.of(oldest, baseStart)) > 0;
+    TimeRanges wanted = times.and(TimeRanges.of(oldestIsSaved ? baseStart : oldest, null));
     List<String> columns = view.columns().keySet().stream().map(Sql::identifier).toList();
     String select = "SELECT s.%s FROM ".formatted(String.join(",s.", columns));
     String where = " s WHERE " + wanted.sql(view);
-    db.atFloors(
-        "INSERT ATOMIC INTO %s (%s) ".formatted(identifier(name()), String.join(",", columns))
-            + (select
-                + db.floors().guard(view.name())
-                + statement("(SELECT * FROM %s)", view.name())
-                + where)
-            + (db.count(saved, wanted) == 0
-                ? ""
-                : " EXCEPT " + select + identifier(name()) + where));
+    String insert =
+        "INSERT ATOMIC INTO %s (%s) ".formatted(identifier(name()), String.join(",", columns));
+    String source = db.floors().guard(view.name()) + statement("(SELECT * FROM %s)", view.name());
+    String exceptSaved = "";
+    if (db.count(saved, wanted) != 0) {
+      exceptSaved = " EXCEPT " + select + identifier(name()) + where;
+    }
+    db.atFloors(insert + select + source + where + exceptSaved);
     db.requireApplied(name());
     return rows;
   }
 
   /**
-   * Returns the table, with each column that the view has now. One whose types no longer fit is put
-   * aside under another name.
+   * Creates or widens the table, so that it has each column of the view. A table whose types no
+   * longer fit is put aside under another name.
    */
-  private TableDescription table(Consumer<String> warnings)
+  private TableDescription prepareTable(Consumer<String> warnings)
       throws SqlFailure, InterruptedException {
     if (db.find(name()).filter(saved -> !fits(saved)).isPresent()) {
       int number = 1;
@@ -85,13 +84,16 @@ record SavedHistory(StagingSql db, TableDescription view) {
   }
 
   private boolean fits(TableDescription saved) {
-    return saved.designated().equals(view.designated())
-        && view.columns().entrySet().stream()
-            .allMatch(
-                column ->
-                    saved
-                        .columnType(column.getKey())
-                        .orElse(column.getValue())
-                        .equals(column.getValue()));
+    if (!saved.designated().equals(view.designated())) {
+      return false;
+    }
+    for (Map.Entry<String, String> column : view.columns().entrySet()) {
+      String type = column.getValue();
+      String savedType = saved.columnType(column.getKey()).orElse(type);
+      if (!savedType.equals(type)) {
+        return false;
+      }
+    }
+    return true;
   }
 }

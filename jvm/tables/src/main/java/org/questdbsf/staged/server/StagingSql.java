@@ -31,7 +31,7 @@ import org.questdbsf.runtime.Wait;
  * The SQL of a staged write, on its one host. Blocking and interruptible.
  *
  * @param timeoutMillis how long the server may apply nothing, or not answer; 0 for no limit
- * @param floors what its statements must see of the tables that it has waited for
+ * @param floors the transactions that statements must see; {@link LogFloors} explains floors
  */
 public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, LogFloors floors) {
   /** How long a swap or a cleanup waits for the server. After that, the next write recovers. */
@@ -64,12 +64,8 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
 
   /** Returns these statements with little patience for an outage. */
   public StagingSql briefly() {
-    return new StagingSql(
-        sql.with(
-            Retry.within(timeoutMillis > 0 ? Math.min(timeoutMillis, BRIEF_MILLIS) : BRIEF_MILLIS)),
-        host,
-        timeoutMillis,
-        floors);
+    long patience = timeoutMillis > 0 ? Math.min(timeoutMillis, BRIEF_MILLIS) : BRIEF_MILLIS;
+    return new StagingSql(sql.with(Retry.within(patience)), host, timeoutMillis, floors);
   }
 
   public List<List<Object>> rows(String query) throws SqlFailure, InterruptedException {
@@ -144,7 +140,10 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
         statement);
   }
 
-  /** Runs a change. If its answer is lost, it runs again unless it has had its effect. */
+  /**
+   * Runs a change. If the answer is lost, runs the change again unless {@code done} finds its
+   * effect.
+   */
   public void until(SqlOverHttp.Statements<Boolean> done, String statement)
       throws SqlFailure, InterruptedException {
     sendUntil(done, () -> rows(statement));
@@ -173,7 +172,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     until(() -> find(table).isPresent(), statement);
   }
 
-  /** Creates a table with the definition that another has at its floor. */
+  /** Creates a table with the definition that {@code model} has at its floor. */
   public void createLike(String table, String model) throws SqlFailure, InterruptedException {
     String like = statement("CREATE TABLE %s (LIKE %s)", table, model);
     createFrom(
@@ -186,7 +185,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
         });
   }
 
-  /** Makes a table from another, and anew if a crash has put that other one back meanwhile. */
+  /** Makes a table from {@code source}, and anew if a crash has put the source back meanwhile. */
   public void createFrom(String source, String table, SqlOverHttp.Statements<?> creation)
       throws SqlFailure, InterruptedException {
     creation.run();
@@ -249,7 +248,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
                         .formatted(table, host)));
   }
 
-  /** Waits for what a table's log holds now. Returns false if it is suspended, or is stuck. */
+  /** Waits for what a table's log holds now. Returns false if the table is suspended or stuck. */
   public boolean awaitApplied(String table) throws SqlFailure, InterruptedException {
     return floors.awaitApplied(this, table);
   }
@@ -259,21 +258,24 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     floors.requireApplied(this, table);
   }
 
-  /** The writers' transactions after one, for a FROM clause. A rename belongs to no writer. */
+  /**
+   * The writers' transactions with numbers above {@code after}, for a FROM clause. A rename belongs
+   * to no writer.
+   */
   public static String writes(String table, long after) {
     return call("wal_transactions", table) + " WHERE walId > 0 AND sequencerTxn > " + after;
   }
 
   /**
-   * Whether a table's log still has each transaction after one. A server deletes the parts that it
-   * has applied, so ask after reading them.
+   * Whether a table's log still has each transaction above {@code after}. A server deletes the
+   * applied parts of a log, so ask this after reading the transactions.
    */
   public boolean logReaches(String table, long after) throws SqlFailure, InterruptedException {
     return slow("SELECT sequencerTxn FROM " + call("wal_transactions", table) + " LIMIT 1").stream()
         .anyMatch(first -> (Long) first.get(0) <= after + 1);
   }
 
-  /** The number of transactions in a table's log; -1 if it has none. */
+  /** The number of transactions in a table's log; -1 if the table has no log. */
   public long logged(String table) throws SqlFailure, InterruptedException {
     return WalProgress.logged(sql, host, table);
   }
@@ -330,8 +332,9 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     List<Instant> edges = times.edges();
     for (int i = edges.size() - 2; i >= 0; i -= 2) { // a server scans all rows for an OR
       String range = TimeRanges.of(edges.get(i), edges.get(i + 1)).sql(table);
-      for (List<Object> row : slow(query + range + " LIMIT -1) s")) {
-        return Optional.of(TimeRanges.time((Long) row.get(0), table));
+      List<List<Object>> last = slow(query + range + " LIMIT -1) s");
+      if (!last.isEmpty()) {
+        return Optional.of(TimeRanges.time((Long) last.get(0).get(0), table));
       }
     }
     return Optional.empty();
@@ -358,14 +361,23 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     return counts.stream().mapToLong(row -> (Long) row.get(0)).sum();
   }
 
-  /** An insert goes on when its client is gone, and commits just after it leaves this list. */
+  /**
+   * Waits until no insert reads a staging table. An insert goes on when its client is gone, and
+   * commits just after leaving {@code query_activity()}, so several polls in a row must be quiet.
+   */
   public void awaitInsertsFrom(String staging) throws SqlFailure, InterruptedException {
     String running =
         "SELECT query_id FROM query_activity() WHERE starts_with(query, 'INSERT') AND strpos(query, %s) > 0"
             .formatted(literal(staging));
     Wait wait = poll();
-    for (int quiet = 0; quiet < ATTEMPTS; quiet = rows(running).isEmpty() ? quiet + 1 : 0) {
+    int quietPolls = 0;
+    while (quietPolls < ATTEMPTS) {
       wait.pause();
+      if (rows(running).isEmpty()) {
+        quietPolls++;
+      } else {
+        quietPolls = 0;
+      }
     }
   }
 

@@ -43,37 +43,46 @@ public record TimeRanges(List<Instant> edges) {
 
   /** The times that are in any of these. */
   public static TimeRanges union(List<TimeRanges> all) {
+    if (all.isEmpty()) {
+      return none();
+    }
+    if (all.size() == 1) {
+      return all.get(0);
+    }
     int half = all.size() / 2;
-    return all.size() <= 1
-        ? all.stream().findAny().orElse(none())
-        : union(all.subList(0, half)).or(union(all.subList(half, all.size())));
+    return union(all.subList(0, half)).or(union(all.subList(half, all.size())));
   }
 
   /** The parts of these times between ascending cuts, without empty ones. */
   public List<TimeRanges> cutAt(List<Instant> cuts) {
-    return IntStream.rangeClosed(0, cuts.size())
-        .mapToObj(
-            i -> and(of(i == 0 ? null : cuts.get(i - 1), i == cuts.size() ? null : cuts.get(i))))
-        .filter(part -> !part.isEmpty())
-        .toList();
+    List<TimeRanges> parts = new ArrayList<>();
+    Instant start = null;
+    for (Instant cut : cuts) {
+      parts.add(and(of(start, cut)));
+      start = cut;
+    }
+    parts.add(and(of(start, null)));
+    return parts.stream().filter(part -> !part.isEmpty()).toList();
   }
 
   public TimeRanges or(TimeRanges other) {
-    return combined(other, (own, its) -> own || its);
+    return combined(other, (inThis, inOther) -> inThis || inOther);
   }
 
   public TimeRanges and(TimeRanges other) {
-    return combined(other, (own, its) -> own && its);
+    return combined(other, (inThis, inOther) -> inThis && inOther);
   }
 
   public TimeRanges not() {
-    return combined(all(), (own, any) -> any && !own);
+    return combined(all(), (inThis, inAll) -> inAll && !inThis);
   }
 
   private TimeRanges combined(TimeRanges other, BinaryOperator<Boolean> keeps) {
     List<Instant> result = new ArrayList<>();
     for (Instant edge : Stream.concat(edges.stream(), other.edges.stream()).sorted().toList()) {
-      if (keeps.apply(contains(edge), other.contains(edge)) == (result.size() % 2 == 0)) {
+      boolean keptBefore = result.size() % 2 == 1;
+      boolean keptFromHere = keeps.apply(contains(edge), other.contains(edge));
+      if (keptFromHere != keptBefore) {
         result.add(edge);
       }
     }
@@ -89,7 +98,10 @@ public record TimeRanges(List<Instant> edges) {
     return at >= 0 ? at + 1 : -at - 1;
   }
 
-  /** Whether a time is in both. Quick if the other has few ranges, however many this has. */
+  /**
+   * Whether a time is in both sets. Quick if {@code other} has few ranges, however many this set
+   * has.
+   */
   public boolean overlaps(TimeRanges other) {
     return other.anyRange((start, end) -> contains(start) || hasEdgeBetween(start, end));
   }
@@ -104,12 +116,12 @@ public record TimeRanges(List<Instant> edges) {
     return next < edges.size() && edges.get(next).isBefore(end);
   }
 
-  /** The first time. There must be one. */
+  /** The first time. The set must not be empty. */
   public Instant start() {
     return edges.get(0);
   }
 
-  /** The time after the last. There must be one. */
+  /** The time after the last. The set must not be empty. */
   public Instant end() {
     return edges.get(edges.size() - 1);
   }
@@ -196,10 +208,13 @@ public record TimeRanges(List<Instant> edges) {
     for (int i = 0; i < edges.size(); i += 2) {
       String from = start.apply(edges.get(i));
       String to = end.apply(edges.get(i + 1));
-      ranges.add(
-          edges.get(i).equals(Instant.EPOCH)
-              ? to
-              : edges.get(i + 1).getEpochSecond() == END_SECONDS ? from : from + and + to);
+      if (edges.get(i).equals(Instant.EPOCH)) {
+        ranges.add(to);
+      } else if (edges.get(i + 1).getEpochSecond() == END_SECONDS) {
+        ranges.add(from);
+      } else {
+        ranges.add(from + and + to);
+      }
     }
     return whole.formatted(String.join(or, ranges));
   }

@@ -24,7 +24,10 @@ record ViewBuckets(StagingSql db, TableDescription view, String sql) {
       Pattern.compile(
           "(?:(?i:\\bSAMPLE\\s+BY\\s+)|(?i:\\btimestamp_floor\\w*\\s*\\(\\s*'))(\\d{0,9})\\s*([smhdwMy])\\b");
 
-  /** If the query does not show a bucket's length, the shortest is the safe one. */
+  /**
+   * The bucket that begins at a time. If the query does not show a length, the shortest length is
+   * safe.
+   */
   TimeRanges at(Instant start) {
     Matcher found = BUCKET.matcher(sql);
     if (!found.find()) {
@@ -41,7 +44,7 @@ record ViewBuckets(StagingSql db, TableDescription view, String sql) {
           case "M" -> ChronoUnit.MONTHS;
           default -> ChronoUnit.YEARS;
         };
-    // East of Greenwich a month begins on the last day of the one before.
+    // East of Greenwich, a month begins on the last UTC day of the previous month.
     OffsetDateTime inside = start.atOffset(ZoneOffset.ofHours(14));
     return TimeRanges.of(start, inside.plus(count, unit).toInstant());
   }
@@ -57,15 +60,17 @@ record ViewBuckets(StagingSql db, TableDescription view, String sql) {
     TimeRanges whole = times;
     for (Instant bound : times.bounds()) {
       TimeRanges cut = lastBefore(bound);
-      whole = cut.contains(bound) ? whole.or(cut) : whole;
+      if (cut.contains(bound)) {
+        whole = whole.or(cut);
+      }
     }
     return whole;
   }
 
   /**
-   * Whether a bucket with rows begins within some times, and lies wholly outside others.
+   * Whether a bucket with rows begins within {@code times}, and lies wholly outside {@code others}.
    *
-   * @param grain the others have no gap within one of these
+   * @param grain a unit within which {@code others} has no gap
    */
   boolean anyOutside(TimeRanges others, TimeRanges times, PartitionUnit grain)
       throws SqlFailure, InterruptedException {

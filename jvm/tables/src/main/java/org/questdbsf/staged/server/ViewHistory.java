@@ -24,11 +24,13 @@ import org.questdbsf.net.sql.SqlFailure;
  * in a gap between the base's partitions. A bucket that only reaches into a gap is computed again
  * and compared, because the base may never have had rows there.
  *
+ * @param state the view's query and the state of its refreshes
+ * @param view the table that holds the view's rows
  * @param filled the base's partitions
  */
 record ViewHistory(
     StagingSql db,
-    MaterializedView of,
+    MaterializedView state,
     TableDescription view,
     TableDescription base,
     TimeRanges filled) {
@@ -44,7 +46,7 @@ record ViewHistory(
   private static final double TOLERANCE = 1e-9;
 
   /**
-   * Whether there are such rows.
+   * Whether the view has history.
    *
    * @param changed times that are known to have no history
    */
@@ -59,7 +61,9 @@ record ViewHistory(
         } else if (!filled.overlaps(bucket)) {
           return true;
         }
-        if (of.isInvalid() ? !filled.covers(bucket) : start.isBefore(filled.start())) {
+        boolean reachesIntoGap =
+            state.isInvalid() ? !filled.covers(bucket) : start.isBefore(filled.start());
+        if (reachesIntoGap) {
           partial.add(start);
         }
       }
@@ -77,7 +81,7 @@ record ViewHistory(
 
   /**
    * Whether a bucket reaches into these times, and also stands for rows before the base's first.
-   * Any refresh of that bucket leaves those out.
+   * Any refresh of that bucket leaves those earlier rows out.
    */
   boolean sharesBucketWith(TimeRanges times) throws SqlFailure, InterruptedException {
     TimeRanges first = filled.isEmpty() ? filled : buckets().lastBefore(filled.start());
@@ -85,28 +89,39 @@ record ViewHistory(
   }
 
   /**
-   * Whether it has rows before its REFRESH LIMIT, which a full refresh obeys too.
+   * Whether the view has rows before its REFRESH LIMIT, which a full refresh obeys too.
    *
    * @param deleted times whose rows are to go
    */
   boolean hasFrozenRows(TimeRanges deleted) throws SqlFailure, InterruptedException {
-    return !of.frozen().isEmpty()
-        && buckets().anyOutside(of.frozen().not(), deleted.not(), PartitionUnit.DAY);
+    return !state.frozen().isEmpty()
+        && buckets().anyOutside(state.frozen().not(), deleted.not(), PartitionUnit.DAY);
   }
 
-  /** A bucket also differs from its query if the view lags, or if a joined table has changed. */
+  /**
+   * Whether the base has lost rows of a bucket. A difference alone does not prove that: the view
+   * may lag, or a joined table may have changed.
+   */
   private boolean hasLostRows(Instant start) throws SqlFailure, InterruptedException {
-    return differs(start)
-        && (of.isInvalid()
-            || !OTHER_TABLE.matcher(of.sql()).find() && db.logged(base.name()) == of.appliedTxn()
-            || mayHaveExpired(filled.start()));
+    if (!differs(start)) {
+      return false;
+    }
+    if (state.isInvalid()) {
+      return true;
+    }
+    boolean readsOnlyBase = !OTHER_TABLE.matcher(state.sql()).find();
+    boolean shouldBeEqual = readsOnlyBase && db.logged(base.name()) == state.appliedTxn();
+    return shouldBeEqual || mayHaveExpired(filled.start());
   }
 
   private ViewBuckets buckets() {
-    return new ViewBuckets(db, view, of.sql());
+    return new ViewBuckets(db, view, state.sql());
   }
 
-  /** Compares the number of a bucket's rows, and the sum of each of their numbers. */
+  /**
+   * Compares a stored bucket with the view's query, by the number of rows and the sum of each
+   * numeric column.
+   */
   private boolean differs(Instant start) throws SqlFailure, InterruptedException {
     String sums =
         view.columns().entrySet().stream()
@@ -115,21 +130,22 @@ record ViewHistory(
             .map(column -> ", sum(cast(s.%s AS double))".formatted(identifier(column.getKey())))
             .collect(Collectors.joining("", "SELECT count()", " FROM "));
     String where = " s WHERE " + TimeRanges.of(start, start.plusNanos(1_000)).sql(view);
-    // The view's query then reads only about this bucket. A clock change may lengthen it.
+    // The view's query then reads little more than this bucket, which a clock change may lengthen.
     TimeRanges near = TimeRanges.of(start, buckets().at(start).end().plus(1, ChronoUnit.DAYS));
     String with =
         statement("WITH %1$s AS (SELECT * FROM %1$s WHERE ", base.name()) + near.sql(base) + ") ";
     List<List<Object>> stored = db.slow(sums + identifier(view.name()) + where);
-    List<List<Object>> computed = db.slow(with + sums + "(\n" + of.sql() + "\n)" + where);
+    List<List<Object>> computed = db.slow(with + sums + "(\n" + state.sql() + "\n)" + where);
     return computed.isEmpty()
         || !IntStream.range(0, stored.get(0).size())
             .allMatch(i -> isClose(stored.get(0).get(i), computed.get(0).get(i)));
   }
 
   private static boolean isClose(Object one, Object other) {
-    return one instanceof Number a && other instanceof Number b
-        ? Math.abs(a.doubleValue() - b.doubleValue()) <= TOLERANCE * Math.abs(a.doubleValue())
-        : Objects.equals(one, other);
+    if (one instanceof Number a && other instanceof Number b) {
+      return Math.abs(a.doubleValue() - b.doubleValue()) <= TOLERANCE * Math.abs(a.doubleValue());
+    }
+    return Objects.equals(one, other);
   }
 
   /** Whether a partition before the base's first would be past its TTL or storage policy. */

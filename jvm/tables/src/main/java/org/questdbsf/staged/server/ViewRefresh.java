@@ -14,8 +14,8 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.Wait;
 
 /**
- * Refreshes a materialized view, and waits for the result, since a server only queues a REFRESH. It
- * drops that of an invalid view, unless it is a full one.
+ * Refreshes a materialized view, and waits for the result, since a server only queues a REFRESH.
+ * For an invalid view, the server ignores all but a full refresh.
  */
 record ViewRefresh(StagingSql db, MaterializedView view) {
   /** A view that is still invalid so long after its full refresh began has failed. */
@@ -54,7 +54,7 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
   /**
    * Brings the view up to the last transaction of its base.
    *
-   * @param asks whether the server may not do that by itself
+   * @param asks whether to send a REFRESH, because the server may not refresh by itself
    */
   void incremental(boolean asks) throws SqlFailure, InterruptedException {
     long target = appliedOfBase();
@@ -65,11 +65,11 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
   }
 
   /**
-   * Computes the rows of some times anew. From 10.4 on, a server does nothing for times that its
-   * base has no partition for.
+   * Computes the rows of some times anew. From 10.4 on, a server does nothing for times that the
+   * view's base has no partition for.
    *
-   * <p>It shows the start of such a refresh, but not its end. However, it runs one at a time, so
-   * the start of a last, small one proves the end of the others.
+   * <p>The server shows the start of such a refresh, but not the end. However, refreshes run one at
+   * a time, so the start of a last, small refresh proves that the earlier refreshes have ended.
    *
    * @param held the base's partitions
    */
@@ -78,17 +78,18 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
     TimeRanges last = TimeRanges.none();
     for (int i = 0; i < edges.size(); i += 2) {
       TimeRanges range = TimeRanges.of(edges.get(i), edges.get(i + 1));
-      if (begins(range, held)) {
+      if (startRefresh(range, held)) {
         last = held.overlaps(range) ? held.and(range) : range;
       }
     }
     if (!last.isEmpty()) {
-      begins(TimeRanges.of(last.end().minus(1, ChronoUnit.MICROS), last.end()), held);
+      startRefresh(TimeRanges.of(last.end().minus(1, ChronoUnit.MICROS), last.end()), held);
       db.requireApplied(view.name());
     }
   }
 
-  private boolean begins(TimeRanges range, TimeRanges held)
+  /** Asks for the refresh of a range, and returns whether the server has begun that refresh. */
+  private boolean startRefresh(TimeRanges range, TimeRanges held)
       throws SqlFailure, InterruptedException {
     MaterializedView before = view.current(db);
     Predicate<MaterializedView> begun = now -> !Objects.equals(now.lastStart(), before.lastStart());
@@ -117,7 +118,7 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
   }
 
   /**
-   * Waits for as long as the view's log grows. Its status does not tell, since it stays {@code
+   * Waits for as long as the view's log grows. The view's status is no help, since it stays {@code
    * refreshing} after the refresh of a range.
    */
   private void await(MaterializedView before, Predicate<MaterializedView> done)

@@ -24,13 +24,15 @@ import org.questdbsf.qwp.Names;
  * times and has kept its {@link ViewHistory history}, or a warning names it. An instance serves one
  * write.
  *
- * <p>What is done depends on what the server has done. Before 10.4 it invalidates a view whose base
- * loses rows, and only a full refresh revives that, so one with history is left as it is. A view
- * that stays valid keeps the rows of removed partitions, and is refreshed for the replaced times.
- * That reaches no time for which its base has no partition, so rows there take a full refresh too.
+ * <p>Before 10.4, a server invalidates a view whose base loses rows. Only a full refresh revives
+ * such a view, so a view with history is left alone. A view that stays valid keeps the rows of
+ * removed partitions, and is refreshed for the replaced times. That refresh reaches no time for
+ * which the base has no partition, so rows there take a full refresh too.
  */
 public final class Views {
-  /** A server invalidates views a moment after the change, and skips one that it is refreshing. */
+  /**
+   * A server invalidates views a moment after the change, and skips a view that is being refreshed.
+   */
   private static final long INVALIDATION_MILLIS = 2_000;
 
   private static final String HISTORY = "it has rows that its base can no longer produce";
@@ -41,11 +43,11 @@ public final class Views {
 
   /** What a write does to the rows of its times. */
   public enum Change {
-    /** It adds rows, or replaces them by their keys. */
+    /** The write adds rows, or replaces rows by their keys. */
     ADDS,
-    /** It removes rows, and adds others. */
+    /** The write removes rows, and adds new rows. */
     REPLACES,
-    /** It only removes rows. */
+    /** The write only removes rows. */
     DELETES
   }
 
@@ -53,14 +55,26 @@ public final class Views {
   private final String table;
   private final Consumer<String> warnings;
 
-  // By the views' names in lower case.
-  private final Map<String, String> spared = new HashMap<>(); // why it gets no full refresh
-  private final Map<String, String> untouched = new HashMap<>(); // why it gets no refresh at all
-  private final Set<String> stale = new HashSet<>();
-  private final Map<String, TimeRanges> changed = new HashMap<>(); // of the table too
-  private final Map<String, Long> emptiedAt = new HashMap<>(); // of the table too
+  // The keys of the next five collections are names in lower case.
 
+  /** Why a view gets no full refresh. */
+  private final Map<String, String> spared = new HashMap<>();
+
+  /** Why a view gets no refresh at all. */
+  private final Map<String, String> untouched = new HashMap<>();
+
+  /** The views that may show old rows. A warning has named each. */
+  private final Set<String> stale = new HashSet<>();
+
+  /** The times for which a view was refreshed in place. */
+  private final Map<String, TimeRanges> changed = new HashMap<>();
+
+  /** When the table or a view lost rows, in {@link StagingSql#millis}. */
+  private final Map<String, Long> emptiedAt = new HashMap<>();
+
+  /** The views as last listed, each after its base; null until then. */
   private List<MaterializedView> found;
+
   private Change change = Change.ADDS;
 
   /** The table's first partition, without the times that the write replaces. */
@@ -84,7 +98,10 @@ public final class Views {
 
   /** Whether the table has materialized views. Asks only the first time. */
   public boolean exist() throws SqlFailure, InterruptedException {
-    return !(found == null ? list() : found).isEmpty();
+    if (found == null) {
+      list();
+    }
+    return !found.isEmpty();
   }
 
   /** The live views of a table or a view. Empty if this login may not list them. */
@@ -113,10 +130,15 @@ public final class Views {
     return judge(TimeRanges.none());
   }
 
-  /** Takes the times in which the table is known to have lost no history. */
+  /**
+   * Decides which views must be spared, and returns the views that may get a full refresh.
+   *
+   * @param removed the times in which the table is known to have lost no history
+   */
   private List<String> judge(TimeRanges removed) throws SqlFailure, InterruptedException {
     List<String> names = new ArrayList<>();
-    for (MaterializedView view : exist() ? list() : found) {
+    List<MaterializedView> current = exist() ? list() : found;
+    for (MaterializedView view : current) {
       String key = Names.fold(view.name());
       try {
         db.requireApplied(view.name());
@@ -128,17 +150,21 @@ public final class Views {
         }
         if (isDirect && !filled.isEmpty()) {
           oldest = base.around(filled.start()).and(replaced.not());
-          oldest = db.count(base.table(), oldest) > 0 ? oldest : TimeRanges.none();
+          if (db.count(base.table(), oldest) == 0) {
+            oldest = TimeRanges.none();
+          }
         }
         var history = new ViewHistory(db, view, db.require(view.name()), base.table(), filled);
+        TimeRanges deleted = change == Change.DELETES ? replaced : TimeRanges.none();
+        TimeRanges withoutHistory = isDirect ? removed : TimeRanges.none();
         if (removed.isEmpty() && history.sharesBucketWith(replaced)) {
           untouched.put(
               key, HISTORY + ", and a refresh of the bucket with the new rows drops them");
         } else if (change == Change.ADDS && !view.isInvalid()) {
-          spared.put(key, "it may hold history"); // it will need no full refresh
-        } else if (history.hasFrozenRows(change == Change.DELETES ? replaced : TimeRanges.none())) {
+          spared.put(key, "it may hold history"); // the view will need no full refresh
+        } else if (history.hasFrozenRows(deleted)) {
           spared.put(key, "it has rows before its REFRESH LIMIT");
-        } else if (history.exists(isDirect ? removed : TimeRanges.none())) {
+        } else if (history.exists(withoutHistory)) {
           spared.put(key, HISTORY);
         } else {
           names.add(view.name());
@@ -155,9 +181,9 @@ public final class Views {
   }
 
   /**
-   * Saves the rows that a DELETE takes from these views. The others keep theirs.
+   * Saves the rows that a DELETE takes from these views. All other views keep their rows.
    *
-   * @return those that may still get a full refresh
+   * @return the views that may still get a full refresh
    */
   public List<String> saved(List<String> names) throws InterruptedException {
     untouched.putAll(spared);
@@ -196,8 +222,8 @@ public final class Views {
   }
 
   /**
-   * Call this after the change. It refreshes the views, waits for them, and warns of those that it
-   * must leave. Never throws, because the table has changed.
+   * Call this after the change. Refreshes the views, waits for them, and warns of each view that
+   * must be left alone. Never throws, because the table has changed.
    *
    * @param rebuilt the views that may get a full refresh
    */
@@ -205,7 +231,8 @@ public final class Views {
     if (change != Change.ADDS) {
       emptiedAt.put(Names.fold(table), db.millis());
     }
-    if (found == null || !found.isEmpty() || change != Change.ADDS) {
+    boolean mayHaveViews = found == null || !found.isEmpty();
+    if (mayHaveViews || change != Change.ADDS) {
       followAll(rebuilt);
     }
   }
@@ -246,16 +273,12 @@ public final class Views {
       throws SqlFailure, InterruptedException {
     String key = Names.fold(view.name());
     String base = Names.fold(view.base());
-    Long emptied = emptiedAt.get(base);
     ViewRefresh refresh = new ViewRefresh(db, view);
     if (untouched.containsKey(key)) {
       warn(view, untouched.get(key));
     } else if (stale.contains(base) && !changed.containsKey(base)) {
       warn(view, "its base was not refreshed");
-    } else if (!refresh.isBy(
-            emptied == null ? Long.MIN_VALUE : emptied + INVALIDATION_MILLIS,
-            MaterializedView::isInvalid)
-        && followsInPlace(view, refresh)) {
+    } else if (staysValid(base, refresh) && refreshInPlace(view, refresh)) {
       if (stale.contains(base)) {
         warn(view, "its base has kept old rows");
       }
@@ -270,21 +293,31 @@ public final class Views {
     }
   }
 
-  /** Refreshes a valid view for the replaced times. False if it keeps rows that are gone. */
-  private boolean followsInPlace(MaterializedView view, ViewRefresh refresh)
+  /** Whether the view is valid, once the server has had time to notice that the base lost rows. */
+  private boolean staysValid(String base, ViewRefresh refresh)
+      throws SqlFailure, InterruptedException {
+    Long emptied = emptiedAt.get(base);
+    long deadline = emptied == null ? Long.MIN_VALUE : emptied + INVALIDATION_MILLIS;
+    return !refresh.isBy(deadline, MaterializedView::isInvalid);
+  }
+
+  /** Refreshes a valid view for the replaced times. False if the view keeps rows that are gone. */
+  private boolean refreshInPlace(MaterializedView view, ViewRefresh refresh)
       throws SqlFailure, InterruptedException {
     Partitions base = new Partitions(db, db.require(view.base()));
     TimeRanges span = span(base.table());
-    TimeRanges held = change == Change.ADDS ? span : base.filled().and(span);
+    boolean removes = change != Change.ADDS;
+    TimeRanges held = removes ? base.filled().and(span) : span;
     TimeRanges ofBase = changedIn(view.base(), span);
     ViewBuckets buckets = new ViewBuckets(db, db.require(view.name()), view.sql());
-    TimeRanges times = change == Change.ADDS ? ofBase : buckets.widened(ofBase);
-    if (change != Change.ADDS) {
+    TimeRanges times = removes ? buckets.widened(ofBase) : ofBase;
+    if (removes) {
       refresh.ranges(times.and(span).and(view.frozen().not()), held);
     }
-    refresh.incremental(change != Change.ADDS || !view.immediate() || view.appliedTxn() < 0);
+    boolean refreshesItself = view.immediate() && view.appliedTxn() >= 0;
+    refresh.incremental(removes || !refreshesItself);
     changed.put(Names.fold(view.name()), times);
-    if (change != Change.ADDS && buckets.anyOutside(held, times, base.grain())) {
+    if (removes && buckets.anyOutside(held, times, base.grain())) {
       spared.computeIfPresent(Names.fold(view.name()), (name, why) -> why + KEPT_ROWS);
       return false;
     }
@@ -292,7 +325,10 @@ public final class Views {
     return true;
   }
 
-  /** Times that had no rows before the write, and are before those that it has brought, stay. */
+  /**
+   * The times in which a view's base has changed. Times before both the table's old rows and its
+   * new rows do not count.
+   */
   private TimeRanges changedIn(String base, TimeRanges span) {
     return base.equalsIgnoreCase(table)
         ? replaced.and(expired.not().or(span))
@@ -304,11 +340,12 @@ public final class Views {
     db.requireApplied(of.name());
     Optional<Instant> first = db.timeOfRow(of, TimeRanges.all(), 0);
     Optional<Instant> last = db.newest(of, TimeRanges.all());
-    return first.isEmpty() || last.isEmpty()
-        ? TimeRanges.none()
-        : TimeRanges.of(
-            first.get().truncatedTo(ChronoUnit.MICROS),
-            last.get().truncatedTo(ChronoUnit.MICROS).plus(1, ChronoUnit.MICROS));
+    if (first.isEmpty() || last.isEmpty()) {
+      return TimeRanges.none();
+    }
+    return TimeRanges.of(
+        first.get().truncatedTo(ChronoUnit.MICROS),
+        last.get().truncatedTo(ChronoUnit.MICROS).plus(1, ChronoUnit.MICROS));
   }
 
   private void rebuild(MaterializedView view, ViewRefresh refresh)

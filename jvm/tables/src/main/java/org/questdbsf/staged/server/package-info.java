@@ -1,8 +1,16 @@
 /**
- * A table as a staged write sees it on its server: its partitions, its log, its views and the
- * checksums of its rows. {@link org.questdbsf.staged.server.StagingSql} runs the statements, and
- * its {@code LogFloors} keep them from tables that a crash has put back. Nothing here knows of
- * staging tables.
+ * A table as a staged write sees it on its server. Nothing here knows the steps of a write.
+ *
+ * <ul>
+ *   <li>{@link org.questdbsf.staged.server.StagingSql} runs the statements, and {@code LogFloors}
+ *       keeps the statements from tables that a crash has put back.
+ *   <li>{@code TimeRanges} is a set of times, which {@code Partitions} maps to whole partitions.
+ *   <li>{@code Checksums}, {@code RowSample} and {@code LogWindow} tell what has happened to rows
+ *       while other writers, such as a live feed, go on.
+ *   <li>{@code Views} lets each {@code MaterializedView} follow a write, by a {@code ViewRefresh}.
+ *       {@code ViewHistory} with {@code ViewBuckets} finds rows that a refresh would erase, and
+ *       {@code SavedHistory} keeps the rows that a DELETE takes from a view.
+ * </ul>
  *
  * <p>May depend on: {@code metadata}, {@code net}, {@code net.sql}, {@code qwp}, {@code error},
  * {@code runtime}.

@@ -190,7 +190,7 @@ final class StagedTrials {
     box.write(table, Tick.ofDays(NEW, 0));
     Expect.equal(
         "the verdict on an upsert that has merged another writer's rows",
-        LogWindow.Verdict.CONFLICT,
+        LogWindow.Interference.CONFLICT,
         window.afterUpsert(Tick.day(0), ofOther.size(), ofOther.size()));
     Expect.equal(
         "the merged rows in tables()",
