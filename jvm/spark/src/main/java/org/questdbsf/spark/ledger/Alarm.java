@@ -9,10 +9,12 @@ import org.questdbsf.spark.report.Verdict;
 
 /**
  * Committed rows that the sink cannot deliver. The alarm has a file, which says where to read the
- * source again. It lasts until somebody deletes that file, because the sink cannot see a repair.
+ * source again. The alarm stands until somebody deletes that file, because the sink cannot see a
+ * repair.
  *
  * @param state LOST, or ORPHANED if the rows may still be on a disk that no executor has
  * @param cause one sentence, without its period
+ * @param from the first micro-batch whose rows may be missing
  */
 public record Alarm(Verdict.State state, long sinceMillis, String cause, BatchStart from) {
   public String fileName() {
@@ -23,7 +25,7 @@ public record Alarm(Verdict.State state, long sinceMillis, String cause, BatchSt
     return state == Verdict.State.ORPHANED && from.batch() == slots.from().batch();
   }
 
-  /** Takes the place of the file, as users see it. */
+  /** The stream's health under this alarm. {@code file} is the alarm's path, as users see it. */
   Verdict verdict(String file) {
     return Verdict.of(
         state, Instant.ofEpochMilli(sinceMillis), cause + ". " + firstBatch(), advice(file));
@@ -53,11 +55,12 @@ public record Alarm(Verdict.State state, long sinceMillis, String cause, BatchSt
     String repair =
         "the source again from the offsets in %s, with the program that questdb-sf manual losses shows, and keep the checkpoint. Then delete that file."
             .formatted(file);
-    return state == Verdict.State.LOST
-        ? "Read " + repair
-        : "Let an executor run with that disk, or run questdb-sf slots drain there. If the disk is"
-            + " gone, read "
-            + repair;
+    if (state == Verdict.State.LOST) {
+      return "Read " + repair;
+    }
+    return "Let an executor run with that disk, or run questdb-sf slots drain there. If the disk is"
+        + " gone, read "
+        + repair;
   }
 
   /** The content of the file. */

@@ -13,8 +13,14 @@ import org.questdbsf.spark.report.Verdict;
 final class Alarms {
   private final LedgerStorage files;
   private final Consumer<String> warnings;
+
+  /** The alarms in force. No two have the same file name. */
   private final List<Alarm> standing = new ArrayList<>();
+
+  /** The standing alarms whose files are yet to be written. */
   private final Set<Alarm> unwritten = new HashSet<>();
+
+  /** The alarms that have ended, and whose files are yet to be deleted. */
   private final Set<Alarm> withdrawn = new HashSet<>();
 
   Alarms(LedgerStorage files, Consumer<String> warnings) {
@@ -22,7 +28,10 @@ final class Alarms {
     this.warnings = warnings;
   }
 
-  /** Takes an earlier run's alarms whose files remain, and returns the rest. All or nothing. */
+  /**
+   * Takes over an earlier run's alarms whose files remain, and returns the dismissed alarms. A
+   * failure changes nothing.
+   */
   List<Alarm> resume(List<Alarm> stored) throws IOException {
     List<Alarm> dismissed = withoutFile(stored);
     for (Alarm alarm : stored) {
@@ -34,17 +43,16 @@ final class Alarms {
     return dismissed;
   }
 
-  /**
-   * Warns, unless the same alarm stands. If its file cannot be written now, that is tried again.
-   */
+  /** Warns, unless the same alarm stands. A file that cannot be written now is written later. */
   void raise(Alarm alarm) {
-    if (standing.stream().noneMatch(other -> other.fileName().equals(alarm.fileName()))) {
+    boolean isNew = standing.stream().noneMatch(other -> other.fileName().equals(alarm.fileName()));
+    if (isNew) {
       standing.add(alarm);
       unwritten.add(alarm);
       try {
         writeFiles();
       } catch (IOException e) {
-        unwritten.add(alarm); // the next look at the files reports it
+        unwritten.add(alarm); // takeDismissed() tries again, and reports the failure
       }
       warnings.accept(alarm.warning(files.shown(alarm.fileName())));
     }
@@ -79,7 +87,7 @@ final class Alarms {
     return dismissed;
   }
 
-  /** Ends the alarm about slots that have turned up, if there is one. */
+  /** Ends any alarm about slots that have turned up. */
   void withdraw(UnfoundSlots found) {
     for (Alarm alarm : List.copyOf(standing)) {
       if (alarm.isAbout(found)) {
@@ -98,7 +106,7 @@ final class Alarms {
     return List.copyOf(standing);
   }
 
-  /** The worst alarm; of equal ones, that with the earliest batch. */
+  /** The verdict of the worst alarm. Among equally bad alarms, the earliest batch wins. */
   Verdict verdict() {
     return standing.stream()
         .sorted(Comparator.comparingLong(alarm -> alarm.from().batch()))

@@ -7,7 +7,10 @@ import org.questdbsf.audit.LogAudit.Result;
 import org.questdbsf.audit.Mark;
 import org.questdbsf.net.ConnectSettings;
 
-/** Asks the servers about a ledger's marks. Blocking. */
+/**
+ * Asks the servers whether they still have a ledger's marks, which are acknowledged transactions.
+ * Blocking.
+ */
 public interface Audits {
   /**
    * The outcome of an audit of all marks.
@@ -55,7 +58,7 @@ public interface Audits {
   /** Judges all marks, and finds the suspended tables among the newest marks. */
   Outcome audit(List<Mark> marks, List<Mark> newest) throws InterruptedException;
 
-  /** The marks' tables that are suspended, unless a server does not tell. */
+  /** The marks' tables that are suspended; null if a server does not tell. */
   @Nullable
   Set<String> suspended(List<Mark> marks) throws InterruptedException;
 }

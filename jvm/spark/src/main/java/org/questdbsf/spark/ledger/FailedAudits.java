@@ -16,14 +16,16 @@ final class FailedAudits {
   /** One failure proves little, as when a table is dropped during the audit. */
   private static final int MAX_UNSHOWN = 2;
 
-  /** The retries outlast the restart of a server. */
+  /**
+   * So many audits may go unanswered in silence, since their retries outlast a server's restart.
+   */
   private static final int MAX_UNSHOWN_UNANSWERED = 3;
 
-  @Nullable private Audits.Failure last;
-  private long lastMillis;
-  private int count;
+  @Nullable private Audits.Failure last; // null unless the latest audit has failed
+  private long lastMillis; // when the latest audit ended
+  private int count; // failures in a row; a reconnect may reset this while `last` stays
 
-  /** Takes null for a success. */
+  /** Records the end of an audit. {@code failure} is null for a success. */
   void record(@Nullable Audits.Failure failure, long nowMillis) {
     last = failure;
     lastMillis = nowMillis;
@@ -46,14 +48,18 @@ final class FailedAudits {
     return is(Kind.NO_SQL) || is(Kind.TURNED_OFF);
   }
 
+  /** Whether the login was refused too recently to be tried again. */
   boolean loginRests(long nowMillis) {
-    return is(Kind.LOGIN_REFUSED) && count > 0 && nowMillis - lastMillis < LOGIN_REST_MILLIS;
+    boolean isStillRefused = is(Kind.LOGIN_REFUSED) && count > 0;
+    return isStillRefused && nowMillis - lastMillis < LOGIN_REST_MILLIS;
   }
 
   long retryMillis() {
-    return is(Kind.LOGIN_REFUSED)
-        ? MAX_RETRY_MILLIS
-        : Math.min(MAX_RETRY_MILLIS, FIRST_RETRY_MILLIS << Math.min(count - 1, 10));
+    if (is(Kind.LOGIN_REFUSED)) {
+      return MAX_RETRY_MILLIS;
+    }
+    int doublings = Math.min(count - 1, 10);
+    return Math.min(MAX_RETRY_MILLIS, FIRST_RETRY_MILLIS << doublings);
   }
 
   @Nullable
@@ -61,20 +67,26 @@ final class FailedAudits {
     return last == null ? null : last.cause();
   }
 
-  /** Takes whether the stream has ended, so that no retry follows. */
+  /**
+   * What the failures mean for the stream's health.
+   *
+   * @param ended whether the stream has ended, so that no retry follows
+   */
   Verdict verdict(boolean ended) {
+    if (last == null) {
+      return Verdict.OK;
+    }
     boolean shown =
-        last != null
-            && switch (last.kind()) {
-              case PASSING -> count > MAX_UNSHOWN_UNANSWERED;
-              case REFUSED -> count > MAX_UNSHOWN || ended;
-              case LOGIN_REFUSED, NO_SQL -> true;
-              case TURNED_OFF -> false;
-            };
-    return shown
-        ? Verdict.unknown(
-            "whether rows were lost: the ledger cannot be checked: "
-                + Escaping.message(last.cause()))
-        : Verdict.OK;
+        switch (last.kind()) {
+          case PASSING -> count > MAX_UNSHOWN_UNANSWERED;
+          case REFUSED -> count > MAX_UNSHOWN || ended;
+          case LOGIN_REFUSED, NO_SQL -> true;
+          case TURNED_OFF -> false;
+        };
+    if (!shown) {
+      return Verdict.OK;
+    }
+    return Verdict.unknown(
+        "whether rows were lost: the ledger cannot be checked: " + Escaping.message(last.cause()));
   }
 }

@@ -29,7 +29,7 @@ public record Findings(
   public static final Findings NONE =
       new Findings(Verdict.OK, Set.of(), null, List.of(), List.of(), Set.of(), false, Verdict.OK);
 
-  /** Of a stream that keeps no ledger. */
+  /** The findings of a stream that keeps no ledger. */
   public static final Findings NO_LEDGER =
       new Findings(
           Verdict.unknown("whether rows were lost: the stream keeps no ledger"),

@@ -22,14 +22,17 @@ import org.slf4j.Logger;
 final class KeeperTasks {
   private static final Logger LOG = EscapingLogger.of(KeeperTasks.class);
 
-  /** A task takes at most one part in so many of the time, however slow its server or disk is. */
+  /**
+   * A task rests so many times as long as it took, so a slow server or disk is asked less often.
+   */
   private static final int COST_FACTOR = 20;
 
   private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** With so much waiting, the file system hangs. The ledger then stays as it was last saved. */
+  /** With so many tasks waiting, the file system hangs. The ledger then stays as last saved. */
   private static final int MAX_QUEUED = 100_000;
 
+  /** Bounds each wait of a caller that lends its thread in {@link #runHere}. */
   private static final long LOAN_TIMEOUT_MILLIS = 2000;
 
   /** Work that may block. */
@@ -41,11 +44,20 @@ final class KeeperTasks {
   private final Consumer<Exception> onFailure;
   private final Runnable afterEach;
   private final Scheduler scheduler;
+
+  /** How many submitted tasks have not begun. */
   private final AtomicInteger queued = new AtomicInteger();
+
+  /** Held while any work runs, on the scheduler's thread or on a lent thread. */
   private final ReentrantLock turn = new ReentrantLock();
+
+  /** Once set, stays set, and no further work begins. */
   private volatile boolean stopped;
+
+  /** Before this time, {@link #runHere} does nothing. */
   private volatile long nextLoanNanos;
-  private boolean logged;
+
+  private boolean hasLoggedWarning;
 
   KeeperTasks(Scheduler scheduler, Clock clock, Consumer<Exception> onFailure, Runnable afterEach) {
     this.clock = clock;
@@ -61,14 +73,15 @@ final class KeeperTasks {
       stopped = true;
       onFailure.accept(new IOException("the storage does not answer"));
     }
-    return stopped
-        ? CompletableFuture.completedFuture(false)
-        : CompletableFuture.supplyAsync(
-            () -> {
-              queued.decrementAndGet();
-              return guarded(work);
-            },
-            task -> scheduler.schedule(task, 0));
+    if (stopped) {
+      return CompletableFuture.completedFuture(false);
+    }
+    return CompletableFuture.supplyAsync(
+        () -> {
+          queued.decrementAndGet();
+          return guarded(work);
+        },
+        task -> scheduler.schedule(task, 0));
   }
 
   /** As {@link #submit}, without a result. */
@@ -96,8 +109,8 @@ final class KeeperTasks {
     }
     boolean succeeded = false;
     try {
-      if (submit(() -> {}).get(LOAN_TIMEOUT_MILLIS, MILLISECONDS)
-          && turn.tryLock(LOAN_TIMEOUT_MILLIS, MILLISECONDS)) {
+      boolean queueHasRun = submit(() -> {}).get(LOAN_TIMEOUT_MILLIS, MILLISECONDS);
+      if (queueHasRun && turn.tryLock(LOAN_TIMEOUT_MILLIS, MILLISECONDS)) {
         try {
           succeeded = !stopped && work.getAsBoolean();
           afterEach.run();
@@ -108,7 +121,12 @@ final class KeeperTasks {
     } catch (ExecutionException | TimeoutException e) {
       LOG.debug("The ledger's thread is busy.", e);
     }
-    nextLoanNanos = succeeded ? began : began + COST_FACTOR * (clock.nanoTime() - began);
+    if (succeeded) {
+      nextLoanNanos = began;
+    } else {
+      long tookNanos = clock.nanoTime() - began;
+      nextLoanNanos = began + COST_FACTOR * tookNanos;
+    }
   }
 
   private boolean guarded(Work work) {
@@ -133,8 +151,8 @@ final class KeeperTasks {
   }
 
   void logOnce(String warning) {
-    if (!logged) {
-      logged = true;
+    if (!hasLoggedWarning) {
+      hasLoggedWarning = true;
       LOG.warn("{}", warning);
     }
   }
@@ -146,11 +164,11 @@ final class KeeperTasks {
   /** Work that is asked for often, and done once for all who have asked. Use within a task. */
   final class DebouncedTask {
     private final Work work;
-    private long dueNanos;
-    @Nullable private Future<?> due;
-    @Nullable private Long endedAt;
-    private long tookNanos;
-    private boolean retired;
+    private long dueNanos; // valid only while `due` is set
+    @Nullable private Future<?> due; // the only scheduled run, or null
+    @Nullable private Long endedAt; // when the last run ended, in nanoseconds; null before any run
+    private long tookNanos; // how long the last run took
+    private boolean retired; // once set, `due` stays null
 
     private DebouncedTask(Work work) {
       this.work = work;
@@ -167,12 +185,11 @@ final class KeeperTasks {
 
     /** Schedules a run this long after the last run, or later if the work is costly. */
     void soon(long restMillis) {
-      long rest =
-          restMillis == 0
-              ? 0
-              : Math.max(
-                  MILLISECONDS.toNanos(restMillis),
-                  Math.min(COST_FACTOR * tookNanos, MAX_PAUSE_NANOS));
+      long rest = 0;
+      if (restMillis != 0) {
+        long restForCost = Math.min(COST_FACTOR * tookNanos, MAX_PAUSE_NANOS);
+        rest = Math.max(MILLISECONDS.toNanos(restMillis), restForCost);
+      }
       long left = endedAt == null ? 0 : rest - (clock.nanoTime() - endedAt);
       within(Math.max(0, NANOSECONDS.toMillis(left)));
     }

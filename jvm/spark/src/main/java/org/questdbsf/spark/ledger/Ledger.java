@@ -13,21 +13,22 @@ import org.questdbsf.audit.LogAudit;
 import org.questdbsf.audit.Mark;
 
 /**
- * Which transactions hold the rows of which micro-batches. It reads no clock, file or server.
+ * Which transactions hold the rows of which micro-batches. A {@link Mark} stands for one
+ * acknowledged transaction. This class reads no clock, file or server.
  *
  * <p>With {@code commit_on=store}, one transaction may hold rows of any batch that is not fully
  * delivered. So an entry names the first batch that was undelivered when its marks came. If the
  * server has lost a mark, the rows are complete again once the source is read from that batch on.
  *
- * <p>The number of entries is fixed. Beyond it, two neighbours become one, with the batch of the
- * earlier and the marks of the later. That can only make an alarm name an earlier batch. The pair
- * that spans the least time for its age goes first, so the gaps grow with age and the ledger
- * reaches back to the stream's beginning.
+ * <p>The number of entries is limited. Beyond the limit, two neighbours merge, with the batch of
+ * the earlier entry and the marks of the later. A merge can only make an alarm name an earlier
+ * batch. The pair that spans the least time for its age goes first, so the gaps grow with age and
+ * the ledger reaches back to the stream's beginning.
  */
 final class Ledger {
   static final int MAX_ENTRIES = 128;
 
-  /** A restore concerns all tables, so a few of them show it. */
+  /** The marks of an entry. A restore concerns all tables, so a few tables reveal the restore. */
   static final int MAX_MARKS = 8;
 
   /** After a longer pause the server may have been restored, so earlier marks are not replaced. */
@@ -40,6 +41,7 @@ final class Ledger {
    * @param sampled whether the marks of further tables were left out
    */
   record Entry(long from, long atMillis, List<Mark> marks, boolean sampled) {
+    /** Merges two entries, keeping the highest transaction of each table. */
     Entry with(Entry later) {
       List<Mark> all = new ArrayList<>(marks);
       for (Mark mark : later.marks) {
@@ -57,14 +59,20 @@ final class Ledger {
     }
   }
 
+  /** The oldest entry comes first. There are at most {@link #MAX_ENTRIES}. */
   private final List<Entry> entries = new ArrayList<>();
+
+  /** Where batches began, by batch. Has gaps, for which an earlier start serves. */
   private final NavigableMap<Long, BatchStart> starts = new TreeMap<>();
+
+  /** All batches before this batch are acknowledged. Never decreases. */
   private long undelivered;
 
   /**
    * Continues a stored ledger.
    *
-   * @param firstBatch the first that this run executes. Spark writes it and all later ones again
+   * @param firstBatch the first batch that this run executes. Spark writes all batches from there
+   *     on again
    */
   Ledger(List<Entry> stored, List<BatchStart> known, long undelivered, long firstBatch) {
     this.undelivered = Math.min(undelivered, firstBatch);
@@ -85,9 +93,11 @@ final class Ledger {
   void add(Mark mark) {
     Entry next = new Entry(undelivered, mark.atMillis(), List.of(mark), false);
     Entry last = entries.isEmpty() ? null : entries.get(entries.size() - 1);
-    if (last != null
-        && last.from == undelivered
-        && Math.abs(next.atMillis - last.atMillis) < PAUSE_MILLIS) {
+    boolean continuesLast =
+        last != null
+            && last.from == undelivered
+            && Math.abs(next.atMillis - last.atMillis) < PAUSE_MILLIS;
+    if (continuesLast) {
       entries.set(entries.size() - 1, last.with(next));
     } else {
       entries.add(next);
@@ -115,7 +125,9 @@ final class Ledger {
     recent.starts.values().forEach(this::began);
   }
 
-  /** Whether a mark has a lower number than an earlier one of its table, or another id. */
+  /**
+   * Whether a mark has a lower transaction than an earlier mark of its table, or another table id.
+   */
   boolean isBehind(Mark next) {
     return newestMarks().stream()
         .filter(last -> last.table().equals(next.table()))
@@ -123,21 +135,28 @@ final class Ledger {
         .anyMatch(last -> !last.isOfSameTable(next) || next.transaction() < last.transaction());
   }
 
+  /**
+   * Merges the two neighbours that span the least time for their age. The first and the last entry
+   * stay.
+   */
   private void thin(long now) {
     int best = 1;
     double least = Double.MAX_VALUE;
     for (int i = 1; i + 2 < entries.size(); i++) {
       long end = entries.get(i + 1).atMillis;
-      double share = (end - entries.get(i - 1).atMillis + 1.0) / (Math.abs(now - end) + 1);
+      double span = end - entries.get(i - 1).atMillis + 1.0;
+      long age = Math.abs(now - end) + 1;
+      double share = span / age;
       if (share < least) {
         least = share;
         best = i;
       }
     }
-    entries.set(best, entries.get(best).with(entries.remove(best + 1)));
+    Entry later = entries.remove(best + 1);
+    entries.set(best, entries.get(best).with(later));
   }
 
-  /** Records where a batch began. A start without a time does not replace one that has it. */
+  /** Records where a batch began. A start without a time does not replace a known start. */
   void began(BatchStart start) {
     starts.merge(start.batch(), start, (old, now) -> now.time() == null ? old : now);
     if (starts.size() > 3 * MAX_ENTRIES) {
@@ -145,15 +164,20 @@ final class Ledger {
     }
   }
 
-  /** Keeps the starts that an alarm could name. A long outage keeps every other one of its own. */
+  /**
+   * Keeps the starts that an alarm could name. In a long outage, every second undelivered start
+   * goes too.
+   */
   private void forgetStarts() {
     Set<Long> named = new HashSet<>();
     entries.forEach(entry -> named.add(starts.floorKey(entry.from)));
     named.add(starts.floorKey(undelivered));
     starts.headMap(undelivered).keySet().retainAll(named);
     List<Long> ahead = List.copyOf(starts.tailMap(undelivered, false).keySet());
-    for (int i = 0; ahead.size() > MAX_ENTRIES && i < ahead.size() - 1; i += 2) {
-      starts.remove(ahead.get(i));
+    if (ahead.size() > MAX_ENTRIES) {
+      for (int i = 0; i < ahead.size() - 1; i += 2) {
+        starts.remove(ahead.get(i));
+      }
     }
   }
 
@@ -183,11 +207,13 @@ final class Ledger {
               .filter(mark -> !audit.lost().contains(mark) && !audit.obsolete().contains(mark))
               .map(mark -> audit.confirmed().getOrDefault(mark, mark))
               .toList();
-      boolean isFirst = first.isEmpty() && entry.marks.stream().anyMatch(audit.lost()::contains);
-      if (isFirst) {
+      boolean isFirstLoss =
+          first.isEmpty() && entry.marks.stream().anyMatch(audit.lost()::contains);
+      if (isFirstLoss) {
         first = OptionalLong.of(firstBatchOf(entry, kept));
       }
-      if (isFirst || !marks.isEmpty() || entry.marks.isEmpty()) {
+      boolean standsForLoss = isFirstLoss || entry.marks.isEmpty();
+      if (standsForLoss || !marks.isEmpty()) {
         kept.add(new Entry(entry.from, entry.atMillis, marks, entry.sampled));
       }
     }
@@ -196,14 +222,17 @@ final class Ledger {
     return first;
   }
 
-  /** The backup may have been taken within the entry before, between two of its tables. */
+  /** The batch from which the source must be read again to make up for a lost entry. */
   private static long firstBatchOf(Entry lost, List<Entry> before) {
     int at = before.size() - 1;
     long from = lost.from;
-    for (; at >= 0 && before.get(at).marks.isEmpty(); at--) {
+    while (at >= 0 && before.get(at).marks.isEmpty()) {
       from = before.get(at).from;
+      at--;
     }
-    return at >= 0 && before.get(at).sampled ? before.get(at).from : from;
+    // The server's backup may have been taken within a sampled entry, between two of its tables.
+    boolean previousIsSampled = at >= 0 && before.get(at).sampled;
+    return previousIsSampled ? before.get(at).from : from;
   }
 
   List<Entry> entries() {

@@ -34,10 +34,10 @@ import org.slf4j.Logger;
 /**
  * The folder {@code questdb-sf} in a checkpoint's directory. Nothing else there is changed.
  *
- * <p>The ledger has two copies that are overwritten in turn, so a crash spoils one at most, and an
- * object store needs no rename. Each copy has two lines of JSON: the format with a checksum, and
- * the content. On a local disk a copy is overwritten in place. So a write that comes just after the
- * stream's end creates no file, which would disturb a program that deletes the checkpoint.
+ * <p>The ledger has two copies that are overwritten in turn, so a crash spoils one copy at most,
+ * and an object store needs no rename. Each copy has two lines of JSON: the format with a checksum,
+ * and the content. On a local disk a copy is overwritten in place. So a write that comes just after
+ * the stream's end creates no file, which would disturb a program that deletes the checkpoint.
  */
 public final class LedgerFiles implements LedgerStorage {
   private static final Logger LOG = EscapingLogger.of(LedgerFiles.class);
@@ -83,7 +83,7 @@ public final class LedgerFiles implements LedgerStorage {
     return DeadLetterDir.localFile(folder).toPath().resolve(name);
   }
 
-  private static String copy(long sequence) {
+  private static String copyName(long sequence) {
     return "ledger-" + sequence % 2 + ".json";
   }
 
@@ -106,18 +106,20 @@ public final class LedgerFiles implements LedgerStorage {
     Stored newest = null;
     List<String> damaged = new ArrayList<>();
     for (int i = 0; i < 2; i++) {
-      try (InputStream in = files.open(new Path(folder, copy(i)))) {
-        Stored one = parse(new String(in.readNBytes(MAX_BYTES), UTF_8));
-        if (one == null) {
-          damaged.add(copy(i));
-        } else if (one.query().equals(query)
-            && (newest == null || one.sequence() > newest.sequence())) {
-          newest = one;
+      try (InputStream in = files.open(new Path(folder, copyName(i)))) {
+        Stored stored = parse(new String(in.readNBytes(MAX_BYTES), UTF_8));
+        if (stored == null) {
+          damaged.add(copyName(i));
+          continue;
+        }
+        boolean isNewer = newest == null || stored.sequence() > newest.sequence();
+        if (stored.query().equals(query) && isNewer) {
+          newest = stored;
         }
       } catch (IOException e) {
         // Hadoop reports a local file that may not be read as missing.
-        if (exists(copy(i))) {
-          throw new IOException(copy(i) + " cannot be read: " + e.getMessage(), e);
+        if (exists(copyName(i))) {
+          throw new IOException(copyName(i) + " cannot be read: " + e.getMessage(), e);
         }
       }
     }
@@ -146,7 +148,9 @@ public final class LedgerFiles implements LedgerStorage {
   public boolean mayBeCopyOf(String location, String query) {
     try {
       String authority = new Path(location).toUri().getAuthority();
-      if (authority != null && !authority.equals(checkpoint.toUri().getAuthority())) {
+      boolean isOnOtherCluster =
+          authority != null && !authority.equals(checkpoint.toUri().getAuthority());
+      if (isOnOtherCluster) {
         return true; // a retired cluster could block the ledger for minutes
       }
       // Another spelling of this checkpoint shows the location that this run has just saved.
@@ -160,10 +164,11 @@ public final class LedgerFiles implements LedgerStorage {
 
   /** For each remembered batch with row ids from {@code first} on, whether it used foreachBatch. */
   public List<Boolean> usedForeachBatch(String query, long first) throws IOException {
-    return Optional.ofNullable(load(query).newest())
-        .map(Stored::attempts)
-        .orElse(List.of())
-        .stream()
+    Stored stored = load(query).newest();
+    if (stored == null || stored.attempts() == null) {
+      return List.of();
+    }
+    return stored.attempts().stream()
         .filter(attempt -> attempt.batch() >= first)
         .map(attempt -> attempt.writes() != null)
         .toList();
@@ -181,9 +186,11 @@ public final class LedgerFiles implements LedgerStorage {
       }
     }
     boolean waits = stored.undelivered() < nextBatch() && !stored.slots().isEmpty();
-    return Optional.of(UnfoundSlots.describe(stored.slots()))
-        .filter(slots -> waits)
-        .map(slots -> slots + ". The next write of its foreachBatch sends them.");
+    if (!waits) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        UnfoundSlots.describe(stored.slots()) + ". The next write of its foreachBatch sends them.");
   }
 
   /**
@@ -194,11 +201,15 @@ public final class LedgerFiles implements LedgerStorage {
     return stored != null && stored.undelivered() <= batch && !stored.slots().isEmpty();
   }
 
+  /** Returns null if the copy is damaged, or has another format. */
   @Nullable
   private Stored parse(String text) {
     List<String> lines = text.lines().limit(2).toList();
+    if (lines.size() < 2) {
+      return null;
+    }
     try {
-      JsonNode head = json.readTree(lines.size() == 2 ? lines.get(0) : "{}");
+      JsonNode head = json.readTree(lines.get(0));
       boolean sound =
           head.path("format").asInt() == FORMAT
               && head.path("crc32c").asLong() == crc(lines.get(1));
@@ -218,7 +229,7 @@ public final class LedgerFiles implements LedgerStorage {
   public void save(Stored ledger, boolean creates) throws IOException {
     String content = new String(json.writeValueAsBytes(ledger), UTF_8);
     String head = "{\"format\":%s,\"crc32c\":%s}".formatted(FORMAT, crc(content));
-    write(copy(ledger.sequence()), head + "\n" + content + "\n", creates);
+    write(copyName(ledger.sequence()), head + "\n" + content + "\n", creates);
   }
 
   @Override
@@ -233,14 +244,17 @@ public final class LedgerFiles implements LedgerStorage {
     if (isLocal() && overwrite(local(name), text)) {
       return;
     }
-    if ((creates || !isLocal()) && files.exists(new Path(checkpoint, "metadata"))) {
+    boolean mayCreate = creates || !isLocal();
+    if (mayCreate && files.exists(new Path(checkpoint, "metadata"))) {
       try (OutputStream out = files.create(file, true)) {
         out.write(text.getBytes(UTF_8));
       }
     }
   }
 
-  /** Returns false if there is no such file. It is never empty in between. */
+  /**
+   * Overwrites a file in place, which is never empty in between. False if there is no such file.
+   */
   private static boolean overwrite(java.nio.file.Path file, String text) throws IOException {
     try (SeekableByteChannel out = Files.newByteChannel(file, StandardOpenOption.WRITE)) {
       ByteBuffer bytes = ByteBuffer.wrap(text.getBytes(UTF_8));
@@ -263,8 +277,10 @@ public final class LedgerFiles implements LedgerStorage {
       return files.exists(new Path(folder, name));
     } catch (IOException e) {
       // Storage that forbids the folder may refuse every question about the folder.
-      if (Stream.of(files.listStatus(checkpoint))
-          .anyMatch(file -> file.getPath().getName().equals(folder.getName()))) {
+      boolean folderExists =
+          Stream.of(files.listStatus(checkpoint))
+              .anyMatch(file -> file.getPath().getName().equals(folder.getName()));
+      if (folderExists) {
         throw e;
       }
       return false;
@@ -277,7 +293,10 @@ public final class LedgerFiles implements LedgerStorage {
     deleteChecksum(name);
   }
 
-  /** Hadoop puts a checksum beside each local file that it copies, and refuses a stale one. */
+  /**
+   * Hadoop puts a checksum beside each local file that it copies, and refuses a file whose checksum
+   * is stale.
+   */
   private void deleteChecksum(String name) throws IOException {
     if (isLocal()) {
       Files.deleteIfExists(local("." + name + ".crc"));

@@ -60,32 +60,38 @@ public final class LedgerKeeper implements LedgerInput {
   private final DebouncedTask poll;
   private final DebouncedTask resumption;
   private final StorageRetries retries;
+
+  /** The first batch that this run executes, or the highest long until known. Never increases. */
   private final AtomicLong firstBatch = new AtomicLong(Long.MAX_VALUE);
-  private volatile boolean isNew;
-  private volatile boolean hasRowIds;
-  private volatile Findings findings = Findings.NONE;
-  private volatile boolean ended;
+
+  private volatile boolean isNew; // the checkpoint is known to have begun in this run
+  private volatile boolean hasRowIds; // the stream uses exactly_once
+  private volatile Findings findings = Findings.NONE; // replaced only by publish()
+  private volatile boolean ended; // set by end() or close(), and never cleared
 
   // Used only within the tasks.
   private final Audits servers;
   private final Alarms alarms;
-  private final List<UnfoundSlots> unfound = new ArrayList<>();
+  private final List<UnfoundSlots> unfound = new ArrayList<>(); // at most one for each batch
   private final RowIdCheck rowIds;
   private final FailedAudits failedAudits = new FailedAudits();
+
+  /** What executors have seen before the ledger was read. Empty once {@link #loaded}. */
   private final Map<List<String>, SeenSlots> earlyLooks = new LruMap<>(MAX_EARLY_LOOKS);
+
   private Ledger ledger = new Ledger(List.of(), List.of(), 0, 0);
-  private List<SlotUse> slots = List.of();
-  private List<SlotUse> earlierSlots = List.of();
-  private boolean loaded;
-  private boolean awaitsLateAudit;
-  private boolean changed;
-  private int copiesToCreate = 2;
-  private long sequence;
-  private long deliveredBefore;
+  private List<SlotUse> slots = List.of(); // the slots that this run uses
+  private List<SlotUse> earlierSlots = List.of(); // the slots that were unfound at the load
+  private boolean loaded; // the stored ledger was read; nothing is saved before that
+  private boolean awaitsLateAudit; // the ledger was read late, and is not audited yet
+  private boolean changed; // the files lack something that is in memory
+  private int copiesToCreate = 2; // each run writes both copies, even without a change
+  private long sequence; // the number of the newest whole copy
+  private long deliveredBefore; // as the driver reports; advance() may hold the ledger back
   private Set<String> suspended = Set.of();
-  @Nullable private Instant suspendedSince;
-  private boolean audited;
-  private int auditsWithoutTable;
+  @Nullable private Instant suspendedSince; // never null while a table is suspended
+  private boolean audited; // an audit of this run has succeeded
+  private int auditsWithoutTable; // retries for a missing table since the last reconnect
 
   /**
    * Creates a keeper that does nothing until {@link #open}.
@@ -141,7 +147,7 @@ public final class LedgerKeeper implements LedgerInput {
    * Reads the ledger. Call this first.
    *
    * @param earlier completes when no earlier keeper writes to these files any more
-   * @param batch the one that the run is executing, or the highest long if it has had none
+   * @param batch the batch that the run is executing, or the highest long before the first batch
    * @param isNew whether the checkpoint is known to have begun in this run
    */
   public void open(CompletableFuture<?> earlier, long batch, boolean isNew) {
@@ -196,6 +202,7 @@ public final class LedgerKeeper implements LedgerInput {
     }
   }
 
+  /** Whether earlier runs may have left a ledger that is not read yet. */
   private boolean lacksHistory() {
     return !loaded && !isNew && firstBatch.get() > 0;
   }
@@ -211,8 +218,9 @@ public final class LedgerKeeper implements LedgerInput {
     } else {
       resume(stored, first);
     }
-    if (!found.damaged().isEmpty() || stored == null && lacksHistory()) {
-      warnings.accept(describe(found, first));
+    boolean isMissing = stored == null && lacksHistory();
+    if (isMissing || !found.damaged().isEmpty()) {
+      warnings.accept(found.warning(files, first));
     }
     if (lacksHistory() && needsThread()) {
       awaitsLateAudit = true;
@@ -232,28 +240,13 @@ public final class LedgerKeeper implements LedgerInput {
     sequence = stored.sequence();
     rowIds.resume(stored);
     ledger = new Ledger(stored.entries(), stored.starts(), stored.undelivered(), first);
-    if (stored.undelivered() < first && !stored.slots().isEmpty()) {
+    boolean rowsMayWait = stored.undelivered() < first && !stored.slots().isEmpty();
+    if (rowsMayWait) {
       addUnfound(ledger.startOf(stored.undelivered()), stored.slots());
     }
     earlierSlots = unfoundSlots();
     poll.within(POLL_MILLIS);
     audit.within(0);
-  }
-
-  /** The warning about a ledger that is missing or damaged. */
-  private String describe(LedgerStorage.Loaded loaded, long firstBatch) {
-    if (loaded.newest() != null) {
-      return "The copy %s of the ledger in %s is damaged. The other copy is used, which may lack the last micro-batches."
-          .formatted(loaded.damaged().get(0), files);
-    }
-    return "The ledger in %s is %s, so the sink cannot tell whether QuestDB has the rows before micro-batch %s. A new ledger begins there.%s"
-        .formatted(
-            files,
-            loaded.damaged().isEmpty() ? "missing" : "damaged",
-            firstBatch,
-            loaded.damaged().isEmpty()
-                ? " This is expected once after an upgrade from 0.5.0 or earlier."
-                : "");
   }
 
   private void addUnfound(BatchStart from, List<SlotUse> more) {
@@ -290,9 +283,7 @@ public final class LedgerKeeper implements LedgerInput {
     }
   }
 
-  /**
-   * The same for a write with row ids in {@code foreachBatch}. An option that is not set is empty.
-   */
+  /** Records a write with row ids in {@code foreachBatch}. An option that is not set is empty. */
   public void attempted(
       long batch, String table, String senderId, @Nullable Long rows, @Nullable IdDigest ids) {
     tasks.run(() -> rowIds.addWrite(batch, new RowIdCheck.Write(table, senderId, rows, ids)));
@@ -341,7 +332,7 @@ public final class LedgerKeeper implements LedgerInput {
           deliveredBefore = batch;
           advance();
           // After a kill, only the slots that were saved can be missed.
-          boolean grew = inUse.stream().anyMatch(one -> slots.stream().noneMatch(one::isSame));
+          boolean grew = inUse.stream().anyMatch(slot -> slots.stream().noneMatch(slot::isSame));
           slots = inUse;
           saveSoon(grew ? 0 : SAVE_MILLIS);
         });
@@ -354,12 +345,14 @@ public final class LedgerKeeper implements LedgerInput {
           if (loaded) {
             compare(seen);
           } else {
-            earlyLooks.putIfAbsent(
-                Arrays.asList(seen.by().executor().host(), seen.by().disk(), seen.sfDir()), seen);
+            List<String> place =
+                Arrays.asList(seen.by().executor().host(), seen.by().disk(), seen.sfDir());
+            earlyLooks.putIfAbsent(place, seen);
           }
         });
   }
 
+  /** Settles the unfound slots that an executor's look covers: each is either there or lost. */
   private void compare(SeenSlots seen) {
     for (UnfoundSlots before : List.copyOf(unfound)) {
       List<SlotUse> gone = before.goneFrom(seen, beganMillis);
@@ -426,11 +419,16 @@ public final class LedgerKeeper implements LedgerInput {
     } else if (outcome.failure() != null) {
       audit.within(failedAudits.retryMillis());
       followRotation();
-    } else if (newest.stream().anyMatch(result::isUndecided)
-        && auditsWithoutTable < AUDITS_OF_MISSING_TABLE) {
-      audit.within(AUDIT_MILLIS << auditsWithoutTable++);
+    } else if (awaitsMissingTable(newest, result)) {
+      audit.within(AUDIT_MILLIS << auditsWithoutTable);
+      auditsWithoutTable++;
     }
     poll.within(POLL_MILLIS);
+  }
+
+  private boolean awaitsMissingTable(List<Mark> newest, LogAudit.Result result) {
+    boolean isMissing = newest.stream().anyMatch(result::isUndecided);
+    return isMissing && auditsWithoutTable < AUDITS_OF_MISSING_TABLE;
   }
 
   /** Open connections outlast their secret, so only audits show a rotation's start and end. */
@@ -450,9 +448,10 @@ public final class LedgerKeeper implements LedgerInput {
 
   private void setSuspended(Set<String> tables, long pollMillis) {
     suspended = tables;
-    suspendedSince =
-        suspended.isEmpty() ? null : Objects.requireNonNullElseGet(suspendedSince, clock::now);
-    if (!suspended.isEmpty()) {
+    if (suspended.isEmpty()) {
+      suspendedSince = null;
+    } else {
+      suspendedSince = Objects.requireNonNullElseGet(suspendedSince, clock::now);
       resumption.within(pollMillis);
     }
   }
@@ -481,11 +480,11 @@ public final class LedgerKeeper implements LedgerInput {
   }
 
   private void giveUpOnUnfound() {
-    for (UnfoundSlots some : unfound) {
-      if (!alarms.standsFor(some)) {
+    for (UnfoundSlots group : unfound) {
+      if (!alarms.standsFor(group)) {
         String cause =
-            UnfoundSlots.describe(some.slots()) + ", where no executor of this run has looked";
-        alarms.raise(new Alarm(Verdict.State.ORPHANED, clock.epochMillis(), cause, some.from()));
+            UnfoundSlots.describe(group.slots()) + ", where no executor of this run has looked";
+        alarms.raise(new Alarm(Verdict.State.ORPHANED, clock.epochMillis(), cause, group.from()));
         saveSoon(0);
       }
     }
@@ -504,7 +503,7 @@ public final class LedgerKeeper implements LedgerInput {
   }
 
   private void save() throws IOException {
-    files.save(
+    LedgerStorage.Stored content =
         new LedgerStorage.Stored(
             queryId,
             sequence + 1,
@@ -515,26 +514,25 @@ public final class LedgerKeeper implements LedgerInput {
             List.copyOf(unfound),
             alarms.standing(),
             files.location(),
-            rowIds.attempts()),
-        !ended || copiesToCreate > 0);
+            rowIds.attempts());
+    boolean mayCreateFile = !ended || copiesToCreate > 0;
+    files.save(content, mayCreateFile);
     changed = false;
     copiesToCreate = Math.max(0, copiesToCreate - 1);
     sequence++; // after a failure, the next attempt spares the copy that is whole
   }
 
   private List<SlotUse> unfoundSlots() {
-    return unfound.stream().flatMap(some -> some.slots().stream()).toList();
+    return unfound.stream().flatMap(group -> group.slots().stream()).toList();
   }
 
   private void publish() {
+    Verdict ofAlarms = alarms.verdict();
+    boolean isUnchecked = lacksHistory() || awaitsLateAudit;
+    Verdict ofHistory = isUnchecked ? Verdict.unknown(retries.untilRead()) : Verdict.OK;
     Findings now =
         new Findings(
-            alarms
-                .verdict()
-                .or(
-                    lacksHistory() || awaitsLateAudit
-                        ? Verdict.unknown(retries.untilRead())
-                        : Verdict.OK),
+            ofAlarms.or(ofHistory),
             suspended,
             suspended.isEmpty() ? null : suspendedSince,
             unfoundSlots(),

@@ -7,8 +7,8 @@ import javax.annotation.Nullable;
 /** Holds a ledger and its alarms' files. {@code toString} names the folder for users. Blocking. */
 public interface LedgerStorage {
   /**
-   * The content of a copy. The copy with the higher {@code sequence} is the newer. A ledger of
-   * 0.6.0 lacks the last two fields.
+   * The content of one of the ledger's two copies. The copy with the higher {@code sequence} is the
+   * newer. A ledger of 0.6.0 lacks the last two fields.
    */
   record Stored(
       String query,
@@ -23,7 +23,23 @@ public interface LedgerStorage {
       @Nullable List<RowIdCheck.Attempt> attempts) {}
 
   /** The newest usable copy, and the names of the copies that exist and cannot be used. */
-  record Loaded(@Nullable Stored newest, List<String> damaged) {}
+  record Loaded(@Nullable Stored newest, List<String> damaged) {
+    /** The warning about a ledger that is missing or damaged. */
+    String warning(LedgerStorage files, long firstBatch) {
+      if (newest != null) {
+        return "The copy %s of the ledger in %s is damaged. The other copy is used, which may lack the last micro-batches."
+            .formatted(damaged.get(0), files);
+      }
+      String state = "damaged";
+      String hint = "";
+      if (damaged.isEmpty()) {
+        state = "missing";
+        hint = " This is expected once after an upgrade from 0.5.0 or earlier.";
+      }
+      return "The ledger in %s is %s, so the sink cannot tell whether QuestDB has the rows before micro-batch %s. A new ledger begins there.%s"
+          .formatted(files, state, firstBatch, hint);
+    }
+  }
 
   /** The batch after the last batch that Spark has committed. */
   long nextBatch() throws IOException;

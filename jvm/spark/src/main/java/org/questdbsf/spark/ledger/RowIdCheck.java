@@ -32,7 +32,7 @@ final class RowIdCheck {
    *
    * @param offsets see {@link LedgerStorage.BatchPlan}
    * @param rows known once all tasks have finished, as {@code ids} is
-   * @param writes those of a {@code foreachBatch}; null for the streaming sink
+   * @param writes the writes of a {@code foreachBatch}; null for the streaming sink
    */
   record Attempt(
       long batch,
@@ -58,13 +58,29 @@ final class RowIdCheck {
 
   private final LedgerStorage files;
   private final Consumer<String> warnings;
+
+  /** The latest checked attempt at each of the last {@link #MAX_BATCHES} batches. */
   private final NavigableMap<Long, Attempt> attempts = new TreeMap<>();
+
+  /** The batches that wait for {@link #checkBatches}. */
   private final NavigableMap<Long, Output> uncheckedRows = new TreeMap<>();
+
+  /** The writes that wait for {@link #checkBatches}, by batch. */
   private final Map<Long, List<Write>> uncheckedWrites = new HashMap<>();
+
+  /** The tables that this run has written to while repeating {@link #lastOfEarlierRuns}. */
   private final Set<String> repeatedTables = new HashSet<>();
+
+  /** Where the ledger was saved before; null if that is here, is unknown, or has been checked. */
   @Nullable private String formerLocation;
+
+  /** The last batch that an earlier run has attempted, or -1. */
   private long lastOfEarlierRuns = -1;
+
+  /** The batch that was checked last, whose plan need not be read again, or -1. */
   private long lastChecked = -1;
+
+  /** Only the first changed batch of a run gets a warning. */
   private boolean warned;
 
   RowIdCheck(LedgerStorage files, Consumer<String> warnings) {
@@ -79,16 +95,18 @@ final class RowIdCheck {
     formerLocation = files.location().equals(stored.location()) ? null : stored.location();
   }
 
-  /** Takes a batch at its start, and again with its rows. */
+  /** Queues a batch for the check. Call this at the batch's start, and again with its rows. */
   void add(long batch, @Nullable Long rows, @Nullable IdDigest ids) {
     uncheckedRows.put(batch, new Output(rows, ids));
     if (uncheckedRows.size() > MAX_BATCHES) {
-      uncheckedRows.remove(uncheckedRows.higherKey(uncheckedRows.firstKey())); // keeps the retry
+      // The first batch stays, since it may be the retry of an earlier run's batch.
+      Long second = uncheckedRows.higherKey(uncheckedRows.firstKey());
+      uncheckedRows.remove(second);
       uncheckedWrites.keySet().retainAll(uncheckedRows.keySet());
     }
   }
 
-  /** Takes a write at its start, and again with its rows. Add its batch next. */
+  /** Queues a write, at its start and again with its rows. Call {@link #add} for its batch next. */
   void addWrite(long batch, Write write) {
     uncheckedWrites.computeIfAbsent(batch, key -> new ArrayList<>()).add(write);
   }
@@ -113,15 +131,10 @@ final class RowIdCheck {
       }
       compare(batch, before, now);
       Output latest = now.rows() == null ? before : now;
+      List<Write> writes = checkWrites(old);
       attempts.put(
           batch,
-          new Attempt(
-              batch,
-              plan.offsets(),
-              latest.rows(),
-              checkWrites(old),
-              plan.atMillis(),
-              latest.ids()));
+          new Attempt(batch, plan.offsets(), latest.rows(), writes, plan.atMillis(), latest.ids()));
       lastChecked = batch;
       if (attempts.size() > MAX_BATCHES) {
         attempts.pollFirstEntry();
@@ -142,16 +155,23 @@ final class RowIdCheck {
     for (Write write : added) {
       Write before = known.get(write.key());
       // The earlier run may have failed before any write to the table but the first.
-      boolean isFirst = old.batch() == lastOfEarlierRuns && repeatedTables.add(write.table());
+      boolean isRetriedBatch = old.batch() == lastOfEarlierRuns;
+      boolean isFirstToTable = isRetriedBatch && repeatedTables.add(write.table());
       if (before != null) {
         compare(old.batch(), before.output(), write.output());
-      } else if (isFirst
-          && known.values().stream().anyMatch(other -> other.table().equals(write.table()))) {
+      } else if (isFirstToTable && hasWriteTo(write.table(), known)) {
         warn(old.batch(), "another sender_id in its first write to a table");
       }
-      known.put(write.key(), before == null || write.rows() != null ? write : before);
+      boolean hasFinished = write.rows() != null;
+      if (before == null || hasFinished) {
+        known.put(write.key(), write);
+      }
     }
     return known.values().stream().limit(MAX_WRITES).toList();
+  }
+
+  private static boolean hasWriteTo(String table, Map<List<String>, Write> writes) {
+    return writes.values().stream().anyMatch(write -> write.table().equals(table));
   }
 
   private void compare(long batch, Output before, Output now) {

@@ -9,13 +9,14 @@ public record SeenSlots(String sfDir, Snapshot by) {
   boolean covers(SlotUse slot) {
 
     boolean sameDisk = slot.disk() != null && slot.disk().equals(by.disk());
-    return slot.slot().startsWith(sfDir + "/")
-        && (sameDisk || slot.host().equals(by.executor().host()));
+    boolean isInDirectory = slot.slot().startsWith(sfDir + "/");
+    return isInDirectory && (sameDisk || slot.host().equals(by.executor().host()));
   }
 
   /**
    * Whether a slot of an earlier run should be there, and is not. A drained slot stays as an empty
-   * directory. One that is newer than this run was made by a lane of this run.
+   * directory. A directory that is newer than this run does not count: a lane of this run has made
+   * it.
    */
   public boolean misses(SlotUse slot, long runBeganMillis) {
     return covers(slot)

@@ -21,14 +21,25 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.slf4j.Logger;
 
-/** Takes each mark of a ledger to the server that should have it. Blocking. */
+/** Asks for each mark of a ledger on the server that should have the mark. Blocking. */
 public final class ServerAudits implements Audits {
   private static final Logger LOG = EscapingLogger.of(Audits.class);
 
+  /** The hosts that this run knows how to reach. */
   private final Map<String, LogAudit> byHost = new HashMap<>();
+
+  /** What each host said of itself in its latest audit. */
   private final Map<String, Mark.Identity> identities = new HashMap<>();
+
+  /** The hosts for which an audit has been tried, with or without success. */
   private final Set<String> tried = new HashSet<>();
+
+  /** The hosts with {@code sql_path=off}. */
   private final Set<String> withoutSql = new HashSet<>();
+
+  /**
+   * The host that answers for marks of unknown hosts; null if the stream may have other servers.
+   */
   @Nullable private String onlyServer;
 
   @Override
@@ -67,27 +78,29 @@ public final class ServerAudits implements Audits {
     List<Failure> failures = new ArrayList<>();
     String writesTo = newest.isEmpty() ? null : hostOf(newest.get(0));
     for (Map.Entry<String, List<Mark>> group : byHost(marks).entrySet()) {
-      tried.add(group.getKey());
+      String host = group.getKey();
+      tried.add(host);
       try {
         try {
-          suspended.addAll(judge(group.getKey(), group.getValue(), newest, false, result));
+          suspended.addAll(judge(host, group.getValue(), newest, false, result));
         } catch (SqlFailure e) {
-          if (writesTo == null || writesTo.equals(group.getKey())) {
+          boolean hasFailedOver = writesTo != null && !writesTo.equals(host);
+          if (!hasFailedOver) {
             throw e;
           }
           judge(writesTo, group.getValue(), newest, true, result);
         }
       } catch (SqlFailure e) {
-        failures.add(new Failure(kindOf(group.getKey(), e), group.getKey() + ": " + e.describe()));
+        failures.add(new Failure(kindOf(host, e), host + ": " + e.describe()));
       } catch (SfException e) { // as when only the executors have the secret
         failures.add(new Failure(Failure.Kind.PASSING, e.getMessage()));
       } catch (RuntimeException e) {
         LOG.debug("The answer to an audit cannot be read.", e);
-        failures.add(new Failure(Failure.Kind.REFUSED, group.getKey() + ": " + e));
+        failures.add(new Failure(Failure.Kind.REFUSED, host + ": " + e));
       }
     }
-    return new Outcome(
-        result, suspended, failures.stream().min(Comparator.comparing(Failure::kind)).orElse(null));
+    Failure decisive = failures.stream().min(Comparator.comparing(Failure::kind)).orElse(null);
+    return new Outcome(result, suspended, decisive);
   }
 
   private Failure.Kind kindOf(String host, SqlFailure failure) {
@@ -102,10 +115,10 @@ public final class ServerAudits implements Audits {
   }
 
   /**
-   * Has a host judge some marks.
+   * Has a host judge some marks into {@code result}, and returns the suspended tables.
    *
-   * @param afterFailover whether their own host is down. A replica has the same data directory and
-   *     must have its rows. Any other server never had them
+   * @param afterFailover whether the marks' own host is down. A replica has the same data directory
+   *     and must have the marks. Any other server never had the marks
    */
   private Set<String> judge(
       String host,

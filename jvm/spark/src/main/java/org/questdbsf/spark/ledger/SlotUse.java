@@ -5,14 +5,15 @@ import javax.annotation.Nullable;
 /**
  * A slot that a stream writes to.
  *
- * @param disk identifies its {@code sf_dir} across hosts
- * @param rows its unacknowledged rows as of the last report
+ * @param disk identifies the slot's {@code sf_dir} across hosts
+ * @param rows the slot's unacknowledged rows as of the last report
  */
 public record SlotUse(String host, @Nullable String disk, String slot, long rows) {
-  /** Whether this is that slot, whose disk another host may have by now. */
+  /** Whether both are the same slot, even if another host has the slot's disk by now. */
   public boolean isSameOrMoved(SlotUse other) {
     boolean sameDisk = disk != null && disk.equals(other.disk);
-    return isSame(other) || sameDisk && slot.equals(other.slot);
+    boolean isMoved = sameDisk && slot.equals(other.slot);
+    return isSame(other) || isMoved;
   }
 
   boolean isSame(SlotUse other) {

@@ -4,7 +4,10 @@ import java.util.function.Consumer;
 import javax.annotation.Nullable;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
 
-/** Decides when failed work on a ledger's files is retried, on which thread, and when to warn. */
+/**
+ * Decides when failed work on a ledger's files is retried, on which thread, and when to warn. The
+ * caller is the stream's thread, which may have credentials that the background thread lacks.
+ */
 final class StorageRetries {
   private static final long MIN_PAUSE_MILLIS = 200;
   private static final long MAX_PAUSE_MILLIS = 60_000;
@@ -15,12 +18,12 @@ final class StorageRetries {
 
   private final LedgerStorage files;
   private final Consumer<String> warnings;
-  private volatile boolean needsCaller;
-  private volatile boolean warned;
-  @Nullable private String cause;
-  private boolean callerHasAccess;
-  private int failures;
-  private int failuresAfterEnd;
+  private volatile boolean needsCaller; // set by a failure, cleared by a save in the background
+  private volatile boolean warned; // never cleared
+  @Nullable private String cause; // why the latest failure happened; null before any failure
+  private boolean callerHasAccess; // the latest save ran on the caller's thread
+  private int failures; // since the latest save
+  private int failuresAfterEnd; // since the stream's end; a save does not reset this
 
   StorageRetries(LedgerStorage files, Consumer<String> warnings) {
     this.files = files;
@@ -38,19 +41,26 @@ final class StorageRetries {
     failures = 0;
   }
 
-  /** Returns whether to retry in the background. */
+  /** Records a failure, and returns whether to retry in the background. */
   boolean failed(Exception e, boolean byCaller, boolean ended) {
     cause = DeadLetterDir.shown(e);
     needsCaller = true;
     failures++;
-    if (byCaller || !callerHasAccess && (ended || failures > MAX_SILENT_FAILURES)) {
+    boolean hasTriedEnough = ended || failures > MAX_SILENT_FAILURES;
+    boolean noThreadCanSave = !callerHasAccess && hasTriedEnough;
+    if (byCaller || noThreadCanSave) {
       warn(e);
     }
-    return !ended || ++failuresAfterEnd < MAX_FAILURES_AFTER_END;
+    if (!ended) {
+      return true;
+    }
+    failuresAfterEnd++;
+    return failuresAfterEnd < MAX_FAILURES_AFTER_END;
   }
 
   long pauseMillis() {
-    return Math.min(MAX_PAUSE_MILLIS, MIN_PAUSE_MILLIS << Math.min(failures - 1, 10));
+    int doublings = Math.min(failures - 1, 10);
+    return Math.min(MAX_PAUSE_MILLIS, MIN_PAUSE_MILLIS << doublings);
   }
 
   /** What follows "unknown" in the health of a stream whose ledger is unread. */

@@ -9,12 +9,14 @@ import java.util.stream.Collectors;
  * @param from the first batch that the run had not delivered
  */
 record UnfoundSlots(BatchStart from, List<SlotUse> slots) {
-  /** Those that this look does not account for. */
+  private static final int MAX_NAMED = 3;
+
+  /** The slots that are still unfound after an executor's look. */
   UnfoundSlots after(SeenSlots seen) {
     return new UnfoundSlots(from, slots.stream().filter(slot -> !seen.covers(slot)).toList());
   }
 
-  /** Those that the executor should have found, and did not. */
+  /** The slots that the executor should have found, and did not. */
   List<SlotUse> goneFrom(SeenSlots seen, long runBeganMillis) {
     return slots.stream().filter(slot -> seen.misses(slot, runBeganMillis)).toList();
   }
@@ -22,15 +24,17 @@ record UnfoundSlots(BatchStart from, List<SlotUse> slots) {
   /** Names some slots and their rows, for a message. */
   static String describe(List<SlotUse> slots) {
     long rows = slots.stream().mapToLong(SlotUse::rows).sum();
-    return "%s in slot %s%s"
-        .formatted(
-            rows == 0
-                ? "committed rows may have been unacknowledged"
-                : rows + " committed rows were unacknowledged, at the last report,",
-            slots.stream()
-                .limit(3)
-                .map(one -> one.host() + ":" + one.slot())
-                .collect(Collectors.joining(", ")),
-            slots.size() > 3 ? " and " + (slots.size() - 3) + " more" : "");
+    String waiting =
+        rows == 0
+            ? "committed rows may have been unacknowledged"
+            : rows + " committed rows were unacknowledged, at the last report,";
+    String names =
+        slots.stream()
+            .limit(MAX_NAMED)
+            .map(use -> use.host() + ":" + use.slot())
+            .collect(Collectors.joining(", "));
+    int unnamed = slots.size() - MAX_NAMED;
+    String more = unnamed > 0 ? " and " + unnamed + " more" : "";
+    return "%s in slot %s%s".formatted(waiting, names, more);
   }
 }

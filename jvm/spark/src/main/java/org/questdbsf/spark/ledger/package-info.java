@@ -1,17 +1,27 @@
 /**
- * The ledger beside a stream's checkpoint, which notices that committed rows are gone. It records
- * which transactions hold the rows of which micro-batches, and in which slots the others wait.
+ * The ledger beside a stream's checkpoint, which notices that committed rows are gone. The ledger
+ * records which transactions hold the rows of which micro-batches, and in which slots undelivered
+ * rows wait.
  *
- * <p>Reading order: {@link org.questdbsf.spark.ledger.LedgerKeeper} (when to do what) with {@code
- * KeeperTasks}; {@code Ledger} (the entries) with {@link org.questdbsf.audit.Mark} and {@link
- * org.questdbsf.spark.ledger.BatchStart}; {@code ServerAudits} (when and whom to ask) with {@link
- * org.questdbsf.audit.LogAudit} (whether one server still has the marks); {@code UnfoundSlots} with
- * {@link org.questdbsf.spark.ledger.SlotUse} (the same for {@code sf_dir}); {@code Alarms}, each an
- * {@code Alarm}; {@code RowIdCheck}; {@code LedgerFiles} with {@code StorageRetries}. A simulation
- * replaces {@code Scheduler}, {@code LedgerStorage} and {@code Audits}.
+ * <ul>
+ *   <li>Read {@link org.questdbsf.spark.ledger.LedgerKeeper} first, which decides when to do what.
+ *       The keeper takes {@code LedgerInput}, works through {@code KeeperTasks}, and publishes
+ *       {@code Findings}.
+ *   <li>{@code Ledger} ties each {@link org.questdbsf.audit.Mark}, an acknowledged transaction, to
+ *       a {@code BatchStart}.
+ *   <li>{@code ServerAudits} asks the servers for the marks, each through a {@link
+ *       org.questdbsf.audit.LogAudit}. {@code FailedAudits} times the retries.
+ *   <li>{@code UnfoundSlots} compares each {@code SlotUse} of an earlier run with the {@code
+ *       SeenSlots} of the executors.
+ *   <li>{@code Alarms} holds an {@code Alarm} for each loss. {@code RowIdCheck} warns when a batch
+ *       of {@code exactly_once} comes back with other rows.
+ *   <li>{@code LedgerFiles} stores the ledger, and {@code StorageRetries} times its retries.
+ * </ul>
  *
- * <p>Threads: each keeper has one while it has work, and borrows the stream's thread while the
- * files fail. {@code KeeperTasks} lets one thread at a time touch the rest.
+ * <p>A simulation replaces {@code Scheduler}, {@code LedgerStorage} and {@code Audits}.
+ *
+ * <p>Threads: each keeper has a thread while there is work, and borrows the stream's thread while
+ * the files fail. {@code KeeperTasks} lets one thread at a time touch the keeper's state.
  *
  * <p>Must not depend on: Spark, or the driver's state.
  */
