@@ -161,7 +161,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
 
   private Optional<CatalogTable> lookUp(Identifier table) {
     return read(table)
-        .or(() -> isRestored(table) ? read(table) : Optional.empty())
+        .or(() -> recoverOverwrite(table) ? read(table) : Optional.empty())
         .map(
             read -> {
               cached.loaded(read.described().name(), table);
@@ -177,11 +177,14 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
   }
 
   private Optional<TableDescription> restored(Identifier table) {
-    return find(table).or(() -> isRestored(table) ? find(table) : Optional.empty());
+    return find(table).or(() -> recoverOverwrite(table) ? find(table) : Optional.empty());
   }
 
-  /** A table that is missing may be between the two renames of an overwrite, perhaps a dead one. */
-  private boolean isRestored(Identifier table) {
+  /**
+   * A missing table may be between the two renames of an overwrite. Waits for a live overwrite, or
+   * renames the old table back after a dead overwrite. Returns whether the table exists then.
+   */
+  private boolean recoverOverwrite(Identifier table) {
     return namespaceExists(table.namespace())
         && raised(
             () ->
