@@ -45,7 +45,7 @@ import org.slf4j.Logger;
  * Drains and tracks the slots that ended processes left in {@code sf_dir}. Keeps their errors until
  * a pool reports them to the driver. Thread-safe.
  *
- * <p>It looks for orphans when its query starts, and then every 30 seconds.
+ * <p>An adopter looks for orphans when its query starts, and then every 30 seconds.
  */
 final class Adopter implements DrainListener, AutoCloseable {
   private static final Logger LOG = EscapingLogger.of(Adopter.class);
@@ -59,10 +59,17 @@ final class Adopter implements DrainListener, AutoCloseable {
   private final SlotTarget target;
   private final FrameDeadLetters.OfAdopter deadLetters;
   private final DrainerPool drainers;
+
+  /** The latest adoptions and drains, the oldest first. Guarded by this adopter. */
   private final ArrayDeque<SlotStatus> history = new ArrayDeque<>();
+
+  /** Each event is made when a pool takes it, from the id of that pool's query. */
   private final EventQueue<Function<String, SfEvent>> events = new EventQueue<>();
 
-  /** Adopted slots whose rows the newest run has been told, so that a retry adds none. */
+  /**
+   * The adopted slots whose rows were reported to the newest run. A retry must not count them
+   * again.
+   */
   private final Set<String> counted = ConcurrentHashMap.newKeySet();
 
   /** Slots whose terminal error was already reported. */
@@ -73,12 +80,16 @@ final class Adopter implements DrainListener, AutoCloseable {
 
   private final SuspendedTables suspended = new SuspendedTables(this::suspended);
   private final Receipts receipts = new Receipts();
-  private MetricValues counts = new MetricValues(); // not yet taken by a pool
 
-  private List<SlotStatus> empty = List.of(); // as of the last scan
+  /** What no pool has taken yet. Guarded by this adopter. */
+  private MetricValues counts = new MetricValues();
+
+  /** The slots that the last scan found empty. Guarded by this adopter. */
+  private List<SlotStatus> empty = List.of();
+
   @Nullable private volatile String disk;
 
-  /** Identifies the pool that was used last. It alone counts this adopter's work. */
+  /** Identifies the pool that was used last. Only that pool counts this adopter's work. */
   private volatile Object owner;
 
   /** The newest run that has used this adopter. */
@@ -189,7 +200,10 @@ final class Adopter implements DrainListener, AutoCloseable {
     enqueue(queryId -> SfEvent.of(SfErrorEvent.of(error, directory, RowRange.UNKNOWN, queryId)));
   }
 
-  /** A slot's terminal error is reported once: by its sender, or here if it had none. */
+  /**
+   * A slot's terminal error is reported once: by the slot's sender, or here if no sender has
+   * reported the error.
+   */
   @Override
   public void failed(String slot, SfException error, boolean givenUp) {
     deadLetters.released(slot);
@@ -216,8 +230,8 @@ final class Adopter implements DrainListener, AutoCloseable {
 
   private synchronized void countDropped(SenderError error) {
     counts.add(SfMetric.ROWS_DROPPED, error.rows());
-    counts.addExpiredRows(
-        RetentionFloor.isReason(String.valueOf(error.message())) ? error.rows() : 0);
+    boolean expired = RetentionFloor.isReason(String.valueOf(error.message()));
+    counts.addExpiredRows(expired ? error.rows() : 0);
   }
 
   private synchronized void count(SfMetric metric, long more) {
@@ -261,9 +275,9 @@ final class Adopter implements DrainListener, AutoCloseable {
       return drainers.holds(slot.name());
     }
     boolean all = config.drainOrphans() == SenderConfig.DrainOrphans.ALL;
-    return slot.directory().getParent().equals(sfDir)
-        && (all || slot.isOf(config.senderId()))
-        && OrphanScanner.Orphan.of(slot, target).mismatch() == null;
+    boolean inScope =
+        slot.directory().getParent().equals(sfDir) && (all || slot.isOf(config.senderId()));
+    return inScope && OrphanScanner.Orphan.of(slot, target).mismatch() == null;
   }
 
   boolean hasFailed(SlotInfo slot) {
@@ -283,7 +297,7 @@ final class Adopter implements DrainListener, AutoCloseable {
 
   /**
    * Call this every second. A slot that the replaced adopter was still opening stays locked beyond
-   * that adopter's close, so a single scan may miss it.
+   * that adopter's close, so a single scan may miss the slot.
    */
   void continueTakeOver() {
     Wait time = handover;
@@ -313,31 +327,42 @@ final class Adopter implements DrainListener, AutoCloseable {
     return lastUse;
   }
 
-  /** Lets a new run's options apply to the slots, and retries those that have halted. */
+  /** Lets a new run's options apply to the slots, and retries the slots that have halted. */
   void usedBy(LaneSettings run) {
     LaneSettings before = newest;
     newest = run.run() >= before.run() ? run : before; // a stream's first batch completes its plan
-    // foreachBatch makes a batch write of every micro-batch.
-    if (run.run() > before.run()
-        && (run.streaming() || !run.identity().equals(before.identity()))) {
+    if (isRestart(run, before)) {
       retried.clear(); // so that the new run's rows await the retry
       counted.clear();
       drainers.retryNow();
     }
   }
 
-  /** Options apply to their own table; with {@code table_column}, to the query's own slots. */
+  /** A {@code foreachBatch} makes a batch write of every micro-batch, which is no restart. */
+  private static boolean isRestart(LaneSettings run, LaneSettings before) {
+    if (run.run() <= before.run()) {
+      return false;
+    }
+    return run.streaming() || !run.identity().equals(before.identity());
+  }
+
+  /** Amends the rules that a slot has stored for a table by the options of the newest run. */
   private TableSpec amend(TableSpec stored) {
     LaneSettings run = newest;
 
+    if (!optionsApply(run, stored)) {
+      return stored;
+    }
+    return stored.with(stored.rules().amendedBy(SenderSettings.rules(run.options())));
+  }
+
+  /** Options apply to their own table; with {@code table_column}, to the query's own slots. */
+  private static boolean optionsApply(LaneSettings run, TableSpec stored) {
     String table = run.plan().table();
-    boolean own =
-        table == null
-            ? !run.options().is(SfOption.DRAIN_ORPHANS, "all")
-            : Names.fold(table).equals(Names.fold(stored.table()));
-    return own
-        ? stored.with(stored.rules().amendedBy(SenderSettings.rules(run.options())))
-        : stored;
+    if (table == null) {
+      return !run.options().is(SfOption.DRAIN_ORPHANS, "all");
+    }
+    return Names.fold(table).equals(Names.fold(stored.table()));
   }
 
   void assignTo(Object pool) {

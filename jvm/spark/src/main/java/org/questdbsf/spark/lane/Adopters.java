@@ -17,10 +17,13 @@ import org.questdbsf.spark.plan.Moves;
 /**
  * An executor's adopters, one for each configuration. Thread-safe.
  *
- * <p>An adopter outlives its pools, because another executor may leave a slot at any time. Once it
- * has no pool and no work, it ends in two cases. One is that a later adopter differs from it only
- * in its secrets, and so finds the same slots. The other is that many have been used since, and no
- * frames wait in its slots.
+ * <p>An adopter outlives its pools, because another executor may leave a slot at any time. An
+ * adopter without a pool or work ends in two cases:
+ *
+ * <ul>
+ *   <li>A later adopter has the same configuration apart from secrets, and so finds the same slots.
+ *   <li>Many other adopters have been used since, and no frames wait in the adopter's slots.
+ * </ul>
  */
 final class Adopters implements OrderKeeper.Adoption {
   static final int MAX_KEPT = 64;
@@ -28,6 +31,8 @@ final class Adopters implements OrderKeeper.Adoption {
   private static final class Entry {
     final Adopter adopter;
     final Map<ConnectKey, String> withoutSecrets;
+
+    /** How many pools have acquired the adopter and not released it. */
     int pools;
 
     Entry(Adopter adopter, SenderConfig config) {
@@ -49,8 +54,11 @@ final class Adopters implements OrderKeeper.Adoption {
   /** Learns that a pool has closed. */
   synchronized void release(Adopter adopter) {
     for (Entry entry : all.values()) {
-      if (entry.adopter == adopter && --entry.pools == 0) {
-        adopter.leftAlone();
+      if (entry.adopter == adopter) {
+        entry.pools--;
+        if (entry.pools == 0) {
+          adopter.leftAlone();
+        }
       }
     }
   }
@@ -68,9 +76,13 @@ final class Adopters implements OrderKeeper.Adoption {
     for (Use use : newestFirst) {
       Entry entry = use.entry();
       boolean replaced = !kinds.add(entry.withoutSecrets);
-      // Its rest is asked first, because a scan that ends in between may have found frames.
+      // Ask isAtRest before seesFrames: a scan that ends in between may have found frames.
       boolean idle = entry.pools == 0 && entry.adopter.isAtRest();
-      if (idle && (replaced || kinds.size() > MAX_KEPT && !entry.adopter.seesFrames())) {
+      if (!idle) {
+        continue;
+      }
+      boolean surplus = !replaced && kinds.size() > MAX_KEPT && !entry.adopter.seesFrames();
+      if (replaced || surplus) {
         all.values().remove(entry);
         unneeded.add(entry.adopter);
       }
@@ -106,8 +118,8 @@ final class Adopters implements OrderKeeper.Adoption {
   }
 
   /**
-   * Removes the adopters without a pool whose run this one {@linkplain Moves replaces}. The caller
-   * closes them.
+   * Removes the adopters without a pool whose last run the given run {@linkplain Moves replaces}.
+   * The caller closes them.
    */
   synchronized List<Adopter> takeReplacedBy(LaneSettings run) {
     List<Entry> replaced =

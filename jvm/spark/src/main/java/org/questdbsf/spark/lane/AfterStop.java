@@ -6,15 +6,16 @@ import org.questdbsf.runtime.Threads;
 import org.questdbsf.spark.plan.LaneSettings;
 
 /**
- * A local application's JVM outlives it. If it stops during an outage, its slots are released, so
- * that an operator can drain them. Those that are left are adopted when their server is back.
+ * Releases the slots of a local application that stops during an outage. The JVM outlives the
+ * application, and its locks would keep an operator from draining the slots. The slots that nobody
+ * drains are adopted when their server is back.
  */
 public final class AfterStop {
   private static final long PROBE_MILLIS = 2_000;
 
   private AfterStop() {}
 
-  /** Call it when the application stops. It waits as an executor does at its exit. */
+  /** Call this when the application stops. The call first waits as an executor does at its exit. */
   public static void releaseSlots(LanePools pools) throws InterruptedException {
     if (pools.waitingInSlots().isEmpty()) {
       return;

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 
 /**
  * Removes the empty slots that are named after a query, since each new checkpoint has new names. An
- * empty slot is how an adopter learns that a removed executor had sent its rows, so it stays until
- * the driver knows that, or for a day. Both methods may block on the disk.
+ * empty slot is how an adopter learns that a removed executor had sent its rows, so the slot stays
+ * until the driver knows that, or for a day. Both methods may block on the disk.
  */
 final class EmptySlots {
   private static final Logger LOG = EscapingLogger.of(EmptySlots.class);
@@ -34,15 +34,15 @@ final class EmptySlots {
   }
 
   /**
-   * Removes the slots that other queries have left. The query's own stay, because their absence
-   * would look as if {@code sf_dir} had been emptied.
+   * Removes the slots that other queries have left. The query's own slots stay, because their
+   * absence would look as if {@code sf_dir} had been emptied.
    */
   static void removeStale(Path sfDir, String senderId, EngineContext engine) {
     Instant limit = engine.clock().now().minus(STALE);
     try {
       for (String name : SlotDirectory.names(sfDir, engine.disk())) {
-        boolean others = OF_QUERY.matcher(name).matches() && !name.startsWith(senderId + "-");
-        if (others && changedBefore(sfDir.resolve(name), limit)) {
+        boolean ofOtherQuery = OF_QUERY.matcher(name).matches() && !name.startsWith(senderId + "-");
+        if (ofOtherQuery && changedBefore(sfDir.resolve(name), limit)) {
           remove(sfDir.resolve(name), engine);
         }
       }

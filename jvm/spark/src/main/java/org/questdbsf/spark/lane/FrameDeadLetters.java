@@ -46,15 +46,18 @@ final class FrameDeadLetters {
   /** An evicted table's letters go where the first run of its lane or adopter has said. */
   private static final int MAX_TABLES = 1024;
 
-  /** In the error of a slot that 0.6.0 has halted by the count alone. Such a halt does not bind. */
+  /**
+   * Marks the error of a slot that 0.6.0 has halted by the count alone. Such a slot is judged anew.
+   */
   private static final String HALTED_BY_COUNT = "rows of this slot cannot be written; last error";
 
   /**
    * What is needed of a run.
    *
-   * @param limit its {@code max_dead_letter_rows}
+   * @param limit the run's {@code max_dead_letter_rows}
    * @param soft see {@link LetterLimit}
-   * @param unlimited whether it drops unfit rows by {@code on_schema_error}, which has no limit
+   * @param unlimited whether the run drops unfit rows by {@code on_schema_error}, which has no
+   *     limit
    */
   private record Run(
       long number,
@@ -80,11 +83,14 @@ final class FrameDeadLetters {
 
     /** Whether dropped rows count towards the limit. The server's own refusals do not. */
     boolean counts(SenderError error) {
-      return !unlimited && error.category() == Category.SCHEMA_MISMATCH && error.status() < 0;
+      boolean foundByClient = error.status() < 0;
+      return !unlimited && error.category() == Category.SCHEMA_MISMATCH && foundByClient;
     }
   }
 
   private final Clock clock;
+
+  /** The newest run by {@code sf_dir}, {@code sender_id} and table. Guarded by this object. */
   private final Map<List<String>, Run> newest = new LruMap<>(MAX_TABLES);
 
   FrameDeadLetters(Clock clock) {
@@ -117,7 +123,7 @@ final class FrameDeadLetters {
           try {
             return files.store(slot, fsn, frame, error);
           } catch (IOException | RuntimeException e) {
-            task.ifPresent(of -> LetterLimit.of(settings, of).undoDrop(error));
+            task.ifPresent(writer -> LetterLimit.of(settings, writer).undoDrop(error));
             throw e;
           }
         });
@@ -132,7 +138,17 @@ final class FrameDeadLetters {
   private record Drops(SlotRows slot, long total, long burst, long ofBurst) {
     Drops plus(long fsn, long rows) {
       long next = slot.burstOf(fsn);
-      return new Drops(slot, total + rows, next, rows + (next == burst ? ofBurst : 0));
+      long earlierOfBurst = next == burst ? ofBurst : 0;
+      return new Drops(slot, total + rows, next, earlierOfBurst + rows);
+    }
+
+    boolean exceedLimitAndHalfOfSlot(long limit) {
+      return total > Math.max(limit, slot.total() / 2);
+    }
+
+    /** Compares with the burst's rows up to this frame. */
+    boolean exceedLimitAndHalfOfBurst(long limit, long fsn) {
+      return ofBurst > Math.max(limit, slot.between(burst, fsn) / 2);
     }
   }
 
@@ -162,7 +178,7 @@ final class FrameDeadLetters {
       this.files = files(first, new FrameRows(), true);
     }
 
-    /** Call this before a slot is sent. Returns its rows. */
+    /** Call this before a slot is sent. Returns the number of the slot's rows. */
     long adopted(Slot slot, SenderConfig config) throws InterruptedException {
       SlotRows rows = SlotRows.read(slot, config, engine.disk());
       dropped.put(slot.name(), new Drops(rows, 0, -1, 0));
@@ -177,10 +193,9 @@ final class FrameDeadLetters {
       }
       Drops drops = dropped.get(slot).plus(fsn, error.rows());
       String tooMany = LetterLimit.tooMany(run.limit(), "slot");
-      if (drops.total > Math.max(run.limit(), drops.slot.total() / 2)) {
+      if (drops.exceedLimitAndHalfOfSlot(run.limit())) {
         throw new Full(tooMany + ", and they are most of its rows");
-      } else if (!run.soft()
-          && drops.ofBurst > Math.max(run.limit(), drops.slot.between(drops.burst, fsn) / 2)) {
+      } else if (!run.soft() && drops.exceedLimitAndHalfOfBurst(run.limit(), fsn)) {
         throw new Full(
             tooMany + ", and they are most of frames %s to %s".formatted(drops.burst, fsn));
       } else if (haltedAt(slot) >= run.limit()) {

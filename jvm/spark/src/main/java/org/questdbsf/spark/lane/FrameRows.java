@@ -18,6 +18,10 @@ final class FrameRows {
 
   private record Entry(long firstFsn, long lastFsn, RowRange rows) {}
 
+  /**
+   * In the order of their FSNs. From {@link #begin} to {@link #end}, the last entry has no upper
+   * end.
+   */
   private final ArrayDeque<Entry> entries = new ArrayDeque<>();
 
   /**
@@ -27,11 +31,17 @@ final class FrameRows {
    * @param ackedFsn newest frame that is acknowledged
    */
   synchronized void begin(long firstFsn, RowRange rows, long ackedFsn) {
-    while (entries.size() >= KEPT
-        && (entries.size() >= MAX_ENTRIES || entries.peekFirst().lastFsn() <= ackedFsn)) {
+    while (mayEvictOldest(ackedFsn)) {
       entries.removeFirst();
     }
     entries.addLast(new Entry(firstFsn, Long.MAX_VALUE, rows));
+  }
+
+  private boolean mayEvictOldest(long ackedFsn) {
+    if (entries.size() < KEPT) {
+      return false;
+    }
+    return entries.size() >= MAX_ENTRIES || entries.peekFirst().lastFsn() <= ackedFsn;
   }
 
   /** Records the last frame of the open entry, or drops the entry if it produced no frame. */
@@ -42,7 +52,7 @@ final class FrameRows {
     }
   }
 
-  /** The rows that a frame holds, or the block of rows that it is a part of. */
+  /** The rows that a frame holds, or the block of rows that the frame is a part of. */
   synchronized Optional<RowRange> find(long fsn) {
     for (Iterator<Entry> newest = entries.descendingIterator(); newest.hasNext(); ) {
       Entry entry = newest.next();

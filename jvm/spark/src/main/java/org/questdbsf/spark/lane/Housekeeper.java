@@ -14,9 +14,9 @@ import org.questdbsf.runtime.Threads;
 import org.slf4j.Logger;
 
 /**
- * The background threads of {@link LanePools}. One runs periodic work and never blocks. Opening a
- * slot (which task threads must not do) and closing a lane may block on a disk or a server. Each
- * gets its own thread, so no lane waits for another.
+ * The background threads of {@link LanePools}. The timer thread runs periodic work and never
+ * blocks. Opening a slot (which task threads must not do) and closing a lane may block on a disk or
+ * a server. Each such job gets its own worker thread, so no lane waits for another.
  */
 final class Housekeeper implements AutoCloseable {
   private static final Logger LOG = EscapingLogger.of(Housekeeper.class);

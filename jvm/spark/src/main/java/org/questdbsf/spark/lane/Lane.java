@@ -23,9 +23,9 @@ import org.questdbsf.status.SenderState;
 import org.slf4j.Logger;
 
 /**
- * One sender with its ring, lent to one task at a time. Outlives tasks: the next one reuses its
- * connection, its blocks and its dictionary. Used by its borrower; {@link #report}, {@link #addTo}
- * and the state may be read by any thread.
+ * One sender with its ring, lent to one task at a time. A lane outlives tasks, so the next task
+ * reuses the connection, the blocks and the dictionary. Only the borrower uses a lane, but {@link
+ * #report}, {@link #addTo} and the state may be read by any thread.
  */
 public final class Lane {
   private static final Logger LOG = EscapingLogger.of(Lane.class);
@@ -51,7 +51,10 @@ public final class Lane {
   @Nullable private final SlotOrder order;
   private final FrameRows frameRows;
   private final String slot;
+
+  /** Tells this lane from earlier lanes in the same slot, which have lower incarnations. */
   private final long incarnation;
+
   private final LaneTables tables;
 
   /** Returns an incarnation above that of every earlier lane, in any process on this host. */
@@ -139,7 +142,7 @@ public final class Lane {
   /**
    * Closes a failed lane, recording the error in its slot before releasing the lock. A refused
    * frame marks the slot as failed for an operator. After any other error the adopter retries the
-   * slot. Do not call it on a task thread.
+   * slot. Do not call this on a task thread.
    */
   void closeFailed() {
     SfException error = terminal();
@@ -184,10 +187,11 @@ public final class Lane {
 
   /** Tells the user where a failed lane's rows are; empty unless the lane failed on disk. */
   public String failedSlotHint() {
-    return diskSlot != null && failed()
-        ? " Unacknowledged rows stay in slot %s; inspect it with questdb-sf slots show."
-            .formatted(slot)
-        : "";
+    if (diskSlot == null || !failed()) {
+      return "";
+    }
+    return " Unacknowledged rows stay in slot %s; inspect it with questdb-sf slots show."
+        .formatted(slot);
   }
 
   public boolean failed() {

@@ -45,7 +45,7 @@ import org.slf4j.Logger;
 final class LaneOpener {
   private static final Logger LOG = EscapingLogger.of(LaneOpener.class);
 
-  /** The budget is polled, because a borrowed lane frees none of it when it becomes idle. */
+  /** The budget is polled, because a lane that becomes idle frees no space and so wakes nobody. */
   private static final long POLL_MILLIS = 100;
 
   private static final long WARN_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -101,11 +101,20 @@ final class LaneOpener {
   private final Listeners listeners;
   private final EngineContext engine;
   private final OutageClock outages = new OutageClock();
+
+  /** The newest run whose driver's wait has been counted. Guarded by this opener. */
   private long waitedRun;
+
+  /** The number of the newest run that has borrowed a lane. The number never falls. */
   private volatile long newestRun;
+
+  /** When that run first borrowed, in clock nanoseconds. Written before {@link #newestRun}. */
   private volatile long runBegan;
+
   private volatile boolean secretsResolved;
   @Nullable private volatile String disk;
+
+  /** The tasks that have found the disk full, until their {@link #open} ends. */
   private final Map<Thread, SenderState> waitingForDisk = new ConcurrentHashMap<>();
 
   LaneOpener(
@@ -122,7 +131,10 @@ final class LaneOpener {
     this.listeners = listeners;
   }
 
-  /** Records a run that borrows lanes: a new lane must not check its tables as an earlier one. */
+  /**
+   * Records a run that borrows lanes: a new lane must not rely on an earlier run's checks of
+   * tables.
+   */
   synchronized void usedBy(long run) {
     if (run > newestRun) {
       runBegan = engine.clock().nanoTime();
@@ -150,8 +162,8 @@ final class LaneOpener {
 
   /**
    * Opens a lane, which connects in the background. If the shared budget is full, closes idle lanes
-   * of other queries, or waits without a deadline for acknowledgements to free space. It also waits
-   * while the disk has no space for a slot's directory.
+   * of other queries, or waits without a deadline for acknowledgements to free space. The call also
+   * waits while the disk has no space for a slot's directory.
    *
    * @param late receives the lane or the failure after an {@link AbandonedException}
    * @throws SfException SLOT_*, DISK_FAILED, SECRET_UNRESOLVED
@@ -184,11 +196,14 @@ final class LaneOpener {
               new SenderState(Kind.BACKPRESSURE, engine.clock().now(), e.detail(), null, 0));
           warn(e);
           engine.clock().sleep(POLL_MILLIS);
-        } else if (e.code() != ErrorCode.BACKPRESSURE_TIMEOUT) {
+        } else if (e.code() == ErrorCode.BACKPRESSURE_TIMEOUT) {
+          boolean madeRoom = shared.idleLanes().closeOne(budget);
+          if (!madeRoom) {
+            warn(e);
+            budget.awaitRoom(config.segmentBytes(), POLL_MILLIS, engine.clock());
+          }
+        } else {
           throw e;
-        } else if (!shared.idleLanes().closeOne(budget)) {
-          warn(e);
-          budget.awaitRoom(config.segmentBytes(), POLL_MILLIS, engine.clock());
         }
       }
     }

@@ -19,7 +19,7 @@ import org.questdbsf.slot.log.SegmentBudget;
 
 /**
  * The lanes of one executor JVM for one set of settings. A task borrows a lane exclusively. If
- * {@code max_lanes} are in use, it waits interruptibly. Thread-safe.
+ * {@code max_lanes} are in use, the task waits interruptibly. Thread-safe.
  */
 final class LanePool {
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -34,10 +34,15 @@ final class LanePool {
   private final Housekeeper housekeeper;
   private final Clock clock;
 
+  /** Guards all fields below. A lane is in exactly one of idle, lent, retired and closing. */
   private final ReentrantLock lock = new ReentrantLock();
+
   private final Condition laneFree = lock.newCondition();
   private final Condition settled = lock.newCondition(); // a lane has opened or closed
+
+  /** The lane that was returned last is lent first, so that spare lanes stay idle and close. */
   private final ArrayDeque<Lane> idle = new ArrayDeque<>();
+
   private final Set<Lane> lent = new LinkedHashSet<>();
 
   /** Lanes that accept no more rows and close once their frames are acknowledged. */
@@ -46,9 +51,15 @@ final class LanePool {
   /** Lanes that are being closed. */
   private final Set<Lane> closing = new LinkedHashSet<>();
 
+  /** The errors of lanes that failed with committed rows. Each error fails one later borrower. */
   private final ArrayDeque<SfException> unreportedFailures = new ArrayDeque<>();
+
+  /** The lanes that are being opened. With the lent lanes, they count towards {@code maxLanes}. */
   private int opening;
+
+  /** A closed pool lends nothing, and never opens again. */
   private boolean closed;
+
   private long lastUsed;
 
   /**
@@ -76,7 +87,7 @@ final class LanePool {
   }
 
   /**
-   * Borrows a lane. Returns null if this pool is closed; the caller must then look it up again.
+   * Borrows a lane. Returns null if this pool is closed; the caller must then look up a new pool.
    *
    * @throws SfException if an earlier task's rows have an unreported error, or no lane can be
    *     opened
@@ -114,17 +125,17 @@ final class LanePool {
   }
 
   private Lane openLane() throws InterruptedException {
-    boolean handed = false;
+    boolean accountedFor = false;
     try {
       Lane lane = opener.open((late, failure) -> openingEnded(late, true));
-      handed = true;
+      accountedFor = true;
       openingEnded(lane, false);
       return lane;
     } catch (LaneOpener.AbandonedException e) {
-      handed = true;
+      accountedFor = true;
       throw (InterruptedException) e.getCause();
     } finally {
-      if (!handed) {
+      if (!accountedFor) {
         openingEnded(null, false);
       }
     }
@@ -264,14 +275,14 @@ final class LanePool {
     }
   }
 
-  /** How long ago a pool without lanes was last used; 0 while it has some. */
+  /** How long ago a pool without lanes was last used; 0 while the pool has lanes. */
   long unusedNanos() {
     return inspect((open, leaving) -> empty() ? clock.nanoTime() - lastUsed : 0);
   }
 
   /**
    * Closes the pool long after its last use. The delay lets the next task claim the counters that
-   * the last one could not report.
+   * the last task could not report.
    *
    * @param inUse whether something other than a task needs the pool now
    * @param early whether to wait only as long as a lane does, unless a failure is unreported
@@ -284,14 +295,16 @@ final class LanePool {
         lastUsed = clock.nanoTime();
       }
       long limit = early && unreportedFailures.isEmpty() ? IDLE_NANOS : UNUSED_NANOS;
-      closed = closed || unusedNanos() > limit;
+      if (!closed && unusedNanos() > limit) {
+        closed = true;
+      }
       return closed && empty();
     } finally {
       lock.unlock();
     }
   }
 
-  /** Refuses further loans and starts closing all lanes, lent ones too, without draining them. */
+  /** Refuses further loans and starts closing all lanes, even lent lanes, without draining them. */
   void beginClose() {
     lock.lock();
     try {
@@ -325,8 +338,10 @@ final class LanePool {
   void awaitClosed() {
     lock.lock();
     try {
-      for (beginClose(); !empty(); beginClose()) {
+      beginClose();
+      while (!empty()) {
         settled.awaitUninterruptibly();
+        beginClose(); // a lane may have opened meanwhile
       }
     } finally {
       lock.unlock();
@@ -337,7 +352,9 @@ final class LanePool {
     return open().isEmpty() && closing.isEmpty() && opening == 0;
   }
 
-  /** Closes one idle, drained lane if the pool uses this budget. Returns false if it has none. */
+  /**
+   * Closes one idle, drained lane if the pool uses this budget. Returns whether a lane was closed.
+   */
   boolean closeIdle(SegmentBudget budget) throws InterruptedException {
     if (!opener.uses(budget)) {
       return false;

@@ -39,7 +39,7 @@ import org.slf4j.Logger;
 
 /**
  * The lane pools of an executor, keyed by settings, and what they share: budgets, adopters, threads
- * and the {@link Reporter}. Spark gives a task nothing that outlives it, so tasks use {@link
+ * and the {@link Reporter}. Spark keeps no object from one task to the next, so tasks use {@link
  * #shared}. Thread-safe.
  *
  * <p>Writes with equal options and schema share a pool, and so its gauges. Lanes share a budget if
@@ -53,7 +53,9 @@ public final class LanePools implements AutoCloseable {
   private static final long DRAIN_STEP_MILLIS = 20;
   private static final long SCAN_TIMEOUT_MILLIS = 2000;
 
-  /** Without the list of slots the driver raises an alarm, so a busy host gets more time for it. */
+  /**
+   * Without the list of slots the driver raises an alarm, so a busy host gets more time to list.
+   */
   private static final long LIST_TIMEOUT_MILLIS = 15_000;
 
   /** Maximum pools without lanes. Older pools close if they have nothing to report. */
@@ -70,8 +72,13 @@ public final class LanePools implements AutoCloseable {
   private final FrameDeadLetters deadLetters;
   private final ConnectionBudgets connections = new ConnectionBudgets();
   private final Housekeeper housekeeper = new Housekeeper();
+
+  /** By {@link LaneSettings#identity}. A pool may close just after it was looked up. */
   private final Map<String, MeteredPool> pools = new ConcurrentHashMap<>();
+
+  /** A budget lasts while a pool refers to it. Guarded by the map itself. */
   private final Map<String, WeakReference<SegmentBudget>> budgets = new HashMap<>();
+
   private final Adopters adopters = new Adopters();
   private final OrderKeepers orders;
   private final AtomicBoolean started = new AtomicBoolean();
@@ -134,7 +141,7 @@ public final class LanePools implements AutoCloseable {
     }
   }
 
-  /** Takes the budget of connections that came with a task. Call it before the task writes. */
+  /** Takes the budget of connections that came with a task. Call this before the task writes. */
   public void limitConnections(LaneSettings settings, ConnectionBudget budget) {
     connections.update(settings, budget);
   }
@@ -187,7 +194,7 @@ public final class LanePools implements AutoCloseable {
     return pools.computeIfAbsent(settings.identity(), key -> create(settings));
   }
 
-  /** Returns a pool to use instead of one that has closed. */
+  /** Returns a pool to use instead of a closed pool. */
   MeteredPool replace(MeteredPool closed, LaneSettings settings) {
     forget(settings.identity(), closed);
     return of(settings);
@@ -211,12 +218,10 @@ public final class LanePools implements AutoCloseable {
     int lanes = TaskSlots.lanes(options);
     SenderConfig config = settings.senderConfig(lanes);
     SegmentBudget budget = budget(config);
-    config
-        .sfDir()
-        .ifPresent(
-            dir ->
-                housekeeper.runAsync(
-                    () -> EmptySlots.removeStale(dir, settings.senderId(), engine)));
+    if (config.sfDir().isPresent()) {
+      Path sfDir = config.sfDir().orElseThrow();
+      housekeeper.runAsync(() -> EmptySlots.removeStale(sfDir, settings.senderId(), engine));
+    }
     Adopter adopter = options.isSet(SfOption.SF_DIR) ? adopter(settings, lanes) : null;
     LOG.info("At most {} lanes to {}: {}", lanes, options.target(), config);
     var shared =
@@ -300,8 +305,9 @@ public final class LanePools implements AutoCloseable {
   }
 
   /**
-   * Frees the slots of the runs that a pool's run {@linkplain Moves replaces}, for its adopter.
-   * While the old address works they stay, because frames in flight would be sent twice.
+   * Frees the slots of the runs that a pool's run {@linkplain Moves replaces}, for the pool's
+   * adopter. While the old address works, the old runs keep their slots, because frames in flight
+   * would be sent twice.
    */
   private void followMove(MeteredPool successor) {
     successor.adopter().continueTakeOver();
@@ -311,7 +317,8 @@ public final class LanePools implements AutoCloseable {
     List<MeteredPool> closing = new ArrayList<>();
     if (earlier.stream().anyMatch(MeteredPool::isReconnecting)) {
       for (MeteredPool pool : earlier) {
-        if (pool.lanes().beginCloseUnlessLent() && pools.values().remove(pool)) {
+        boolean closed = pool.lanes().beginCloseUnlessLent();
+        if (closed && pools.values().remove(pool)) {
           adopters.release(pool.adopter());
           closing.add(pool);
         }
@@ -336,14 +343,16 @@ public final class LanePools implements AutoCloseable {
   private void closeUnused(List<Resting> newestFirst) {
     boolean canPublish = reporter.isConnected();
     List<Path> slots = new ArrayList<>();
-    int rank = 0;
-    for (Resting one : newestFirst) {
-      MeteredPool pool = one.pool();
-      rank += one.nanos() > 0 ? 1 : 0;
+    int rank = 0; // among the pools without lanes
+    for (Resting resting : newestFirst) {
+      MeteredPool pool = resting.pool();
+      if (resting.nanos() > 0) {
+        rank++;
+      }
       int limit = pool.isQuiet(canPublish) ? MAX_RESTING : MAX_RESTING_WITH_NEWS;
       if (pool.closeIfUnused(rank > limit)) {
         reporter.publish(pool.user(), pool);
-        forget(one.key(), pool);
+        forget(resting.key(), pool);
         if (canPublish && pool.options().commitOn().onDisk()) {
           pool.progress().forEach(lane -> slots.add(Path.of(lane.slot())));
         }
@@ -369,16 +378,19 @@ public final class LanePools implements AutoCloseable {
     }
   }
 
-  /** The runs whose rows wait, if an adopter would find all of those; otherwise none. */
+  /** The runs whose rows wait, if an adopter would find all those rows; otherwise none. */
   List<LaneSettings> waitingInSlots() {
     List<MeteredPool> waiting = pools.values().stream().filter(MeteredPool::isSending).toList();
-    return waiting.stream()
-            .allMatch(pool -> pool.adopter() != null && pool.options().commitOn().onDisk())
-        ? waiting.stream().map(pool -> pool.adopter().newest()).toList()
-        : List.of();
+    boolean allAdoptable =
+        waiting.stream()
+            .allMatch(pool -> pool.adopter() != null && pool.options().commitOn().onDisk());
+    if (!allAdoptable) {
+      return List.of();
+    }
+    return waiting.stream().map(pool -> pool.adopter().newest()).toList();
   }
 
-  /** For each adopter, the run that would start it again. */
+  /** For each adopter, the run that would start that adopter again. */
   List<LaneSettings> adopting() {
     return adopters.runs();
   }

@@ -39,11 +39,12 @@ import org.questdbsf.status.SenderState;
 /**
  * Holds a lane's blocks, one for each table, in the column types that the table was last seen to
  * have. A bad row is therefore refused in its own task, and the send loop need not convert the
- * frames. Only the lane's borrower uses it. A table is forgotten between tasks, once it is idle.
+ * frames. Only the lane's borrower uses this class. A table is forgotten between tasks, once it is
+ * idle.
  *
- * <p>A task waits for a table that the driver has not seen, unless it stores its rows during an
- * outage. Then the send loop casts their times, and those of all later frames of that table in this
- * lane, because a frame does not say whether it is cast.
+ * <p>A task waits for a table that the driver has not seen, unless the task stores its rows during
+ * an outage. Then the send loop casts the times of those rows, and of all later frames of that
+ * table in this lane, because a frame does not say whether it is cast.
  */
 final class LaneTables {
 
@@ -52,16 +53,33 @@ final class LaneTables {
 
   private static final long RETRY_MILLIS = 250;
 
-  /** A table's binding, what it was made from, and whether it takes old rows unchecked. */
+  /**
+   * A table's binding, and what the binding was made from.
+   *
+   * @param table null if the table was not seen
+   * @param unchecked whether old rows pass unchecked, because the table's partitions are unknown
+   */
   private record Bound(
       RowEncoder.Binding binding,
       TableState table,
       ReadOnlyPartitions readOnly,
-      boolean unchecked) {}
+      boolean unchecked) {
+    /** A table that was not seen again counts as unchanged. */
+    boolean agreesWith(@Nullable TableState seen) {
+      return seen == null || seen.equals(table);
+    }
+
+    boolean isMadeFrom(RowPlan plan, ReadOnlyPartitions partitions) {
+      return plan.equals(binding.encoder().plan()) && partitions.equals(readOnly);
+    }
+  }
 
   private final Sender sender;
   private final TableCheck check;
+
+  /** By the table's name as the rows spell it. Each run begins without bindings. */
   private final Map<String, Bound> bound = new HashMap<>();
+
   private final Map<RowPlan, RowEncoder> encoders = new HashMap<>();
 
   /** By folded table name: every column that a frame of this lane may have. */
@@ -70,7 +88,9 @@ final class LaneTables {
   /** By folded table name: the tables whose times the tasks cast, as they were last seen. */
   private final Map<String, TableState> castByTasks = new HashMap<>();
 
+  /** The folded names of the tables whose times the send loop casts. No task may cast these too. */
   private final Set<String> castByLoop = new HashSet<>();
+
   private final Clock clock = EngineContext.shared().clock();
   private final Map<String, Long> recheckedAt = new HashMap<>();
   private boolean isNamedByRows; // a table that the options name is in use for good
@@ -84,7 +104,8 @@ final class LaneTables {
   }
 
   /**
-   * Returns a table's binding. A new one replaces the last, whose rows the caller must publish.
+   * Returns a table's binding. If the binding is new, the caller must publish the rows of the
+   * previous binding.
    *
    * @param fault why a row was refused; then the server is asked if the table has changed
    * @throws SfException NAME_INVALID; TABLE_MISMATCH if the table takes none of the rows
@@ -102,65 +123,90 @@ final class LaneTables {
     TableBlock block = last == null ? sender.newBlock(table) : null; // refuses a bad name first
     check.known().touch(table);
     DesignatedRange range = recheck ? last.binding.range() : null;
-    boolean old = range != null && check.known().isOld(range.takeRefusedMicros());
-    backfills |= old;
-    boolean unsure = old && last.readOnly.unknownBefore() > 0;
-    TableState seen = recheck ? recheck(table, task, old, unsure) : see(table, task);
+    boolean forOldRows = range != null && check.known().isOld(range.takeRefusedMicros());
+    if (forOldRows) {
+      backfills = true;
+    }
+    boolean partitionsUnknown = forOldRows && last.readOnly.unknownBefore() > 0;
+    TableState seen =
+        recheck ? recheck(table, task, forOldRows, partitionsUnknown) : see(table, task);
     // A task that could not ask has left old rows to the send loop. The next task asks again.
     boolean leftToLoop = last != null && last.unchecked && !recheck;
     // Until a table is known, its times keep their nanoseconds, and the send loop checks them.
-    String tooFine =
-        recheck && seen == null && fault.getCause() instanceof LostPrecision
-            ? fault.column()
-            : null;
-    if (last != null
-        && !unsure
-        && !leftToLoop
-        && tooFine == null
-        && (seen == null || seen.equals(last.table))) {
+    boolean lostPrecision = recheck && seen == null && fault.getCause() instanceof LostPrecision;
+    String tooFineColumn = lostPrecision ? fault.column() : null;
+    boolean mustReconsider =
+        last == null || partitionsUnknown || leftToLoop || tooFineColumn != null;
+    if (!mustReconsider && last.agreesWith(seen)) {
       return last.binding;
     }
-    if (!problems(table, task, seen).isEmpty()) {
-      seen = lookUp(table, task, true, old); // it may have been corrected since
-      List<String> problems = problems(table, task, seen);
-      if (!problems.isEmpty()) {
-        throw new SfException(
-            ErrorCode.TABLE_MISMATCH,
-            "table '%s' is incompatible: %s.".formatted(table, String.join("; ", problems)));
-      }
-    }
-    RowPlan plan =
-        seen == null && last != null
-            ? last.binding.encoder().plan()
-            : plan(Names.fold(table), task, seen);
-    if (seen == null) {
-      boolean cuts = task.options().is(SfOption.TIME_PRECISION, "truncate");
-      plan = plan.withNanos(column -> cuts || column.equals(tooFine));
-    }
+
+    seen = requireCompatible(table, task, seen, forOldRows);
+    RowPlan plan = nextPlan(table, task, seen, last, tooFineColumn);
     LaneSettings.Times times = task.times() == null ? LaneSettings.Times.ALL : task.times();
     ReadOnlyPartitions readOnly = seen == null ? times.readOnly() : seen.readOnly();
-    boolean unanswered = old && readOnly.unknownBefore() > 0;
-    readOnly = unanswered ? readOnly.asFarAsKnown() : readOnly;
-    RowEncoder.Binding binding =
-        last != null && plan.equals(last.binding.encoder().plan()) && readOnly.equals(last.readOnly)
-            ? last.binding
-            : bind(
-                block == null ? sender.newBlock(table) : block,
-                plan,
-                task,
-                new LaneSettings.Times(times.ttlFloorMicros(), readOnly));
+    boolean unanswered = forOldRows && readOnly.unknownBefore() > 0;
+    if (unanswered) {
+      readOnly = readOnly.asFarAsKnown();
+    }
+    RowEncoder.Binding binding;
+    if (last != null && last.isMadeFrom(plan, readOnly)) {
+      binding = last.binding;
+    } else {
+      if (block == null) {
+        block = sender.newBlock(table);
+      }
+      binding = bind(block, plan, task, new LaneSettings.Times(times.ttlFloorMicros(), readOnly));
+    }
     bound.put(table, new Bound(binding, seen, readOnly, unanswered));
     return binding;
   }
 
-  /** A table's deduplication keys when its binding was made; empty if it was not seen. */
+  /**
+   * Returns the table's state. An unfit table is looked up again, since it may have been corrected.
+   */
+  private TableState requireCompatible(
+      String table, LaneSettings task, @Nullable TableState seen, boolean forOldRows)
+      throws InterruptedException {
+    if (problems(table, task, seen).isEmpty()) {
+      return seen;
+    }
+    TableState current = lookUp(table, task, true, forOldRows);
+    List<String> problems = problems(table, task, current);
+    if (!problems.isEmpty()) {
+      throw new SfException(
+          ErrorCode.TABLE_MISMATCH,
+          "table '%s' is incompatible: %s.".formatted(table, String.join("; ", problems)));
+    }
+    return current;
+  }
+
+  /** A table that was not seen keeps its last plan, with nanoseconds where a time may need them. */
+  private RowPlan nextPlan(
+      String table,
+      LaneSettings task,
+      @Nullable TableState seen,
+      @Nullable Bound last,
+      @Nullable String tooFineColumn) {
+    if (seen != null) {
+      return plan(Names.fold(table), task, seen);
+    }
+    RowPlan plan =
+        last != null ? last.binding.encoder().plan() : plan(Names.fold(table), task, null);
+    boolean cuts = task.options().is(SfOption.TIME_PRECISION, "truncate");
+    return plan.withNanos(column -> cuts || column.equals(tooFineColumn));
+  }
+
+  /** A table's deduplication keys when its binding was made; empty if the table was not seen. */
   Optional<List<String>> keys(String table) {
     Bound last = bound.get(table);
     boolean seen = last != null && last.table != null && last.table.table() != null;
     return seen ? Optional.of(last.table.table().dedupKeys()) : Optional.empty();
   }
 
-  /** The plan for a table as it was seen, or for one that was not if {@code seen} is null. */
+  /**
+   * Fits the task's plan to a table, and notes who casts the times. Takes null for an unseen table.
+   */
   private RowPlan plan(String name, LaneSettings task, TableState seen) {
     boolean unknown = task.recorded().isUnknown(task.plan(), task.options());
     TableState state = seen == null && unknown ? castByTasks.get(name) : seen;
@@ -193,13 +239,14 @@ final class LaneTables {
   }
 
   /**
-   * Some rows go on to the send loop: it keeps those that may be dropped as dead letters, and it
-   * finds the designated timestamp by its name if the driver could not.
+   * Why a table takes none of a task's rows. Two cases are left to the send loop: rows that may be
+   * dropped as dead letters, and a designated timestamp that the driver could not find by its name.
    */
   private static List<String> problems(String table, LaneSettings task, TableState seen) {
     boolean timeless =
         task.times() == null && task.plan().table() != null && task.plan().designated() == null;
-    if (seen == null || seen.table() == null || task.options().dropsUnfitRows() || timeless) {
+    boolean hasTable = seen != null && seen.table() != null;
+    if (!hasTable || task.options().dropsUnfitRows() || timeless) {
       return List.of();
     }
     RowPlan plan = task.plan().fittedTo(seen.table());
@@ -208,29 +255,34 @@ final class LaneTables {
     return new SchemaMatch(spec, seen).problems();
   }
 
-  /** Null if the driver's answer holds, or in an outage that the task does not wait for. */
+  /**
+   * The table's state. Null if the driver's answer holds, or in an outage that the task does not
+   * wait for.
+   */
   private TableState see(String table, LaneSettings task) throws InterruptedException {
     boolean planned =
         task.times() != null
             && !task.plan().hasGuesses()
             && !task.recorded().isUnknown(task.plan(), task.options());
     TableState known = check.known().get(table);
-    return (known == null
-            ? planned
-            : known.recorded() != null || !task.options().on(SfOption.RECORD_TYPES))
-        ? known
-        : lookUp(table, task, false, backfills);
+    if (known == null) {
+      return planned ? null : lookUp(table, task, false, backfills);
+    }
+    boolean lacksRecordedTypes =
+        known.recorded() == null && task.options().on(SfOption.RECORD_TYPES);
+    return lacksRecordedTypes ? lookUp(table, task, false, backfills) : known;
   }
 
   /**
    * Asks about a table that has refused a row.
    *
-   * @param old whether it was refused for its age
-   * @param unsure whether only because such rows were not asked about yet
+   * @param forOldRows whether the row was refused for its age
+   * @param partitionsUnknown whether the server has not yet been asked about partitions of that age
    */
-  private TableState recheck(String table, LaneSettings task, boolean old, boolean unsure)
+  private TableState recheck(
+      String table, LaneSettings task, boolean forOldRows, boolean partitionsUnknown)
       throws InterruptedException {
-    if (unsure) {
+    if (partitionsUnknown) {
       return lookUp(table, task, false, true);
     }
     Long at = recheckedAt.get(table);
@@ -238,7 +290,7 @@ final class LaneTables {
       return null;
     }
     try {
-      return check.known().forRows(task.table(table), true, old, false);
+      return check.known().forRows(task.table(table), true, forOldRows, false);
     } catch (SqlFailure e) {
       return null; // the send loop reports an outage
     } finally {
@@ -250,7 +302,7 @@ final class LaneTables {
    * Waits for the table unless the task stores its rows. Meanwhile the send loop looks for a
    * server, and reports the outage.
    */
-  private TableState lookUp(String table, LaneSettings task, boolean again, boolean old)
+  private TableState lookUp(String table, LaneSettings task, boolean again, boolean forOldRows)
       throws InterruptedException {
     long budget = task.config().reconnectMaxDurationMillis();
     Wait wait = Wait.every(clock, RETRY_MILLIS).atMost(budget);
@@ -259,7 +311,7 @@ final class LaneTables {
         try {
           return check
               .known()
-              .forRows(task.table(table), again, old, !task.options().commitOn().onDisk());
+              .forRows(task.table(table), again, forOldRows, !task.options().commitOn().onDisk());
         } catch (SqlFailure e) {
           if (e.isStatementError()) {
             return null; // the send loop refuses a table that cannot be read
@@ -292,14 +344,15 @@ final class LaneTables {
   private RowEncoder.Binding bind(
       TableBlock block, RowPlan plan, LaneSettings task, LaneSettings.Times times) {
     TableSpec spec = task.table(block.table());
-    boolean uncast = castByLoop.contains(Names.fold(block.table()));
-    declare(
-        uncast ? spec.withUncast(task.recorded().zones(task.plan(), task.options())) : spec, plan);
+    if (castByLoop.contains(Names.fold(block.table()))) {
+      spec = spec.withUncast(task.recorded().zones(task.plan(), task.options()));
+    }
+    declare(spec, plan);
     ColumnPlan time = plan.designated();
-    DesignatedRange range =
-        time == null
-            ? null
-            : new DesignatedRange(time.target().type(), check.retentionFloor(block.table()), times);
+    DesignatedRange range = null;
+    if (time != null) {
+      range = new DesignatedRange(time.target().type(), check.retentionFloor(block.table()), times);
+    }
     return encoders
         .computeIfAbsent(plan, key -> new RowEncoder(key, task.options()))
         .bind(block, range);
@@ -321,14 +374,17 @@ final class LaneTables {
     check.require(whole);
     // The slot was opened with the spec of a table that the options name.
     Set<TableSpec.Column> before = plan.table() == null ? null : Set.copyOf(spec.columns());
-    unrecorded |=
-        !spec.uncastZones().isEmpty() || !columns.equals(declared.getOrDefault(name, before));
+    boolean columnsChanged = !columns.equals(declared.getOrDefault(name, before));
+    if (columnsChanged || !spec.uncastZones().isEmpty()) {
+      unrecorded = true;
+    }
     declared.put(name, columns);
   }
 
   /**
-   * Tells a later adopter of the slot what the frames will hold. Call it before publishing a block.
-   * The slot's file is written whole, so all tables bound since the last frame share one write.
+   * Tells a later adopter of the slot what the frames will hold. Call this before publishing a
+   * block. The slot's file is written whole, so all tables bound since the last frame share one
+   * write.
    */
   void record() {
     if (unrecorded) {
@@ -347,12 +403,9 @@ final class LaneTables {
     Stream.of(bound, recheckedAt, declared, castByTasks)
         .forEach(map -> map.keySet().removeIf(table -> idle.contains(Names.fold(table))));
     castByLoop.removeAll(idle);
-    encoders
-        .values()
-        .retainAll(
-            bound.values().stream()
-                .map(table -> table.binding.encoder())
-                .collect(Collectors.toSet()));
+    Set<RowEncoder> inUse =
+        bound.values().stream().map(table -> table.binding.encoder()).collect(Collectors.toSet());
+    encoders.values().retainAll(inUse);
     unrecorded = true;
   }
 

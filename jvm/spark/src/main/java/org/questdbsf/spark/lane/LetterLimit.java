@@ -24,12 +24,13 @@ import org.questdbsf.spark.report.TaskRef;
  * cannot encode, and the send loop counts those that it drops from the task's frames. Thread-safe.
  *
  * <p>The limit counts rows. A hard limit fails the task at once. A stream's default is a soft
- * limit, because the backlog of an outage can have any size. It fails only if most messages of both
- * the task and its batch are bad too. A message counts by the share of its rows that are bad, so
- * neither one huge message nor a few bad rows in each end a stream. A running task cannot judge:
- * its bad messages may come first, and a shuffle may give it all those of the batch. So the driver
- * judges when the batch ends. Stored rows that are dropped later are judged by the part of their
- * batch that this executor has written.
+ * limit, because the backlog of an outage can have any size. A soft limit fails a task only if most
+ * messages of both the task and its batch are bad too. A message counts by the share of its rows
+ * that are bad, so neither one huge message nor a few bad rows in each end a stream.
+ *
+ * <p>A running task cannot judge: its bad messages may come first, and a shuffle may bring all bad
+ * messages of the batch to one task. So the driver judges when the batch ends. Stored rows that are
+ * dropped later are judged by the part of their batch that this executor has written.
  */
 public final class LetterLimit {
   /** An entry lasts while its task or one of its frames does. */
@@ -50,24 +51,39 @@ public final class LetterLimit {
 
     /** Whether the task fails, given the tasks of its batch. */
     public boolean failsAmong(List<Tally> batch) {
-      return exceeded
-          && 2 * bad > messages
-          && batch.stream().mapToDouble(task -> 2 * task.bad - task.messages).sum() > 0;
+      boolean taskIsMostlyBad = 2 * bad > messages;
+      return exceeded && taskIsMostlyBad && isMostlyBad(batch);
+    }
+
+    private static boolean isMostlyBad(List<Tally> batch) {
+      return batch.stream().mapToDouble(task -> 2 * task.bad - task.messages).sum() > 0;
     }
   }
 
   private final long limit;
   private final boolean soft;
   private final String attempt;
+
+  /** How many tasks' rows this task writes after a shuffle. Each source has the whole limit. */
   private long sources = 1;
+
   private long refusedRows; // by the task
+
+  /** The sum of each message's share of refused rows. */
   private double refusedMessages;
+
   private final Map<Integer, Long> refusedBySource = new HashMap<>();
+
+  /** Whether the refused rows of a single source are above the limit. */
   private boolean sourceExceeded;
+
   private long droppedRows; // by the send loop
   private long messages;
   private long rows;
+
+  /** Whether the task has ended. Until then, {@link #messages} and {@link #rows} are 0. */
   private boolean ended;
+
   private ErrorCode code;
   private String lastError;
 
@@ -91,9 +107,13 @@ public final class LetterLimit {
 
   /** Whether a write belongs to a stream, and keeps dead letters under the default limit. */
   public static boolean isSoft(LaneSettings settings) {
-    return settings.options().is(SfOption.ON_ROW_ERROR, "dead_letter")
-        && !settings.options().isSet(SfOption.MAX_DEAD_LETTER_ROWS)
-        && (settings.streaming() || settings.letters().origin().inForeachBatch());
+    boolean hasDefaultLimit =
+        settings.options().is(SfOption.ON_ROW_ERROR, "dead_letter")
+            && !settings.options().isSet(SfOption.MAX_DEAD_LETTER_ROWS);
+    if (!hasDefaultLimit) {
+      return false;
+    }
+    return settings.streaming() || settings.letters().origin().inForeachBatch();
   }
 
   /** Makes room for the rows of another task, which a shuffle has brought here. */
@@ -105,7 +125,10 @@ public final class LetterLimit {
   synchronized void refuse(int source, int badRows, int allRows, SfException reason) {
     refusedRows += badRows;
     refusedMessages += (double) badRows / allRows;
-    sourceExceeded |= refusedBySource.merge(source, (long) badRows, Long::sum) > limit;
+    long refusedOfSource = refusedBySource.merge(source, (long) badRows, Long::sum);
+    if (refusedOfSource > limit) {
+      sourceExceeded = true;
+    }
     code = reason.code();
     lastError = reason.detail();
     if (!soft && isExceeded()) {
@@ -121,7 +144,8 @@ public final class LetterLimit {
       droppedRows += error.rows();
       code = ErrorCode.VALUE_INVALID;
       lastError = error.message();
-      if (!isExceeded() || (soft && !ended)) {
+      boolean driverWillJudge = soft && !ended;
+      if (!isExceeded() || driverWillJudge) {
         return;
       }
     }
@@ -129,8 +153,8 @@ public final class LetterLimit {
       throw new DeadLetterSink.Full(tooMany(limit, "task"));
     }
     List<LetterLimit> batch = batchOf(task);
-    if (batch.stream().allMatch(LetterLimit::hasEnded)
-        && tally().failsAmong(batch.stream().map(LetterLimit::tally).toList())) {
+    boolean batchHasEnded = batch.stream().allMatch(LetterLimit::hasEnded);
+    if (batchHasEnded && tally().failsAmong(batch.stream().map(LetterLimit::tally).toList())) {
       throw new DeadLetterSink.Full(tooMany(limit, "task") + ", and they are most of its rows");
     }
     if (!wasExceeded) {
@@ -146,12 +170,12 @@ public final class LetterLimit {
   private static List<LetterLimit> batchOf(TaskRef task) {
     Map<TaskRef, LetterLimit> all = OF_TASKS.in(EngineContext.shared());
     synchronized (all) {
-      return all.keySet().stream()
-          .filter(other -> other.batch() == task.batch() && other.queryId().equals(task.queryId()))
-          .toList()
-          .stream()
-          .map(all::get)
-          .toList();
+      List<TaskRef> ofBatch =
+          all.keySet().stream()
+              .filter(
+                  other -> other.batch() == task.batch() && other.queryId().equals(task.queryId()))
+              .toList();
+      return ofBatch.stream().map(all::get).toList();
     }
   }
 

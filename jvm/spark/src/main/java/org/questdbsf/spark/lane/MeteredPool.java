@@ -44,7 +44,10 @@ final class MeteredPool {
   private final Receipts receipts;
   @Nullable private final OrderKeeper order; // only with sf_dir
   private final EventQueue<SfEvent> events = new EventQueue<>();
-  private final MetricValues assigned = new MetricValues(); // guarded by the reporter
+
+  /** The part of the totals that reports have given to some run. Guarded by the reporter. */
+  private final MetricValues assigned = new MetricValues();
+
   private volatile RunId user;
   private volatile LaneSettings lastUser;
 
@@ -157,7 +160,7 @@ final class MeteredPool {
 
   /** Whether a lane or an adopted slot finds no server. */
   boolean isReconnecting() {
-    return health().stream().anyMatch(one -> one.kind() == SenderState.Kind.RECONNECTING);
+    return health().stream().anyMatch(state -> state.kind() == SenderState.Kind.RECONNECTING);
   }
 
   SfOptions options() {
@@ -227,11 +230,12 @@ final class MeteredPool {
     }
     gauges.add(SfMetric.SUSPENDED_TABLES, tables.size());
     List<SlotStatus> survey = slots.survey();
-    gauges.add(
-        SfMetric.STRANDED_SLOTS,
-        survey == null ? 0 : survey.stream().filter(slot -> slot.stranding() != null).count());
-    health()
-        .forEach(one -> gauges.raise(SfMetric.HEALTH_CODE, Verdict.State.of(one.kind()).code()));
+    long stranded =
+        survey == null ? 0 : survey.stream().filter(slot -> slot.stranding() != null).count();
+    gauges.add(SfMetric.STRANDED_SLOTS, stranded);
+    for (Health state : health()) {
+      gauges.raise(SfMetric.HEALTH_CODE, Verdict.State.of(state.kind()).code());
+    }
     return gauges.raise(SfMetric.FAILED_SLOTS, history.failedSlots());
   }
 
@@ -278,7 +282,7 @@ final class MeteredPool {
     return settings.options().commitOn().onDisk();
   }
 
-  /** The progress of each lane, recently closed ones included. */
+  /** The progress of each lane, recently closed lanes included. */
   List<SlotStatus> progress() {
     return lanes.inspect(
         (open, closing) -> {
@@ -292,7 +296,10 @@ final class MeteredPool {
   /** See {@link DiskId}. */
   @Nullable
   String disk() {
-    return opener.disk() == null && adopter != null ? adopter.disk() : opener.disk();
+    if (opener.disk() == null && adopter != null) {
+      return adopter.disk();
+    }
+    return opener.disk();
   }
 
   /** The slots that the adopter has taken, drained or found empty. */
@@ -308,23 +315,32 @@ final class MeteredPool {
   /**
    * Whether the driver would miss nothing if this pool closed while it has no lanes.
    *
-   * @param canPublish whether its last report can be sent without a task
+   * @param canPublish whether the pool's last report can be sent without a task
    */
   boolean isQuiet(boolean canPublish) {
-    return (canPublish || !onDisk() && adopter == null)
-        && slots.health().isOk()
-        && history.failedSlots() == 0
-        && (adopter == null || !adopter.seesFrames());
+    boolean needsLastReport = onDisk() || adopter != null;
+    if (needsLastReport && !canPublish) {
+      return false;
+    }
+    boolean hasHaltedSlots = !slots.health().isOk() || history.failedSlots() != 0;
+    if (hasHaltedSlots) {
+      return false;
+    }
+    return adopter == null || !adopter.seesFrames();
   }
 
   /** Whether frames are unacknowledged in an adopted slot, or in a lane that is not lent. */
   boolean isSending() {
-    return !lanes.drained() || adopter != null && !adopter.isAtRest();
+    if (!lanes.drained()) {
+      return true;
+    }
+    return adopter != null && !adopter.isAtRest();
   }
 
   /** Closes an unused pool, unless rows wait in its {@code sf_dir}: only a pool can report them. */
   boolean closeIfUnused(boolean early) {
-    boolean reports = adopter != null && adopter.isDraining() || slots.seesRows() && !early;
-    return lanes.closeIfUnused(reports, early);
+    boolean adopterDrains = adopter != null && adopter.isDraining();
+    boolean hasRowsToReport = adopterDrains || (slots.seesRows() && !early);
+    return lanes.closeIfUnused(hasRowsToReport, early);
   }
 }

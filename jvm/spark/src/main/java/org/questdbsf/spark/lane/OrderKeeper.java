@@ -28,9 +28,9 @@ import org.slf4j.Logger;
 
 /**
  * Keeps one writer's {@link BatchOrder} on an executor informed: of the slots on this disk that are
- * not open here, and of those on other executors. The driver cannot call an executor, so with the
- * plugin each executor reports its changes, and asks again while a frame waits. It has a thread
- * only while there is such work. Thread-safe.
+ * not open here, and of the slots on other executors. The driver cannot call an executor, so with
+ * the plugin each executor reports its changes, and asks again while a frame waits. A keeper has a
+ * thread only while there is such work. Thread-safe.
  */
 final class OrderKeeper implements BatchOrder.Listener {
   private static final Logger LOG = EscapingLogger.of(OrderKeeper.class);
@@ -69,19 +69,25 @@ final class OrderKeeper implements BatchOrder.Listener {
   private final ExecutorId here = ExecutorId.here();
   private final BatchOrder order;
   private final ClosedSlots closed;
-  private final Set<String> announced = ConcurrentHashMap.newKeySet(); // to the adopters
+
+  /** The slots that the adopters were asked to scan for, until each slot is opened. */
+  private final Set<String> announced = ConcurrentHashMap.newKeySet();
+
   private final Object views = new Object();
 
+  /** The driver's newest view. The view's number never falls. */
   @GuardedBy("views")
   private OrderView view = new OrderView(-1, 0, false, List.of());
 
+  /** The latest loss of an executor that was known before the last scan; -1 before any scan. */
   private volatile long lossesAtScan = -1;
+
   private volatile long scannedAt;
   private volatile String disk;
 
   // This monitor is never held during a call of the order.
   @GuardedBy("this")
-  private boolean working;
+  private boolean working; // at most one thread runs work()
 
   @GuardedBy("this")
   private boolean wantsScan;
@@ -129,6 +135,7 @@ final class OrderKeeper implements BatchOrder.Listener {
     }
   }
 
+  /** Makes the order forget what is on the disk, and asks for a scan at once. */
   private void scanFirst() {
     order.forgetDisk();
     synchronized (this) {
@@ -138,14 +145,14 @@ final class OrderKeeper implements BatchOrder.Listener {
     }
   }
 
+  /** Says who will send a slot that is not open here, and tells the adopters of a new slot. */
   private ClosedSlots.Sender senderOf(SlotInfo slot) {
     boolean adopts = !slot.failed() && adoption.sends(slot);
     if (!adopts && !slot.locked()) {
       return ClosedSlots.Sender.NOBODY;
     } else if (!adopts && relay.isOpen()) {
-      return view().tends(here.host(), disk, slot.directory().toString())
-          ? ClosedSlots.Sender.REPORTED
-          : ClosedSlots.Sender.UNREPORTED;
+      boolean tended = view().tends(here.host(), disk, slot.directory().toString());
+      return tended ? ClosedSlots.Sender.REPORTED : ClosedSlots.Sender.UNREPORTED;
     } else if (!slot.locked() && announced.add(slot.name())) {
       adoption.scanFor(slot);
     }
@@ -179,8 +186,11 @@ final class OrderKeeper implements BatchOrder.Listener {
     }
   }
 
+  /** Asks the worker thread for an exchange with the driver, and perhaps for a scan before that. */
   private synchronized void want(boolean scan) {
-    wantsScan |= scan;
+    if (scan) {
+      wantsScan = true;
+    }
     wantsExchange = true;
     if (!working) {
       working = true;
@@ -191,12 +201,13 @@ final class OrderKeeper implements BatchOrder.Listener {
   private void work() {
     long pause = 1;
     try {
-      while (goesOn()) {
+      while (takeRound()) {
         if (takeScan()) {
           scan();
         }
         // While frames wait for each other, each batch takes a report and an answer.
-        pause = exchange() ? 1 : Math.min(2 * pause, MAX_PAUSE_MILLIS);
+        boolean progressed = exchange();
+        pause = progressed ? 1 : Math.min(2 * pause, MAX_PAUSE_MILLIS);
         rest(isUrgent() ? pause : MAX_PAUSE_MILLIS);
       }
     } catch (InterruptedException | RuntimeException e) {
@@ -207,7 +218,8 @@ final class OrderKeeper implements BatchOrder.Listener {
     }
   }
 
-  private synchronized boolean goesOn() {
+  /** Takes the request for another round. Without a request, the worker must end. */
+  private synchronized boolean takeRound() {
     working = wantsScan || wantsExchange;
     wantsExchange = false;
     return working;
@@ -215,7 +227,9 @@ final class OrderKeeper implements BatchOrder.Listener {
 
   private synchronized boolean takeScan() {
     boolean due = wantsScan && (hurried || engine.clock().nanoTime() - scannedAt >= SCAN_NANOS);
-    wantsScan &= !due;
+    if (due) {
+      wantsScan = false;
+    }
     hurried = false;
     return due;
   }
@@ -261,7 +275,7 @@ final class OrderKeeper implements BatchOrder.Listener {
     }
   }
 
-  /** Takes the driver's view, unless a later one has come. */
+  /** Takes the driver's view, unless a later view has come. */
   void take(OrderView next) {
     synchronized (views) {
       if (next.number() < view.number()) {
@@ -283,15 +297,14 @@ final class OrderKeeper implements BatchOrder.Listener {
    */
   void relayClosed() {
     synchronized (views) {
-      order.foundElsewhere(
-          view.seenFrom(here, disk).stream()
-              .map(
-                  one ->
-                      one.spans().stream().allMatch(span -> span.stamp().isOfSameBatch(one.last()))
-                          ? one.as(one.slot(), "the application has stopped")
-                          : one)
-              .toList());
+      order.foundElsewhere(view.seenFrom(here, disk).stream().map(OrderKeeper::afterStop).toList());
     }
+  }
+
+  private static PendingSlot afterStop(PendingSlot slot) {
+    boolean hasOneBatch =
+        slot.spans().stream().allMatch(span -> span.stamp().isOfSameBatch(slot.last()));
+    return hasOneBatch ? slot.as(slot.slot(), "the application has stopped") : slot;
   }
 
   OrderReport report() {

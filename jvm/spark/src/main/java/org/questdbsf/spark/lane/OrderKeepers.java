@@ -13,11 +13,11 @@ import org.questdbsf.spark.report.OrderView;
 import org.questdbsf.spark.report.Parcel;
 
 /**
- * An executor's {@link OrderKeeper} for each writer. One lives while a pool or an open slot uses
- * it. Thread-safe.
+ * An executor's {@link OrderKeeper} for each writer. A keeper lives while a pool or an open slot
+ * uses it. Thread-safe.
  */
 public final class OrderKeepers {
-  /** Sends a report to the driver, and waits for its view in a {@link Parcel}. */
+  /** Sends a report to the driver, and waits for the driver's view in a {@link Parcel}. */
   @FunctionalInterface
   public interface Driver {
     Object ask(OrderReport report) throws Exception;

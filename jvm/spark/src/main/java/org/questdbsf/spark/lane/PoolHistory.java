@@ -21,8 +21,15 @@ final class PoolHistory {
 
   private final MetricValues counters = new MetricValues();
   private final ArrayDeque<SlotStatus> closed = new ArrayDeque<>();
-  private final Set<Lane> failing = new HashSet<>(); // their marks may not be written yet
+
+  /** The failed lanes that are still closing, and may not have marked their slots as failed yet. */
+  private final Set<Lane> failing = new HashSet<>();
+
+  /**
+   * The files that mark the slots of closed lanes as failed, until somebody removes those files.
+   */
   private final Set<Path> marks = new HashSet<>();
+
   private final AtomicBoolean checkingMarks = new AtomicBoolean();
   private long ackWaitNanos;
 

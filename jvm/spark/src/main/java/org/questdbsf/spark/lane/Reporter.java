@@ -33,12 +33,12 @@ import org.slf4j.Logger;
 
 /**
  * Builds an executor's reports, one {@link Snapshot} over all pools of a query: a stream that
- * restarts with other settings gets a new pool while the old one may still be sending. Tasks carry
- * reports in their commit messages; between commits they go through a {@link Channel}, if there is
- * one. Thread-safe.
+ * restarts with other settings gets a new pool while the old pool may still be sending. Tasks carry
+ * reports in their commit messages; between commits they go through a {@link Channel}, if a channel
+ * is connected. Thread-safe.
  *
- * <p>Of idle queries, an executor reports only on those that it served last, and on those whose
- * slots hold frames. Without the plugin, it also keeps reporting those with {@code sf_dir}.
+ * <p>An executor reports on an idle query only if the query is among the last served, or has frames
+ * in its slots. Without the plugin, reports also go on for each query with {@code sf_dir}.
  */
 public final class Reporter {
   private static final Logger LOG = EscapingLogger.of(Reporter.class);
@@ -62,6 +62,8 @@ public final class Reporter {
     final long id;
     final MetricValues counters = new MetricValues();
     long lastUsed;
+
+    /** The last snapshot that was sent through the channel; null before the first. */
     volatile Snapshot published;
 
     Series(RunId run, long id) {
@@ -72,7 +74,10 @@ public final class Reporter {
 
   private final EngineContext engine;
   private final Set<MeteredPool> pools = new LinkedHashSet<>();
+
+  /** The series of each query's newest run. Guarded by this reporter, as are the pools. */
   private final Map<String, Series> byQuery = new HashMap<>();
+
   private final MetricValues past = new MetricValues(); // of closed pools and committed tasks
   private volatile Link link;
 
@@ -113,7 +118,8 @@ public final class Reporter {
         pools.stream().map(pool -> pool.user().queryId()).collect(Collectors.toSet());
     byQuery
         .values()
-        .removeIf(one -> !used.contains(one.run.queryId()) && now - one.lastUsed > KEEP_NANOS);
+        .removeIf(
+            series -> !used.contains(series.run.queryId()) && now - series.lastUsed > KEEP_NANOS);
   }
 
   /** Returns a metric aggregated over all pools. */
@@ -168,7 +174,8 @@ public final class Reporter {
             listed != null,
             each(sources, MeteredPool::receipts).stream().distinct().toList(),
             engine.clock().nanoTime());
-    OrderReport order = own.order() == null || TaskSlots.isLocal() ? null : own.order().report();
+    boolean sharesOrder = own.order() != null && !TaskSlots.isLocal();
+    OrderReport order = sharesOrder ? own.order().report() : null;
     return new TaskReport(output, snapshot, each(sources, MeteredPool::takeEvents), order);
   }
 
@@ -210,12 +217,12 @@ public final class Reporter {
   }
 
   private static MetricValues gauges(Set<MeteredPool> pools) {
-    Map<MeteredPool, MetricValues> each = new HashMap<>();
-    pools.forEach(pool -> each.put(pool, pool.gauges()));
+    Map<MeteredPool, MetricValues> byPool = new HashMap<>();
+    pools.forEach(pool -> byPool.put(pool, pool.gauges()));
     MetricValues all = new MetricValues();
     for (SfMetric metric : SfMetric.values()) {
       MetricSum sum = new MetricSum(metric);
-      each.forEach(
+      byPool.forEach(
           (pool, gauges) ->
               sum.add(pool.options().text(SfOption.SF_DIR).orElse(""), gauges.get(metric)));
       all.add(metric, sum.value());
@@ -236,7 +243,7 @@ public final class Reporter {
     onePerQuery.values().forEach(pool -> publish(pool.user(), pool));
   }
 
-  /** As {@link #publishAll}, for one run. The events of a lost report go into the next one. */
+  /** As {@link #publishAll}, for one run. The events of a lost report go into the next report. */
   void publish(RunId run, MeteredPool own) {
     Link to = link;
     if (to == null || to.application() != SparkEnv.get()) {

@@ -42,11 +42,12 @@ import org.slf4j.Logger;
  * task commits. Not thread-safe.
  *
  * <p>Rows are counted from 1, and {@code batch} is -1 in a batch write. A replay checks values by
- * the keys {@code types}, {@code rules}, {@code ntz_zone} and {@code session_zone}; without them it
- * goes by the value and the table's column. With {@code json_column}, the key {@code json} holds
- * that column's name, the session's zone, and each field's path, type and format. If a part of the
- * message was stored, {@code count} there is the number of its rows, and {@code positions} lists
- * the others. If an object was split, {@code keys_digest} stands for the keys of the stored rows.
+ * the keys {@code types}, {@code rules}, {@code ntz_zone} and {@code session_zone}; without these
+ * keys, a replay goes by the value and the table's column. With {@code json_column}, the key {@code
+ * json} holds that column's name, the session's zone, and each field's path, type and format. If a
+ * part of the message was stored, {@code count} there is the number of the message's rows, and
+ * {@code positions} lists the rows that were not stored. If an object was split, {@code
+ * keys_digest} stands for the keys of the stored rows.
  */
 public final class RowDeadLetters {
   private static final Logger LOG = EscapingLogger.of(RowDeadLetters.class);
@@ -59,13 +60,20 @@ public final class RowDeadLetters {
   private final Clock clock;
   private final LetterLimit limit;
   private final Map<String, ColumnType> targets = new HashMap<>();
+
+  /** Null unless the rows come from JSON messages. */
   private MessageLetters messages;
+
+  /** Null before the first bad row, and after the file is discarded. */
   private DeadLetterFile file;
+
+  /** Null until the file has its final name. */
   private String committedPath;
+
   private long rows;
   private long expiredRows;
   private int source; // the partition that the rows come from
-  private SfException first;
+  private SfException firstError;
 
   /**
    * Creates the writer for one task attempt.
@@ -103,7 +111,7 @@ public final class RowDeadLetters {
    *
    * @param limitedAs the partition against whose limit the row counts
    * @param part given if some rows of the message are stored
-   * @throws SfException with the row's error, if it would exceed a hard {@link LetterLimit};
+   * @throws SfException with the row's error, if the row would exceed a hard {@link LetterLimit};
    *     DISK_FAILED
    */
   public void add(
@@ -112,8 +120,9 @@ public final class RowDeadLetters {
       int limitedAs,
       @Nullable MessageLetters.Part part,
       SfException reason) {
-    int count = part == null ? 1 : part.positions().size();
-    limit.refuse(limitedAs, count, part == null ? 1 : part.count(), reason);
+    int badRows = part == null ? 1 : part.positions().size();
+    int allRows = part == null ? 1 : part.count();
+    limit.refuse(limitedAs, badRows, allRows, reason);
     byte[] line = line(row, number, part, reason).getBytes(StandardCharsets.UTF_8);
     try {
       if (file == null) {
@@ -123,9 +132,13 @@ public final class RowDeadLetters {
     } catch (IOException | RuntimeException | LinkageError e) {
       throw failed("save row %s (%s)".formatted(number, reason.detail()), e);
     }
-    first = rows == 0 ? reason : first;
-    rows += count;
-    expiredRows += RetentionFloor.isReason(reason.detail()) ? count : 0;
+    if (rows == 0) {
+      firstError = reason;
+    }
+    rows += badRows;
+    if (RetentionFloor.isReason(reason.detail())) {
+      expiredRows += badRows;
+    }
   }
 
   private static String fileName(String attempt) {
@@ -146,7 +159,10 @@ public final class RowDeadLetters {
     source = partition;
   }
 
-  /** Allows a task as many dropped rows again, because its frames hold the rows of one more. */
+  /**
+   * Raises a task's limit by {@code max_dead_letter_rows}, because its frames hold the rows of one
+   * more task.
+   */
   public static void renewLimit(LaneSettings settings, TaskRef task) {
     LetterLimit.of(settings, task).nextSource();
   }
@@ -185,7 +201,8 @@ public final class RowDeadLetters {
     }
     String hashed = values + (part == null ? "" : part.positions().toString());
     String head = Json.text(line.put("row_hash", RowHash.of(table, hashed)));
-    return head.substring(0, head.length() - 1) + ",\"row\":" + values + "}\n";
+    String unclosedHead = head.substring(0, head.length() - 1);
+    return unclosedHead + ",\"row\":" + values + "}\n";
   }
 
   /** The kind to record for a field, which tells a replay how to decode its JSON value. */
@@ -222,7 +239,7 @@ public final class RowDeadLetters {
     String batch = task.batch() < 0 ? "" : ", batch " + task.batch();
     String message =
         "%s of partition %s%s went to %s; first error: %s"
-            .formatted(count, task.partition(), batch, committedPath, first.getMessage());
+            .formatted(count, task.partition(), batch, committedPath, firstError.getMessage());
     return Optional.of(SfEvent.ofDeadLetters(task.queryId(), message));
   }
 

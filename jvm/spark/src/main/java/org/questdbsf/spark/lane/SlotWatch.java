@@ -38,8 +38,8 @@ import org.slf4j.Logger;
 /**
  * Accounts for the rows in a query's {@code sf_dir} that no lane holds. Each slot with such rows is
  * being sent by the query's adopter or waits for it, has halted with an error, is another adopter's
- * to send, or is stranded. It reads the disk, so it does not matter which process left a slot, nor
- * which one drains it. Thread-safe.
+ * to send, or is stranded. The watch reads the disk, so any process may have left a slot, and any
+ * process may drain it. Thread-safe.
  */
 final class SlotWatch {
   private static final Logger LOG = EscapingLogger.of(SlotWatch.class);
@@ -55,8 +55,11 @@ final class SlotWatch {
   private final Predicate<SlotInfo> anyAdopterSends;
   private final ReentrantLock scanning = new ReentrantLock();
   private volatile Health health = Health.OK;
+
+  /** The slots with rows; null until the first scan of {@code sf_dir} has ended. */
   @Nullable private volatile List<SlotStatus> survey;
 
+  /** The row counters of the last scan by slot name, which the next scan reuses. */
   @GuardedBy("scanning")
   private Map<String, WaitingRows> counters = Map.of();
 
@@ -101,11 +104,11 @@ final class SlotWatch {
     return last != null && !last.isEmpty();
   }
 
-  /** Scans on one worker thread. Skips those that are being scanned, whose disk may be stuck. */
+  /** Scans on one worker thread. Skips a watch that is still scanning, whose disk may be stuck. */
   static void scanSoon(List<SlotWatch> all, Housekeeper housekeeper) {
     if (all.stream().anyMatch(SlotWatch::mayScan)) {
       housekeeper.runAsync(
-          () -> all.stream().filter(SlotWatch::mayScan).forEach(one -> one.scan(false)));
+          () -> all.stream().filter(SlotWatch::mayScan).forEach(watch -> watch.scan(false)));
     }
   }
 
@@ -135,13 +138,16 @@ final class SlotWatch {
 
   @GuardedBy("scanning")
   private boolean isDue() throws IOException {
-    return survey == null
-        || !survey.isEmpty()
-        || !health.isOk()
-        || (adopter != null && adopter.isDraining())
-        || engine.clock().nanoTime() - surveyedAt >= QUIET_NANOS
-        || SlotDirectory.names(sfDir, engine.disk()).stream()
-            .anyMatch(name -> SlotDirectory.hasError(sfDir.resolve(name), engine.disk()));
+    boolean wasQuiet = survey != null && survey.isEmpty() && health.isOk();
+    if (!wasQuiet) {
+      return true;
+    }
+    boolean adopterDrains = adopter != null && adopter.isDraining();
+    if (adopterDrains || engine.clock().nanoTime() - surveyedAt >= QUIET_NANOS) {
+      return true;
+    }
+    return SlotDirectory.names(sfDir, engine.disk()).stream()
+        .anyMatch(name -> SlotDirectory.hasError(sfDir.resolve(name), engine.disk()));
   }
 
   @GuardedBy("scanning")
@@ -159,13 +165,14 @@ final class SlotWatch {
         halted.add(describe(slot.directory().toString(), text.isEmpty() ? NO_CAUSE : text));
       }
       boolean sends = adopter != null && adopter.sends(slot);
-      if (sends || !slot.locked() && (halts || !anyAdopterSends.test(slot))) {
-        long rows = count(slot, counted);
-        if (rows > 0 && (sends || halts && orphan(slot).mismatch() == null)) {
-          found.add(SlotStatus.found(slot.directory().toString(), rows, null));
-        } else if (rows > 0) {
-          found.add(SlotStatus.found(slot.directory().toString(), rows, stranding(slot)));
-        }
+      if (!sends && isLeftToOthers(slot, halts)) {
+        continue;
+      }
+      long rows = count(slot, counted);
+      if (rows > 0) {
+        boolean waitsForThisQuery = sends || (halts && orphan(slot).mismatch() == null);
+        SlotStatus.Stranding stranding = waitsForThisQuery ? null : stranding(slot);
+        found.add(SlotStatus.found(slot.directory().toString(), rows, stranding));
       }
     }
     counters = counted;
@@ -173,6 +180,15 @@ final class SlotWatch {
     survey = found;
   }
 
+  /** Whether the holder of a slot's lock, or another query's adopter, accounts for the slot. */
+  private boolean isLeftToOthers(SlotInfo slot, boolean halts) {
+    if (slot.locked()) {
+      return true;
+    }
+    return !halts && anyAdopterSends.test(slot);
+  }
+
+  /** A slot that cannot be read counts as one row, so that nobody takes the slot for empty. */
   @GuardedBy("scanning")
   private long count(SlotInfo slot, Map<String, WaitingRows> counted) {
     WaitingRows counter =
@@ -211,21 +227,29 @@ final class SlotWatch {
   @GuardedBy("scanning")
   private SlotStatus.Stranding stranding(SlotInfo slot) {
     Orphan orphan = orphan(slot);
-    String reason =
-        orphan.mismatch() != null
-            ? orphan.mismatch()
-            : isInScope(slot)
-                ? "drain_orphans is off"
-                : "it has another sender_id, of an earlier checkpoint or of another job";
+    String reason;
+    if (orphan.mismatch() != null) {
+      reason = orphan.mismatch();
+    } else if (isInScope(slot)) {
+      reason = "drain_orphans is off";
+    } else {
+      reason = "it has another sender_id, of an earlier checkpoint or of another job";
+    }
     return new SlotStatus.Stranding(slot.isOf(settings.senderId()), reason, command(slot, orphan));
   }
 
-  /** The command sends a slot to the server that it was written for, which need not be ours. */
+  /**
+   * The command sends a slot to the server that the slot was written for, which need not be the
+   * query's.
+   */
   private String command(SlotInfo slot, Orphan orphan) {
     SenderConfig own = settings.config();
     boolean ours = orphan.mismatch() == null;
     String addr =
-        orphan.target().map(its -> addr(ours ? own.endpoints() : its.hosts())).orElse("HOST:PORT");
+        orphan
+            .target()
+            .map(stored -> addr(ours ? own.endpoints() : stored.hosts()))
+            .orElse("HOST:PORT");
     String id =
         orphan
             .target()
@@ -233,18 +257,22 @@ final class SlotWatch {
             .map(name -> "target_id=" + name + ";")
             .orElse("");
     String user = orphan.target().map(SlotTarget::user).orElse("");
-    String login =
-        user.startsWith("basic:")
-            ? "username="
-                + user.substring("basic:".length()).replace(";", ";;")
-                + ";password=PASSWORD;"
-            : user.equals("token") ? "token=TOKEN;" : "";
+    String scheme = ours && own.tls() ? "wss" : "ws";
+    String connectString = "%s::addr=%s;%s%s".formatted(scheme, addr, id, loginKeys(user));
     return "QDB_CLIENT_CONF=%s questdb-sf slots drain %s%s"
         .formatted(
-            ShellWord.of(
-                "%s::addr=%s;%s%s".formatted(ours && own.tls() ? "wss" : "ws", addr, id, login)),
+            ShellWord.of(connectString),
             orphan.target().isPresent() ? "" : "--any-target ",
             ShellWord.of(slot.directory().toString()));
+  }
+
+  /** The keys of a connect string for a slot's user, with a placeholder for the secret. */
+  private static String loginKeys(String user) {
+    if (user.startsWith("basic:")) {
+      String name = user.substring("basic:".length()).replace(";", ";;");
+      return "username=" + name + ";password=PASSWORD;";
+    }
+    return user.equals("token") ? "token=TOKEN;" : "";
   }
 
   private static String addr(List<Endpoint> hosts) {
@@ -256,10 +284,12 @@ final class SlotWatch {
   List<SlotStatus> list() {
     List<SlotStatus> listed = new ArrayList<>();
     try {
-      boolean exists = sfDir != null && !Files.notExists(sfDir);
-      for (String name : exists ? SlotDirectory.names(sfDir, engine.disk()) : List.<String>of()) {
+      if (sfDir == null || Files.notExists(sfDir)) {
+        return listed;
+      }
+      for (String name : SlotDirectory.names(sfDir, engine.disk())) {
         Path slot = sfDir.resolve(name);
-        Path lock = slot.resolve(SlotLock.FILE); // it is made once, and never written
+        Path lock = slot.resolve(SlotLock.FILE); // this file is made once, and never written
         long at = Files.exists(lock) ? Files.getLastModifiedTime(lock).toMillis() : 0;
         listed.add(SlotStatus.listed(slot.toString(), at));
       }

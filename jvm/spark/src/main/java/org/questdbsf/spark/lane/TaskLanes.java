@@ -10,15 +10,20 @@ import org.questdbsf.spark.report.TaskReport;
 
 /**
  * A task's use of its pool: one lane at a time, and the task's reports. If the pool has closed when
- * the task borrows, all of these move to the new one. Not thread-safe, except for {@link #release}.
+ * the task borrows, the task moves to a new pool. Not thread-safe, except for {@link #release}.
  */
 public final class TaskLanes {
   private record Loan(LanePool pool, Lane lane) {}
 
   private final LanePools pools;
   private final LaneSettings settings;
+
+  /** Holds null without a lane. Atomic, so that two threads cannot both return the lane. */
   private final AtomicReference<Loan> loan = new AtomicReference<>();
+
   private MeteredPool pool;
+
+  /** The part of the task's output that the pool's counters already have. */
   private TaskReport.Output counted = TaskReport.Output.NONE;
 
   public TaskLanes(LanePools pools, LaneSettings settings) {
@@ -97,9 +102,10 @@ public final class TaskLanes {
 
   /** The report of a failed task; empty if its errors reach the driver anyway. */
   public Optional<TaskReport> reportOfFailure() {
-    return pools.reporter().isConnected()
-        ? Optional.empty()
-        : Optional.of(
-            pools.reporter().report(MeteredPool.run(settings), pool, TaskReport.Output.NONE));
+    if (pools.reporter().isConnected()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        pools.reporter().report(MeteredPool.run(settings), pool, TaskReport.Output.NONE));
   }
 }

@@ -44,20 +44,35 @@ public final class TaskRows {
   private final Lane lane;
   private final Sender sender;
 
+  /** The position of {@code table_column} in a row; negative if the options name the table. */
   private final int tableOrdinal;
+
   private final int frameRows;
   private final long frameBytes;
   private final TaskRef task;
   private final Clock clock;
+
+  /** The FSN that this task's first frame gets. Lower FSNs belong to earlier tasks. */
   private final long firstFsn;
+
+  /** The buffers with {@code table_column}; otherwise empty. */
   private final Map<UTF8String, TableBuffer> byTable = new HashMap<>();
-  private final TableBuffer only;
+
+  /** The buffer of the table that the options name; null with {@code table_column}. */
+  private final TableBuffer onlyBuffer;
+
   private TableBuffer lastBuffer; // received the last row
 
   @Nullable private LongSupplier rowNumbers; // of a staged write
+
+  /** The size of the lane's dictionary at the last check of a block. */
   private long symbolBytes;
+
   private boolean dictionaryFull;
-  private long unpublished;
+
+  /** The rows in all buffers. */
+  private long unpublishedRows;
+
   private long bufferedBytes; // bytes of unpublished rows, slightly overestimated
   private long publishedBytes;
   private long lastFsn = -1;
@@ -67,12 +82,16 @@ public final class TaskRows {
   private static final class TableBuffer {
     RowEncoder.Binding binding;
     TableBlock block;
+
+    /** The block's size is checked again when the block has so many rows. */
     int nextCheckRow = 1;
+
     int lastCheckRow;
+    // The numbers, in the task, of the block's first and last row.
     long firstRow;
     long lastRow;
     long bufferedBytes;
-    boolean old; // whether it has had rows that need the table's partitions
+    boolean old; // whether a row was so old that its partition had to be checked
 
     TableBuffer(RowEncoder.Binding binding) {
       use(binding);
@@ -81,6 +100,10 @@ public final class TaskRows {
     void use(RowEncoder.Binding binding) {
       this.binding = binding;
       this.block = binding.block();
+    }
+
+    long encodedBytes() {
+      return block.rows() == 0 ? 0 : block.encodedBytes();
     }
   }
 
@@ -96,16 +119,18 @@ public final class TaskRows {
     this.frameRows = sender.frameRows();
     this.frameBytes = settings.options().number(SfOption.FRAME_BYTES).orElseThrow();
     this.firstFsn = sender.publishedFsn() + 1;
-    this.only =
-        tableOrdinal < 0
-            ? new TableBuffer(lane.tables().binding(settings.plan().table(), settings, null))
-            : null;
+    if (tableOrdinal < 0) {
+      this.onlyBuffer =
+          new TableBuffer(lane.tables().binding(settings.plan().table(), settings, null));
+    } else {
+      this.onlyBuffer = null;
+    }
   }
 
   /** Sets the source of a staging table's hidden column. */
   public void numberWith(LongSupplier numbers) {
     rowNumbers = numbers;
-    only.binding.encoder().numberWith(numbers);
+    onlyBuffer.binding.encoder().numberWith(numbers);
   }
 
   public Lane lane() {
@@ -130,7 +155,7 @@ public final class TaskRows {
    * @throws SfException of any other type if the lane or an earlier row has failed
    */
   public void append(InternalRow row, long number) throws InterruptedException {
-    TableBuffer buffer = only != null ? only : byTable(row);
+    TableBuffer buffer = onlyBuffer != null ? onlyBuffer : byTable(row);
     fill(row, buffer);
     try {
       sender.checkRow(buffer.block);
@@ -151,22 +176,24 @@ public final class TaskRows {
 
   /** The most rows that {@link #appendRun} takes now: those before a frame could be due. */
   public int runLimit() {
-    return only == null
-        ? 0
-        : (int) Math.min(frameRows - unpublished, only.nextCheckRow - only.block.rows());
+    if (onlyBuffer == null) {
+      return 0;
+    }
+    return (int)
+        Math.min(frameRows - unpublishedRows, onlyBuffer.nextCheckRow - onlyBuffer.block.rows());
   }
 
   /**
    * Adds the leading rows of a run, as far as they need no decision. Call {@link #publishDue}
-   * afterwards, and {@link #append} for the others.
+   * afterwards, and {@link #append} for the remaining rows.
    *
    * @param number the first row's number in its task
    * @return the number of rows added
    */
   public int appendRun(StagedRows run, long number) {
-    int count = only.binding.encoder().fillRun(run, only.binding, sender.frameBytes());
+    int count = onlyBuffer.binding.encoder().fillRun(run, onlyBuffer.binding, sender.frameBytes());
     if (count > 0) {
-      added(only, number, count);
+      added(onlyBuffer, number, count);
     }
     return count;
   }
@@ -176,7 +203,7 @@ public final class TaskRows {
       buffer.firstRow = number;
     }
     buffer.lastRow = number + count - 1;
-    unpublished += count;
+    unpublishedRows += count;
     lastBuffer = buffer;
   }
 
@@ -204,8 +231,8 @@ public final class TaskRows {
    *     servers have lowered their cap
    */
   public void publishDue() throws InterruptedException {
-    boolean large = only == null && bufferedBytes >= Math.max(frameBytes, MAX_BUFFERED_BYTES);
-    if (unpublished >= frameRows || large) {
+    boolean large = onlyBuffer == null && bufferedBytes >= Math.max(frameBytes, MAX_BUFFERED_BYTES);
+    if (unpublishedRows >= frameRows || large) {
       publishAll();
     } else if (lastBuffer.block.rows() >= lastBuffer.nextCheckRow) {
       publishIfFull(lastBuffer, lastBuffer.block.rows());
@@ -259,7 +286,7 @@ public final class TaskRows {
     return fresh;
   }
 
-  /** Refuses a bad name here: once the lane requires the table, it would stop every row. */
+  /** Refuses a bad name here: once the lane requires the table, the name would stop every row. */
   private String tableName(byte[] utf8) {
     String table = new String(utf8, StandardCharsets.UTF_8);
     try {
@@ -283,15 +310,15 @@ public final class TaskRows {
 
   /** Publishes all buffered rows, waiting for space. */
   public void publishAll() throws InterruptedException {
-    if (only != null) {
-      publish(only);
+    if (onlyBuffer != null) {
+      publish(onlyBuffer);
     } else {
       byTable.values().forEach(buffer -> sender.expect(buffer.block));
       for (TableBuffer buffer : byTable.values()) {
         publish(buffer);
       }
     }
-    unpublished = 0;
+    unpublishedRows = 0;
   }
 
   private void publish(TableBuffer buffer) throws InterruptedException {
@@ -313,7 +340,7 @@ public final class TaskRows {
       lane.frameRows().end(sender.publishedFsn());
     }
     publishedBytes += bytes;
-    unpublished = Math.max(0, unpublished - rows);
+    unpublishedRows = Math.max(0, unpublishedRows - rows);
     bufferedBytes -= buffer.bufferedBytes;
     buffer.bufferedBytes = 0;
     buffer.lastCheckRow = 0;
@@ -341,23 +368,22 @@ public final class TaskRows {
   /** Bytes of all rows so far, as encoded. */
   public long bytes() {
     long bytes = publishedBytes;
-    if (only != null) {
-      return bytes + (only.block.rows() == 0 ? 0 : only.block.encodedBytes());
+    if (onlyBuffer != null) {
+      return bytes + onlyBuffer.encodedBytes();
     }
     for (TableBuffer buffer : byTable.values()) {
-      bytes += buffer.block.rows() == 0 ? 0 : buffer.block.encodedBytes();
+      bytes += buffer.encodedBytes();
     }
     return bytes;
   }
 
   /** The tables of this task by their lower-case names, and whether each has got old rows. */
   public Map<String, Boolean> tables() {
-    return (only != null ? Stream.of(only) : byTable.values().stream())
-        .collect(
-            Collectors.toMap(
-                buffer -> Names.fold(buffer.block.table()),
-                buffer -> buffer.old,
-                Boolean::logicalOr));
+    Stream<TableBuffer> buffers =
+        onlyBuffer != null ? Stream.of(onlyBuffer) : byTable.values().stream();
+    return buffers.collect(
+        Collectors.toMap(
+            buffer -> Names.fold(buffer.block.table()), buffer -> buffer.old, Boolean::logicalOr));
   }
 
   /** The last frame of this task's rows, −1 if nothing was published. */

@@ -17,7 +17,7 @@ import org.questdbsf.target.SlotTarget;
 
 /**
  * Refuses updates by key while a slot holds rows for the same target: an older value could arrive
- * after a newer one and replace it. Thread-safe.
+ * late and replace a newer value. Thread-safe.
  */
 final class UpdateModeGuard {
   private final LaneSettings settings;
@@ -43,9 +43,9 @@ final class UpdateModeGuard {
   void check() throws InterruptedException {
     SfOptions options = settings.options();
     Optional<String> dir = options.text(SfOption.SF_DIR);
-    boolean updates =
-        (options.isSet(SfOption.UPDATE_KEYS) || options.isSet(SfOption.VERSION_COLUMN))
-            && !options.commitOn().onDisk();
+    boolean hasUpdateOptions =
+        options.isSet(SfOption.UPDATE_KEYS) || options.isSet(SfOption.VERSION_COLUMN);
+    boolean updates = hasUpdateOptions && !options.commitOn().onDisk();
     if (passed || dir.isEmpty() || !updates) {
       return; // SparkRules refuses update mode with commit_on=store
     }

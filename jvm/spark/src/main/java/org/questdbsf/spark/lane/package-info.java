@@ -1,18 +1,28 @@
 /**
  * The executor's side: senders of the engine, lent to one task at a time.
  *
- * <p>Reading order: {@link org.questdbsf.spark.lane.TaskLanes} (a task's use of its pool) and
- * {@link org.questdbsf.spark.lane.TaskRows} (writes its rows to a lane) with {@code FrameRows}
- * (which rows are in which frame); {@link org.questdbsf.spark.lane.LanePools} (all state of an
- * executor), {@code LanePool}, {@link org.questdbsf.spark.lane.Lane}; {@code LaneOpener} with
- * {@code ConnectionBudgets}; {@code UpdateModeGuard}; {@code Adopter} (orphaned slots), {@code
- * Adopters}, {@code SlotWatch} (what else waits in {@code sf_dir}), {@code EmptySlots} and {@code
- * DiskId}. Reporting: {@code MeteredPool} with {@code PoolHistory} and {@code EventQueue}; {@link
- * org.questdbsf.spark.lane.Reporter} for the driver. Dead letters: {@link
- * org.questdbsf.spark.lane.RowDeadLetters} and {@code FrameDeadLetters}, within the {@link
- * org.questdbsf.spark.lane.LetterLimit}.
+ * <p>Reading order:
  *
- * <p>The classes form no cycle: a lower one calls back through an interface of its own.
+ * <ol>
+ *   <li>A task borrows a {@link org.questdbsf.spark.lane.Lane} through {@code TaskLanes}, and
+ *       writes through {@code TaskRows}. {@code LaneTables} has the lane's blocks, and {@code
+ *       FrameRows} knows which rows are in which frame.
+ *   <li>Pools: {@link org.questdbsf.spark.lane.LanePools} has all state of an executor. A {@code
+ *       LanePool} lends the lanes that its {@code LaneOpener} opens, which connect within the
+ *       {@code ConnectionBudgets}.
+ *   <li>Slots without a lane: each {@code Adopter} of the {@code Adopters} sends such slots, and
+ *       {@code SlotWatch} accounts for their rows. {@code EmptySlots} cleans up, and {@code
+ *       AfterStop} releases the slots of a stopped application. {@code DiskId} and {@code
+ *       SlotTargets} identify a slot's disk and servers.
+ *   <li>The order of batches: {@code OrderKeepers} has an {@code OrderKeeper} for each writer.
+ *       {@code UpdateModeGuard} refuses updates that older rows on disk could overwrite.
+ *   <li>Reports: {@code MeteredPool} measures a pool with a {@code PoolHistory} and an {@code
+ *       EventQueue}, and {@code Reporter} tells the driver.
+ *   <li>Dead letters: {@code RowDeadLetters} and {@code FrameDeadLetters} save dropped rows within
+ *       the {@code LetterLimit}.
+ * </ol>
+ *
+ * <p>The classes form no cycle: a lower class calls back through an interface of its own.
  *
  * <p>Threads: tasks wait interruptibly and touch no file of a slot; {@code Housekeeper} has the
  * threads: one for quick work, and one for each lane while it is opened or closed.
