@@ -47,8 +47,8 @@ DRIVER_FAULTS = (
     ),
     fault(
         "a commit after its executor's removal leaves no orphan",
-        "state/DriverState",
-        "slots.orphan(group, snapshot.executor().id(), now);",
+        "state/ReportMerger",
+        "slots.orphan(group, snapshot.executor().id(), driver.now);",
         "",
     ),
     fault(

@@ -43,10 +43,11 @@ public final class Advice {
       if (millis == 0) {
         return forEver;
       }
-      return from == null
-          ? "It gives up when rows have waited for %s (%s)."
-              .formatted(Amounts.seconds(millis), LIMIT)
-          : "It gives up at %s (%s).".formatted(from.plusMillis(millis), LIMIT);
+      if (from == null) {
+        return "It gives up when rows have waited for %s (%s)."
+            .formatted(Amounts.seconds(millis), LIMIT);
+      }
+      return "It gives up at %s (%s).".formatted(from.plusMillis(millis), LIMIT);
     }
   }
 
@@ -82,19 +83,12 @@ public final class Advice {
                   + " space.";
           default ->
               cure(FailureCause.codeIn(String.valueOf(health.cause())), "Fix the cause.")
-                  + options
-                      .text(SfOption.SF_DIR)
-                      .map(
-                          dir ->
-                              " Then restart the query, or follow questdb-sf doctor "
-                                  + ShellWord.of(dir)
-                                  + " on the executor's host.")
-                      .orElse("");
+                  + options.text(SfOption.SF_DIR).map(Advice::restartOrRepair).orElse("");
         };
     return Verdict.of(health, where, advice);
   }
 
-  /** A server that is away comes back. One that answers with a refusal may never stop doing so. */
+  /** A server that is away comes back. A server that refuses may go on refusing for ever. */
   private static String outlook(Health health, String subject) {
     if (health.kind() == SenderState.Kind.RECONNECTING && !isUnknownRefusal(health)) {
       return "No row is lost, and the %s resumes by itself.".formatted(subject);
@@ -116,6 +110,17 @@ public final class Advice {
     return "Start the server, or test the network with questdb-sf check %s. ".formatted(servers);
   }
 
+  private static String restartOrRepair(String sfDir) {
+    return " Then restart the query, or follow questdb-sf doctor "
+        + ShellWord.of(sfDir)
+        + " on the executor's host.";
+  }
+
+  /** Follows the name of the first of several slots. */
+  private static String andMore(int others) {
+    return others == 0 ? "" : " and " + others + " more";
+  }
+
   static Verdict of(ReadWait read) {
     Timeout timeout = new Timeout(read.limitMillis(), read.health().since());
     Health health = read.health();
@@ -125,15 +130,10 @@ public final class Advice {
 
   /** The verdict on a query that an error has ended, with the cure for that error. */
   public static Verdict failed(Instant at, String cause, boolean isStream) {
-    return Verdict.of(
-        State.FAILED,
-        at,
-        cause,
-        cure(
-                FailureCause.codeOf(String.valueOf(cause)),
-                "The error is not the sink's, and the driver's log has its stack trace. Fix its"
-                    + " cause.")
-            + repeat(cause, isStream));
+    String forForeignError =
+        "The error is not the sink's, and the driver's log has its stack trace. Fix its cause.";
+    String cure = cure(FailureCause.codeOf(String.valueOf(cause)), forForeignError);
+    return Verdict.of(State.FAILED, at, cause, cure + repeat(cause, isStream));
   }
 
   private static String repeat(String cause, boolean isStream) {
@@ -178,24 +178,24 @@ public final class Advice {
               + " the TTL.");
     }
     SenderConfig config = write.settings().config();
+    String server = config.tls() ? "CONNECT_STRING" : config.endpoints().get(0).toString();
+    String letters =
+        write
+            .options()
+            .text(SfOption.DEAD_LETTER_DIR)
+            .map(DeadLetterDir::shown)
+            .map(ShellWord::of)
+            .orElse("DIR");
+    String reason = "";
+    if (lastReason != null) {
+      reason = " The last reason was: " + lastReason.replaceFirst("\\.?$", ".");
+    }
     return Verdict.of(
         State.DROPPING,
         since,
-        "%s were dropped, and are not in the table.%s"
-            .formatted(
-                rows,
-                lastReason == null
-                    ? ""
-                    : " The last reason was: " + lastReason.replaceFirst("\\.?$", ".")),
+        "%s were dropped, and are not in the table.%s".formatted(rows, reason),
         "Fix the source or the table. Then send the dead letters with questdb-sf dlq replay %s --to %s."
-            .formatted(
-                write
-                    .options()
-                    .text(SfOption.DEAD_LETTER_DIR)
-                    .map(DeadLetterDir::shown)
-                    .map(ShellWord::of)
-                    .orElse("DIR"),
-                config.tls() ? "CONNECT_STRING" : config.endpoints().get(0)));
+            .formatted(letters, server));
   }
 
   static Verdict stranded(Instant since, List<WaitingSlot> slots) {
@@ -207,7 +207,7 @@ public final class Advice {
             .formatted(
                 slots.stream().mapToLong(WaitingSlot::rows).sum(),
                 first.place(),
-                slots.size() == 1 ? "" : " and " + (slots.size() - 1) + " more",
+                andMore(slots.size() - 1),
                 first.stranding().reason()),
         "On that host, send them with: " + first.stranding().command());
   }
@@ -224,7 +224,10 @@ public final class Advice {
     if (bySlot.isEmpty()) {
       return Verdict.OK;
     }
-    int others = bySlot.size() - 1;
+    String whoSends =
+        options.is(SfOption.DRAIN_ORPHANS, "off")
+            ? "No executor sends them, because of drain_orphans=off;"
+            : "An executor with the same disk sends them; without one,";
     return Verdict.of(
         State.ORPHANED,
         Collections.min(
@@ -233,10 +236,8 @@ public final class Advice {
             .formatted(
                 WaitingSlot.rows(slots, WaitingSlot::isOrphaned),
                 Escaping.message(bySlot.keySet().iterator().next()),
-                others == 0 ? "" : " and " + others + " more",
-                options.is(SfOption.DRAIN_ORPHANS, "off")
-                    ? "No executor sends them, because of drain_orphans=off;"
-                    : "An executor with the same disk sends them; without one,"),
+                andMore(bySlot.size() - 1),
+                whoSends),
         "Let another executor run on that host, or run questdb-sf slots drain there.");
   }
 

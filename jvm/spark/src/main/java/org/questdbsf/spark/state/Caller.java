@@ -1,7 +1,7 @@
 package org.questdbsf.spark.state;
 
 /**
- * Who has made a write, or waits for one.
+ * Who has made a write, or waits for a write's rows.
  *
  * @param client numbers a session of Spark Connect
  */

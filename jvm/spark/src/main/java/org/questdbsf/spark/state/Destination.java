@@ -28,17 +28,39 @@ final class Destination {
 
   /** The state of one executor's lanes. */
   final class Link {
+    /** The last health that was believed. An "ok" without proof does not replace an outage. */
     Health health = healthAtStart;
+
+    /** The sum of the executor's {@link #ANSWERS} counters. The sum never falls. */
     private long answers;
+
+    /** The value of {@link #answers} when the last outage was reported; -1 before any outage. */
     private long answersBeforeOutage = -1;
+
+    /** When the last outage with unacknowledged frames began. The time only moves forward. */
     private Instant outageSince = Instant.MIN;
+
+    /** The executor's receipts when that outage was reported. */
     private List<Receipt> receiptsBeforeOutage = List.of();
   }
 
   final LaneGroup group;
+
+  /** The executors that have reported. A removed executor has no link. */
   final Map<ExecutorId, Link> links = new TreeMap<>();
+
+  /** The query that answers for the rows. A stream's next run takes the destination over. */
   QueryState query;
+
+  /**
+   * The write that began last; never null once the first write is registered. After a restart, this
+   * may be a write of the stream's previous run.
+   */
   WriteState newest;
+
+  /**
+   * How many writes of {@link #query} have begun here and not ended. A restart resets the count.
+   */
   int runningWrites;
 
   /** The stream's open micro-batch at the newest write, which may not know its own batch yet. */
@@ -50,21 +72,25 @@ final class Destination {
   /** Whether a later query of the same kind has taken over the lanes. */
   boolean superseded;
 
-  /** Whether an executor has reported since the start, even one that is removed now. */
+  /** Whether an executor has reported since the start, even if Spark has removed that executor. */
   boolean reported;
 
+  /** The dropped share of the latest rows. Each run of a stream begins anew. */
   DropShare drops = new DropShare();
+
+  /** The rows of this run with the backlog that the run took over, less the excused drops. */
   DropTotals totals = DropTotals.NONE;
 
   /** The dead letters of the totals for which {@code await_visible} has raised. */
   long raisedLetters;
 
-  /** What the checks at the start found, and what the driver last found while rows waited. */
+  /** The outage that a write's checks found at its start; OK once a server has answered. */
   Health healthAtStart = Health.OK;
 
+  /** The driver's last failed attempt, dated from its first failure; OK after an answer. */
   Health healthOnDriver = Health.OK;
 
-  /** Since when the driver holds a batch back. */
+  /** Since when the driver holds a batch back; null while no batch is held. */
   @Nullable Instant heldSince;
 
   Destination(LaneGroup group, QueryState query) {
@@ -79,9 +105,11 @@ final class Destination {
 
   /** A new write tries the server anew. Only the trouble of stored rows outlasts their write. */
   void resetHealth(boolean keepsStored) {
-    links
-        .values()
-        .removeIf(link -> !keepsStored || link.health.isOk() || link.health.equals(healthAtStart));
+    if (keepsStored) {
+      links.values().removeIf(link -> link.health.isOk() || link.health.equals(healthAtStart));
+    } else {
+      links.clear();
+    }
     reported = !links.isEmpty();
     healthAtStart = Health.OK;
     healthOnDriver = Health.OK;
@@ -94,39 +122,46 @@ final class Destination {
     long answers = ANSWERS.stream().mapToLong(gain::get).sum();
     link.answers += answers;
     Health health = snapshot.health();
-    if (health.kind() == SenderState.Kind.RECONNECTING
-        && snapshot.metrics().get(SfMetric.UNACKED_FRAMES) > 0
-        && health.since().isAfter(link.outageSince)) {
+    boolean framesWaitForServer =
+        health.kind() == SenderState.Kind.RECONNECTING
+            && snapshot.metrics().get(SfMetric.UNACKED_FRAMES) > 0;
+    if (framesWaitForServer && health.since().isAfter(link.outageSince)) {
       link.outageSince = health.since();
       link.answersBeforeOutage = link.answers;
       link.receiptsBeforeOutage = snapshot.receipts();
     }
-    // An executor without lanes says "ok" too, so a recovery needs an answer of a server.
-    // Receipts show an answer even if the report that counted the answer was lost.
-    boolean unproven =
-        link.answers == link.answersBeforeOutage
-                && link.receiptsBeforeOutage.containsAll(snapshot.receipts())
-            || link.answers == 0 && !healthAtStart.isOk();
-    if (health.isOk() && unproven) {
+    if (health.isOk() && lacksProofOfRecovery(link, snapshot)) {
       return;
     }
-    if (health.kind() != link.health.kind()
-        && (!health.isOk() || isRestWell(snapshot.executor()))
-        && query.isNews(newest, health)) {
-      ExecutorId from = snapshot.executor();
-      query.announceLanes(
-          newest,
-          from,
-          health.text(),
-          ", executor %s on %s: health is %s".formatted(from.id(), from.host(), health.text()));
+    if (health.kind() != link.health.kind()) {
+      announceChange(snapshot.executor(), health);
     }
     link.health = health;
     if (answers > 0 && health.isOk()) {
       // The driver no longer watches for an ended write, and an idle executor never finds out.
       query.destinations.values().stream()
-          .filter(to -> to.runningWrites == 0)
-          .filter(to -> to.newest.login.endpoints().equals(newest.login.endpoints()))
+          .filter(other -> other.runningWrites == 0)
+          .filter(other -> other.newest.login.endpoints().equals(newest.login.endpoints()))
           .forEach(Destination::endOutageAtStart);
+    }
+  }
+
+  /** An executor without lanes says "ok" too, so a recovery needs an answer of a server. */
+  private boolean lacksProofOfRecovery(Link link, Snapshot snapshot) {
+    // Receipts show an answer even if the report that counted the answer was lost.
+    boolean silentSinceOutage =
+        link.answers == link.answersBeforeOutage
+            && link.receiptsBeforeOutage.containsAll(snapshot.receipts());
+    boolean silentSinceStart = link.answers == 0 && !healthAtStart.isOk();
+    return silentSinceOutage || silentSinceStart;
+  }
+
+  private void announceChange(ExecutorId from, Health health) {
+    boolean isPartialRecovery = health.isOk() && !isRestWell(from);
+    if (!isPartialRecovery && query.isNews(newest, health)) {
+      String logged =
+          ", executor %s on %s: health is %s".formatted(from.id(), from.host(), health.text());
+      query.announceLanes(newest, from, health.text(), logged);
     }
   }
 
@@ -158,18 +193,22 @@ final class Destination {
   /** Takes a failed attempt of the driver. */
   void driverFailed(Health health, boolean holdsBatch) {
     if (healthOnDriver.isOk()) {
-      query.announceLanes(
-          newest, null, health.text(), holdsBatch ? null : ", driver: health is " + health.text());
+      String logged = holdsBatch ? null : ", driver: health is " + health.text();
+      query.announceLanes(newest, null, health.text(), logged);
     }
-    heldSince = holdsBatch ? health.since() : heldSince;
+    if (holdsBatch) {
+      heldSince = health.since();
+    }
     // The driver may have found the outage long before this batch.
     Instant since = healthOnDriver.isOk() ? health.since() : healthOnDriver.since();
     healthOnDriver =
         new Health(health.kind(), since, health.cause(), health.host(), health.attempts());
   }
 
+  /** Ends the outages that the driver has found, and announces the recovery. */
   void serverAnswered() {
-    if (heldSince != null && !healthOnDriver.isOk() && healthAtStart.isOk()) {
+    boolean heldForOutage = heldSince != null && !healthOnDriver.isOk();
+    if (heldForOutage && healthAtStart.isOk()) {
       query.count(newest, null, new MetricValues().add(SfMetric.RECONNECTS_SUCCEEDED, 1));
     }
     final boolean recovered = !healthOnDriver.isOk() || !healthAtStart.isOk();
@@ -186,12 +225,13 @@ final class Destination {
     }
   }
 
-  /** Whether the newest that is known of some executor, or of the start, is an outage. */
+  /** Whether an executor is reconnecting. Before any report, the checks at the start decide. */
   boolean isReconnecting() {
-    return !reported
-        ? !healthAtStart.isOk()
-        : links.values().stream()
-            .anyMatch(link -> link.health.kind() == SenderState.Kind.RECONNECTING);
+    if (!reported) {
+      return !healthAtStart.isOk();
+    }
+    return links.values().stream()
+        .anyMatch(link -> link.health.kind() == SenderState.Kind.RECONNECTING);
   }
 
   boolean hasAnswers() {

@@ -1,22 +1,15 @@
 package org.questdbsf.spark.state;
 
 import java.time.Instant;
-import java.util.ArrayDeque;
 import java.util.Collection;
-import java.util.Comparator;
-import java.util.Deque;
-import java.util.EnumMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import javax.annotation.Nullable;
-import org.questdbsf.admission.Receipts.Receipt;
 import org.questdbsf.net.ConnectSettings;
-import org.questdbsf.net.Endpoint;
 import org.questdbsf.spark.ledger.BatchStart;
 import org.questdbsf.spark.ledger.Findings;
 import org.questdbsf.spark.ledger.LedgerInput;
@@ -27,7 +20,6 @@ import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.ReadWait;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
-import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.spark.report.WriteSummary;
@@ -37,9 +29,6 @@ import org.questdbsf.status.SenderState;
 public final class DriverState {
   /** An older executor keeps its part in the totals, but is no longer listed. */
   private static final int MAX_REMOVED_EXECUTORS = 256;
-
-  /** Of each kind, so that a flapping server does not push an error out. */
-  private static final int MAX_EVENTS = 10;
 
   /** Receives what the state announces. No method may wait. */
   public interface Output {
@@ -53,15 +42,26 @@ public final class DriverState {
 
   final Output output;
   final QueryTable table = new QueryTable(this);
+
+  /** The sums over all queries, including evicted queries. A twin adds nothing. */
   final MetricValues counters = new MetricValues();
-  final SlotTable slots = new SlotTable(this::touch);
+
+  final SlotTable slots = new SlotTable(this::markOwnersChanged);
   final ServerTroubles servers = new ServerTroubles();
+
+  /** The time of the event that is being applied. The state reads no clock. */
   Moment now = new Moment(Instant.EPOCH, 0);
+
+  /** The id of the current Spark application; null until an event has named it. */
   @Nullable String application;
 
   private final WriterOrders orders = new WriterOrders(() -> now);
+
+  /** The ids of the executors that Spark has removed, the oldest first. */
   private final Set<String> removedExecutors = new LinkedHashSet<>();
-  private final Map<SfEvent.Kind, Deque<SfEvent>> events = new EnumMap<>(SfEvent.Kind.class);
+
+  private final LatestEvents events = new LatestEvents(table);
+  private final ReportMerger merger = new ReportMerger(this, slots);
 
   /** The queries that the current event has changed. */
   private final Set<QueryState> changed = new LinkedHashSet<>();
@@ -80,18 +80,13 @@ public final class DriverState {
     return result;
   }
 
-  private void touch(LaneGroup group) {
-    group.owners().forEach(owner -> changed.add(owner.query));
-  }
-
-  private Destination touch(WriteState write) {
-    changed.add(write.destination.query);
-    return write.destination;
-  }
-
-  private StreamState touch(QueryState query) {
+  /** Has {@link #apply} judge the query again when the current event ends. */
+  void markChanged(QueryState query) {
     changed.add(query);
-    return query.stream;
+  }
+
+  private void markOwnersChanged(LaneGroup group) {
+    group.owners().forEach(owner -> markChanged(owner.query));
   }
 
   public QueryTable queries() {
@@ -149,8 +144,8 @@ public final class DriverState {
    * Registers a write that its session's {@code await_visible} covers.
    *
    * <p>If another thread writes the rows of a {@code foreachBatch}, both the stream and the session
-   * answer for the write. The stream shows it. For the session it gets a twin, which is judged like
-   * any batch write, but is not listed and announces nothing.
+   * answer for the write. The stream shows the write. For the session, the write gets a twin, which
+   * is judged like any batch write, but is not listed and announces nothing.
    */
   public WriteState batchWriteBegan(@Nullable QueryState stream, WriteSpec spec, Caller caller) {
     table.excuseRaisedFailures(caller);
@@ -171,41 +166,38 @@ public final class DriverState {
 
   private WriteState register(@Nullable QueryState stream, WriteSpec spec, Caller caller) {
     final WriteState previousRun = table.writes.get(spec.run().queryId());
-    QueryState query =
-        stream != null ? stream : table.add(spec.queryId(), new QueryState(this, spec, null, null));
+    QueryState query = stream;
+    if (query == null) {
+      query = table.add(spec.queryId(), new QueryState(this, spec, null, null));
+    }
     query.caller = caller;
     LaneGroup group = table.groups.computeIfAbsent(spec.lanesKey(), LaneGroup::new);
     if (!query.destinations.containsKey(group.key)) {
       query.inherit(new Destination(group, query));
     }
     Destination destination = query.destinations.get(group.key);
-    if (destination.runningWrites++ == 0) {
+    destination.runningWrites++;
+    if (destination.runningWrites == 1) {
       destination.resetHealth(spec.kind() == WriteSpec.Kind.FOREACH_BATCH && spec.stores());
     }
     if (spec.kind() == WriteSpec.Kind.SINK) {
       slots.forgetSurveys(group); // the new run may send other slots, or look elsewhere
       group.warnedSlots.clear();
     }
-    group.users.remove(destination);
-    group.users.stream()
-        .filter(
-            user -> user.query.isStream() == query.isStream() && user.query.caller.equals(caller))
-        .forEach(user -> user.superseded = true);
-    group.users.add(destination);
-    destination.superseded = false;
+    group.usedBy(destination);
 
     WriteState write = new WriteState(spec, query, destination, previousRun);
     table.writes.put(write.id(), write);
     destination.newest = write;
     query.newest = write;
     query.spec = spec;
-    changed.add(query);
+    markChanged(query);
     if (stream != null) {
-      touch(stream).add(write);
-      destination.batch = stream.stream.openBatch;
+      query.stream.add(write);
+      destination.batch = query.stream.openBatch;
     }
     if (spec.kind() != WriteSpec.Kind.FOREACH_BATCH || spec.stores()) {
-      wrote(write, List.of(), spec.options().text(SfOption.TABLE).stream().toList());
+      write.wrote(List.of(), spec.options().text(SfOption.TABLE).stream().toList());
     }
     table.closeTroublesBefore(query);
     return write;
@@ -220,17 +212,19 @@ public final class DriverState {
       WriteState write, WriteSpec spec, String message, @Nullable String outage) {
     write.begun = true;
     write.spec = spec;
-    Destination destination = touch(write);
+    Destination destination = write.destination;
+    markChanged(destination.query);
     emit(event(SfEvent.Kind.STARTED, write.id(), message, null));
     if (outage != null) {
       destination.healthAtStart =
           new Health(SenderState.Kind.RECONNECTING, now.instant(), outage, null, 0);
       String text = destination.healthAtStart.text();
       if (write.query.isNews(write, destination.healthAtStart)) {
-        boolean logs =
-            spec.kind() == WriteSpec.Kind.FOREACH_BATCH; // other writes log in their checks
-        write.query.announceLanes(
-            write, null, text, logs ? Advice.outageAtStart(destination.healthAtStart, spec) : null);
+        String logged = null;
+        if (spec.kind() == WriteSpec.Kind.FOREACH_BATCH) { // other writes log in their checks
+          logged = Advice.outageAtStart(destination.healthAtStart, spec);
+        }
+        write.query.announceLanes(write, null, text, logged);
       }
     } else {
       write.query.outageEnded(write);
@@ -246,12 +240,13 @@ public final class DriverState {
     query.failure = Advice.failed(now.instant(), cause, query.isStream());
     table.closeTroublesBefore(query);
     table.ended(query, event(SfEvent.Kind.FAILED, spec.queryId(), cause, null));
-    keep(query.end);
+    events.keep(query.end);
   }
 
   /** A write of a {@code foreachBatch} was refused at its start. */
-  public void writeRefused(QueryState stream, WriteSpec spec, long batch, String cause) {
-    touch(stream).lastWrites.ended(spec, batch, Advice.failed(now.instant(), cause, true));
+  public void writeRefused(QueryState query, WriteSpec spec, long batch, String cause) {
+    markChanged(query);
+    query.stream.lastWrites.ended(spec, batch, Advice.failed(now.instant(), cause, true));
   }
 
   /** The tasks of a micro-batch or of a batch write are about to start. */
@@ -259,7 +254,8 @@ public final class DriverState {
     write.batch = batch;
     write.query.droppedBeforeTasks = write.query.health.surelyDropped();
     write.destination.tasksRun = true;
-    StreamState stream = touch(write.query);
+    markChanged(write.query);
+    StreamState stream = write.query.stream;
     if (stream != null && batch != WriteSpec.NO_BATCH) {
       stream.reads.clear();
       stream.openBatch = Math.max(stream.openBatch, batch);
@@ -276,21 +272,14 @@ public final class DriverState {
     }
     write.destination.tasksRun = false;
     if (!reports.isEmpty()) { // a foreachBatch does not answer for a table that it failed to write
-      wrote(write, List.of(), tables);
-      wrote(write, List.of(), write.spec.options().text(SfOption.TABLE).stream().toList());
+      write.wrote(List.of(), tables);
+      write.wrote(List.of(), write.spec.options().text(SfOption.TABLE).stream().toList());
     }
-    reports.forEach(report -> merge(write, report));
-    if (!touch(write).healthOnDriver.isOk()
-        && reports.stream().anyMatch(report -> report.output().rows() > 0)) {
+    reports.forEach(report -> merger.merge(write, report));
+    markChanged(write.destination.query);
+    boolean wroteRows = reports.stream().anyMatch(report -> report.output().rows() > 0);
+    if (wroteRows && !write.destination.healthOnDriver.isOk()) {
       write.destination.serverAnswered(); // or those tasks would not have ended
-    }
-  }
-
-  private static void wrote(
-      WriteState write, Collection<Endpoint> hosts, Collection<String> tables) {
-    write.destination.query.tables.add(write.login, hosts, tables);
-    if (write.twin != null) {
-      wrote(write.twin, hosts, tables);
     }
   }
 
@@ -298,85 +287,10 @@ public final class DriverState {
   public void reported(TaskReport report) {
     WriteState write = table.writes.get(report.snapshot().run().queryId());
     if (write != null && write.destination.group.users.contains(write.destination)) {
-      merge(write, report);
+      merger.merge(write, report);
     } else {
       slots.release(report.snapshot());
       report.events().forEach(this::emit);
-    }
-  }
-
-  private void merge(WriteState write, TaskReport report) {
-    Snapshot snapshot = report.snapshot();
-    Destination own = touch(write);
-    LaneGroup group = own.group;
-    MetricValues gain = write.gain(snapshot);
-    report.output().addTo(gain);
-    List<WriteState> writes = write.twin == null ? List.of(write) : List.of(write, write.twin);
-    Map<SlotTable.Adoption, Long> adoptions = slots.adoptions(snapshot);
-    for (WriteState counting : writes) {
-      Destination to = touch(counting);
-      to.query.count(counting, snapshot.executor(), gain);
-      adoptions.forEach((adoption, rows) -> to.query.adopt(to, adoption, rows));
-      report.events().forEach(to.query::noteDrop);
-    }
-    orders.take(report);
-
-    boolean removed = isRemoved(snapshot.executor());
-    Health before = group.health(snapshot.executor());
-    boolean isNewest = !removed && group.accept(snapshot, now);
-    if (isNewest) {
-      learnOfServer(write, before, snapshot.health(), gain);
-    }
-    if (isNewest && snapshot.surveyed()) {
-      slots.surveyed(group, snapshot);
-    } else if (!isNewest && report.output().equals(TaskReport.Output.NONE)) {
-      own.drops.ignoreLate(gain);
-    }
-    // Stored rows of several queries can wait in one lane, which reports only to its last user.
-    Set<Destination> concerned = new LinkedHashSet<>(List.of(own));
-    concerned.addAll(write.spec.stores() ? group.owners() : List.of());
-    for (Destination destination : concerned) {
-      StreamState stream = touch(destination.query);
-      destination.reported = true;
-      if (!removed) {
-        destination.report(group.reports.get(snapshot.executor()).snapshot(), gain);
-      }
-      if (!write.spec.isStaged()) {
-        if (!snapshot.receipts().isEmpty()) {
-          wrote(
-              destination == own ? write : destination.newest,
-              snapshot.receipts().stream().map(Receipt::host).toList(),
-              snapshot.receipts().stream().map(Receipt::table).toList());
-        }
-        if (stream != null) {
-          stream.receipts(snapshot, now);
-        }
-      }
-    }
-    if (write.spec.stores()) {
-      slots.commit(group, report, write.batch, now);
-    }
-    if (removed) {
-      slots.orphan(group, snapshot.executor().id(), now);
-    }
-    slots.release(snapshot);
-    // A list that an earlier run has asked for may be older than the slots.
-    if (snapshot.listed()
-        && own.query.stream != null
-        && snapshot.run().equals(write.spec.run())
-        && own.query == write.query) {
-      own.query.stream.listed(write, snapshot, slots);
-    }
-
-    report.events().forEach(this::emit);
-  }
-
-  /** A lane that pauses between two attempts repeats its health, which is no new finding. */
-  private void learnOfServer(WriteState write, Health before, Health found, MetricValues gain) {
-    boolean failed = found.kind() == SenderState.Kind.RECONNECTING && !found.equals(before);
-    long answers = gain.get(SfMetric.FRAMES_ACKED) + gain.get(SfMetric.RECONNECTS_SUCCEEDED);
-    if (failed || found.isOk() && answers > 0) {
-      serverTried(write.login, found);
     }
   }
 
@@ -397,7 +311,8 @@ public final class DriverState {
 
   /** An attempt of the driver to reach a server has failed. */
   public void driverFailed(WriteState write, Health health, boolean holdsBatch) {
-    touch(write).driverFailed(health, holdsBatch);
+    markChanged(write.destination.query);
+    write.destination.driverFailed(health, holdsBatch);
     if (holdsBatch) { // otherwise the driver may merely lack a route
       serverTried(write.login, health);
     }
@@ -406,14 +321,16 @@ public final class DriverState {
 
   /** No batch is held back any more, whatever the reason. */
   public void batchReleased(WriteState write, long waitedMillis) {
-    touch(write).heldSince = null;
+    markChanged(write.destination.query);
+    write.destination.heldSince = null;
     counted(write.id(), SfMetric.DRIVER_WAIT_MILLIS, waitedMillis);
   }
 
   /** The driver, or an executor that the driver asked, has reached a server. */
   public void serverAnswered(WriteState write) {
     serverTried(write.login, Health.OK);
-    touch(write).serverAnswered();
+    markChanged(write.destination.query);
+    write.destination.serverAnswered();
   }
 
   public boolean isReconnecting(WriteState write) {
@@ -422,8 +339,10 @@ public final class DriverState {
 
   /** Tells a write's order of batches which executors run, with their hosts by id. */
   public void executorsAre(String writeId, Map<String, String> executors) {
-    Optional.ofNullable(table.writes.get(writeId))
-        .ifPresent(write -> orders.expect(write, executors));
+    WriteState write = table.writes.get(writeId);
+    if (write != null) {
+      orders.expect(write, executors);
+    }
   }
 
   /** Drops an executor's gauges and health. Its counters and its waiting rows stay. */
@@ -434,17 +353,14 @@ public final class DriverState {
       group.reports.keySet().removeIf(executor -> executor.id().equals(id));
       group.users.forEach(
           user -> user.links.keySet().removeIf(executor -> executor.id().equals(id)));
-      touch(group);
+      markOwnersChanged(group);
     }
     if (removedExecutors.add(id) && removedExecutors.size() > MAX_REMOVED_EXECUTORS) {
       String oldest = removedExecutors.iterator().next();
       removedExecutors.remove(oldest);
-      table
-          .queries
-          .values()
-          .forEach(
-              query ->
-                  query.byExecutor.keySet().removeIf(executor -> executor.id().equals(oldest)));
+      for (QueryState query : table.queries.values()) {
+        query.byExecutor.keySet().removeIf(executor -> executor.id().equals(oldest));
+      }
       table.writes.values().forEach(write -> write.forget(oldest));
     }
   }
@@ -454,20 +370,23 @@ public final class DriverState {
   }
 
   /** Spark has committed a micro-batch. */
-  public void batchCommitted(QueryState stream, BatchStart batch, BatchStart next) {
-    touch(stream).committed(batch, next);
+  public void batchCommitted(QueryState query, BatchStart batch, BatchStart next) {
+    markChanged(query);
+    query.stream.committed(batch, next);
   }
 
   /** No read waits at the end of a trigger, although a dead executor cannot say so. */
-  public void triggerEnded(QueryState stream) {
-    touch(stream).reads.clear();
-    stream.stream.inBatch = false;
+  public void triggerEnded(QueryState query) {
+    markChanged(query);
+    query.stream.reads.clear();
+    query.stream.inBatch = false;
   }
 
   /** Takes from a stream's status whether Spark runs a micro-batch. */
-  public void streamIsInBatch(QueryState stream, boolean inBatch) {
-    if (stream.stream.inBatch != inBatch) {
-      touch(stream).inBatch = inBatch;
+  public void streamIsInBatch(QueryState query, boolean inBatch) {
+    if (query.stream.inBatch != inBatch) {
+      markChanged(query);
+      query.stream.inBatch = inBatch;
     }
   }
 
@@ -475,12 +394,8 @@ public final class DriverState {
   public void readWaited(ReadWait read) {
     QueryState query = table.queries.get(read.streamId());
     if (query != null && query.running) {
-      touch(query)
-          .reads
-          .compute(
-              read.reader(),
-              (reader, known) ->
-                  read.health().isOk() ? null : known == null ? read : known.continuedBy(read));
+      markChanged(query);
+      query.stream.readWaited(read);
     }
   }
 
@@ -488,45 +403,50 @@ public final class DriverState {
   public void lookEnded(WriteSpec spec, Collection<String> hosts) {
     WriteState write = table.writes.get(spec.run().queryId());
     if (write != null && write.query.stream != null && write.spec.run().equals(spec.run())) {
-      touch(write.query).lookEnded(spec, hosts);
+      markChanged(write.query);
+      write.query.stream.lookEnded(spec, hosts);
     }
   }
 
   /** Takes what a ledger has found, and logs when its audits begin to fail. */
-  public void ledgerFound(QueryState stream, Findings findings) {
+  public void ledgerFound(QueryState query, Findings findings) {
     Verdict audit = findings.audit();
-    if (audit.state() == Verdict.State.UNKNOWN && stream.findings().audit().equals(Verdict.OK)) {
-      output.log(stream.spec.queryId(), ": it is " + audit.health());
+    if (audit.state() == Verdict.State.UNKNOWN && query.findings().audit().equals(Verdict.OK)) {
+      output.log(query.spec.queryId(), ": it is " + audit.health());
     }
-    touch(stream).findings = findings;
+    markChanged(query);
+    query.stream.findings = findings;
   }
 
   /** A later run of the stream has been started, and has not written yet. */
-  public void streamRestarted(QueryState stream) {
-    touch(stream).restarted = true;
+  public void streamRestarted(QueryState query) {
+    markChanged(query);
+    query.stream.restarted = true;
   }
 
   /** A stream no longer runs. Spark announces that later. Takes OK unless the stream has failed. */
-  public void streamStopped(QueryState stream, Verdict failure) {
-    touch(stream).reads.clear();
-    stream.stop();
-    stream.failure = stream.failure.or(failure);
+  public void streamStopped(QueryState query, Verdict failure) {
+    markChanged(query);
+    query.stream.reads.clear();
+    query.stop();
+    query.failure = query.failure.or(failure);
   }
 
   /** Spark has announced the end of a stream. */
-  public void streamEnded(QueryState stream, @Nullable String failure) {
-    streamStopped(
-        stream, failure == null ? Verdict.OK : Advice.failed(now.instant(), failure, true));
-    SfEvent.Kind kind = failure == null ? SfEvent.Kind.ENDED : SfEvent.Kind.FAILED;
-    table.ended(
-        stream, event(kind, stream.spec.queryId(), failure == null ? "stopped" : failure, null));
-    if (failure != null) {
-      stream.announce(stream.failure);
-    }
-    if (stream.spec.kind() == WriteSpec.Kind.SINK) {
-      announceEnd(stream.newest, kind, stream.end.message(), null);
+  public void streamEnded(QueryState query, @Nullable String failure) {
+    String id = query.spec.queryId();
+    if (failure == null) {
+      streamStopped(query, Verdict.OK);
+      table.ended(query, event(SfEvent.Kind.ENDED, id, "stopped", null));
     } else {
-      logWaitingRows(stream.spec.queryId(), stream.health.slots);
+      streamStopped(query, Advice.failed(now.instant(), failure, true));
+      table.ended(query, event(SfEvent.Kind.FAILED, id, failure, null));
+      query.announce(query.failure);
+    }
+    if (query.spec.kind() == WriteSpec.Kind.SINK) {
+      announceEnd(query.newest, query.end.kind(), query.end.message(), null);
+    } else {
+      logWaitingRows(id, query.health.slots);
     }
   }
 
@@ -542,7 +462,8 @@ public final class DriverState {
 
   private void close(WriteState write, SfEvent end) {
     QueryState query = write.query;
-    touch(write).tasksRun = false;
+    markChanged(write.destination.query);
+    write.destination.tasksRun = false;
     if (write.destination.query == query) { // otherwise the stream has restarted
       write.destination.writeEnded();
     }
@@ -569,13 +490,12 @@ public final class DriverState {
     if (write.spec.kind() != WriteSpec.Kind.FOREACH_BATCH) {
       logWaitingRows(write.id(), waiting);
     }
-    SfEvent end =
-        event(
-            kind,
-            write.id(),
-            rows == 0 ? cause : cause + "; " + rows + " rows to be delivered: " + bySlot,
-            summary);
-    keep(end);
+    String message = cause;
+    if (rows != 0) {
+      message += "; " + rows + " rows to be delivered: " + bySlot;
+    }
+    SfEvent end = event(kind, write.id(), message, summary);
+    events.keep(end);
     if (write.begun) {
       output.fire(end);
     }
@@ -602,34 +522,15 @@ public final class DriverState {
   }
 
   void emit(SfEvent event) {
-    keep(event);
+    events.keep(event);
     output.fire(event);
-  }
-
-  private void keep(SfEvent e) {
-    if (e.kind() != SfEvent.Kind.STARTED && e.kind() != SfEvent.Kind.ENDED) {
-      String id =
-          table.writes.containsKey(e.queryId())
-              ? table.writes.get(e.queryId()).spec.queryId()
-              : e.queryId();
-      Deque<SfEvent> kept = events.computeIfAbsent(e.kind(), kind -> new ArrayDeque<>());
-      kept.addFirst(
-          new SfEvent(
-              e.kind(), e.at(), id, e.executorId(), e.host(), e.message(), e.error(), e.write()));
-      if (kept.size() > MAX_EVENTS) {
-        kept.removeLast();
-      }
-    }
   }
 
   /**
    * The latest errors, warnings and changes of health, the newest first, with their queries' ids.
    */
   public List<SfEvent> latestEvents() {
-    return events.values().stream()
-        .flatMap(Deque::stream)
-        .sorted(Comparator.comparing(SfEvent::at).reversed())
-        .toList();
+    return events.newestFirst();
   }
 
   public QuerySnapshot snapshot(QueryState query) {

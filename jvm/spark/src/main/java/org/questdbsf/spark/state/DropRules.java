@@ -22,8 +22,8 @@ final class DropRules {
     this.query = query;
     this.latest =
         inUse.stream()
-            .filter(to -> !to.newest.failure.needsAttention())
-            .filter(to -> inUse.stream().noneMatch(later -> replaces(later, to)))
+            .filter(destination -> !destination.newest.failure.needsAttention())
+            .filter(destination -> inUse.stream().noneMatch(later -> replaces(later, destination)))
             .toList();
   }
 
@@ -40,39 +40,44 @@ final class DropRules {
       return dropping(counted(query.totals), counted(query.totals).describe());
     }
     // One table of a foreachBatch may lose all its rows while the others outnumber them.
-    for (Destination to : latest) {
-      DropTotals rows = counted(to.totals);
-      if (!to.newest.spec.isStaged() && rows.isMost()) {
-        return dropping(rows, rows.describe() + query.forTable(to));
+    for (Destination destination : latest) {
+      DropTotals rows = counted(destination.totals);
+      if (!destination.newest.spec.isStaged() && rows.isMost()) {
+        return dropping(rows, rows.describe() + query.forTable(destination));
       }
     }
     return Verdict.OK;
   }
 
+  /** A stream may catch up through rows beyond the TTL, so those do not count against its run. */
   private DropTotals counted(DropTotals totals) {
     return query.isStream() ? totals.withoutExpired() : totals;
   }
 
-  /** The verdict on a stream's latest rows. Rows that still wait may change it. */
+  /** The verdict on a stream's latest rows. Rows that still wait may change the verdict. */
   Verdict ofLatestRows() {
-    for (Destination to : latest) {
-      DropTotals streak = to.drops.streak();
-      boolean many =
-          streak.dropped() >= MIN_STREAK || streak.expired() > Math.max(0, to.totals.kept());
+    for (Destination destination : latest) {
+      DropTotals streak = destination.drops.streak();
+      boolean moreExpiredThanKept = streak.expired() > Math.max(0, destination.totals.kept());
+      boolean many = streak.dropped() >= MIN_STREAK || moreExpiredThanKept;
       if (query.isStream() && streak.isMost() && many) {
         return dropping(
             streak,
             "%s of the latest %s rows%s"
-                .formatted(streak.dropped(), streak.rows(), query.forTable(to)));
+                .formatted(streak.dropped(), streak.rows(), query.forTable(destination)));
       }
     }
     return Verdict.OK;
   }
 
+  /** Whether every table that has had rows keeps at least half of its latest rows. */
   boolean goodRowsFlow() {
-    return !latest.isEmpty()
-        && latest.stream()
-            .allMatch(to -> to.totals.rows() == 0 || to.totals.kept() > 0 && !to.drops.isMost());
+    return !latest.isEmpty() && latest.stream().allMatch(DropRules::isEmptyOrKeepsRows);
+  }
+
+  private static boolean isEmptyOrKeepsRows(Destination destination) {
+    boolean keepsRows = destination.totals.kept() > 0 && !destination.drops.isMost();
+    return destination.totals.rows() == 0 || keepsRows;
   }
 
   private Verdict dropping(DropTotals rows, String words) {

@@ -16,8 +16,12 @@ import org.questdbsf.spark.report.SfMetric;
 final class DropShare {
   private static final int MIN_ROWS = 20;
 
+  /** A moving average of the dropped share, in which a large report outweighs all earlier rows. */
   private static final class Average {
+    /** From 0 to 1. */
     double share;
+
+    /** All rows so far. */
     long seen;
 
     /** The rows of the last report that had drops. */
@@ -26,15 +30,17 @@ final class DropShare {
     /** The rows since the share was last at most a half. */
     DropTotals streak = DropTotals.NONE;
 
-    void add(long dropped, long expired, long of) {
-      if (of > 0) {
-        seen += of;
-        double weight = Math.min(1, (double) of / Math.min(seen, MIN_ROWS));
-        share += weight * ((double) dropped / of - share);
-        var rows = new DropTotals(of, dropped, expired);
-        lastDrops = dropped > 0 ? rows : lastDrops;
+    void add(long dropped, long expired, long total) {
+      if (total > 0) {
+        seen += total;
+        double weight = Math.min(1, (double) total / Math.min(seen, MIN_ROWS));
+        share += weight * ((double) dropped / total - share);
+        var rows = new DropTotals(total, dropped, expired);
+        if (dropped > 0) {
+          lastDrops = rows;
+        }
         streak = share > 0.5 ? streak.plus(rows) : DropTotals.NONE;
-        if (dropped < of) {
+        if (dropped < total) {
           streak = streak.withoutExpired(); // the feed has caught up with the TTL
         }
       }
@@ -43,11 +49,15 @@ final class DropShare {
 
   private final Average byTasks = new Average();
   private final Average byLanes = new Average();
-  private long offered; // since the last call of settle
+
+  // What tasks have counted since the last call of settle. The expired rows are among the dropped.
+  private long offered;
   private long droppedByTasks;
+  private long expiredByTasks;
+
+  // The rows that went to lanes and are not in byLanes yet, with the lanes' drops of such rows.
   private long unjudgedRows;
   private long unjudgedDrops;
-  private long expiredByTasks;
   private long unjudgedExpired;
 
   /** The rows of adopted slots that are still being sent. */
@@ -76,10 +86,13 @@ final class DropShare {
     expiredByTasks = 0;
     offered = 0;
     droppedByTasks = 0;
-    adopted = adopterSends ? adopted : 0;
+    if (!adopterSends) {
+      adopted = 0;
+    }
     long settled = unjudgedRows - waiting - adopted;
-    if (settled > 0
-        && (2 * unjudgedDrops <= settled || !tasksRun && 2 * unjudgedDrops > unjudgedRows)) {
+    boolean surelyAtMostHalf = 2 * unjudgedDrops <= settled;
+    boolean surelyMost = !tasksRun && 2 * unjudgedDrops > unjudgedRows;
+    if (settled > 0 && (surelyAtMostHalf || surelyMost)) {
       long dropped = Math.min(unjudgedDrops, settled);
       long expired = Math.min(unjudgedExpired, dropped);
       byLanes.add(dropped, expired, settled);
@@ -101,7 +114,8 @@ final class DropShare {
 
   /** From 0 to 100. */
   long percent() {
-    return Math.round(100 * (1 - (1 - byTasks.share) * (1 - byLanes.share)));
+    double keptShare = (1 - byTasks.share) * (1 - byLanes.share);
+    return Math.round(100 * (1 - keptShare));
   }
 
   boolean isMost() {

@@ -4,13 +4,14 @@ import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfMetric;
 
 /**
- * Counts some rows, such as those of a run with the rows that it has taken over from earlier runs.
+ * A number of rows, such as those of a run, and how many of these rows were dropped.
  *
  * @param expired how many of the dropped rows were too old for their table's TTL
  */
 record DropTotals(long rows, long dropped, long expired) {
   static final DropTotals NONE = new DropTotals(0, 0, 0);
 
+  /** Adds what the counters have gained, and the rows that were taken over from earlier runs. */
   DropTotals plus(MetricValues gain, long inherited) {
     return plus(
         new DropTotals(
@@ -41,6 +42,7 @@ record DropTotals(long rows, long dropped, long expired) {
     return new DropTotals(kept() + bad(), bad(), 0);
   }
 
+  /** Whether more than half of the rows were dropped. */
   boolean isMost() {
     return rows > 0 && 2 * dropped > rows;
   }

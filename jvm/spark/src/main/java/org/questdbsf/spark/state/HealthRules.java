@@ -24,9 +24,20 @@ final class HealthRules {
    */
   final List<Destination> live;
 
+  /**
+   * The slots with rows that the live destinations know, except foreign slots that a stream sends.
+   */
   final List<WaitingSlot> slots;
+
+  /** The part of {@link #slots} that nothing sends. */
   final List<WaitingSlot> stranded;
+
+  /**
+   * Whether the rows that earlier runs have left on disk are known; always true for a batch write.
+   */
   final boolean surveyed;
+
+  /** The verdict on the slots of removed executors. */
   final Verdict orphans;
 
   /** The verdict on connections and slots alone. */
@@ -38,7 +49,11 @@ final class HealthRules {
   /** What any write or watch has found of the servers that a stream has work for. */
   final Verdict servers;
 
+  /**
+   * What users see: {@link #own}, joined by {@link #servers} unless the query has its own trouble.
+   */
   final Verdict verdict;
+
   final DropRules drops;
 
   private final QueryState query;
@@ -63,13 +78,14 @@ final class HealthRules {
     this.surveyed = query.stream == null || query.stream.unsurveyed(driver.slots).isEmpty();
     this.orphans = Advice.orphaned(slots, query.spec.options());
     this.lanes = worst(live.stream().map(this::ofConnections)).or(orphans);
-    this.own = lanes.or(query.stream == null ? query.failure : ofStream(query.stream)).or(ofRows());
+    Verdict ofQuery = query.stream == null ? query.failure : ofStream(query.stream);
+    this.own = lanes.or(ofQuery).or(ofRows());
     List<Destination> inUse =
         query.destinations.values().stream()
-            .filter(to -> isRecent(to) || live.contains(to))
+            .filter(destination -> isRecent(destination) || live.contains(destination))
             .toList();
     this.drops = new DropRules(query, inUse);
-    this.servers = worst(inUse.stream().map(to -> ofServer(to, driver)));
+    this.servers = worst(inUse.stream().map(destination -> ofServer(destination, driver)));
     this.verdict = own.needsAttention() ? own : own.or(servers);
   }
 
@@ -78,16 +94,26 @@ final class HealthRules {
   }
 
   private boolean isLive(Destination destination, SlotTable table) {
-    return destination.newest == query.newest
-        || destination.runningWrites > 0
-        || table.of(List.of(destination.group)).stream()
-            .anyMatch(slot -> slot.isOwn() || isRecent(destination))
-        || destination.group.gauge(SfMetric.SUSPENDED_TABLES, now) > 0
-        || isRecent(destination)
-            && (destination.drops.isMost()
-                || destination.group.gauge(SfMetric.UNACKED_FRAMES, now) > 0);
+    if (destination.newest == query.newest || destination.runningWrites > 0) {
+      return true;
+    }
+    LaneGroup group = destination.group;
+    List<WaitingSlot> waiting = table.of(List.of(group));
+    boolean ownRowsWait = waiting.stream().anyMatch(WaitingSlot::isOwn);
+    if (ownRowsWait || group.gauge(SfMetric.SUSPENDED_TABLES, now) > 0) {
+      return true;
+    }
+    if (!isRecent(destination)) {
+      return false;
+    }
+    return !waiting.isEmpty()
+        || destination.drops.isMost()
+        || group.gauge(SfMetric.UNACKED_FRAMES, now) > 0;
   }
 
+  /**
+   * Whether this run of a stream wrote there in its newest write's micro-batch or the batch before.
+   */
   boolean isRecent(Destination destination) {
     return destination.newest.query == query
         && query.stream != null
@@ -95,19 +121,20 @@ final class HealthRules {
   }
 
   /** A run checks its server when it begins, which outdates earlier findings. */
-  private Health knownOfServer(Destination to) {
-    return troubles.of(to.newest.login, query.began, now);
+  private Health knownOfServer(Destination destination) {
+    return troubles.of(destination.newest.login, query.began, now);
   }
 
-  private Verdict ofServer(Destination to, DriverState driver) {
-    Health known = knownOfServer(to);
+  private Verdict ofServer(Destination destination, DriverState driver) {
+    Health known = knownOfServer(destination);
     if (known.isOk() || query.stream == null) {
       return Verdict.OK;
     }
     boolean hasWork =
         query.hasUnfinishedBatch()
-            || driver.slots.of(List.of(to.group)).stream().anyMatch(WaitingSlot::isUndelivered);
-    return hasWork ? Advice.of(known, "", to.newest.spec, null) : Verdict.OK;
+            || driver.slots.of(List.of(destination.group)).stream()
+                .anyMatch(WaitingSlot::isUndelivered);
+    return hasWork ? Advice.of(known, "", destination.newest.spec, null) : Verdict.OK;
   }
 
   /** Whether a batch cannot end before a server answers. */
@@ -117,33 +144,37 @@ final class HealthRules {
   }
 
   /** The driver's own attempts count before the first report, and while a batch is held back. */
-  private Verdict ofConnections(Destination to) {
-    if (!to.healthOnDriver.isOk()) {
-      return Advice.of(to.healthOnDriver, " (driver)", to.newest.spec, to.heldSince);
-    } else if (!to.reported && !to.healthAtStart.isOk()) {
-      return Advice.of(to.healthAtStart, "", to.newest.spec, null);
+  private Verdict ofConnections(Destination destination) {
+    if (!destination.healthOnDriver.isOk()) {
+      return Advice.of(
+          destination.healthOnDriver, " (driver)", destination.newest.spec, destination.heldSince);
+    } else if (!destination.reported && !destination.healthAtStart.isOk()) {
+      return Advice.of(destination.healthAtStart, "", destination.newest.spec, null);
     }
-    return to.links.keySet().stream()
-        .filter(executor -> !to.links.get(executor).health.isOk())
+    return destination.links.keySet().stream()
+        .filter(executor -> !destination.links.get(executor).health.isOk())
         .max(
-            Comparator.comparing(executor -> to.links.get(executor).health, Health::compareGravity))
-        .map(executor -> ofExecutor(to, executor))
+            Comparator.comparing(
+                executor -> destination.links.get(executor).health, Health::compareGravity))
+        .map(executor -> ofExecutor(destination, executor))
         .orElse(Verdict.OK);
   }
 
-  private Verdict ofExecutor(Destination to, ExecutorId executor) {
-    Health health = to.links.get(executor).health;
+  private Verdict ofExecutor(Destination destination, ExecutorId executor) {
+    Health health = destination.links.get(executor).health;
     // Only a lane gives up after its limit. An adopter has no limit.
     boolean limited =
-        health.kind() == SenderState.Kind.RECONNECTING && !to.group.openLanes(executor).isEmpty();
+        health.kind() == SenderState.Kind.RECONNECTING
+            && !destination.group.openLanes(executor).isEmpty();
     Instant waitsSince = limited ? health.since() : null;
     if (health.isJustDisconnected()) {
-      Health known = knownOfServer(to);
+      Health known = knownOfServer(destination);
       if (known.compareGravity(health) > 0) {
-        return Advice.of(known, "", to.newest.spec, waitsSince);
+        return Advice.of(known, "", destination.newest.spec, waitsSince);
       }
     }
-    return Advice.of(health, " (executor " + executor.id() + ")", to.newest.spec, waitsSince);
+    return Advice.of(
+        health, " (executor " + executor.id() + ")", destination.newest.spec, waitsSince);
   }
 
   private Verdict ofStream(StreamState stream) {
@@ -151,13 +182,11 @@ final class HealthRules {
     if (stream.restarted) {
       return RESTARTED.or(found.alarm());
     }
-    boolean searching =
-        !found.unfound().isEmpty() || !surveyed && query.spec.kind() == WriteSpec.Kind.SINK;
-    boolean untried =
-        !query.newest.begun
-            && !found.audited()
-            && !query.newest.destination.hasAnswers()
-            && slots.stream().noneMatch(WaitingSlot::isUndelivered);
+    boolean sinkAwaitsSurvey = !surveyed && query.spec.kind() == WriteSpec.Kind.SINK;
+    boolean searching = !found.unfound().isEmpty() || sinkAwaitsSurvey;
+    boolean serverWasTried =
+        query.newest.begun || found.audited() || query.newest.destination.hasAnswers();
+    boolean untried = !serverWasTried && slots.stream().noneMatch(WaitingSlot::isUndelivered);
     // A stop interrupts the writes of the open micro-batch, which is no failure.
     Verdict caught =
         stream.lastWrites.failureBefore(query.running ? Long.MAX_VALUE : stream.openBatch);
@@ -166,30 +195,38 @@ final class HealthRules {
         .or(caught)
         .or(found.alarm())
         .or(worst(stream.reads.values().stream().map(Advice::of)))
-        .or(
-            found.suspended().isEmpty()
-                ? Verdict.OK
-                : Advice.suspended(found.suspendedSince(), found.suspended()))
+        .or(ofSuspendedTables(found))
         .or(found.audit())
         .or(searching ? NOT_SURVEYED : Verdict.OK)
         .or(untried ? Verdict.NO_ROWS_YET : Verdict.OK);
   }
 
-  /** What no single lane sees. */
+  private static Verdict ofSuspendedTables(Findings found) {
+    if (found.suspended().isEmpty()) {
+      return Verdict.OK;
+    }
+    return Advice.suspended(found.suspendedSince(), found.suspended());
+  }
+
+  /** The troubles that no single lane sees: suspended tables, dropped rows and stranded slots. */
   private Verdict ofRows() {
     List<Destination> suspended =
-        live.stream().filter(to -> to.group.gauge(SfMetric.SUSPENDED_TABLES, now) > 0).toList();
+        live.stream()
+            .filter(destination -> destination.group.gauge(SfMetric.SUSPENDED_TABLES, now) > 0)
+            .toList();
     List<String> tables =
         suspended.stream()
-            .flatMap(to -> to.newest.spec.options().text(SfOption.TABLE).stream())
+            .flatMap(destination -> destination.newest.spec.options().text(SfOption.TABLE).stream())
             .distinct()
             .toList();
-    List<Destination> dropping = live.stream().filter(to -> to.drops.isMost()).toList();
+    List<Destination> dropping =
+        live.stream().filter(destination -> destination.drops.isMost()).toList();
     return lasting(Verdict.State.SUSPENDED, suspended, since -> Advice.suspended(since, tables))
         .or(lasting(Verdict.State.DROPPING, dropping, since -> dropping(since, dropping.get(0))))
         .or(lasting(Verdict.State.STRANDED, stranded, since -> Advice.stranded(since, stranded)));
   }
 
+  /** Dates a trouble from when it first had causes, and forgets that date when none is left. */
   private Verdict lasting(Verdict.State state, List<?> causes, Function<Instant, Verdict> words) {
     if (causes.isEmpty()) {
       query.troubleSince.remove(state);
@@ -198,19 +235,22 @@ final class HealthRules {
     return words.apply(query.troubleSince.computeIfAbsent(state, key -> now.instant()));
   }
 
-  private Verdict dropping(Instant since, Destination to) {
-    String rows = to.drops.percent() + "% of the latest rows" + query.forTable(to);
+  private Verdict dropping(Instant since, Destination destination) {
+    String rows =
+        destination.drops.percent() + "% of the latest rows" + query.forTable(destination);
     return Advice.dropping(
-        since, rows, to.drops.lastDrops(), query.lastDropReason, query.lastDropper);
+        since, rows, destination.drops.lastDrops(), query.lastDropReason, query.lastDropper);
   }
 
   /**
    * The verdict that a wait for rows shows. The caller of a failed batch write has had its error.
    */
   Verdict ofWait() {
-    return query.isSuperseded()
-        ? Verdict.OK
-        : query.stream == null && query.failure.needsAttention() ? lanes : verdict;
+    if (query.isSuperseded()) {
+      return Verdict.OK;
+    }
+    boolean isFailedBatchWrite = query.stream == null && query.failure.needsAttention();
+    return isFailedBatchWrite ? lanes : verdict;
   }
 
   /** The trouble that no wait can end without an operator; OK if there is none. */
@@ -218,9 +258,11 @@ final class HealthRules {
     Verdict shown = ofWait();
     boolean halted =
         lanes.state() == Verdict.State.HALTED
-            && live.stream().anyMatch(to -> to.group.gauge(SfMetric.FAILED_SLOTS, now) > 0);
+            && live.stream()
+                .anyMatch(destination -> destination.group.gauge(SfMetric.FAILED_SLOTS, now) > 0);
     boolean failed = query.failure.needsAttention() && shown.state() == Verdict.State.FAILED;
-    if (failed || halted && !query.isSuperseded()) {
+    boolean answersForHalt = halted && !query.isSuperseded();
+    if (failed || answersForHalt) {
       return shown;
     } else if (query.findings().alarm().state() == Verdict.State.LOST) {
       return query.findings().alarm();
@@ -232,25 +274,31 @@ final class HealthRules {
 
   /** The totals lack the rows of running tasks, but may already have their drops. */
   Verdict surelyDropped() {
-    return live.stream().anyMatch(to -> to.tasksRun) ? query.droppedBeforeTasks : mostlyDropped();
+    boolean tasksRun = live.stream().anyMatch(destination -> destination.tasksRun);
+    return tasksRun ? query.droppedBeforeTasks : mostlyDropped();
   }
 
   Verdict mostlyDropped() {
-    return dropsCount() ? drops.ofRun() : Verdict.OK;
+    return mayJudgeDrops() ? drops.ofRun() : Verdict.OK;
   }
 
   Verdict latestDropped() {
-    return dropsCount() ? drops.ofLatestRows() : Verdict.OK;
+    return mayJudgeDrops() ? drops.ofLatestRows() : Verdict.OK;
   }
 
   /** The totals are complete once the rows of earlier runs are sent. */
-  private boolean dropsCount() {
-    boolean over =
-        query.stream == null
-            ? query.isSuperseded() || query.failure.needsAttention()
-            : query.stream.restarted;
-    return !over
-        && surveyed
-        && slots.stream().noneMatch(slot -> slot.isOwn() && !slot.isCommitted());
+  private boolean mayJudgeDrops() {
+    if (isClosed() || !surveyed) {
+      return false;
+    }
+    return slots.stream().noneMatch(slot -> slot.isOwn() && !slot.isCommitted());
+  }
+
+  /** Whether a later query has taken over, or the caller of a batch write has had its error. */
+  private boolean isClosed() {
+    if (query.stream != null) {
+      return query.stream.restarted;
+    }
+    return query.isSuperseded() || query.failure.needsAttention();
   }
 }

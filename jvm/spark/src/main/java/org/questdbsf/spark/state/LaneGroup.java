@@ -22,16 +22,37 @@ final class LaneGroup {
 
   record LastReport(Snapshot snapshot, long atNanos) {}
 
+  /** See {@link WriteSpec#lanesKey}. */
   final String key;
+
+  /** The newest report of each executor that still runs. */
   final Map<ExecutorId, LastReport> reports = new HashMap<>();
 
+  /** The stranded slots that have had their warning, as {@code host:slot}. */
   final Set<String> warnedSlots = new HashSet<>();
 
-  /** In the order of their latest writes. The lanes report under the id of the last. */
+  /**
+   * The destinations in the order of their latest writes. The lanes report under the last write's
+   * id.
+   */
   final Deque<Destination> users = new ArrayDeque<>();
 
   LaneGroup(String key) {
     this.key = key;
+  }
+
+  /** Makes a destination the last user, which supersedes its caller's queries of the same kind. */
+  void usedBy(Destination destination) {
+    QueryState query = destination.query;
+    users.remove(destination);
+    for (Destination earlier : users) {
+      boolean sameKind = earlier.query.isStream() == query.isStream();
+      if (sameKind && earlier.query.caller.equals(query.caller)) {
+        earlier.superseded = true;
+      }
+    }
+    users.add(destination);
+    destination.superseded = false;
   }
 
   /** Keeps a snapshot, and returns true, unless a newer snapshot has overtaken it. */
@@ -57,9 +78,10 @@ final class LaneGroup {
 
   List<SlotStatus> openLanes(ExecutorId executor) {
     LastReport last = reports.get(executor);
-    return last == null
-        ? List.of()
-        : last.snapshot.slots().stream().filter(SlotStatus::isOpenLane).toList();
+    if (last == null) {
+      return List.of();
+    }
+    return last.snapshot.slots().stream().filter(SlotStatus::isOpenLane).toList();
   }
 
   long gauge(SfMetric metric, Moment now) {
@@ -70,9 +92,11 @@ final class LaneGroup {
 
   long gauge(SfMetric metric, ExecutorId executor, Moment now) {
     LastReport last = reports.get(executor);
+    if (last == null) {
+      return 0;
+    }
     boolean expires = metric == SfMetric.SUSPENDED_TABLES || metric == SfMetric.INVISIBLE_ROWS;
-    return last == null || expires && now.nanos() - last.atNanos > TABLE_GAUGE_TTL_NANOS
-        ? 0
-        : last.snapshot.metrics().get(metric);
+    boolean expired = expires && now.nanos() - last.atNanos > TABLE_GAUGE_TTL_NANOS;
+    return expired ? 0 : last.snapshot.metrics().get(metric);
   }
 }

@@ -10,8 +10,12 @@ import org.questdbsf.spark.report.Verdict;
  * catch an error, so the stream goes on although a table gets no rows.
  */
 final class LastWrites {
+  /** How a write has ended. A later write has a higher number in {@code write}. */
   private record Outcome(long write, long batch, Verdict failure) {}
 
+  /**
+   * By {@link WriteSpec#table}. An outcome is forgotten when a write ends two micro-batches later.
+   */
   private final Map<List<String>, Outcome> byTable = new LinkedHashMap<>();
 
   /** Takes OK for a success. A failure may be reported after the retry that has mended it. */
@@ -23,7 +27,7 @@ final class LastWrites {
         (known, next) -> next.write < known.write ? known : next);
   }
 
-  /** The first failure in the micro-batches before this one; OK if there is none. */
+  /** The first failure in the micro-batches before {@code batch}; OK if there is none. */
   Verdict failureBefore(long batch) {
     return HealthRules.worst(
         byTable.values().stream().filter(last -> last.batch < batch).map(Outcome::failure));

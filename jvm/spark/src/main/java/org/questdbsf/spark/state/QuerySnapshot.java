@@ -77,11 +77,7 @@ public record QuerySnapshot(
         query.isStream(),
         query.name,
         query.target(),
-        query.newest == null
-            ? null
-            : query.names(
-                write -> write.settings().config().endpoints().stream().map(Endpoint::toString),
-                ","),
+        serversOf(query),
         query.spec.options().commitOn(),
         query.began.instant(),
         query.running,
@@ -97,14 +93,23 @@ public record QuerySnapshot(
         visibility);
   }
 
+  @Nullable
+  private static String serversOf(QueryState query) {
+    if (query.newest == null) {
+      return null;
+    }
+    return query.names(
+        write -> write.settings().config().endpoints().stream().map(Endpoint::toString), ",");
+  }
+
   static Map<SfMetric, Long> values(MetricValues counters, ToLongFunction<SfMetric> gauge) {
     Map<SfMetric, Long> values = new EnumMap<>(SfMetric.class);
     for (SfMetric metric : SfMetric.values()) {
-      values.put(
-          metric,
-          metric.kind() == SfMetric.Kind.COUNTER
-              ? counters.get(metric)
-              : gauge.applyAsLong(metric));
+      if (metric.kind() == SfMetric.Kind.COUNTER) {
+        values.put(metric, counters.get(metric));
+      } else {
+        values.put(metric, gauge.applyAsLong(metric));
+      }
     }
     return Collections.unmodifiableMap(values);
   }
@@ -128,7 +133,7 @@ public record QuerySnapshot(
           .forEach(
               slot -> sum.add("", TimeUnit.NANOSECONDS.toMillis(now.nanos() - slot.sinceNanos())));
       destinations.stream()
-          .flatMap(to -> Stream.of(to.heldSince, to.query.waitsSince))
+          .flatMap(destination -> Stream.of(destination.heldSince, destination.query.waitsSince))
           .filter(Objects::nonNull)
           .forEach(since -> sum.add("", Duration.between(since, now.instant()).toMillis()));
     }
@@ -139,10 +144,10 @@ public record QuerySnapshot(
       SfMetric metric, List<Destination> destinations, ToLongFunction<LaneGroup> value) {
     MetricSum sum = new MetricSum(metric);
     Set<LaneGroup> counted = new HashSet<>();
-    for (Destination to : destinations) {
-      if (counted.add(to.group)) {
-        sum.add(
-            to.newest.spec.options().text(SfOption.SF_DIR).orElse(""), value.applyAsLong(to.group));
+    for (Destination destination : destinations) {
+      if (counted.add(destination.group)) {
+        String sfDir = destination.newest.spec.options().text(SfOption.SF_DIR).orElse("");
+        sum.add(sfDir, value.applyAsLong(destination.group));
       }
     }
     return sum;
@@ -150,19 +155,20 @@ public record QuerySnapshot(
 
   private static ExecutorView view(QueryState query, ExecutorId executor, DriverState driver) {
     List<Destination> live = query.health.live;
-    return new ExecutorView(
-        executor,
+    Health worst =
         live.stream()
-            .filter(to -> to.links.containsKey(executor))
-            .map(to -> to.links.get(executor).health)
+            .filter(destination -> destination.links.containsKey(executor))
+            .map(destination -> destination.links.get(executor).health)
             .max(Comparator.comparing(Health::kind))
-            .orElse(Health.OK),
-        driver.isRemoved(executor),
-        values(
-            query.byExecutor.get(executor),
-            metric ->
-                sum(metric, live, group -> group.gauge(metric, executor, driver.now)).value()),
-        live.stream().flatMap(to -> to.group.openLanes(executor).stream()).toList());
+            .orElse(Health.OK);
+    ToLongFunction<SfMetric> gauge =
+        metric -> sum(metric, live, group -> group.gauge(metric, executor, driver.now)).value();
+    Map<SfMetric, Long> metrics = values(query.byExecutor.get(executor), gauge);
+    List<SlotStatus> lanes =
+        live.stream()
+            .flatMap(destination -> destination.group.openLanes(executor).stream())
+            .toList();
+    return new ExecutorView(executor, worst, driver.isRemoved(executor), metrics, lanes);
   }
 
   public long get(SfMetric metric) {
@@ -179,7 +185,7 @@ public record QuerySnapshot(
     return commitOn == CommitOn.STORE || get(SfMetric.UNDELIVERED_ROWS) > 0;
   }
 
-  /** Whether the verdict needs attention. A lost connection does not once no row waits for it. */
+  /** Whether the verdict needs attention. A lost connection matters only while rows may move. */
   public boolean isIll() {
     return verdict.needsAttention() && (isActive || !verdict.state().isOfConnection());
   }
@@ -238,7 +244,8 @@ public record QuerySnapshot(
       bySlot.put(lane.slot(), json.put("unacked_frames", lane.unackedFrames()));
     }
     for (WaitingSlot slot : visibility.slots()) {
-      if (slot.executor().equals(executor.id) && (slot.isCommitted() || slot.isOrphaned())) {
+      boolean leftByExecutor = slot.isCommitted() || slot.isOrphaned();
+      if (slot.executor().equals(executor.id) && leftByExecutor) {
         String state = slot.isOrphaned() ? "orphaned" : "closed";
         ObjectNode json = bySlot.computeIfAbsent(slot.slot(), key -> lane(key, state));
         json.put("undelivered_rows", json.get("undelivered_rows").asLong() + slot.rows());

@@ -7,7 +7,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -40,24 +39,62 @@ public final class QueryState {
   private static final Duration BATCH_TROUBLE_TTL = Duration.ofHours(1);
 
   final Moment began;
+
+  /** The Spark application in which the query began. */
   @Nullable final String application;
+
   @Nullable final String name;
+
+  /** Null for a batch write, and for a stream that was refused at its start. */
   @Nullable final StreamState stream;
+
+  /** By the key of their lanes. Empty after a refusal, and once the stream's next run has begun. */
   final Map<String, Destination> destinations = new LinkedHashMap<>();
+
+  /** The sums over all writes and executors, with the driver's own counts. */
   final MetricValues counters = new MetricValues();
+
+  /** The part of {@link #counters} that Spark's SQL tab has been given. */
   final MetricValues shownInSqlTab = new MetricValues();
+
+  /**
+   * Each executor's part of {@link #counters}. Executors that were removed long ago are left out.
+   */
   final Map<ExecutorId, MetricValues> byExecutor = new TreeMap<>();
+
+  /** Since when the query is suspended, dropping or stranded. An entry ends with its trouble. */
   final Map<Verdict.State, Instant> troubleSince = new EnumMap<>(Verdict.State.class);
+
   final WrittenTables tables = new WrittenTables();
+
+  /** Describes the newest write, as that write was registered. */
   WriteSpec spec;
+
+  /** The write that began last; null if the query was refused at its start. */
   @Nullable WriteState newest;
+
+  /** Never becomes true again, because a restarted stream gets a new state. */
   boolean running = true;
+
+  /** When {@link #running} became false; meaningless until then. */
   long stoppedNanos;
+
+  /** Null until the end is announced, which for a stream may be some time after its stop. */
   @Nullable SfEvent end;
+
+  /** The error that has ended the query; OK if there is none. */
   Verdict failure = Verdict.OK;
+
+  /** The rows of this run with the backlog that the run took over, less the excused drops. */
   DropTotals totals = DropTotals.NONE;
+
+  /** The verdict on drops before the running tasks began, which stands until those tasks commit. */
   Verdict droppedBeforeTasks = Verdict.OK;
+
+  /** The last write that dropped rows, or else the first write. Advice quotes its options. */
   WriteSpec lastDropper;
+
+  /** Null until an event has told of dropped rows. */
   @Nullable String lastDropReason;
 
   /** Whether a later query with this name and target has begun, as with a new checkpoint. */
@@ -85,19 +122,33 @@ public final class QueryState {
   /** The streams that may have made this batch write on another thread, by their ids. */
   List<String> possibleStreams = List.of();
 
-  /** Since when an unfinished batch has waited for a server. */
+  /** Since when an unfinished batch has waited for a server; null while no batch waits. */
   @Nullable Instant waitsSince;
 
-  /** As of the last event about the query. */
+  /** The result of the last {@link #judge}, which follows each event that changes the query. */
   HealthRules health;
 
   private final DriverState driver;
+
+  /** For each adopted slot, the keys of the destinations that have counted the slot's rows. */
   private final Map<SlotTable.Adoption, Set<String>> adoptions = new LruMap<>(MAX_ADOPTIONS);
+
+  /** The addresses whose current outage a write of this {@code foreachBatch} has announced. */
   private final Set<List<Endpoint>> announcedOutages = new HashSet<>();
+
+  /** The slots that were orphaned at the last {@link #announceSlots}, as {@code host:slot}. */
   private Set<String> announcedOrphans = Set.of();
+
+  /** The announced trouble that is not a trouble of the lanes; null if there is none. */
   @Nullable private Verdict.State announced;
+
+  /** Whether a health event has followed the last {@link #announceVerdict}. */
   private boolean lanesWereAnnounced;
+
+  /** Whether the last health event said "reconnecting". */
   private boolean outageWasAnnounced;
+
+  /** Whether the last health event told of an outage that only other writes had found. */
   private boolean serversWereAnnounced;
 
   QueryState(
@@ -116,17 +167,23 @@ public final class QueryState {
   }
 
   void stop() {
-    stoppedNanos = running ? driver.now.nanos() : stoppedNanos;
+    if (running) {
+      stoppedNanos = driver.now.nanos();
+    }
     running = false;
     destinations.values().forEach(destination -> destination.tasksRun = false);
   }
 
   boolean hasUnfinishedBatch() {
-    return running
-        && (stream == null
-            || stream.inBatch
-            || !stream.runningWrites.isEmpty()
-            || destinations.values().stream().anyMatch(to -> to.tasksRun));
+    if (!running) {
+      return false;
+    }
+    if (stream == null) {
+      return true;
+    }
+    return stream.inBatch
+        || !stream.runningWrites.isEmpty()
+        || destinations.values().stream().anyMatch(destination -> destination.tasksRun);
   }
 
   /** See {@link Visibility#writing}. A {@code foreachBatch} need not wait for its threads. */
@@ -178,7 +235,9 @@ public final class QueryState {
       byExecutor.computeIfAbsent(executor, key -> new MetricValues()).add(gain);
     }
     countRows(write.destination, gain, 0);
-    lastDropper = gain.get(SfMetric.ROWS_DROPPED) > 0 ? write.spec : lastDropper;
+    if (gain.get(SfMetric.ROWS_DROPPED) > 0) {
+      lastDropper = write.spec;
+    }
     if (stream != null && gain.get(SfMetric.RECONNECTS_SUCCEEDED) > 0) {
       stream.reconnected();
     }
@@ -192,15 +251,18 @@ public final class QueryState {
   /** {@code await_visible} has raised for the rows that were dropped so far. */
   void dropsWereRaised() {
     raised = totals;
-    destinations.values().forEach(to -> to.raisedLetters = to.totals.bad());
+    destinations
+        .values()
+        .forEach(destination -> destination.raisedLetters = destination.totals.bad());
   }
 
   /** Takes the drops for which {@code await_visible} has raised out of the totals. */
   void excuseRaisedDrops() {
     totals = totals.withoutBad(raised.bad()).withoutExpired();
-    for (Destination to : destinations.values()) {
-      to.totals = to.totals.withoutBad(to.raisedLetters).withoutExpired();
-      to.raisedLetters = 0;
+    for (Destination destination : destinations.values()) {
+      destination.totals =
+          destination.totals.withoutBad(destination.raisedLetters).withoutExpired();
+      destination.raisedLetters = 0;
     }
     raised = null;
     droppedBeforeTasks = Verdict.OK;
@@ -217,8 +279,8 @@ public final class QueryState {
 
   /** Keeps the reason if an event is about dropped rows. Another log line names their file. */
   void noteDrop(SfEvent event) {
-    if (event.kind() == SfEvent.Kind.DEAD_LETTER
-        || event.error() != null && event.error().policy().equals("DROP")) {
+    boolean droppedFrame = event.error() != null && event.error().policy().equals("DROP");
+    if (event.kind() == SfEvent.Kind.DEAD_LETTER || droppedFrame) {
       String message = event.message();
       lastDropReason =
           FailureCause.codeIn(message)
@@ -234,18 +296,15 @@ public final class QueryState {
 
   /** Recomputes the verdict, and tells the handlers, the ledger and Spark what has changed. */
   void publish() {
-    for (Destination destination : destinations.values()) {
-      List<WaitingSlot> waiting = driver.slots.of(List.of(destination.group));
-      destination.drops.settle(
-          WaitingSlot.rows(waiting, WaitingSlot::isCommitted),
-          destination.group.gauge(SfMetric.DRAINERS_ACTIVE, driver.now) > 0
-              || waiting.stream().anyMatch(slot -> slot.isUndelivered() && !slot.isCommitted()),
-          destination.tasksRun);
-    }
+    destinations.values().forEach(this::settleDrops);
     judge();
-    waitsSince =
-        health.batchWaits() ? Objects.requireNonNullElse(waitsSince, driver.now.instant()) : null;
-    if (raised != null && stream != null && running && health.drops.goodRowsFlow()) {
+    if (!health.batchWaits()) {
+      waitsSince = null;
+    } else if (waitsSince == null) {
+      waitsSince = driver.now.instant();
+    }
+    boolean isRunningStream = stream != null && running;
+    if (raised != null && isRunningStream && health.drops.goodRowsFlow()) {
       excuseRaisedDrops();
     }
     if (newest == null || destinations.isEmpty()) {
@@ -260,14 +319,31 @@ public final class QueryState {
       stream.record(health.slots, health.surveyed);
       stream.display.accept(health.verdict);
     }
+    releaseIdleDestinations();
+  }
+
+  private void settleDrops(Destination destination) {
+    List<WaitingSlot> waiting = driver.slots.of(List.of(destination.group));
+    long committedRows = WaitingSlot.rows(waiting, WaitingSlot::isCommitted);
+    boolean adopterSends =
+        destination.group.gauge(SfMetric.DRAINERS_ACTIVE, driver.now) > 0
+            || waiting.stream().anyMatch(slot -> slot.isUndelivered() && !slot.isCommitted());
+    destination.drops.settle(committedRows, adopterSends, destination.tasksRun);
+  }
+
+  private void releaseIdleDestinations() {
     for (Destination old : List.copyOf(destinations.values())) {
-      if (destinations.size() > MAX_IDLE_DESTINATIONS
-          && !health.isRecent(old)
-          && !health.live.contains(old)
-          && !stream.onDisk().contains(old)) {
+      if (destinations.size() > MAX_IDLE_DESTINATIONS && isIdle(old)) {
         driver.table.release(destinations.remove(old.group.key));
       }
     }
+  }
+
+  /** Only for a stream, since no other query has several destinations. */
+  private boolean isIdle(Destination destination) {
+    return !health.isRecent(destination)
+        && !health.live.contains(destination)
+        && !stream.onDisk().contains(destination);
   }
 
   private void announceSlots() {
@@ -294,16 +370,17 @@ public final class QueryState {
     Verdict verdict = health.own;
     if (verdict.state() != Verdict.State.FAILED) {
       Verdict.State before = announced;
-      announced =
-          verdict.needsAttention() && !verdict.equals(health.lanes) ? verdict.state() : null;
-      if (announced != before || announced != null && lanesWereAnnounced) {
+      boolean troubleBeyondLanes = verdict.needsAttention() && !verdict.equals(health.lanes);
+      announced = troubleBeyondLanes ? verdict.state() : null;
+      boolean hiddenByLaterEvent = announced != null && lanesWereAnnounced;
+      if (announced != before || hiddenByLaterEvent) {
         announce(verdict);
       }
       lanesWereAnnounced = false;
     }
   }
 
-  /** Announces an outage that only others have found, and its end. */
+  /** Announces an outage that only other writes have found, and the end of that outage. */
   private void announceServers() {
     boolean shown = !health.verdict.equals(health.own);
     if (shown && !outageWasAnnounced) {
@@ -319,7 +396,10 @@ public final class QueryState {
     announceLanes(newest, null, verdict.health(), ": health is " + verdict.health() + advice);
   }
 
-  /** Notes a health to announce. The writes of a {@code foreachBatch} announce an outage once. */
+  /**
+   * Returns whether to announce a health, and remembers an outage as announced. The writes of a
+   * {@code foreachBatch} announce an outage once.
+   */
   boolean isNews(WriteState write, Health found) {
     if (spec.kind() == WriteSpec.Kind.FOREACH_BATCH
         && found.kind() == SenderState.Kind.RECONNECTING) {
@@ -359,7 +439,8 @@ public final class QueryState {
 
   /** Whether the query has ended, and later queries answer for all its lanes. */
   boolean isSuperseded() {
-    return !running && stream == null && newest != null && newest.destination.superseded;
+    boolean isEndedBatchWrite = !running && stream == null;
+    return isEndedBatchWrite && newest != null && newest.destination.superseded;
   }
 
   boolean hasWaitingRows() {
@@ -370,28 +451,29 @@ public final class QueryState {
   /** Whether rows may still move, or the query has ended in a trouble that is still open. */
   boolean isCurrent() {
     Verdict verdict = health.verdict;
-    return running
-        || hasWaitingRows()
-        || verdict.needsAttention()
-            && !verdict.state().isOfConnection()
-            && !replaced
-            && (isStream() || driver.now.nanos() - stoppedNanos < BATCH_TROUBLE_TTL.toNanos());
+    if (running || hasWaitingRows()) {
+      return true;
+    }
+    boolean endedInTrouble = verdict.needsAttention() && !verdict.state().isOfConnection();
+    boolean expired =
+        !isStream() && driver.now.nanos() - stoppedNanos >= BATCH_TROUBLE_TTL.toNanos();
+    return endedInTrouble && !replaced && !expired;
   }
 
   /** Whether {@code await_visible} has yet to see this batch write. A staged write waits itself. */
   boolean isUnconfirmed() {
-    return !isStream()
-        && newest != null
-        && !confirmed
-        && !spec.isStaged()
-        && (!failure.needsAttention() || hasWaitingRows());
+    boolean isAcceptedBatchWrite = !isStream() && newest != null;
+    if (!isAcceptedBatchWrite || confirmed || spec.isStaged()) {
+      return false;
+    }
+    return !failure.needsAttention() || hasWaitingRows();
   }
 
   /** Forgets an address of the previous run that this run has {@linkplain Moves replaced}. */
   private void followMoves() {
     Map<Boolean, List<WriteState>> ofThisRun =
         destinations.values().stream()
-            .map(to -> to.newest)
+            .map(destination -> destination.newest)
             .collect(Collectors.partitioningBy(write -> write.query == this));
     List<WriteState> current = ofThisRun.get(true);
     for (WriteState earlier : ofThisRun.get(false)) {
@@ -416,14 +498,15 @@ public final class QueryState {
   }
 
   String target() {
-    return destinations.size() <= 1
-        ? spec.options().target()
-        : names(write -> Stream.of(write.options().target()), ", ");
+    if (destinations.size() <= 1) {
+      return spec.options().target();
+    }
+    return names(write -> Stream.of(write.options().target()), ", ");
   }
 
   /** Names a destination in a message, if the query has several. */
-  String forTable(Destination to) {
-    return destinations.size() == 1 ? "" : " for " + to.newest.spec.options().target();
+  String forTable(Destination destination) {
+    return destinations.size() == 1 ? "" : " for " + destination.newest.spec.options().target();
   }
 
   /** Lists a property of all destinations, for display. */
@@ -432,8 +515,10 @@ public final class QueryState {
         destinations.values().stream().map(destination -> destination.newest.spec);
     List<String> names =
         Stream.concat(writes, Stream.of(spec)).flatMap(property).distinct().toList();
-    int shown = Math.min(names.size(), MAX_NAMES);
-    return String.join(separator, names.subList(0, shown))
-        + (shown == names.size() ? "" : " and " + (names.size() - shown) + " more");
+    if (names.size() <= MAX_NAMES) {
+      return String.join(separator, names);
+    }
+    String shown = String.join(separator, names.subList(0, MAX_NAMES));
+    return shown + " and " + (names.size() - MAX_NAMES) + " more";
   }
 }

@@ -27,7 +27,9 @@ import org.questdbsf.spark.report.SfMetric;
  * the number of writes.
  */
 public final class QueryTable {
-  /** Of ended streams, of their writes, and of batch writes. No kind pushes another out. */
+  /**
+   * A separate limit for each of these: ended streams, their ended writes, and ended batch writes.
+   */
   private static final int MAX_HISTORY = 256;
 
   private static final int MAX_LISTED_HISTORY = 20;
@@ -51,13 +53,27 @@ public final class QueryTable {
       long evictions,
       boolean isKnown) {}
 
+  /** By query id, the oldest first. A stream has only its newest run here. */
   final Map<String, QueryState> queries = new LinkedHashMap<>();
+
+  /** By the id under which executors report. */
   final Map<String, WriteState> writes = new HashMap<>();
+
+  /** By {@link WriteSpec#lanesKey}. A group leaves with its last user. */
   final Map<String, LaneGroup> groups = new LinkedHashMap<>();
+
+  /** The part of {@link #queries} that has ended, in the order of eviction. */
   private final Set<QueryState> endedQueries = new LinkedHashSet<>();
+
+  /** The ended writes of {@code foreachBatch} streams, the oldest first. */
   private final Set<WriteState> endedWrites = new LinkedHashSet<>();
+
+  /** The tables of batch writes that were evicted before {@code await_visible} saw their rows. */
   private final Map<Caller, WrittenTables> evictedTables = new LruMap<>(MAX_CALLERS);
+
+  /** Counts those evictions, so that a wait confirms no table that was added during the wait. */
   private long evictions;
+
   private final DriverState driver;
 
   QueryTable(DriverState driver) {
@@ -72,15 +88,20 @@ public final class QueryTable {
 
   void closeTroublesBefore(QueryState later) {
     for (QueryState earlier : queries.values()) {
-      earlier.replaced =
-          earlier.replaced
-              || earlier != later
-                  && !earlier.running
-                  && earlier.isStream() == later.isStream()
-                  && Objects.equals(earlier.name, later.name)
-                  && earlier.stoppedNanos - later.began.nanos() <= 0
-                  && earlier.target().equals(later.target());
+      if (!earlier.replaced && replaces(later, earlier)) {
+        earlier.replaced = true;
+      }
     }
+  }
+
+  private static boolean replaces(QueryState later, QueryState earlier) {
+    boolean stoppedBefore = !earlier.running && earlier.stoppedNanos - later.began.nanos() <= 0;
+    if (earlier == later || !stoppedBefore) {
+      return false;
+    }
+    return earlier.isStream() == later.isStream()
+        && Objects.equals(earlier.name, later.name)
+        && earlier.target().equals(later.target());
   }
 
   void ended(QueryState query, SfEvent end) {
@@ -103,14 +124,14 @@ public final class QueryTable {
   /** Keeps an ended write of a stream while executors may report under its id. */
   void ended(WriteState write) {
     if (endedWrites.add(write) && endedWrites.size() > MAX_HISTORY) {
-      endedWrites.stream()
-          .filter(old -> !old.isReportedOn() && !(old.query.running && old.query.newest == old))
-          .findFirst()
-          .ifPresent(
-              old -> {
-                endedWrites.remove(old);
-                writes.remove(old.id(), old);
-              });
+      for (WriteState old : endedWrites) {
+        boolean isNewestOfRunningQuery = old.query.running && old.query.newest == old;
+        if (!old.isReportedOn() && !isNewestOfRunningQuery) {
+          endedWrites.remove(old);
+          writes.remove(old.id(), old);
+          return;
+        }
+      }
     }
   }
 
@@ -124,8 +145,13 @@ public final class QueryTable {
     }
   }
 
+  private boolean isOfThisApplication(QueryState query) {
+    return Objects.equals(driver.application, query.application);
+  }
+
+  /** Whether an ended query may be evicted, because no report, display or wait needs the query. */
   private boolean isHistory(QueryState query) {
-    if (!Objects.equals(driver.application, query.application)) {
+    if (!isOfThisApplication(query)) {
       return !query.hasWaitingRows();
     }
     // An executor that has had no later task still reports on stored rows under this write's id.
@@ -141,7 +167,7 @@ public final class QueryTable {
   }
 
   private void evict(QueryState query) {
-    if (query.isUnconfirmed() && Objects.equals(driver.application, query.application)) {
+    if (query.isUnconfirmed() && isOfThisApplication(query)) {
       WrittenTables ofCaller =
           evictedTables.computeIfAbsent(query.caller, key -> new WrittenTables());
       ofCaller.addAll(query.writtenTables());
@@ -179,25 +205,33 @@ public final class QueryTable {
 
   /** The query with this id, or the query of the write with this id. */
   public Optional<QueryState> find(String id) {
-    return Optional.ofNullable(writes.containsKey(id) ? writes.get(id).query : queries.get(id));
+    WriteState write = writes.get(id);
+    return Optional.ofNullable(write != null ? write.query : queries.get(id));
   }
 
   /** The writes under whose ids the lanes of some queries report. */
   public List<WriteSpec> reporters(Collection<QueryState> some) {
     return some.stream()
-        .flatMap(
-            query ->
-                Stream.concat(
-                    query.health.live.stream(),
-                    query.stream == null ? Stream.empty() : query.stream.onDisk().stream()))
-        .map(
-            to ->
-                to.query.running || to.group.users.isEmpty()
-                    ? to.newest
-                    : to.group.users.getLast().newest)
+        .flatMap(QueryTable::watchedDestinations)
+        .map(QueryTable::reporterOf)
         .distinct()
         .map(write -> write.spec)
         .toList();
+  }
+
+  private static Stream<Destination> watchedDestinations(QueryState query) {
+    if (query.stream == null) {
+      return query.health.live.stream();
+    }
+    return Stream.concat(query.health.live.stream(), query.stream.onDisk().stream());
+  }
+
+  /** The lanes of an ended query report under the id of the write that used them last. */
+  private static WriteState reporterOf(Destination destination) {
+    if (destination.query.running || destination.group.users.isEmpty()) {
+      return destination.newest;
+    }
+    return destination.group.users.getLast().newest;
   }
 
   /** The application's current queries and some history, the newest first. */
@@ -207,14 +241,21 @@ public final class QueryTable {
     Map<String, QueryState> listed = new LinkedHashMap<>();
     int room = withHistory ? MAX_LISTED_HISTORY : 0;
     for (QueryState query : newestFirst) {
-      if (Objects.equals(driver.application, query.application)
-          && !query.isTwin
-          && (query.isCurrent() || room-- > 0)) {
-        listed.merge(
-            query.spec.queryId(),
-            query,
-            (refused, run) -> run.running || run.hasWaitingRows() ? run : refused);
+      if (!isOfThisApplication(query) || query.isTwin) {
+        continue;
       }
+      if (!query.isCurrent()) {
+        if (room == 0) {
+          continue;
+        }
+        room--;
+      }
+      // A refused restart has the id of the stream's last run, and hides that run unless rows may
+      // move.
+      listed.merge(
+          query.spec.queryId(),
+          query,
+          (refused, run) -> run.running || run.hasWaitingRows() ? run : refused);
     }
     return List.copyOf(listed.values());
   }
@@ -247,12 +288,9 @@ public final class QueryTable {
   public Unconfirmed unconfirmed(Caller caller, @Nullable String table) {
     List<QueryState> known =
         queries.values().stream()
-            .filter(
-                query ->
-                    Objects.equals(driver.application, query.application)
-                        && !query.isStream()
-                        && caller.covers(query.caller)
-                        && !query.tables.copy(table).isEmpty())
+            .filter(this::isOfThisApplication)
+            .filter(query -> !query.isStream() && caller.covers(query.caller))
+            .filter(query -> !query.tables.copy(table).isEmpty())
             .toList();
     List<WrittenTables.OnServer> evicted =
         evictedTables(caller).flatMap(tables -> tables.copy(table).stream()).toList();
@@ -287,9 +325,10 @@ public final class QueryTable {
   public void refusalWasRaised(List<QueryState> awaited, ConnectSettings refused) {
     for (QueryState query : awaited) {
       ConnectSettings login = query.newest.login;
-      query.refusalWasRaised |=
-          login.endpoints().equals(refused.endpoints())
-              && login.credentials().equals(refused.credentials());
+      boolean sameServers = login.endpoints().equals(refused.endpoints());
+      if (sameServers && login.credentials().equals(refused.credentials())) {
+        query.refusalWasRaised = true;
+      }
     }
   }
 
@@ -297,7 +336,9 @@ public final class QueryTable {
   void excuseRaisedFailures(Caller caller) {
     for (QueryState query : queries.values()) {
       if (!query.isStream() && query.caller.equals(caller)) {
-        query.confirmed |= query.refusalWasRaised;
+        if (query.refusalWasRaised) {
+          query.confirmed = true;
+        }
         if (query.raised != null) {
           query.excuseRaisedDrops();
         }

@@ -29,51 +29,56 @@ final class ServerTroubles {
 
   private record Trouble(Health health, long atNanos) {}
 
+  /** The newest trouble under each key that {@link #keyOf} makes. */
   private final Map<List<Object>, Trouble> troubles = new LruMap<>(MAX_TROUBLES);
 
   /** A write with a wrong proxy or certificate says nothing about writes with other settings. */
-  private static List<Object> server(ConnectSettings to) {
-    TlsSettings tls = to.tlsSettings();
+  private static List<Object> serverKey(ConnectSettings settings) {
+    TlsSettings tls = settings.tlsSettings();
     return Arrays.asList(
-        Set.copyOf(to.endpoints()),
-        to.tls(),
+        Set.copyOf(settings.endpoints()),
+        settings.tls(),
         tls.verify(),
         tls.roots(),
         tls.client(),
-        to.route(),
-        to.tiers());
+        settings.route(),
+        settings.tiers());
   }
 
   static boolean isOfLogin(Health health) {
     return OF_LOGIN.matcher(String.valueOf(health.cause())).find();
   }
 
-  private static List<Object> login(ConnectSettings to) {
-    return List.of(server(to), to.credentials());
+  private static List<Object> loginKey(ConnectSettings settings) {
+    return List.of(serverKey(settings), settings.credentials());
   }
 
   /** A lost connection has a key of its own, so that it replaces no failed attempt. */
-  private static List<Object> connection(ConnectSettings to) {
-    return List.of(server(to));
+  private static List<Object> connectionKey(ConnectSettings settings) {
+    return List.of(serverKey(settings));
   }
 
-  private static List<Object> keyOf(ConnectSettings to, Health found) {
+  private static List<Object> keyOf(ConnectSettings settings, Health found) {
     if (isOfLogin(found)) {
-      return login(to);
+      return loginKey(settings);
     }
-    return found.isJustDisconnected() ? connection(to) : server(to);
+    return found.isJustDisconnected() ? connectionKey(settings) : serverKey(settings);
   }
 
   /**
    * Takes an attempt that has failed, or OK for an answer. Returns whether anything has changed.
    */
-  boolean attempted(ConnectSettings to, Health found, Moment now) {
+  boolean attempted(ConnectSettings settings, Health found, Moment now) {
     if (found.isOk()) {
-      return !troubles.isEmpty()
-          && troubles.keySet().removeAll(List.of(server(to), login(to), connection(to)));
+      if (troubles.isEmpty()) {
+        return false;
+      }
+      return troubles
+          .keySet()
+          .removeAll(List.of(serverKey(settings), loginKey(settings), connectionKey(settings)));
     }
 
-    troubles.put(keyOf(to, found), new Trouble(found, now.nanos()));
+    troubles.put(keyOf(settings, found), new Trouble(found, now.nanos()));
     return true;
   }
 
@@ -81,13 +86,15 @@ final class ServerTroubles {
    * The newest failed attempt with these settings after some moment, or else a connection that was
    * lost since then. OK if neither is known.
    */
-  Health of(ConnectSettings to, Moment after, Moment now) {
+  Health of(ConnectSettings settings, Moment after, Moment now) {
     if (troubles.isEmpty()) {
       return Health.OK;
     }
     troubles.values().removeIf(trouble -> now.nanos() - trouble.atNanos > TTL_NANOS);
     return Stream.of(
-            troubles.get(login(to)), troubles.get(server(to)), troubles.get(connection(to)))
+            troubles.get(loginKey(settings)),
+            troubles.get(serverKey(settings)),
+            troubles.get(connectionKey(settings)))
         .filter(trouble -> trouble != null && trouble.atNanos - after.nanos() >= 0)
         .min(
             Comparator.comparing((Trouble trouble) -> trouble.health.isJustDisconnected())

@@ -29,7 +29,7 @@ import org.questdbsf.spark.report.TaskReport;
 
 /**
  * The rows that wait in slots, for all queries: rows that tasks have committed, and rows that
- * surveys have found. Any executor's report can release rows, whichever write it is about.
+ * surveys have found. Any executor's report can release rows, whichever write the report is about.
  *
  * <p>A slot is orphaned when Spark removes its executor. Nobody reports on the slot then, so its
  * rows stay until an executor with the same disk shows the slot as drained.
@@ -45,22 +45,32 @@ final class SlotTable {
   /** A slot's rows since the slot was last empty, however many adopters send them in turn. */
   record Adoption(Place place, long drainedBelow) {}
 
+  /** One opening of a slot. A later lane in the same slot has a higher incarnation. */
   private record LaneKey(Place place, long incarnation) {}
 
   /** The rows of one task, in frames up to this FSN. */
   private record Commit(long fsn, long rows, long atNanos, long batch) {}
 
   /**
-   * One lane's unacknowledged commits. An outage adds one for each batch, so nothing scans them.
+   * One lane's unacknowledged commits. An outage adds a commit for each batch, so nothing scans the
+   * queue.
    */
   private static final class Entry {
+    /** The lowest FSN first. An entry leaves the table with its last commit. */
     final Queue<Commit> commits = new PriorityQueue<>(Comparator.comparingLong(Commit::fsn));
+
     final LaneGroup group;
     final LaneKey key;
     final ExecutorId executor;
     @Nullable final String disk;
+
+    /** Always the sum of the rows of {@link #commits}. */
     long rows;
+
+    /** How much older than its commit the oldest frame was when the slot was orphaned. */
     long extraAgeNanos;
+
+    /** Null while the executor runs. */
     @Nullable Instant orphanedAt;
 
     Entry(LaneGroup group, LaneKey key, Snapshot writer) {
@@ -84,13 +94,25 @@ final class SlotTable {
     }
   }
 
+  // Two indexes of the same entries. Neither keeps an empty collection.
   private final Map<Place, List<Entry>> byPlace = new HashMap<>();
   private final Map<LaneGroup, Set<Entry>> byGroup = new LinkedHashMap<>();
+
+  /** The entries whose executor is removed. */
   private final Set<Entry> orphans = new LinkedHashSet<>();
+
+  /** The newest survey of {@code sf_dir} by each executor that still runs. */
   private final Map<LaneGroup, Map<ExecutorId, Snapshot>> surveys = new LinkedHashMap<>();
+
+  /** The highest FSN that any report has shown as acknowledged. */
   private final Map<LaneKey, Long> ackedFsns = new LruMap<>(MAX_PROGRESS);
+
+  /** All lanes of the slot with a lower incarnation than this have had their rows delivered. */
   private final Map<Place, Long> drainedBelow = new LruMap<>(MAX_PROGRESS);
+
+  /** The adoptions that reports have shown, with their rows. */
   private final Map<LaneKey, Long> adoptions = new LruMap<>(MAX_PROGRESS);
+
   private final Consumer<LaneGroup> onChange;
 
   SlotTable(Consumer<LaneGroup> onChange) {
@@ -136,7 +158,8 @@ final class SlotTable {
     for (SlotStatus slot : snapshot.slots(SlotStatus.State.ADOPTED)) {
       LaneKey key = key(snapshot, slot.slot(), slot.incarnation());
       long drained = drainedBelow.getOrDefault(key.place, Long.MIN_VALUE);
-      if (adoptions.put(key, slot.rows()) == null || drained < slot.incarnation()) {
+      boolean isNew = adoptions.put(key, slot.rows()) == null;
+      if (isNew || drained < slot.incarnation()) {
         open.put(new Adoption(key.place, drained), slot.rows());
       }
     }
@@ -177,6 +200,7 @@ final class SlotTable {
         && (moved || entry.executor.host().equals(from.executor().host()));
   }
 
+  /** Removes an entry's delivered commits, and the entry itself if no commit is left. */
   private void trim(Entry entry) {
     boolean drained =
         entry.key.incarnation < drainedBelow.getOrDefault(entry.key.place, Long.MIN_VALUE);
@@ -253,6 +277,7 @@ final class SlotTable {
     }
   }
 
+  /** Whether an entry of the group already has the rows that a survey has found in a slot. */
   private boolean isCounted(LaneGroup group, Snapshot survey, SlotStatus slot) {
     return Stream.concat(at(key(survey, slot.slot(), 0).place).stream(), orphans.stream())
         .anyMatch(entry -> entry.group == group && isSameSlot(entry, survey, slot));
@@ -266,19 +291,13 @@ final class SlotTable {
       byGroup.getOrDefault(group, Set.of()).forEach(entry -> slots.add(entry.view()));
       for (Snapshot survey : surveys.getOrDefault(group, Map.of()).values()) {
         for (SlotStatus slot : survey.slots()) {
-          if (slot.state() == SlotStatus.State.STRANDED
-              || slot.state() == SlotStatus.State.WAITING
-                  && groups.stream().noneMatch(any -> isCounted(any, survey, slot))) {
-            var rows =
-                new WaitingSlot(
-                    survey.executor(),
-                    survey.disk(),
-                    slot.slot(),
-                    slot.rows(),
-                    WaitingSlot.FOUND,
-                    0,
-                    null,
-                    slot.stranding());
+          boolean waitsUncounted =
+              slot.state() == SlotStatus.State.WAITING
+                  && groups.stream().noneMatch(any -> isCounted(any, survey, slot));
+          if (slot.state() == SlotStatus.State.STRANDED || waitsUncounted) {
+            WaitingSlot rows =
+                WaitingSlot.found(
+                    survey.executor(), survey.disk(), slot.slot(), slot.rows(), slot.stranding());
             found.merge(
                 rows.place() + " " + slot.state(),
                 rows,

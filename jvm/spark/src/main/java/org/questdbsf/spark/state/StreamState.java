@@ -51,10 +51,18 @@ final class StreamState {
     boolean done;
   }
 
+  /** The reads that wait for their server now, by reader. */
   final Map<String, ReadWait> reads = new HashMap<>();
+
+  /** Gets each verdict, and must not wait. */
   final Consumer<Verdict> display;
+
+  /** What the ledger has last found. */
   Findings findings;
+
+  /** Whether a later run has been started, which takes over at its first write. */
   boolean restarted;
+
   final LastWrites lastWrites = new LastWrites();
 
   /** The writes of a {@code foreachBatch} that have not ended. */
@@ -63,14 +71,22 @@ final class StreamState {
   /** Whether Spark runs a micro-batch, which may not have reached its write yet. */
   boolean inBatch;
 
-  /** Spark has committed all earlier batches. */
+  /** The first micro-batch that Spark has not committed. The number never falls. */
   long openBatch;
 
   @Nullable private final LedgerInput ledger;
   private final Moment began;
+
+  /** The time of each source's newest receipt, by the clock of its executor. */
   private final Map<Source, Long> newestReceipts = new LruMap<>(MAX_SOURCES);
+
+  /** By {@link WriteSpec#slotFamily}. */
   private final Map<List<String>, Survey> surveys = new LruMap<>(MAX_SURVEYS);
+
+  /** The slots of the tasks that have committed last, by {@code host:slot}. */
   private final Map<String, SlotUse> slotsOfBatch = new HashMap<>();
+
+  // What the ledger was last told, so that the ledger hears only of changes.
   private long lastCommitted = -1;
   private long deliveredBefore;
   private Set<SlotUse> slotsInUse = Set.of();
@@ -88,8 +104,8 @@ final class StreamState {
       runningWrites.add(write);
     }
     if (write.spec.hasSlots()) {
-      surveys.computeIfAbsent(write.spec.slotFamily(), key -> new Survey()).destination =
-          write.destination;
+      Survey survey = surveys.computeIfAbsent(write.spec.slotFamily(), key -> new Survey());
+      survey.destination = write.destination;
     }
   }
 
@@ -97,6 +113,14 @@ final class StreamState {
     Survey survey = surveys.get(spec.slotFamily());
     if (survey != null) {
       survey.hosts = hosts;
+    }
+  }
+
+  void readWaited(ReadWait read) {
+    if (read.health().isOk()) {
+      reads.remove(read.reader());
+    } else {
+      reads.merge(read.reader(), read, ReadWait::continuedBy);
     }
   }
 
@@ -119,7 +143,7 @@ final class StreamState {
     return surveys.values().stream().map(survey -> survey.destination).toList();
   }
 
-  /** Makes a stranded slot the stream's own if its ledger names it, whatever its sender_id. */
+  /** Makes a stranded slot the stream's own if the ledger names the slot, under any sender_id. */
   WaitingSlot claim(WaitingSlot slot) {
     boolean claimed =
         !slot.isOwn()
@@ -154,7 +178,10 @@ final class StreamState {
   /** The next batch may use the same slots, so the ledger keeps them although they are empty. */
   void tasksCommitted(WriteState write, List<TaskReport> reports) {
     slotsOfBatch.clear();
-    for (TaskReport report : write.spec.stores() ? reports : List.<TaskReport>of()) {
+    if (!write.spec.stores()) {
+      return;
+    }
+    for (TaskReport report : reports) {
       String host = report.snapshot().executor().host();
       for (TaskReport.Part part : report.output().parts()) {
         slotsOfBatch.put(
@@ -163,13 +190,15 @@ final class StreamState {
     }
   }
 
+  /** Gives the ledger the new receipts of this run, and tells the ledger of suspended tables. */
   void receipts(Snapshot snapshot, Moment now) {
     List<Receipt> oldestFirst = new ArrayList<>(snapshot.receipts());
     oldestFirst.sort((left, right) -> Long.signum(left.atNanos() - right.atNanos()));
     for (Receipt receipt : oldestFirst) {
       Source source = new Source(snapshot.executor(), receipt.host(), receipt.tableId());
       Long newest = newestReceipts.get(source);
-      if (ledger != null && (newest == null || receipt.atNanos() - newest > 0)) {
+      boolean isNew = newest == null || receipt.atNanos() - newest > 0;
+      if (ledger != null && isNew) {
         newestReceipts.put(source, receipt.atNanos());
         // The report's way here only makes this time later, so the two clocks need not agree.
         long at =
@@ -203,8 +232,11 @@ final class StreamState {
         first = Math.min(first, 0); // the unread ledger may name this slot
       }
     }
-    if (ledger != null
-        && (first != deliveredBefore || !slotsInUse.equals(Set.copyOf(inUse.values())))) {
+    if (ledger == null) {
+      return;
+    }
+    boolean changed = first != deliveredBefore || !slotsInUse.equals(Set.copyOf(inUse.values()));
+    if (changed) {
       deliveredBefore = first;
       slotsInUse = Set.copyOf(inUse.values());
       ledger.deliveredBefore(first, List.copyOf(inUse.values()));

@@ -36,8 +36,7 @@ public record Visibility(
     HealthRules health = query.health;
     String unknown = null;
     if (!health.surveyed
-        || health.live.stream()
-            .anyMatch(to -> to.newest.spec.hasSlots() && table.surveyedHosts(to.group).isEmpty())) {
+        || health.live.stream().anyMatch(destination -> lacksSurvey(destination, table))) {
       unknown = "the executors have not looked at sf_dir";
     } else if (health.mostlyDropped().needsAttention()) {
       unknown = "the share of dropped rows is not known until the running tasks commit";
@@ -53,26 +52,25 @@ public record Visibility(
         query.isWriting());
   }
 
+  private static boolean lacksSurvey(Destination destination, SlotTable table) {
+    return destination.newest.spec.hasSlots() && table.surveyedHosts(destination.group).isEmpty();
+  }
+
+  /** Adds to the known slots those that only a ledger names. */
   static List<WaitingSlot> withUnfound(List<WaitingSlot> known, List<SlotUse> unfound) {
     Set<String> places = WaitingSlot.byPlace(known, WaitingSlot::isUndelivered).keySet();
-    Stream<WaitingSlot> expected =
-        unfound.stream()
-            .map(
-                slot ->
-                    new WaitingSlot(
-                        new ExecutorId(slot.host(), ""),
-                        slot.disk(),
-                        slot.slot(),
-                        slot.rows(),
-                        WaitingSlot.FOUND,
-                        0,
-                        null,
-                        null));
+    Stream<WaitingSlot> expected = unfound.stream().map(Visibility::withoutExecutor);
     return Stream.concat(known.stream(), expected.filter(slot -> !places.contains(slot.place())))
         .toList();
   }
 
-  /** The worst of one verdict of several queries. */
+  /** An empty executor id marks a slot that no executor has found. */
+  private static WaitingSlot withoutExecutor(SlotUse slot) {
+    ExecutorId nobody = new ExecutorId(slot.host(), "");
+    return WaitingSlot.found(nobody, slot.disk(), slot.slot(), slot.rows(), null);
+  }
+
+  /** Picks a verdict from each query, and returns the worst. */
   public static Verdict worst(List<QuerySnapshot> queries, Function<Visibility, Verdict> which) {
     return HealthRules.worst(queries.stream().map(QuerySnapshot::visibility).map(which));
   }
@@ -88,10 +86,10 @@ public record Visibility(
       return Optional.ofNullable(unknown);
     }
     long rows = WaitingSlot.rows(slots, WaitingSlot::isOwn);
-    return Optional.of(
-        rows > 0
-            ? rows + " rows wait on disk, for this process or the job's next run"
-            : "the executors have not looked at sf_dir");
+    if (rows > 0) {
+      return Optional.of(rows + " rows wait on disk, for this process or the job's next run");
+    }
+    return Optional.of("the executors have not looked at sf_dir");
   }
 
   private boolean hasRowsBefore(long nanos) {

@@ -16,6 +16,7 @@ import org.questdbsf.spark.report.SlotStatus;
  * @param batch the micro-batch of the oldest rows; {@link #FOUND} if the driver saw no commit
  * @param sinceNanos since when the oldest rows have waited
  * @param orphanedAt when Spark removed the executor
+ * @param stranding why nothing sends the rows; null unless the slot is stranded
  */
 public record WaitingSlot(
     ExecutorId executor,
@@ -27,6 +28,16 @@ public record WaitingSlot(
     @Nullable Instant orphanedAt,
     @Nullable SlotStatus.Stranding stranding) {
   static final long FOUND = -1;
+
+  /** Rows that are known from a survey or a ledger, and not from a commit. */
+  static WaitingSlot found(
+      ExecutorId executor,
+      @Nullable String disk,
+      String slot,
+      long rows,
+      @Nullable SlotStatus.Stranding stranding) {
+    return new WaitingSlot(executor, disk, slot, rows, FOUND, 0, null, stranding);
+  }
 
   static long rows(List<WaitingSlot> slots, Predicate<WaitingSlot> counted) {
     return slots.stream().filter(counted).mapToLong(WaitingSlot::rows).sum();
@@ -46,6 +57,9 @@ public record WaitingSlot(
     return batch != FOUND;
   }
 
+  /**
+   * Whether the oldest rows were committed by this time. Found rows count as older than any time.
+   */
   boolean isBefore(long nanos) {
     return !isCommitted() || sinceNanos - nanos <= 0;
   }

@@ -17,7 +17,7 @@ import org.questdbsf.spark.report.TaskReport;
  *
  * @param queryId the id that users ask for; in {@code foreachBatch}, the stream's id
  * @param settings absent for a write that was refused at its start
- * @param lanes returned in snapshots; the state never calls it
+ * @param lanes the way to the write's lanes, which the state hands out but never calls
  */
 public record WriteSpec(
     RunId run,
@@ -73,6 +73,7 @@ public record WriteSpec(
     return new WriteSpec(run, run.queryId(), Kind.BATCH, options, settings, lanes);
   }
 
+  /** Whether tasks commit once their rows are on disk, before a server has the rows. */
   boolean stores() {
     return options.commitOn().onDisk();
   }
@@ -86,11 +87,11 @@ public record WriteSpec(
     return kind == Kind.SINK ? queryId : settings.identity();
   }
 
-  /** Whether the write has each executor adopt a slot. */
+  /** Whether the adopters of this write send the slot in this directory. */
   boolean sends(String slot) {
     Path path = Path.of(slot).normalize();
-    return hasSlots()
-        && !options.is(SfOption.DRAIN_ORPHANS, "off")
+    boolean adopts = hasSlots() && !options.is(SfOption.DRAIN_ORPHANS, "off");
+    return adopts
         && Path.of(options.get(SfOption.SF_DIR)).normalize().equals(path.getParent())
         && SlotInfo.isOf(path.getFileName().toString(), settings.senderId());
   }

@@ -1,11 +1,13 @@
 package org.questdbsf.spark.state;
 
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import javax.annotation.Nullable;
 import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.net.Endpoint;
 import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.Snapshot;
@@ -16,14 +18,22 @@ public final class WriteState {
   /** An executor begins a series whenever it has forgotten a query. Only the latest still grow. */
   private static final int MAX_SERIES = 16;
 
+  /** An executor's cumulative counters, as of the snapshot with this number. */
   private record Series(MetricValues counters, long number) {}
 
+  /** The query that made the write. After a restart, the destination belongs to a later query. */
   final QueryState query;
+
   final Destination destination;
   final MetricValues counters = new MetricValues();
+
+  /** Each executor's series by their ids, which grow. The runs of a sink share this map. */
   private final Map<ExecutorId, NavigableMap<Long, Series>> series;
+
   final ConnectSettings login;
   WriteSpec spec;
+
+  /** The micro-batch whose tasks began last. */
   long batch = WriteSpec.NO_BATCH;
 
   /** Whether the write has passed its checks. A stream without input has not. */
@@ -48,12 +58,21 @@ public final class WriteState {
     return spec.run().queryId();
   }
 
+  /** Notes tables and hosts that {@code await_visible} must ask about, also for the twin. */
+  void wrote(Collection<Endpoint> hosts, Collection<String> tables) {
+    destination.query.tables.add(login, hosts, tables);
+    if (twin != null) {
+      twin.wrote(hosts, tables);
+    }
+  }
+
   /** Returns what a snapshot adds to the counters: nothing if it is repeated or overtaken. */
   MetricValues gain(Snapshot snapshot) {
     var known = series.computeIfAbsent(snapshot.executor(), key -> new TreeMap<>());
     Series last = known.get(snapshot.series());
     boolean evicted = known.size() == MAX_SERIES && snapshot.series() < known.firstKey();
-    if (evicted || last != null && snapshot.number() <= last.number) {
+    boolean outdated = last != null && snapshot.number() <= last.number;
+    if (evicted || outdated) {
       return new MetricValues();
     }
     MetricValues now = snapshot.metrics().counters();
@@ -61,10 +80,13 @@ public final class WriteState {
     if (known.size() > MAX_SERIES) {
       known.pollFirstEntry();
     }
-    return now.since(
-        last != null
-            ? last.counters
-            : snapshot.run().equals(spec.run()) ? new MetricValues() : now);
+    if (last != null) {
+      return now.since(last.counters);
+    }
+    // An unknown series of another run counts only from this snapshot on.
+    boolean isOfThisRun = snapshot.run().equals(spec.run());
+    MetricValues baseline = isOfThisRun ? new MetricValues() : now;
+    return now.since(baseline);
   }
 
   void forget(String executorId) {

@@ -19,8 +19,8 @@ import org.questdbsf.spark.report.OrderView;
 import org.questdbsf.spark.report.OrderView.Entry;
 
 /**
- * The driver's view of one writer's undelivered batches on a cluster. It decides which slots are in
- * reach, so that later rows wait for them.
+ * The driver's view of one writer's undelivered batches on a cluster. This class decides which
+ * slots are in reach, so that later rows wait for them.
  *
  * <p>With the plugin, a slot is in reach while its executor keeps reporting. A lost executor's
  * slots stay in reach for {@link PendingSlot#PATIENCE_MILLIS}, in which another executor may find
@@ -37,16 +37,26 @@ final class WriterOrder {
   private static final int MAX_LOST = 64;
 
   /** An executor's newest report, when it came, and whether its frames were held up. */
-  private record LastReport(OrderReport report, long at, boolean lags) {}
+  private record LastReport(OrderReport report, long at, boolean lags) {
+    /** Without the plugin, only slots that lag are shown. */
+    boolean showsSlots() {
+      return report.live() || lags;
+    }
+  }
 
   /**
    * Slots that no executor reports on, and until when they are awaited.
    *
-   * @param losses an executor on their disk replaces them once it has heard of this loss; 0 if
-   *     there was none
-   * @param why null if they may not exist, and are forgotten in silence
+   * @param losses the number of the loss that left the slots, or 0. An executor on the same disk
+   *     replaces the slots once that executor has heard of the loss.
+   * @param why why the slots are out of reach after the wait; null if the slots may not exist, and
+   *     are forgotten in silence
    */
-  private record UnreportedSlot(Entry entry, long losses, long until, @Nullable String why) {}
+  private record UnreportedSlot(Entry entry, long losses, long until, @Nullable String why) {
+    boolean isOfEarlierApplication() {
+      return losses == 0 && why != null;
+    }
+  }
 
   private final LongSupplier nanoTime;
   private final LongSupplier numbers;
@@ -54,7 +64,11 @@ final class WriterOrder {
   private final List<UnreportedSlot> unreported = new ArrayList<>();
   private Map<String, String> hosts = Map.of(); // of the executors at the last batch, by id
   private Stamp unsettled; // a lost executor may have unreported frames of this batch
+
+  /** Whether any executor has reported that it has the plugin. Never becomes false again. */
   private boolean live;
+
+  /** The number of the latest loss of an executor; 0 before any loss. The number only grows. */
   private long losses;
 
   /** Takes a counter that outlives this order, as executors may. */
@@ -64,9 +78,10 @@ final class WriterOrder {
   }
 
   /**
-   * Learns which executors there are. Until one has looked at its host's disk, rows wait for it.
+   * Learns which executors there are. Rows wait for each new host until an executor has looked at
+   * that host's disk.
    *
-   * @param looks whether each is about to be asked to
+   * @param looks whether each executor is about to be asked to look
    * @param unfound slots in which an earlier application has left rows
    */
   void expect(Map<String, String> executors, boolean looks, Collection<SlotUse> unfound) {
@@ -75,19 +90,20 @@ final class WriterOrder {
         .forEach(this::lost);
     for (String host : Set.copyOf(executors.values())) {
       if (!hosts.containsValue(host)) {
-        await(
-            entry(host, null, "the slots of " + host),
-            looks ? REACH_TIMEOUT_NANOS : TASKS_BEGIN_NANOS,
-            null);
+        long patience = looks ? REACH_TIMEOUT_NANOS : TASKS_BEGIN_NANOS;
+        await(entry(host, null, "the slots of " + host), patience, null);
       }
     }
     List<Entry> left =
         unfound.stream()
             .map(slot -> entry(slot.host(), slot.disk(), slot.host() + ":" + slot.slot()))
             .toList();
-    unreported.removeIf(one -> one.losses == 0 && one.why != null && !left.contains(one.entry));
+    unreported.removeIf(
+        missing -> missing.isOfEarlierApplication() && !left.contains(missing.entry));
     left.forEach(slot -> await(slot, REACH_TIMEOUT_NANOS, "no executor has found that disk"));
-    hosts = executors.isEmpty() ? hosts : new HashMap<>(executors);
+    if (!executors.isEmpty()) {
+      hosts = new HashMap<>(executors);
+    }
   }
 
   private static Entry entry(String host, String disk, String name) {
@@ -95,9 +111,9 @@ final class WriterOrder {
   }
 
   private void await(Entry entry, long nanos, @Nullable String why) {
-    if (unreported.stream().noneMatch(one -> one.entry.equals(entry))) {
+    if (unreported.stream().noneMatch(missing -> missing.entry.equals(entry))) {
       unreported.add(new UnreportedSlot(entry, 0, nanoTime.getAsLong() + nanos, why));
-      reports.values().forEach(one -> replaceUnreported(one.report));
+      reports.values().forEach(last -> replaceUnreported(last.report));
     }
   }
 
@@ -108,8 +124,10 @@ final class WriterOrder {
 
   /** Records that a batch has committed without a failed task, so that all its frames are known. */
   void settled(Stamp batch) {
-    unsettled = batch.equals(unsettled) ? null : unsettled;
-    unreported.removeIf(one -> one.entry.slot().spans().equals(anyRows(batch)));
+    if (batch.equals(unsettled)) {
+      unsettled = null;
+    }
+    unreported.removeIf(missing -> missing.entry.slot().spans().equals(anyRows(batch)));
   }
 
   private static List<Span> anyRows(Stamp batch) {
@@ -126,18 +144,18 @@ final class WriterOrder {
       replaceUnreported(report);
     }
     if (!hosts.isEmpty() && !hosts.containsKey(id)) {
-      hosts.put(id, report.executor().host()); // the next batch finds out if it is lost already
+      hosts.put(id, report.executor().host()); // the next batch finds out if the executor is lost
     }
   }
 
   private void replaceUnreported(OrderReport report) {
     unreported.removeIf(
-        one ->
-            report.losses() >= one.losses
-                && one.entry.isOn(report.executor().host(), report.disk()));
+        missing ->
+            report.losses() >= missing.losses
+                && missing.entry.isOn(report.executor().host(), report.disk()));
   }
 
-  /** Keeps the slots of a removed executor until another reports on its disk. */
+  /** Keeps the slots of a removed executor until another executor reports on the same disk. */
   void lost(String id) {
     LastReport last = reports.remove(id);
     String host = hosts.containsKey(id) ? hosts.remove(id) : null;
@@ -146,9 +164,11 @@ final class WriterOrder {
     }
     ExecutorId executor = last == null ? new ExecutorId(host, id) : last.report.executor();
     String disk = last == null ? null : last.report.disk();
-    boolean tells = last != null && (last.report.live() || last.lags);
-    List<Entry> entries = new ArrayList<>(tells ? entries(last.report, false) : List.of());
-    entries.removeIf(one -> !one.slot().hasRows());
+    List<Entry> entries = new ArrayList<>();
+    if (last != null && last.showsSlots()) {
+      entries.addAll(entries(last.report, false));
+    }
+    entries.removeIf(entry -> !entry.slot().hasRows());
     if (unsettled != null) {
       String name = "the slots of executor %s on %s".formatted(id, executor.host());
       entries.add(
@@ -158,7 +178,7 @@ final class WriterOrder {
     losses = numbers.getAsLong();
     long until = nanoTime.getAsLong() + REACH_TIMEOUT_NANOS;
     entries.forEach(
-        one -> unreported.add(new UnreportedSlot(one, losses, until, "its executor is lost")));
+        entry -> unreported.add(new UnreportedSlot(entry, losses, until, "its executor is lost")));
     unreported.subList(0, Math.max(0, unreported.size() - MAX_LOST)).clear();
   }
 
@@ -168,7 +188,8 @@ final class WriterOrder {
       for (PendingSlot slot : slots) {
         PendingSlot named =
             slot.as(report.executor().host() + ":" + slot.slot(), slot.unreachable());
-        boolean sends = report.open().contains(slot) || report.live() && slot.unreachable() == null;
+        boolean inReach = report.live() && slot.unreachable() == null;
+        boolean sends = report.open().contains(slot) || inReach;
         entries.add(new Entry(report.executor(), report.disk(), running && sends, named));
       }
     }
@@ -178,34 +199,43 @@ final class WriterOrder {
   OrderView view() {
     long now = nanoTime.getAsLong();
     List<Entry> slots = new ArrayList<>();
-    for (LastReport one : reports.values()) {
-      String why =
-          !one.report.live()
-              ? "executors learn of each other's progress only with"
-                  + " spark.plugins=org.questdbsf.spark.SfPlugin"
-              : now - one.at >= REACH_TIMEOUT_NANOS ? "its executor does not answer" : null;
-      if (one.report.live() || one.lags) {
-        entries(one.report, true).forEach(entry -> slots.add(unreachable(entry, why)));
+    for (LastReport last : reports.values()) {
+      if (last.showsSlots()) {
+        String why = whyOutOfReach(last, now);
+        entries(last.report, true).forEach(entry -> slots.add(unreachable(entry, why)));
       }
     }
-    for (UnreportedSlot one : unreported) {
-      boolean awaited = live && now - one.until < 0;
-      if (awaited || one.why != null) {
-        slots.add(unreachable(one.entry, awaited ? null : one.why));
+    for (UnreportedSlot missing : unreported) {
+      boolean awaited = live && now - missing.until < 0;
+      if (awaited) {
+        slots.add(missing.entry);
+      } else if (missing.why != null) {
+        slots.add(unreachable(missing.entry, missing.why));
       }
     }
-    boolean waits = reports.values().stream().anyMatch(one -> one.report.waits());
+    boolean waits = reports.values().stream().anyMatch(last -> last.report.waits());
     return new OrderView(numbers.getAsLong(), losses, waits, slots);
   }
 
+  /** Null if the slots of the report are in reach. */
+  @Nullable
+  private static String whyOutOfReach(LastReport last, long now) {
+    if (!last.report.live()) {
+      return "executors learn of each other's progress only with"
+          + " spark.plugins=org.questdbsf.spark.SfPlugin";
+    }
+    return now - last.at >= REACH_TIMEOUT_NANOS ? "its executor does not answer" : null;
+  }
+
   private static Entry unreachable(Entry entry, @Nullable String why) {
+    if (why == null) {
+      return entry;
+    }
     PendingSlot slot = entry.slot();
-    return why == null
-        ? entry
-        : new Entry(entry.executor(), entry.disk(), entry.tended(), slot.as(slot.slot(), why));
+    return new Entry(entry.executor(), entry.disk(), entry.tended(), slot.as(slot.slot(), why));
   }
 
   boolean isEmpty() {
-    return unsettled == null && view().slots().stream().noneMatch(one -> one.slot().hasRows());
+    return unsettled == null && view().slots().stream().noneMatch(entry -> entry.slot().hasRows());
   }
 }

@@ -23,8 +23,16 @@ public final class WriterOrders {
 
   private final Supplier<Moment> time;
 
+  /** The least recently used writer comes first. */
   private final Map<String, WriterOrder> writers = new LinkedHashMap<>(16, 0.75f, true);
+
+  /**
+   * Numbers the views and losses of all writers. Never reset, because executors compare the
+   * numbers.
+   */
   private long numbers;
+
+  /** The time of the last stamp in microseconds, which grows even if the clock is set back. */
   private long lastBegan;
 
   WriterOrders(Supplier<Moment> time) {
@@ -56,13 +64,13 @@ public final class WriterOrders {
         .expect(executors, write.query.isStream(), write.query.findings().unfound());
   }
 
-  /** Places a batch after all earlier ones. */
+  /** Places a batch after all earlier batches. */
   public BatchPlace place(WriteState write, long driverBegan, boolean isLocal) {
     LaneSettings settings = write.spec.settings();
     long now = TimeUnit.MILLISECONDS.toMicros(time.get().instant().toEpochMilli());
     lastBegan = Math.max(lastBegan + Stamp.STEP_MICROS, now);
-    Stamp stamp =
-        new Stamp(driverBegan, lastBegan, write.batch == WriteSpec.NO_BATCH ? -1 : write.batch);
+    long batch = write.batch == WriteSpec.NO_BATCH ? -1 : write.batch;
+    Stamp stamp = new Stamp(driverBegan, lastBegan, batch);
     if (isLocal) {
       return new BatchPlace(stamp, null);
     }

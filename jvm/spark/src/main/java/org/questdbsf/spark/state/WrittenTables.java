@@ -37,6 +37,7 @@ public final class WrittenTables {
 
   private record Key(List<Endpoint> addr, Credentials login) {}
 
+  /** The oldest login first. The sets of these entries change, so only copies are handed out. */
   private final Map<Key, OnServer> servers = new LinkedHashMap<>();
 
   void add(ConnectSettings login, Collection<Endpoint> hosts, Collection<String> tables) {
@@ -46,8 +47,10 @@ public final class WrittenTables {
             new OnServer(login, new HashSet<>(), new HashSet<>()),
             (known, empty) -> new OnServer(login, known.hosts, known.tables));
     hosts.stream().filter(login.endpoints()::contains).forEach(server.hosts::add);
-    tables.forEach(
-        table -> server.tables.add(server.tables.size() < MAX_TABLES ? Names.fold(table) : ALL));
+    for (String table : tables) {
+      boolean hasRoom = server.tables.size() < MAX_TABLES;
+      server.tables.add(hasRoom ? Names.fold(table) : ALL);
+    }
     List<Key> logins =
         servers.keySet().stream().filter(key -> key.addr.equals(login.endpoints())).toList();
     if (logins.size() > MAX_LOGINS) {
@@ -60,7 +63,7 @@ public final class WrittenTables {
     others.forEach(other -> add(other.login, other.hosts, other.tables));
   }
 
-  /** Asks a database's new address about the tables that were written at its old one. */
+  /** Asks a database's new address about the tables that were written at the old address. */
   void move(List<Endpoint> from, ConnectSettings to) {
     List<OnServer> moved =
         servers.values().stream().filter(server -> server.login.endpoints().equals(from)).toList();
@@ -68,7 +71,7 @@ public final class WrittenTables {
     moved.forEach(server -> add(to, server.hosts, server.tables));
   }
 
-  /** Copies the entries of one table, or of all tables. */
+  /** Copies the entries of one table, or of all tables if {@code table} is null. */
   List<OnServer> copy(@Nullable String table) {
     return servers.values().stream()
         .filter(server -> table == null || server.covers(table))
@@ -81,13 +84,20 @@ public final class WrittenTables {
         .toList();
   }
 
-  /** Removes one table, or all tables. */
+  /**
+   * Removes one table, or all tables if {@code table} is null. An entry goes with its last table.
+   */
   void remove(@Nullable String table) {
-    servers
-        .values()
-        .removeIf(
-            server ->
-                table == null
-                    || server.tables.remove(Names.fold(table)) && server.tables.isEmpty());
+    if (table == null) {
+      servers.clear();
+      return;
+    }
+    for (var entries = servers.values().iterator(); entries.hasNext(); ) {
+      Set<String> tables = entries.next().tables;
+      boolean removed = tables.remove(Names.fold(table));
+      if (removed && tables.isEmpty()) {
+        entries.remove();
+      }
+    }
   }
 }

@@ -1,12 +1,24 @@
 /**
  * All that the driver knows of its queries, and the rules that judge them.
  *
- * <p>Reading order: {@link org.questdbsf.spark.state.DriverState} (the events and the eviction);
- * {@code QueryState} (a query as its user knows it) with its {@code WriteState}s, {@code
- * Destination}s and {@code StreamState}; {@code SlotTable} (rows on disk); {@code ServerTroubles}
- * (what all writes know of their servers); {@code HealthRules} (the verdict) with the words of
- * {@code Advice}; {@code QuerySnapshot} (what every surface shows) and {@code Visibility} (what
- * {@code await_visible} waits for) with its {@code DropRules}. {@code WriterOrders} orders batches.
+ * <p>Reading order:
+ *
+ * <ol>
+ *   <li>Events: {@link org.questdbsf.spark.state.DriverState} applies each event at a {@code
+ *       Moment}. {@code ReportMerger} takes the executors' reports, and {@code LatestEvents} keeps
+ *       what was announced.
+ *   <li>Queries: {@code QueryTable} holds and evicts each {@code QueryState}, which is a query as
+ *       its user knows it. A write has a {@code WriteSpec} and a {@code WriteState}. A {@code
+ *       Destination} is a query's use of a {@code LaneGroup}. A stream also has a {@code
+ *       StreamState} with its {@code LastWrites}.
+ *   <li>What queries share: {@code SlotTable} knows each {@code WaitingSlot} with rows on disk, and
+ *       {@code ServerTroubles} knows which servers are away.
+ *   <li>Verdicts: {@code HealthRules} judges a query in the words of {@code Advice}. {@code
+ *       DropRules} judges the dropped rows that {@code DropTotals} and {@code DropShare} count.
+ *   <li>Results: {@code QuerySnapshot} is what every display shows. {@code Visibility} and {@code
+ *       WrittenTables} say what the {@code await_visible} of a {@code Caller} waits for.
+ *   <li>The order of batches: {@code WriterOrders} has a {@code WriterOrder} for each writer.
+ * </ol>
  *
  * <p>Threads: one thread applies all events. Other threads hold a {@code WriteState} or a {@code
  * QueryState} only as a handle, and can call none of its methods.
