@@ -3,6 +3,7 @@
 :mod:`questdb_sf.spark` is for PySpark. :class:`Sender` writes without Spark; Java starts with the first one.
 """
 
+import sys
 from importlib import import_module
 from importlib.metadata import PackageNotFoundError, version
 from typing import TYPE_CHECKING
@@ -69,7 +70,7 @@ else:
     def __getattr__(name: str) -> object:
         """Imports on first use, so that the commands and Spark's workers do not load the sender."""
         if name not in __all__:
-            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+            raise import_module("questdb_sf._other_clients").missing_name(name, sys._getframe(1))
         errors = import_module("questdb_sf.errors")
         home = errors if hasattr(errors, name) else import_module("questdb_sf.sender")
         return getattr(home, name)

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import re
+from concurrent.futures import ThreadPoolExecutor
+
 import pytest
 from pyspark.errors import AnalysisException, IllegalArgumentException, PySparkException
 from pyspark.sql.functions import expr
@@ -75,6 +78,11 @@ FIRST_WRITES = {
             "batchsize": "9",
         },
     ),
+    "JDBC's clauses": (
+        UNKNOWN,
+        OURS
+        | {"createTableOptions": "TIMESTAMP(ts) PARTITION BY MONTH WAL DEDUP UPSERT KEYS(ts, id)"},
+    ),
     "Parquet": (UNKNOWN, {"addr": "{}", "path": "/data/t", "compression": "snappy"}),
     "Kafka": (UNKNOWN, {"kafka.bootstrap.servers": "{}", "topic": "t", "kafka.acks": "all"}),
     "MongoDB": (
@@ -90,7 +98,7 @@ FIRST_WRITES = {
     "client": (
         UNKNOWN,
         {
-            "conf": f"http::addr={{}};username=admin;password={SECRET};",
+            "conf": f"http::addr={{}};username=admin;password={SECRET};retry_timeout=60000;",
             "table_name": "t",
             "at": "ts",
             "symbols": "auto",
@@ -158,7 +166,9 @@ def test_keys_are_not_lost_on_an_unchecked_table(df, server, old_rows, key):
 
 def test_an_overwrite_stays_one(df, server, old_rows):
     writer = df.write.format("questdb-sf").mode("overwrite")
-    run_shown(refusal(writer.save, addr=server.addr, dbtable="t", truncate=True), df=df)
+    error = refusal(writer.save, addr=server.addr, dbtable="t", truncate=True)
+    first, _ = str(error).split(" If it is append, run: ")
+    run_shown(first, df=df)
     server.assert_rows("t", "id", IDS)
 
 
@@ -251,6 +261,106 @@ def test_a_session_without_the_catalog(fresh, server, old_rows):
     run_shown(refusal(fresh.sql, "SELECT * FROM questdb.t"), spark=fresh, addr=server.addr)
     assert fresh.sql("SELECT * FROM questdb.t").columns == ["id", "ts"]
     assert " run: " not in str(refusal(fresh.sql, "SELECT * FROM questdb.absent"))
+
+
+@pytest.fixture
+def configured(fresh, server):
+    """A session with the catalog questdb, which it has not used yet."""
+    fresh.conf.set("spark.sql.catalog.questdb", CATALOG)
+    fresh.conf.set("spark.sql.catalog.questdb.addr", server.addr)
+    return fresh
+
+
+def rows_in(session):
+    return session.range(0, 3, 1, 1).selectExpr("id", "timestamp_seconds(id) AS ts")
+
+
+def shown_sql(error):
+    return str(error).rpartition(" run: ")[2]
+
+
+@pytest.mark.parametrize("source", [None, "questdb-sf"])
+def test_a_first_save_as_table_on_another_thread(configured, server, old_rows, source):
+    save = rows_in(configured).write.mode("append").saveAsTable
+
+    def write():
+        run_shown(refusal(save, "questdb.t", source), spark=configured)
+        save("questdb.t", source)
+
+    with ThreadPoolExecutor() as pool:
+        pool.submit(write).result()
+    server.assert_count("t", 5)
+
+
+def test_a_table_without_the_catalogs_name(configured, server):
+    if configured.version < "4":
+        pytest.skip("Spark has the source check a new table from 4.0 on")
+    rows = rows_in(configured)
+    error = refusal(rows.write.saveAsTable, "t", "questdb-sf", "append", "id", addr=server.addr)
+    assert_refused(error, UNSUPPORTED, "remove partitionBy", "remove addr")
+    run_shown(error, df=rows, table="t")
+    server.assert_rows("t", "id", IDS)
+
+
+def test_a_view_gets_sql_and_the_catalog_of_its_server(configured, server, old_rows):
+    view = "CREATE TEMP VIEW v USING questdb OPTIONS (url '{}', dbtable 't')"
+    assert "INTO questdb2." in str(
+        refusal(configured.sql, view.format(f"{server.addr}/qdb?user=u&password={SECRET}"))
+    )
+    error = refusal(configured.sql, view.format(server.addr))
+    configured.sql(shown_sql(error))
+    configured.sql(re.search(r"INSERT INTO questdb\.`t`", str(error))[0] + " TABLE v")
+    server.assert_count("t", 4)
+
+
+def test_merge_and_properties_lead_to_questdbs_statement(configured, server, old_rows):
+    merge = "MERGE INTO questdb.t USING questdb.t s ON t.id = s.id WHEN MATCHED THEN UPDATE SET *"
+    alter = "ALTER TABLE questdb.t SET TBLPROPERTIES ({})"
+    keys = shown_sql(refusal(configured.sql, alter.format("dedup_keys 'id'")))
+    assert shown_sql(refusal(configured.sql, merge)).replace("KEY)", '"id")') == keys
+    assert keys == 'ALTER TABLE "t" DEDUP ENABLE UPSERT KEYS("ts", "id")'
+    assert (
+        shown_sql(refusal(configured.sql, alter.format("ttl '9 DAYS'")))
+        == 'ALTER TABLE "t" SET TTL 9 DAYS'
+    )
+    server.sql(keys)
+
+
+def test_the_sql_of_delta_and_of_questdb(configured, old_rows):
+    for statement, advice in {
+        "OPTIMIZE questdb.t": "remove the statement",
+        "DESCRIBE HISTORY questdb.t": "no old versions",
+        "SELECT max(id) FROM questdb.t SAMPLE BY 1h": 'option("query"',
+        "ALTER TABLE questdb.t DEDUP ENABLE UPSERT KEYS(ts)": "web console",
+        "UPDATE questdb.t SET id = 1": "Run it in QuestDB",
+    }.items():
+        assert advice in str(refusal(configured.sql, statement))
+    assert "QuestDB" not in str(refusal(configured.sql, "OPTIMIZE other.t"))
+    configured.sql(shown_sql(refusal(configured.sql, "CREATE TABLE questdb.u (s SYMBOL)")))
+    assert configured.table("questdb.trades").columns == ["id", "side", "ts"]
+
+
+def test_deltas_idempotent_batch_stays_one(df, server):
+    error = refusal(df.write.format("questdb-sf").save, "t", addr=server.addr, txnAppId="a")
+    for _ in range(2):
+        run_shown(error, df=df, dedup_keys="id")
+    server.assert_rows("t", "id", IDS)
+
+
+def test_windows_in_complete_mode(spark, server, tmp_path):
+    rows = (
+        feed(tmp_path / "feed", 1, 3)
+        .stream(spark)
+        .groupBy(expr("window(ts, '1 day') AS window"), "id")
+        .count()
+    )
+    writer = rows.writeStream.format("questdb-sf").outputMode("complete")
+    error = refusal(writer.start, "t", addr=server.addr, checkpointLocation=str(tmp_path / "own"))
+    assert 'outputMode("complete") is not supported' in str(error)
+    query = run_shown(error, df=rows, update_keys="id")
+    query.processAllAvailable()
+    query.stop()
+    server.assert_count("t", 3)
 
 
 def test_sink_options_name_each_equivalent():

@@ -27,6 +27,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, Protocol
 
+from questdb_sf._other_clients import DATAFRAME, OPENING, explain_absent_methods, on_wrong_arguments
 from questdb_sf.errors import ConfigError, DataError, ErrorCode, QuestDBSfError, UseError
 from questdb_sf.sender._drainers import DrainerEvent, DrainerListener
 from questdb_sf.sender._handler import DRAINERS, ERRORS, ErrorHandler, Handler
@@ -116,6 +117,7 @@ class Sender:
 
     _closed = True  # until it has opened
 
+    @on_wrong_arguments(OPENING)
     def __init__(
         self,
         connect_string: str | None = None,
@@ -354,6 +356,7 @@ class Sender:
                 written += self._write_batch(plan, batch, table, written)
             return written
 
+    @on_wrong_arguments(DATAFRAME)
     def dataframe(
         self,
         df: pa.Table | pa.RecordBatch | pd.DataFrame | ArrowStream,
@@ -548,6 +551,9 @@ class Sender:
             if self._closed:
                 raise _closed()
             yield
+
+
+explain_absent_methods(Sender)
 
 
 class _Gone:

@@ -4,37 +4,73 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from functools import partial
 from numbers import Integral
 from typing import Any
 
+from questdb_sf._other_clients import WORKING_CALL
 from questdb_sf.errors import ConfigError, ErrorCode
 from questdb_sf.sender._jvm import Jvm
 
 _CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f]")
+_OTHER_SCHEME = re.compile(r"\s*(http|tcp)s?:")
+_EQUIVALENTS = {
+    "protocol": "remove it, and set tls=True for TLS",
+    "error_handler": "use on_error",
+    "conf": "pass the connect string as the first argument",
+}
 
 
 def config_of(jvm: Jvm, connect_string: str | None, keywords: Mapping[str, object]) -> Any:
-    """The engine's settings. As in the sink, a keyword must not contradict the connect string."""
-    parse = jvm.connect_string.parse
-    values = jvm.map() if connect_string is None else jvm.map(parse(connect_string))
+    """The engine's settings. One error names all wrong keywords, and has the code of the first."""
+    values = jvm.map()
     set_by: dict[str, str] = {}
+    steps: list[Callable[[], object]] = []
+    if connect_string is not None:
+        steps.append(lambda: values.putAll(jvm.connect_string.parse(connect_string)))
     for name, value in keywords.items():
-        if value is None:
-            continue
-        # Each has a connect string of its own, so that an error never quotes its neighbour.
-        for entry in parse(_connect_string(name, _text(name, value))).entrySet():
-            key = str(entry.getKey().key())
-            if key == "tls" and name != "tls":
-                continue  # it only comes from the scheme
-            before = values.put(entry.getKey(), entry.getValue())
-            if before is not None and before != entry.getValue():
-                raise ConfigError(
-                    ErrorCode.CONFIG_CONFLICT,
-                    f"the keyword {name} contradicts {set_by.get(key, 'the connect string')}; keep one.",
-                )
-            set_by[key] = f"the keyword {name}"
+        if value is not None:
+            steps.append(partial(_add_keyword, jvm, values, set_by, name, value))
+    refusals: list[ConfigError] = []
+    for step in steps:
+        try:
+            jvm.translated(step)
+        except ConfigError as refusal:
+            refusals.append(refusal)
+    if refusals:
+        text = " Also, ".join(refusal.message for refusal in refusals)
+        if _OTHER_SCHEME.match(connect_string or "") or "host" in keywords:
+            text += f" {WORKING_CALL}"
+        raise ConfigError(refusals[0].code, text) from refusals[0].__cause__
     return jvm.sender_config.of(values)
+
+
+def _add_keyword(jvm: Jvm, values: Any, set_by: dict[str, str], name: str, value: object) -> None:
+    """As in the sink, a keyword must not contradict the connect string."""
+    try:
+        # Each has a connect string of its own, so that an error never quotes its neighbour.
+        parsed = jvm.translated(
+            lambda: jvm.connect_string.parse(_connect_string(name, _text(name, value)))
+        )
+    except ConfigError as refusal:
+        advice = _EQUIVALENTS.get(name) or jvm.connect_string.replacement(name).orElse(None)
+        if advice is None or not name.isidentifier():
+            raise
+        raise ConfigError(
+            refusal.code, f"'{name}' is not supported by this client; {advice}."
+        ) from None
+    for entry in parsed.entrySet():
+        key = str(entry.getKey().key())
+        if key == "tls" and name != "tls":
+            continue  # it only comes from the scheme
+        before = values.put(entry.getKey(), entry.getValue())
+        if before is not None and before != entry.getValue():
+            raise ConfigError(
+                ErrorCode.CONFIG_CONFLICT,
+                f"the keyword {name} contradicts {set_by.get(key, 'the connect string')}; keep one.",
+            )
+        set_by[key] = f"the keyword {name}"
 
 
 def _connect_string(name: str, text: str) -> str:

@@ -108,6 +108,8 @@ def _save_mode_refusal(mode: str) -> str:
         f'mode("{mode}"){default} is not supported; no row was written. Use '
         'mode("append") to add rows, or mode("overwrite") with allow_truncate=on to replace all rows of the table.'
     )
+    if mode == "ignore":
+        refusal += ' To write only if the table is missing, keep the mode and use saveAsTable("questdb.TABLE").'
     return f"{ErrorCode.SPARK_UNSUPPORTED.value}: {with_statement(refusal)}"
 
 

@@ -9,11 +9,11 @@ import org.apache.spark.sql.sources.DataSourceRegister;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.Stable;
+import org.questdbsf.spark.catalog.CatalogCorrection;
 import org.questdbsf.spark.correction.ReadCorrection;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.internals.Redaction;
 import org.questdbsf.spark.options.JavaRelease;
-import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.read.ReadTable;
 
 /** The data source behind {@code format("questdb-sf")}. Spark creates one for each use. */
@@ -51,7 +51,7 @@ public class QuestDbSfProvider implements TableProvider, DataSourceRegister {
     JavaRelease.require();
     Redaction.ofOptions(properties);
     if (properties.containsKey(TableCatalog.PROP_PROVIDER)) {
-      throw SinkException.of(OptionRules.catalog());
+      throw SinkException.of(CatalogCorrection.ofSparksCatalog(schema, partitioning));
     }
     Table read = loaded;
     loaded = null;

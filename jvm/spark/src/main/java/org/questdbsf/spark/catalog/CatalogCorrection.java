@@ -7,11 +7,14 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import javax.annotation.Nullable;
+import org.apache.spark.sql.connector.expressions.Transform;
+import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.spark.correction.Correction;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.options.OptionDraft;
+import org.questdbsf.spark.options.OptionRules;
 
 /** Corrects the options of one refused read or write of the catalog, or the catalog's settings. */
 public final class CatalogCorrection {
@@ -66,6 +69,23 @@ public final class CatalogCorrection {
         "A catalog takes its server from its own settings, never from a read or a write. To correct"
             + " them",
         String.join("; ", steps));
+  }
+
+  /**
+   * Refuses a table in Spark's own catalog. Spark tells neither the table's name nor the write's
+   * mode and options, so the statement is the plainest one.
+   */
+  public static SfException ofSparksCatalog(StructType schema, Transform[] partitioning) {
+    String text = OptionRules.catalog().detail();
+    try {
+      TableProperties.options(schema, partitioning, Map.of());
+    } catch (SfException e) {
+      text += " Also, remove partitionBy or PARTITIONED BY. " + e.detail();
+    }
+    return OptionRules.unsupported(
+        text
+            + " Put in your own table below, and keep your mode. To add rows through the catalog,"
+            + " run: df.write.mode(\"append\").saveAsTable(\"questdb.\" + table)");
   }
 
   /** The corrected options. */

@@ -21,6 +21,7 @@ import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.spark.correction.Correction;
 import org.questdbsf.spark.driver.SinkException;
@@ -30,6 +31,7 @@ import org.questdbsf.spark.internals.StreamedReads;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.internals.WriteTarget;
+import org.questdbsf.spark.options.Cures;
 import org.questdbsf.spark.options.OptionDraft;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.ReadOptions;
@@ -208,6 +210,15 @@ public final class CatalogTable
   @Override
   public List<String> keys() {
     return table.dedupKeys();
+  }
+
+  @Override
+  public String howToGiveKeys() {
+    if (table.designated().isEmpty()) {
+      return "Keys need a designated timestamp, so copy the rows to a table that has one.";
+    }
+    return "Put in your own key columns for KEY below. "
+        + Cures.enableKeys(table.name(), Sql.identifier(table.designated().get()) + ", KEY");
   }
 
   @Override

@@ -29,6 +29,7 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.internals.Pipelines;
 import org.questdbsf.spark.options.ColumnLists;
+import org.questdbsf.spark.options.Cures;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -177,10 +178,28 @@ public final class ColumnChanges {
     if (!same) {
       throw OptionRules.unsupported(
           ("Cannot apply SetProperty to table '%s': the catalog cannot change its property '%s'."
-                  + " The table has %s. Change it in QuestDB itself, or drop the table.")
-              .formatted(table.name(), Escaping.value(key), TableProperties.of(table)));
+                      + " The table has %s. Change it in QuestDB itself, or drop the table.")
+                  .formatted(table.name(), Escaping.value(key), TableProperties.of(table))
+              + howToSet(key));
     }
     return null;
+  }
+
+  /** A further sentence with QuestDB's own statement for a property, if it has one. */
+  private String howToSet(String key) {
+    if (key.equals("ttl") && table.isPartitioned()) {
+      return " %s, run: ALTER TABLE %s SET TTL %s"
+          .formatted(Cures.IN_QUESTDB, identifier(table.name()), stated.get(SfOption.TTL));
+    }
+    if (key.equals("dedup_keys") && table.designated().isPresent()) {
+      String time = table.designated().get();
+      Stream<String> others =
+          stated.list(SfOption.DEDUP_KEYS).stream().filter(name -> !name.equalsIgnoreCase(time));
+      List<String> keys =
+          Stream.concat(Stream.of(time), others).map(name -> identifier(name)).toList();
+      return " " + Cures.enableKeys(table.name(), String.join(", ", keys));
+    }
+    return "";
   }
 
   /** Returns null if there is nothing to do. */

@@ -98,6 +98,13 @@ public final class Correction {
     return calls.toString();
   }
 
+  /** All options of the draft, as the clause of Spark's SQL. */
+  String optionsClause() {
+    List<String> entries = new ArrayList<>();
+    draft.options().forEach((key, text) -> entries.add(key + " " + value(key, text)));
+    return "OPTIONS (" + String.join(", ", entries) + ")";
+  }
+
   /** The calls that give a catalog some options of the draft. */
   public List<String> settings(String catalog, Predicate<String> keys) {
     List<String> calls = new ArrayList<>();
@@ -158,7 +165,8 @@ public final class Correction {
 
   /** The error of a stream, whose trigger and output mode Spark does not always tell. */
   public SfException ofStream(String statement) {
-    return error("With your trigger and output mode, if any", statement);
+    return error(
+        "With your trigger, if any, and your output mode unless it is complete", statement);
   }
 
   /**

@@ -86,7 +86,8 @@ public record FormatWrite(
     Correction correction = new Correction(refusal, draft);
     if (draft.needsUser()) {
       if (mode == Mode.UNTOLD && draft.condition().isEmpty()) {
-        draft.note("save() needs mode(\"append\"), or mode(\"overwrite\") with allow_truncate=on.");
+        draft.note(
+            "if you have set no mode, add mode(\"append\"); an overwrite needs allow_truncate=on.");
       }
       return correction.error();
     }
@@ -97,7 +98,7 @@ public record FormatWrite(
           "df.writeStream" + FORMAT + outputMode + correction.options() + ".start()");
     }
     if (draft.condition().isPresent()) {
-      return correction.ofCondition(throughCatalog(correction, draft.parsed()));
+      return correction.ofCondition(throughCatalog(correction, draft));
     }
     return switch (mode) {
       case OVERWRITE -> correction.error(REPLACE, save("df", "overwrite", correction));
@@ -117,8 +118,8 @@ public record FormatWrite(
                 .noneMatch(corrected::isSet);
     if (canOverwrite && !mayReplaceMore) {
       return correction.error(
-          ADD,
-          "%s %s instead, run: %s".formatted(append, REPLACE, save("df", "overwrite", correction)));
+          "If your mode is overwrite",
+          save("df", "overwrite", correction) + " If it is append, run: " + append);
     }
     return correction.error(
         "An overwrite needs mode(\"overwrite\") and allow_truncate=on. " + ADD, append);
@@ -129,30 +130,19 @@ public record FormatWrite(
   }
 
   /** Only a table of a catalog can be overwritten by a condition, and only if it exists. */
-  private static String throughCatalog(Correction correction, SfOptions corrected) {
+  private static String throughCatalog(Correction correction, OptionDraft draft) {
+    SfOptions corrected = draft.parsed();
     List<String> steps = new ArrayList<>();
     if (corrected.createsTable()) {
       steps.add(save("df.limit(0)", "append", correction));
     }
-    String catalog = unusedCatalog();
-    steps.add(
-        "spark.conf.set(\"spark.sql.catalog.%s\", \"org.questdbsf.spark.QuestDbCatalog\")"
-            .formatted(catalog));
-    steps.addAll(correction.settings(catalog, ReadOptions::isOfConnection));
-    String table = "%s.`%s`".formatted(catalog, corrected.get(SfOption.TABLE).replace("`", "``"));
+    CatalogRoute route = CatalogRoute.to(draft, correction);
+    steps.addAll(route.setup());
+    String table = route.nameOf(corrected.get(SfOption.TABLE));
     String ofWrite =
         correction.options(key -> !ReadOptions.isOfConnection(key) && !key.matches("table|path"));
     steps.add("df.writeTo(%s)%s".formatted(Correction.literal(table), ofWrite));
     return String.join("; ", steps);
-  }
-
-  /** A catalog that is in use ignores new settings, and may lead to another server. */
-  private static String unusedCatalog() {
-    String name = "questdb";
-    for (int n = 2; SparkSession.active().conf().contains("spark.sql.catalog." + name); n++) {
-      name = "questdb" + n;
-    }
-    return name;
   }
 
   /** Leaves out the options, which hold secrets. */

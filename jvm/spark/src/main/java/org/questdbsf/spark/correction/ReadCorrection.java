@@ -6,6 +6,7 @@ import javax.annotation.Nullable;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.internals.ViewInserts;
 import org.questdbsf.spark.options.OptionDraft;
 import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.options.SfOption;
@@ -36,11 +37,32 @@ public final class ReadCorrection {
     if (!draft.isChanged()) {
       return correction.error();
     }
+    if (ViewInserts.isDefiningView()) {
+      return ofView(draft, correction, schema);
+    }
     String reader = "spark.read.format(\"questdb-sf\")";
     if (schema != null) {
       reader += ".schema(%s)".formatted(correction.value("schema", schema.toDDL()));
     }
     return correction.error("To read the rows", reader + correction.options() + ".load()");
+  }
+
+  /** A view of JDBC also takes an INSERT, so its user may be about to write. */
+  private static SfException ofView(
+      OptionDraft draft, Correction correction, @Nullable StructType schema) {
+    if (draft.options().containsKey("table") && !draft.isAsked("table")) {
+      CatalogRoute route = CatalogRoute.to(draft, correction);
+      String insert = "INSERT INTO " + route.nameOf(draft.options().get("table"));
+      if (!route.setup().isEmpty()) {
+        insert += " after " + String.join("; ", route.setup());
+      }
+      draft.note("a temporary view only reads, so write through the catalog, with " + insert + ".");
+    }
+    String columns = schema == null ? "" : " (" + schema.toDDL() + ")";
+    return correction.error(
+        "To read the rows, with your view's name for v",
+        "CREATE TEMPORARY VIEW v%s USING `questdb-sf` %s"
+            .formatted(columns, correction.optionsClause()));
   }
 
   private static void complete(OptionDraft draft) {

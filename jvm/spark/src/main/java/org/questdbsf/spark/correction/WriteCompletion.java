@@ -72,6 +72,7 @@ final class WriteCompletion {
     draft.check(this::removeAutoSymbols);
     draft.check(this::completeColumns);
     draft.check(this::completeTime);
+    draft.check(this::completeKeys);
     draft.check(this::completeMode);
     draft.condition().ifPresent(condition -> draft.check(() -> checkCondition(condition)));
     return draft;
@@ -94,7 +95,8 @@ final class WriteCompletion {
         mode == FormatWrite.Mode.OVERWRITE
             && live != null
             && live.dedupKeys().contains(TableSpec.ROW_ID);
-    boolean connects = draft.mayConnect() && !draft.isAsked("table") && !addsIds;
+    boolean hasExamples = Stream.of("table", "dedup_keys", "update_keys").anyMatch(draft::isAsked);
+    boolean connects = draft.mayConnect() && !hasExamples && !addsIds;
     Correction.rehearse(options, write.schema(), mode.isStream(), connects);
   }
 
@@ -177,8 +179,37 @@ final class WriteCompletion {
     if (hasWindow && lacks(SfOption.TIMESTAMP, SfOption.SERVER_TIMESTAMP, SfOption.UNSUPPORTED)) {
       add(SfOption.TIMESTAMP, "window.start", "so that the windows order the table");
       if (mode.isStream() && lacks(SfOption.UPDATE_KEYS, SfOption.DEDUP_KEYS)) {
-        draft.leaveToUser("in update mode, set update_keys to the other columns of the groups.");
+        askForGroups();
       }
+    }
+  }
+
+  /** A window's struct is refused before Spark tells the output mode or the grouping. */
+  private void askForGroups() {
+    draft.note(
+        "outputMode(\"complete\") is not supported; use outputMode(\"update\"), and set update_keys"
+            + " to the other columns of the groups, or to window.start if there are none. With a"
+            + " watermark, outputMode(\"append\") works too, without update_keys.");
+    if (live != null && live.dedupKeys().isEmpty()) {
+      draft.leaveToUser("update mode needs a table with keys. " + Cures.giveKey(draft.parsed()));
+    } else {
+      draft.ask("update_keys", "window.start");
+    }
+  }
+
+  private void completeKeys() {
+    if (!draft.lacksKeys()) {
+      return;
+    }
+    SfOptions options = draft.parsed();
+    if (live == null && options.isSet(SfOption.TIMESTAMP)) {
+      draft.note(
+          "set dedup_keys to the columns that identify a row together with its time, since rows"
+              + " that agree in them replace each other.");
+      draft.ask("dedup_keys", options.get(SfOption.TIMESTAMP));
+      draft.set("require_dedup", "on");
+    } else if (live != null && live.dedupKeys().isEmpty()) {
+      draft.note("the table has no keys. " + Cures.giveKey(options));
     }
   }
 

@@ -5,7 +5,8 @@
  * org.questdbsf.spark.correction.ReadCorrection}, {@link
  * org.questdbsf.spark.correction.FormatWrite}, {@link
  * org.questdbsf.spark.correction.WriteCompletion} (what a write lacks), {@link
- * org.questdbsf.spark.correction.UnplannedWrite}.
+ * org.questdbsf.spark.correction.UnplannedWrite}, {@link
+ * org.questdbsf.spark.correction.CatalogRoute}.
  *
  * <p>Must not depend on: the running of a write, or the catalog. A correction changes nothing on a
  * server, and never decides whether a statement is refused.

@@ -57,17 +57,29 @@ final class SessionRules {
       PlanRule.tableOf(node)
           .ifPresent(
               table -> {
-                String advice =
-                    table.keys().isEmpty()
-                        ? "Give the table dedup_keys and use INSERT INTO: a row then replaces the"
-                            + " one with its time and keys"
-                        : "Use INSERT INTO, or dbt's strategy append: a row replaces the one with"
-                            + " its dedup_keys "
-                            + table.keys();
                 throw table.unsupported(
-                    "Cannot run %s on %s. %s.".formatted(statement, table.name(), advice));
+                    "Cannot run %s on %s. %s"
+                        .formatted(statement, table.name(), advice(statement, table)));
               });
     }
+  }
+
+  private static String advice(String statement, WriteTarget table) {
+    String inQuestDb =
+        statement.equals("UPDATE")
+            ? "Run it in QuestDB's web console, without the catalog's name, or replace whole rows"
+                  + " as follows. "
+            : "";
+    if (table.keys().isEmpty()) {
+      return inQuestDb
+          + "Give the table dedup_keys and use INSERT INTO: a row then replaces the one with its"
+          + " time and keys. "
+          + table.howToGiveKeys();
+    }
+    return inQuestDb
+        + "Use INSERT INTO, or dbt's strategy append: a row replaces the one with its dedup_keys "
+        + table.keys()
+        + ".";
   }
 
   /** Leaves a plan as it is if this Spark lacks what the change needs. */

@@ -1,13 +1,15 @@
 package org.questdbsf.spark.internals;
 
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.apache.spark.TaskContext;
 import org.apache.spark.sql.RuntimeConfig;
 import org.apache.spark.sql.SparkSession;
 
 /** The settings of the statement or task that this thread runs, by Spark's public interfaces. */
-final class SessionSettings {
+public final class SessionSettings {
   private SessionSettings() {}
 
   /** Spark gives a task the settings of its session as local properties. */
@@ -23,6 +25,11 @@ final class SessionSettings {
     return TaskContext.get() != null
         ? get(key, unset)
         : ofActiveSession().map(settings -> settings.get(key)).orElse(unset);
+  }
+
+  /** All settings of a session, secrets included, in the order of their keys. */
+  public static Map<String, String> all(SparkSession session) {
+    return new TreeMap<>(Scala.texts(session.conf().getAll()));
   }
 
   static Optional<RuntimeConfig> ofActiveSession() {

@@ -1,12 +1,25 @@
 package org.questdbsf.spark.internals;
 
 import java.util.Set;
+import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.catalog.TableCapability;
+import org.apache.spark.sql.execution.QueryExecution;
 import org.questdbsf.spark.options.Cures;
 
 /** Refuses an INSERT into a temporary view of a read, with Spark's exception and our advice. */
 public final class ViewInserts {
   private ViewInserts() {}
+
+  /** Whether this thread runs CREATE TEMPORARY VIEW. Only an error's wording may depend on it. */
+  public static boolean isDefiningView() {
+    return Hook.STATEMENT
+        .attempt(
+            () -> {
+              QueryExecution running = PlanLookup.running(SparkSession.active());
+              return running != null && running.logical().nodeName().equals("CreateTempViewUsing");
+            })
+        .orElse(false);
+  }
 
   /** The capabilities of a table that was loaded for a read. */
   public static Set<TableCapability> refusedBy(Set<TableCapability> capabilities, String table) {

@@ -34,6 +34,11 @@ public interface WriteTarget extends SupportsWrite {
     return List.of();
   }
 
+  /** Tells the user how to give the table dedup keys. */
+  default String howToGiveKeys() {
+    return "A table gets them in QuestDB itself, from ALTER TABLE … DEDUP ENABLE UPSERT KEYS(…).";
+  }
+
   /** Names where an append's rows go, as the options of its write do; null if it is unknown. */
   default String destination() {
     return null;

@@ -11,12 +11,21 @@ import org.questdbsf.metadata.Sql;
 public final class Cures {
   /** How a running session gets the catalog. */
   public static final String ADD_CATALOG =
-      "To add the catalog, call spark.conf.set(\"spark.sql.catalog.questdb\","
+      "If the session lacks the catalog, call spark.conf.set(\"spark.sql.catalog.questdb\","
           + " \"org.questdbsf.spark.QuestDbCatalog\") and"
           + " spark.conf.set(\"spark.sql.catalog.questdb.addr\", \"HOST:9000\"), and set a login in"
           + " the same way.";
 
+  /** Where to run the SQL that Spark cannot pass on. */
+  public static final String IN_QUESTDB = "In QuestDB's web console, not in Spark";
+
   private Cures() {}
+
+  /** The statement that gives an existing table keys, and where to run it. */
+  public static String enableKeys(String table, String keysAsSql) {
+    return "%s, run: ALTER TABLE %s DEDUP ENABLE UPSERT KEYS(%s)"
+        .formatted(IN_QUESTDB, Sql.identifier(table), keysAsSql);
+  }
 
   /** How a table gets a key. The option {@code dedup_keys} alone changes no existing table. */
   public static String giveKey(SfOptions options) {

@@ -28,6 +28,12 @@ public final class ForeignOptions {
   private static final Pattern SUBQUERY =
       Pattern.compile("(?is)\\s*+\\((.*)\\)\\s*+(?:as\\s++)?\\w*+\\s*+");
 
+  private static final Pattern TABLE_CLAUSES =
+      Pattern.compile(
+          "(?i)(?:TIMESTAMP ?\\((?<time>\\w+)\\) ?)?(?:PARTITION BY (?<unit>[a-z]++) ?)?"
+              + "(?:TTL (?<ttl>\\d+ ?[a-z]++) ?)?(?:WAL ?)?"
+              + "(?:DEDUP UPSERT KEYS ?\\((?<keys>[\\w, ]+)\\))?;?");
+
   /** Patterns of SQL's types, each with QuestDB's name. */
   private static final Map<String, String> SQL_TYPES =
       Map.of(
@@ -128,11 +134,12 @@ public final class ForeignOptions {
             OTHER,
             "auto.create autoCreateTable createTableIfNotExists createIfNotExists",
             "create_table"),
-        byHand(
+        new ForeignOption(
             JDBC,
             "createTableOptions",
             "use create_table=on, and put the clauses into timestamp, partition_by, ttl and"
-                + " dedup_keys, as in partition_by=DAY"),
+                + " dedup_keys, as in partition_by=DAY",
+            ForeignOptions::tableClauses),
         new ForeignOption(
             JDBC,
             "createTableColumnTypes",
@@ -397,6 +404,19 @@ public final class ForeignOptions {
     }
   }
 
+  private static void tableClauses(OptionDraft draft, String value) {
+    Matcher clauses = TABLE_CLAUSES.matcher(value.strip().replaceAll("\\s+", " "));
+    if (!clauses.matches()) {
+      draft.leaveToUser();
+      return;
+    }
+    draft.offer("create_table", "on");
+    Optional.ofNullable(clauses.group("time")).ifPresent(time -> draft.offer("timestamp", time));
+    Optional.ofNullable(clauses.group("unit")).ifPresent(unit -> draft.offer("partition_by", unit));
+    Optional.ofNullable(clauses.group("ttl")).ifPresent(ttl -> draft.offer("ttl", ttl));
+    Optional.ofNullable(clauses.group("keys")).ifPresent(columns -> keys(draft, columns));
+  }
+
   private static void columnTypes(OptionDraft draft, String value) {
     String types = value;
     for (Map.Entry<String, String> type : SQL_TYPES.entrySet()) {
@@ -431,7 +451,7 @@ public final class ForeignOptions {
     if (draft.use() == OptionDraft.Use.STREAM) {
       draft.offer("exactly_once", "on");
     } else {
-      draft.leaveToUser();
+      draft.needKeys();
     }
   }
 

@@ -262,7 +262,9 @@ public final class OptionRules {
         "Cannot keep a QuestDB table in Spark's own catalog (CREATE TABLE, saveAsTable, toTable)."
             + " Set spark.sql.catalog.questdb=org.questdbsf.spark.QuestDbCatalog and name it"
             + " questdb.TABLE (see `questdb-sf manual catalog`), or set the table option and call"
-            + " save() or start(). With the catalog, remove addr and table from the statement. "
+            + " save() or start(). With the catalog, remove addr and table from the statement, as"
+            + " well as a login and the options of other connectors, such as url and dbtable. A"
+            + " table that QuestDB has needs no CREATE TABLE. "
             + Cures.ADD_CATALOG
             + " Without it, save() needs mode(\"append\"), a new table needs create_table=on and"
             + " timestamp, and SQL reads through CREATE TEMPORARY VIEW.");

@@ -47,7 +47,10 @@ class OptionDraftTest {
           conf | https::addr=h:1;token=a;;b;auto_flush=off; | {addr=h:1, tls=on, token=a;b}
           conf | ws::addr=h; | {connect_string=ws::addr=h;}
           connect_string | tcp::addr=h:9009;protocol_version=2; | {addr=h:9000}
-          connect_string | ws::addr=h;retry_timeout=5; | {addr=h}
+          connect_string | ws::addr=h;retry_timeout=5; | {addr=h, reconnect_max_duration_millis=5}
+          retry_timeout | 0 | {}
+          request_timeout | 9000 | {ack_timeout_millis=9000}
+          createTableOptions | timestamp(t) WAL | {create_table=on, timestamp=t}
           kafka.security.protocol | SASL_SSL | {tls=on}
           dbtable | public.t | {table=t}
           at | ts | {timestamp=ts}
