@@ -86,7 +86,8 @@ public final class ColumnConverter {
     switch (kind) {
       case BOOLEAN -> out.putBoolean(value);
       case INTEGER, FLOAT, DOUBLE, DECIMAL -> putInteger(value ? 1 : 0, out);
-      default -> putAsText(Boolean.toString(value), out);
+      case TEXT, CHAR, BINARY, TIME, UUID, LONG256, IPV4, GEOHASH, ARRAY ->
+          putAsText(Boolean.toString(value), out);
     }
   }
 
@@ -104,7 +105,8 @@ public final class ColumnConverter {
           out.putLong(timeOfNumber(value));
         }
       }
-      default -> putAsText(Long.toString(value), out);
+      case BOOLEAN, TEXT, CHAR, BINARY, UUID, LONG256, IPV4, GEOHASH, ARRAY ->
+          putAsText(Long.toString(value), out);
     }
   }
 
@@ -201,7 +203,8 @@ public final class ColumnConverter {
         }
         putDouble(nearest, out);
       }
-      default -> putAsText(value.toPlainString(), out);
+      case BOOLEAN, TEXT, CHAR, BINARY, TIME, UUID, LONG256, IPV4, GEOHASH, ARRAY ->
+          putAsText(value.toPlainString(), out);
     }
   }
 
@@ -263,7 +266,7 @@ public final class ColumnConverter {
       case INTEGER, DECIMAL -> putDecimal(TextValues.number(utf8, off, len), out);
       case FLOAT, DOUBLE -> putSpelled(TextValues.number(utf8, off, len), utf8[off] == '-', out);
       case TIME -> putTime(TextValues.time(utf8, off, len, rules.cutsTimes()), out);
-      default -> throw TextValues.malformed(utf8, off, len, target.ddl());
+      case ARRAY -> throw TextValues.malformed(utf8, off, len, target.ddl());
     }
   }
 
@@ -288,7 +291,8 @@ public final class ColumnConverter {
         ByteBuffer in = sized(bytes, LONG256_BYTES);
         out.putLong256(in.getLong(24), in.getLong(16), in.getLong(8), in.getLong(0));
       }
-      default -> throw doesNotFit("of " + bytes.length + " bytes");
+      case BOOLEAN, INTEGER, FLOAT, DOUBLE, DECIMAL, TEXT, CHAR, TIME, IPV4, GEOHASH, ARRAY ->
+          throw doesNotFit("of " + bytes.length + " bytes");
     }
   }
 

@@ -5,7 +5,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -36,26 +35,27 @@ public final class ConversionOptions {
    */
   public static ConversionRules rules(
       UnaryOperator<String> options, UnaryOperator<String> columns) {
-    String unit = options.apply("timestamp_unit");
-    Set<QwpType> zeroForNull =
+    RulesDraft rules = new RulesDraft();
+    rules.zeroForNull =
         Stream.of(QwpType.BOOLEAN, QwpType.BYTE, QwpType.SHORT, QwpType.CHAR)
             .filter(type -> options.apply("nulls_" + Names.fold(type.name())).equals("zero"))
             .collect(Collectors.toSet());
-    Set<String> asDouble =
+    rules.asDouble =
         entries(options.apply("decimals_double")).stream()
             .map(columns)
             .map(Names::fold)
             .collect(Collectors.toSet());
-    return new ConversionRules(
-            unit.isEmpty() ? ConversionRules.UNSET : checkedUnit("timestamp_unit", unit),
-            byColumn("timestamp_units", units(options.apply("timestamp_units")), columns),
-            options.apply("sentinel_values").equals("null"),
-            zeroForNull,
-            asDouble,
-            options.apply("new_columns").equals("error"),
-            options.apply("on_row_error").equals("dead_letter"),
-            true)
-        .cuttingTimes(options.apply("time_precision").equals("truncate"));
+    String unit = options.apply("timestamp_unit");
+    if (!unit.isEmpty()) {
+      rules.unit = checkedUnit("timestamp_unit", unit);
+    }
+    rules.units = byColumn("timestamp_units", units(options.apply("timestamp_units")), columns);
+    rules.sentinelsAreNull = options.apply("sentinel_values").equals("null");
+    rules.refusesNewColumns = options.apply("new_columns").equals("error");
+    rules.dropsRows = options.apply("on_row_error").equals("dead_letter");
+    rules.cutsTimes = options.apply("time_precision").equals("truncate");
+    rules.namesOptions = true;
+    return rules.build();
   }
 
   /**

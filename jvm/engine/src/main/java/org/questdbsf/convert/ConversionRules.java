@@ -58,8 +58,7 @@ public record ConversionRules(
   public static final List<String> UNITS = List.of("s", "ms", "us", "ns");
 
   /** The rules that allow no lossy conversion and drop no row. */
-  public static final ConversionRules STRICT =
-      new ConversionRules(UNSET, Map.of(), false, Set.of(), Set.of(), false, false, false);
+  public static final ConversionRules STRICT = new RulesDraft().build();
 
   /** The rules of a plain sender. */
   public static final ConversionRules PLAIN = STRICT.withUnit(OF_COLUMN);
@@ -71,30 +70,6 @@ public record ConversionRules(
     givenAsNull = Set.copyOf(givenAsNull);
   }
 
-  /** Creates the rules that options give. */
-  public ConversionRules(
-      String unit,
-      Map<String, String> units,
-      boolean sentinelsAreNull,
-      Set<QwpType> zeroForNull,
-      Set<String> asDouble,
-      boolean refusesNewColumns,
-      boolean dropsRows,
-      boolean namesOptions) {
-    this(
-        unit,
-        units,
-        sentinelsAreNull,
-        zeroForNull,
-        asDouble,
-        refusesNewColumns,
-        dropsRows,
-        namesOptions,
-        Set.of(),
-        false,
-        false);
-  }
-
   /** The unit of one column's integers. */
   public String unitOf(String column) {
     return units.getOrDefault(Names.fold(column), unit);
@@ -102,82 +77,37 @@ public record ConversionRules(
 
   /** Returns a copy with another default unit. */
   public ConversionRules withUnit(String other) {
-    return new ConversionRules(
-        other,
-        units,
-        sentinelsAreNull,
-        zeroForNull,
-        asDouble,
-        refusesNewColumns,
-        dropsRows,
-        namesOptions,
-        givenAsNull,
-        cutsTimes,
-        ignoresRecord);
+    RulesDraft copy = new RulesDraft(this);
+    copy.unit = other;
+    return copy.build();
   }
 
   /** Returns a copy with more columns, by folded name, that were given as null. */
   public ConversionRules withNullsIn(Set<String> columns) {
-    return new ConversionRules(
-        unit,
-        units,
-        sentinelsAreNull,
-        zeroForNull,
-        asDouble,
-        refusesNewColumns,
-        dropsRows,
-        namesOptions,
-        union(givenAsNull, columns),
-        cutsTimes,
-        ignoresRecord);
+    RulesDraft copy = new RulesDraft(this);
+    copy.givenAsNull = union(givenAsNull, columns);
+    return copy.build();
   }
 
   /** Returns a copy that cuts times if asked to. */
   public ConversionRules cuttingTimes(boolean cuts) {
-    return new ConversionRules(
-        unit,
-        units,
-        sentinelsAreNull,
-        zeroForNull,
-        asDouble,
-        refusesNewColumns,
-        dropsRows,
-        namesOptions,
-        givenAsNull,
-        cutsTimes || cuts,
-        ignoresRecord);
+    RulesDraft copy = new RulesDraft(this);
+    copy.cutsTimes = cutsTimes || cuts;
+    return copy.build();
   }
 
   /** Returns a copy that ignores recorded lengths and dates if asked to. */
   public ConversionRules ignoringRecord(boolean ignores) {
-    return new ConversionRules(
-        unit,
-        units,
-        sentinelsAreNull,
-        zeroForNull,
-        asDouble,
-        refusesNewColumns,
-        dropsRows,
-        namesOptions,
-        givenAsNull,
-        cutsTimes,
-        ignoresRecord || ignores);
+    RulesDraft copy = new RulesDraft(this);
+    copy.ignoresRecord = ignoresRecord || ignores;
+    return copy.build();
   }
 
   /** Returns a copy for an interface that lacks the sink's options. */
   public ConversionRules withoutOptions() {
-    return new ConversionRules(
-        unit,
-        units,
-        sentinelsAreNull,
-        zeroForNull,
-        asDouble,
-        refusesNewColumns,
-        dropsRows,
-        false,
-        givenAsNull,
-        cutsTimes,
-        ignoresRecord);
+    RulesDraft copy = new RulesDraft(this);
+    copy.namesOptions = false;
+    return copy.build();
   }
 
   /**
@@ -187,18 +117,21 @@ public record ConversionRules(
   public ConversionRules amendedBy(ConversionRules later) {
     Map<String, String> allUnits = new HashMap<>(units);
     allUnits.putAll(later.units);
-    return new ConversionRules(
-        UNITS.contains(unit) || !UNITS.contains(later.unit) ? unit : later.unit,
-        allUnits,
-        sentinelsAreNull || later.sentinelsAreNull,
-        union(zeroForNull, later.zeroForNull),
-        union(asDouble, later.asDouble),
-        refusesNewColumns && later.refusesNewColumns,
-        dropsRows || later.dropsRows,
-        later.namesOptions,
-        union(givenAsNull, later.givenAsNull),
-        cutsTimes || later.cutsTimes,
-        ignoresRecord);
+    RulesDraft copy = new RulesDraft(this);
+    boolean onlyLaterHasUnit = !UNITS.contains(unit) && UNITS.contains(later.unit);
+    if (onlyLaterHasUnit) {
+      copy.unit = later.unit;
+    }
+    copy.units = allUnits;
+    copy.sentinelsAreNull = sentinelsAreNull || later.sentinelsAreNull;
+    copy.zeroForNull = union(zeroForNull, later.zeroForNull);
+    copy.asDouble = union(asDouble, later.asDouble);
+    copy.refusesNewColumns = refusesNewColumns && later.refusesNewColumns;
+    copy.dropsRows = dropsRows || later.dropsRows;
+    copy.namesOptions = later.namesOptions;
+    copy.givenAsNull = union(givenAsNull, later.givenAsNull);
+    copy.cutsTimes = cutsTimes || later.cutsTimes;
+    return copy.build();
   }
 
   private static <T> Set<T> union(Set<T> some, Set<T> others) {
@@ -239,18 +172,20 @@ public record ConversionRules(
       int colon = entry.lastIndexOf(':');
       units.put(entry.substring(0, Math.max(0, colon)), known(entry.substring(colon + 1)));
     }
-    return new ConversionRules(
-        known(map.getOrDefault("unit", UNSET)),
-        units,
-        Boolean.parseBoolean(map.get("sentinels_are_null")),
-        entries(map, "zero_for_null").stream().map(QwpType::valueOf).collect(Collectors.toSet()),
-        Set.copyOf(entries(map, "as_double")),
-        Boolean.parseBoolean(map.get("refuses_new_columns")),
-        Boolean.parseBoolean(map.get("drops_rows")),
-        Boolean.parseBoolean(map.get("names_options")),
-        Set.copyOf(entries(map, GIVEN_AS_NULL)),
-        Boolean.parseBoolean(map.get(CUTS_TIMES)),
-        Boolean.parseBoolean(map.get(IGNORES_RECORD)));
+    RulesDraft stored = new RulesDraft();
+    stored.unit = known(map.getOrDefault("unit", UNSET));
+    stored.units = units;
+    stored.sentinelsAreNull = Boolean.parseBoolean(map.get("sentinels_are_null"));
+    stored.zeroForNull =
+        entries(map, "zero_for_null").stream().map(QwpType::valueOf).collect(Collectors.toSet());
+    stored.asDouble = Set.copyOf(entries(map, "as_double"));
+    stored.refusesNewColumns = Boolean.parseBoolean(map.get("refuses_new_columns"));
+    stored.dropsRows = Boolean.parseBoolean(map.get("drops_rows"));
+    stored.namesOptions = Boolean.parseBoolean(map.get("names_options"));
+    stored.givenAsNull = Set.copyOf(entries(map, GIVEN_AS_NULL));
+    stored.cutsTimes = Boolean.parseBoolean(map.get(CUTS_TIMES));
+    stored.ignoresRecord = Boolean.parseBoolean(map.get(IGNORES_RECORD));
+    return stored.build();
   }
 
   private static String known(String unit) {

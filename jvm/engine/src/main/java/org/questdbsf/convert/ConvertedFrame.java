@@ -320,7 +320,20 @@ public final class ConvertedFrame {
         case GEOHASH -> out.putGeohash(in.integer(row), in.parameter());
         case DECIMAL64, DECIMAL128, DECIMAL256 -> out.putDecimal(in.decimal(row));
         case DOUBLE_ARRAY -> out.putDoubleArray(in.elements(row), in.shape(row));
-        default -> out.putUnchecked(in.integer(row));
+        case BOOLEAN,
+            BYTE,
+            SHORT,
+            INT,
+            LONG,
+            FLOAT,
+            DOUBLE,
+            DATE,
+            TIMESTAMP,
+            TIMESTAMP_NANOS,
+            CHAR,
+            IPV4,
+            LONG_ARRAY ->
+            out.putUnchecked(in.integer(row));
       }
     }
 

@@ -4,11 +4,11 @@
  * <p>Read in this order: {@link org.questdbsf.convert.ColumnType}; {@link
  * org.questdbsf.convert.ValueKind}, the table of pairs; {@link
  * org.questdbsf.convert.ConversionRules}, what the user allows, as {@code ConversionOptions} reads
- * it; {@link org.questdbsf.convert.ColumnConverter}, which checks each value, with {@code
- * TextValues} and {@code TimeValues}; {@link org.questdbsf.convert.NestedLists} for arrays that
- * come as lists; {@link org.questdbsf.convert.ConvertedFrame}, which does the same to an encoded
- * frame. {@code SpelledNumbers}, {@code MessageTimes} and {@code MessageBytes} read what JSON
- * messages spell.
+ * it into a {@code RulesDraft}; {@link org.questdbsf.convert.ColumnConverter}, which checks each
+ * value, with {@code TextValues} and {@code TimeValues}; {@link org.questdbsf.convert.NestedLists}
+ * for arrays that come as lists; {@link org.questdbsf.convert.ConvertedFrame}, which does the same
+ * to an encoded frame. {@code SpelledNumbers} and {@code TimeText} read numbers and times from
+ * text, also for JSON messages.
  *
  * <p>No disk, no network, no threads. May depend on: {@code error}, {@code qwp} and its packages.
  */

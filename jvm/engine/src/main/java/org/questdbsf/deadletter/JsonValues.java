@@ -140,7 +140,7 @@ record JsonValues(
       case UUID, LONG256 -> BASE64_OF_16_OR_32.matcher(text).matches() ? "BINARY" : "TEXT";
       case TIME -> "TIME";
       case INTEGER, FLOAT, DOUBLE, DECIMAL -> "DOUBLE";
-      default -> "TEXT";
+      case BOOLEAN, TEXT, CHAR, IPV4, GEOHASH, ARRAY -> "TEXT";
     };
   }
 

@@ -64,7 +64,19 @@ final class Cell {
       case DECIMAL256 -> out.putDecimal((BigDecimal) value);
       case UUID -> out.putUuid(uuid().getMostSignificantBits(), uuid().getLeastSignificantBits());
       case DOUBLE_ARRAY -> out.putDoubleArray(doubles().flat, doubles().shape);
-      default -> out.putLong(bits);
+      case LONG, TIMESTAMP, TIMESTAMP_NANOS, IPV4 -> out.putLong(bits);
+      case BYTE,
+          SHORT,
+          INT,
+          FLOAT,
+          DECIMAL64,
+          DECIMAL128,
+          DATE,
+          CHAR,
+          LONG256,
+          GEOHASH,
+          LONG_ARRAY ->
+          throw notOfPython();
     }
   }
 
@@ -84,7 +96,19 @@ final class Cell {
           to.putUuid(uuid().getMostSignificantBits(), uuid().getLeastSignificantBits(), out);
       case IPV4 -> to.putIpv4(bits, out);
       case DOUBLE_ARRAY -> to.putArray(doubles().flat, doubles().shape, out);
-      default -> to.putTime(bits, type, out);
+      case TIMESTAMP, TIMESTAMP_NANOS -> to.putTime(bits, type, out);
+      case BYTE,
+          SHORT,
+          INT,
+          FLOAT,
+          DECIMAL64,
+          DECIMAL128,
+          DATE,
+          CHAR,
+          LONG256,
+          GEOHASH,
+          LONG_ARRAY ->
+          throw notOfPython();
     }
   }
 
@@ -96,6 +120,10 @@ final class Cell {
       case UUID -> value.equals(new UUID(Long.MIN_VALUE, Long.MIN_VALUE));
       default -> false;
     };
+  }
+
+  private IllegalStateException notOfPython() {
+    return new IllegalStateException("PackedRows makes no cell of type " + type);
   }
 
   private Text text() {

@@ -84,7 +84,11 @@ class ColumnConverterTest {
             Set.of("price"),
             true,
             true,
+            true,
+            Set.of("key"),
+            true,
             true);
+    assertEquals(rules, new RulesDraft(rules).build());
     assertEquals(rules, ConversionRules.fromMap(rules.toMap()));
     assertEquals(2000, converter("TIMESTAMP", rules).timeOfNumber(2));
     assertEquals("s", rules.amendedBy(ConversionRules.STRICT.withUnit("ns")).unit());

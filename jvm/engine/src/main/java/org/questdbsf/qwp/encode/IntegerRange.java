@@ -18,7 +18,21 @@ public record IntegerRange(long min, long max) {
       case LONG, TIMESTAMP, TIMESTAMP_NANOS, DATE -> LONGS;
       case CHAR -> new IntegerRange(1, Character.MAX_VALUE);
       case IPV4 -> new IntegerRange(1, 0xFFFF_FFFFL);
-      default -> new IntegerRange(1, 0);
+      case BOOLEAN,
+          FLOAT,
+          DOUBLE,
+          DECIMAL64,
+          DECIMAL128,
+          DECIMAL256,
+          SYMBOL,
+          VARCHAR,
+          BINARY,
+          UUID,
+          LONG256,
+          GEOHASH,
+          DOUBLE_ARRAY,
+          LONG_ARRAY ->
+          new IntegerRange(1, 0);
     };
   }
 

@@ -54,8 +54,19 @@ record ReservedValues(FixedStore store, int slot, SourceRows source, CellLocatio
           }
         }
       }
-      default -> {
-        // BYTE, SHORT: every value is valid.
+      case BOOLEAN,
+          BYTE,
+          SHORT,
+          DECIMAL64,
+          DECIMAL128,
+          DECIMAL256,
+          SYMBOL,
+          VARCHAR,
+          BINARY,
+          GEOHASH,
+          DOUBLE_ARRAY,
+          LONG_ARRAY -> {
+        // Every BYTE and SHORT is valid, and the other types are not checked here.
       }
     }
   }

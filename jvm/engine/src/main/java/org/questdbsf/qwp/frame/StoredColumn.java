@@ -80,7 +80,24 @@ public final class StoredColumn {
       }
       case DOUBLE_ARRAY, LONG_ARRAY ->
           entries = IntStream.range(0, values).map(value -> skipArray(in)).toArray();
-      default -> in.take(encoding == 0 ? (long) values * width : compressedBytes(in));
+      case BYTE,
+          SHORT,
+          INT,
+          LONG,
+          FLOAT,
+          DOUBLE,
+          DECIMAL64,
+          DECIMAL128,
+          DECIMAL256,
+          DATE,
+          TIMESTAMP,
+          TIMESTAMP_NANOS,
+          CHAR,
+          UUID,
+          LONG256,
+          IPV4,
+          GEOHASH ->
+          in.take(encoding == 0 ? (long) values * width : compressedBytes(in));
     }
   }
 

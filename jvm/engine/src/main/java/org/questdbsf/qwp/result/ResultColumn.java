@@ -50,7 +50,8 @@ public final class ResultColumn {
         readAfterParameter(in, in.varint(), count, name);
       }
       case DECIMAL64, DECIMAL128, DECIMAL256 -> readAfterParameter(in, in.u8(), count, name);
-      default -> valuesAt = in.take((long) count * width);
+      case BYTE, SHORT, INT, LONG, FLOAT, DOUBLE, CHAR, UUID, LONG256, IPV4 ->
+          valuesAt = in.take((long) count * width);
     }
   }
 

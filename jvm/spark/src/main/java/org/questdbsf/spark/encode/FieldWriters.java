@@ -30,7 +30,7 @@ public final class FieldWriters {
     long read(SpecializedGetters row, int ordinal);
   }
 
-  /** The writer of a column; the pair of types was checked by {@code ColumnTypes}. */
+  /** The writer of a column; the pair of types was checked by {@code TypeChoice}. */
   static FieldWriter of(ColumnPlan column, ColumnConverter converter, SfOptions options) {
     SparkType kind = SparkType.of(column.source());
     if (kind.fitsJson() && column.target().type() == QwpType.VARCHAR) {
@@ -59,7 +59,11 @@ public final class FieldWriters {
       case STRING -> new TextWriter(converter);
       case BINARY -> (row, i, out) -> converter.putBinary(row.getBinary(i), out);
       case DOUBLE_ARRAY, LONG_ARRAY -> new ArrayWriter(column, converter);
-      default -> TimeWriters.of(kind, converter, options);
+      case DATE, TIME, TIMESTAMP, TIMESTAMP_NTZ, TIMESTAMP_LTZ_NANOS, TIMESTAMP_NTZ_NANOS ->
+          TimeWriters.of(kind, converter, options);
+      // No value gets here: such a column is JSON, is refused by the plan, or has only nulls.
+      case YEAR_MONTH_INTERVAL, OTHER_ARRAY, STRUCT, MAP, VARIANT, NULL, UNKNOWN ->
+          TimeWriters.of(kind, converter, options);
     };
   }
 

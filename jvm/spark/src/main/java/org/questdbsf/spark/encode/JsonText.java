@@ -91,7 +91,7 @@ public final class JsonText implements FieldWriter {
       case DOUBLE_ARRAY, LONG_ARRAY, OTHER_ARRAY ->
           array(to, row.getArray(i), ((ArrayType) type).elementType(), invalid);
       case VARIANT -> to.append(row.get(i, type)); // its text is JSON
-      default -> JsonString.quote(to, String.valueOf(row.get(i, type)));
+      case NULL, UNKNOWN -> JsonString.quote(to, String.valueOf(row.get(i, type)));
     }
   }
 

@@ -208,7 +208,18 @@ final class TypeChoice {
           case TIMESTAMP, TIMESTAMP_NTZ, DATE -> QwpType.TIMESTAMP;
           case TIMESTAMP_LTZ_NANOS, TIMESTAMP_NTZ_NANOS -> QwpType.TIMESTAMP_NANOS;
           case DECIMAL -> asDouble.contains(Names.fold(field.name())) ? QwpType.DOUBLE : null;
-          default -> null;
+          case TIME,
+              DAY_TIME_INTERVAL,
+              YEAR_MONTH_INTERVAL,
+              DOUBLE_ARRAY,
+              LONG_ARRAY,
+              OTHER_ARRAY,
+              STRUCT,
+              MAP,
+              VARIANT,
+              NULL,
+              UNKNOWN ->
+              null;
         };
     if (plain != null) {
       return Optional.of(ColumnType.of(plain));

@@ -29,7 +29,21 @@ abstract class ReadVector extends ColumnVector {
       case TIMESTAMP, TIMESTAMP_NANOS, DATE -> new TimeVector(column);
       case CHAR, UUID, LONG256, GEOHASH, DECIMAL256 -> new TextVector(column);
       case DOUBLE_ARRAY -> new ArrayVector(column.dataType(), 0);
-      default -> new PlainVector(column.dataType());
+      case BOOLEAN,
+          BYTE,
+          SHORT,
+          INT,
+          LONG,
+          FLOAT,
+          DOUBLE,
+          DECIMAL64,
+          DECIMAL128,
+          SYMBOL,
+          VARCHAR,
+          BINARY,
+          IPV4,
+          LONG_ARRAY ->
+          new PlainVector(column.dataType());
     };
   }
 

@@ -74,7 +74,8 @@ final class TextVector extends ReadVector {
       case UUID -> putUuid(bytes, at);
       case LONG256 -> putLong256(bytes, at);
       case GEOHASH -> putGeohash(bytes, at);
-      default -> putDecimal(bytes, at);
+      case DECIMAL256 -> putDecimal(bytes, at);
+      default -> throw new IllegalStateException(target.ddl() + " is not read as text");
     }
     return UTF8String.fromBytes(text, start, end - start);
   }

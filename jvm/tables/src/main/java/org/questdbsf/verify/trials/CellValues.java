@@ -48,7 +48,8 @@ final class CellValues {
       }
       case LONG256 -> column.putLong256(limb(text, 0), limb(text, 1), limb(text, 2), limb(text, 3));
       case DOUBLE_ARRAY -> putArray(column, type.precision(), (List<?>) value);
-      default -> column.putLong((Long) value);
+      case BYTE, SHORT, INT, LONG, DATE, TIMESTAMP, TIMESTAMP_NANOS, LONG_ARRAY ->
+          column.putLong((Long) value);
     }
   }
 
@@ -96,7 +97,8 @@ final class CellValues {
               .toString();
       case LONG256 -> new BigInteger(1, bigEndian(column, row, width)).toString(16);
       case DOUBLE_ARRAY -> element(column, row, type.precision(), 0, 0);
-      default -> new BigInteger(bigEndian(column, row, width)).longValue();
+      case BYTE, SHORT, INT, LONG, IPV4, LONG_ARRAY ->
+          new BigInteger(bigEndian(column, row, width)).longValue();
     };
   }
 
