@@ -1,6 +1,10 @@
 /**
  * The error type that every package raises, and its codes. Must not depend on: any other package.
  * Start with {@link org.questdbsf.error.ErrorCode}.
+ *
+ * <p>{@code Escaping}, {@code EscapingLogger} and {@code ShellWord} make text safe for messages,
+ * logs and advised commands. {@code PlainErrors} serializes errors for a receiver that lacks this
+ * library.
  */
 @org.questdbsf.Internal
 package org.questdbsf.error;

@@ -5,11 +5,12 @@
  * is, by paths that {@code MessagePaths} reads; {@link org.questdbsf.message.MessageParser} checks
  * a message as a whole, and gets its parser from {@code MessageFeed}; a tree of {@code Place}s
  * follows the layout's paths, with {@code KeyMatcher} and {@code ParallelArray}; {@code
- * NestedReaders} and {@code ScalarReaders} read the values, which {@link
- * org.questdbsf.message.MessageValues} turns into the caller's objects. Spark ships the Jackson
- * that this needs, and the standalone jar has its own.
+ * NestedReaders} and {@code ScalarReaders} read the values, with {@code MessageTimes} and {@code
+ * MessageBytes}, and {@link org.questdbsf.message.MessageValues} turns them into the caller's
+ * objects. {@code MessageIds} derives the ids of a message's rows. Spark ships the Jackson that
+ * this needs, and the standalone jar has its own.
  *
- * <p>May depend on: {@code convert}, {@code qwp}, {@code error}.
+ * <p>May depend on: {@code convert}, {@code net}, {@code qwp}, {@code error}.
  */
 @org.questdbsf.Internal
 package org.questdbsf.message;

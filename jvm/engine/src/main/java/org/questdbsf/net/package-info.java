@@ -16,7 +16,8 @@
  * org.questdbsf.net.ConnectionPermits} keep send loops within a {@link
  * org.questdbsf.net.ConnectionBudget}.
  *
- * <p>Two packages build on it: {@code net.ws}, the WebSocket for messages, and {@code net.sql}.
+ * <p>Three packages build on it: {@code net.ws}, the WebSocket for messages, {@code net.query}, the
+ * one for queries, and {@code net.sql}.
  *
  * <p>May depend on: {@code error}, {@code runtime}; Netty, but only what 4.1.96 and 4.2 have in
  * common.

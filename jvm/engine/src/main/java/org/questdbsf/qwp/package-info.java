@@ -5,7 +5,8 @@
  * org.questdbsf.qwp.Names}), and how numbers and text are laid out ({@code LittleEndian}, {@code
  * Varint}, {@code Utf8}).
  *
- * <p>{@code qwp.encode} writes messages. The decoder belongs to the test server.
+ * <p>{@code qwp.encode} writes messages, {@code qwp.frame} reads stored ones, and {@code
+ * qwp.result} has those of a query.
  *
  * <p>No disk, no network, no threads. May depend on: {@code error}.
  */

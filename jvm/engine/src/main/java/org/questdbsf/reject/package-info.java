@@ -1,14 +1,14 @@
 /**
- * Classifies a server's refusal and selects its policy. {@code RefusalHandler} in {@code deliver}
- * acts on it: {@link org.questdbsf.reject.Category}, {@code FrameRefusal} (can sending it again
- * help?), {@code ErrorPolicy}, {@link org.questdbsf.reject.SenderError} (passed to the handler),
- * {@code PoisonDetector}, {@code UnansweredDisconnects} and {@code TableActivity} (distinguish a
- * bad frame from a transient failure), {@link org.questdbsf.reject.DeadLetterSink} (where dropped
- * frames are kept; {@code LocalDeadLetters}: beside the slots).
+ * Classifies a server's refusal and selects its policy. {@code RefusalHandler} in {@code
+ * deliver.core} acts on it: {@link org.questdbsf.reject.Category}, {@code FrameRefusal} (can
+ * sending it again help?), {@code ErrorPolicy}, {@link org.questdbsf.reject.SenderError} (passed to
+ * the handler), {@code PoisonDetector}, {@code UnansweredDisconnects} and {@code TableActivity}
+ * (distinguish a bad frame from a transient failure), {@link org.questdbsf.reject.DeadLetterSink}
+ * (where dropped frames are kept; {@code LocalDeadLetters}: beside the slots).
  *
- * <p>Rules and values only. May depend on: {@code config}, {@code error}, {@code runtime}, {@code
- * slot.io}, values of {@code net} and {@code net.ws}. Must not depend on: a ring, a connection, a
- * loop.
+ * <p>Only {@code LocalDeadLetters} touches the disk. May depend on: {@code config}, {@code error},
+ * {@code runtime}, {@code slot.io}, values of {@code net} and {@code net.ws}. Must not depend on: a
+ * ring, a connection, a loop.
  */
 @org.questdbsf.Internal
 package org.questdbsf.reject;

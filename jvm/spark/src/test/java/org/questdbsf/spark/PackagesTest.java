@@ -34,9 +34,10 @@ class PackagesTest {
       driver     deadletter internals internals.ui ledger options plan report state
       ui         driver internals internals.ui options report state
       correction driver internals options plan
-      write      correction deadletter driver encode internals json lane options plan read report state ui
-      catalog    correction driver internals options plan read report write
-      repair     deadletter internals json ledger options plan report write
+      rowid      driver internals options plan report
+      write      correction deadletter driver encode internals json lane options plan read report rowid state ui
+      catalog    correction driver internals options plan read report rowid write
+      repair     deadletter internals json ledger options plan report rowid
       parse      driver encode internals json options plan
       top        catalog correction driver internals lane options read report write
       """;

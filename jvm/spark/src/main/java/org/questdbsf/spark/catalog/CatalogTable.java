@@ -40,7 +40,6 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.read.OwnReads;
 import org.questdbsf.spark.read.ReadTable;
 import org.questdbsf.spark.write.OverwriteMode;
-import org.questdbsf.spark.write.RowIdOrder;
 import org.questdbsf.spark.write.SfTable;
 import org.questdbsf.spark.write.SfWrite;
 import org.questdbsf.spark.write.ShuffledWrite;
@@ -238,7 +237,8 @@ public final class CatalogTable
           streaming
               ? insertion().byName(info.schema())
               : insertion().matched(info.schema(), plan.byName(), true);
-      return RowIdOrder.of(write, sink(rows, info.options(), streaming), info, rows, plan);
+      return ShuffledWrite.inRowIdOrder(
+          write, sink(rows, info.options(), streaming), info, rows, plan);
     }
     return replaces
         ? write

@@ -30,7 +30,7 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.SparkType;
-import org.questdbsf.spark.write.NullIds;
+import org.questdbsf.spark.rowid.NullIds;
 
 /**
  * Prepares a write to a table of the catalog. Spark's casts on INSERT cut 1.5 to 1 and round longs

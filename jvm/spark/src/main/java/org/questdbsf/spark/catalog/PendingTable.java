@@ -33,7 +33,7 @@ import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.read.OwnReads;
-import org.questdbsf.spark.write.NullIds;
+import org.questdbsf.spark.rowid.NullIds;
 import org.questdbsf.spark.write.OverwriteMode;
 import org.questdbsf.spark.write.SfTable;
 import org.questdbsf.spark.write.SfWrite;

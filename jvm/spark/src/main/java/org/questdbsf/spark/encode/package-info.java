@@ -4,10 +4,11 @@
  *
  * <p>Reading order: {@link org.questdbsf.spark.encode.RowEncoder} with {@link
  * org.questdbsf.spark.encode.RowFault}; {@code FieldWriters}, which reads each column for its
- * {@code ColumnConverter}; {@code TimeWriters} with {@code NanosTimestamps}, {@code ArrayWriter},
- * {@link org.questdbsf.spark.encode.JsonText}; {@link org.questdbsf.spark.encode.DesignatedRange},
- * which checks designated timestamps; {@link org.questdbsf.spark.encode.StagedRows}, which collects
- * rows so that they can be encoded by column.
+ * {@code ColumnConverter}; {@code TimeWriters} with {@code internals.NanosTimestamps}, {@code
+ * ArrayWriter}, {@link org.questdbsf.spark.encode.JsonText}; {@link
+ * org.questdbsf.spark.encode.DesignatedRange}, which checks designated timestamps; {@link
+ * org.questdbsf.spark.encode.StagedRows}, which collects rows so that they can be encoded by
+ * column.
  *
  * <p>Must not depend on: anything that knows where a block goes (a lane, a sender, a slot).
  */

@@ -18,7 +18,7 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
-import org.questdbsf.spark.write.NullIds;
+import org.questdbsf.spark.rowid.NullIds;
 
 /**
  * Repairs one table of a stream with {@code exactly_once}. The rows go to a {@link Scratch} table,

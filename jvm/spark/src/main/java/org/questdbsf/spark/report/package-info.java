@@ -11,7 +11,7 @@
  * and {@link org.questdbsf.spark.report.WriteSummary}; {@link
  * org.questdbsf.spark.report.SfCustomMetrics} for Spark's SQL tab.
  *
- * <p>Values only: {@code lane} counts on the executors, {@code driver} aggregates, and this package
+ * <p>Values only: {@code lane} counts on the executors, {@code state} aggregates, and this package
  * depends on neither.
  */
 @org.questdbsf.Internal

@@ -6,6 +6,7 @@ import java.util.List;
 import org.apache.spark.sql.connector.expressions.NamedReference;
 import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.spark.rowid.RandomColumns;
 
 /**
  * The distribution and order that {@code exactly_once} or {@code version_column} has asked of

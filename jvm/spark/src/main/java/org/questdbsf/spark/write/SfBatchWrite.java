@@ -15,6 +15,7 @@ import org.questdbsf.spark.driver.BatchJob;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.rowid.NullIds;
 import org.questdbsf.spark.ui.QuestDbTab;
 import org.questdbsf.staged.StagedWrite;
 import org.slf4j.Logger;

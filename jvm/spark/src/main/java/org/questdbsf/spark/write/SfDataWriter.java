@@ -47,6 +47,7 @@ import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskRef;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.rowid.NullIds;
 import org.slf4j.Logger;
 
 /**

@@ -16,6 +16,7 @@ import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.internals.GatherRule;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.rowid.NullIds;
 import org.slf4j.Logger;
 
 /** One micro-batch on the driver. The tasks' commits do all the work of storing its rows. */

@@ -28,6 +28,7 @@ import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.report.SfCustomMetrics;
+import org.questdbsf.spark.rowid.NullIds;
 import org.questdbsf.spark.ui.QuestDbTab;
 import org.questdbsf.staged.Replaced;
 import org.questdbsf.staged.StagedWrite;

@@ -32,7 +32,8 @@ record SfWriteBuilder(SfTable table, LogicalWriteInfo info, WritePlan plan, bool
       return SinkException.raised(() -> VersionOrder.of(write, table, info, info.schema(), plan));
     }
     if (table.options().on(SfOption.EXACTLY_ONCE)) {
-      return SinkException.raised(() -> RowIdOrder.of(write, table, info, info.schema(), plan));
+      return SinkException.raised(
+          () -> ShuffledWrite.inRowIdOrder(write, table, info, info.schema(), plan));
     }
     if (overwrite || table.options().on(SfOption.ATOMIC)) { // its rows go to a staging table
       return write;

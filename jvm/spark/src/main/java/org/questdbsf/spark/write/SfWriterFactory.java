@@ -10,6 +10,7 @@ import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.catalyst.expressions.JoinedRow;
 import org.apache.spark.sql.connector.write.DataWriter;
 import org.apache.spark.sql.connector.write.DataWriterFactory;
+import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.connector.write.streaming.StreamingDataWriterFactory;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.admission.TableDigests;
@@ -27,6 +28,9 @@ import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.BatchPlace;
 import org.questdbsf.spark.report.TaskRef;
+import org.questdbsf.spark.rowid.NullIds;
+import org.questdbsf.spark.rowid.OrderedWriter;
+import org.questdbsf.spark.rowid.RowIds;
 
 /** Creates each task's writer. Serialized to the executors. */
 final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFactory {
@@ -119,10 +123,21 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
   }
 
   private DataWriter<InternalRow> withRowIds(
-      DataWriter<InternalRow> writer, SfDataWriter innermost, long epoch) {
-    IdentifyingWriter identifying = new IdentifyingWriter(writer, settings, schema, epoch);
-    innermost.onLetter(identifying::refused);
-    return identifying;
+      DataWriter<InternalRow> next, SfDataWriter innermost, long epoch) {
+    RowIds ids = new RowIds(settings, schema, epoch);
+    innermost.onLetter(ids::refused);
+    return new ForwardingWriter(next) {
+      @Override
+      public void write(InternalRow row) throws IOException {
+        writer.write(ids.addTo(row));
+      }
+
+      @Override
+      public WriterCommitMessage commit() throws IOException {
+        SfCommitMessage done = (SfCommitMessage) writer.commit(); // may refuse the last rows
+        return done.with(ids.digest());
+      }
+    };
   }
 
   /** Adds the checks of the distribution and the order. */

@@ -23,8 +23,12 @@ import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.spark.internals.WritePlan;
+import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.SparkType;
 import org.questdbsf.spark.read.OwnReads;
+import org.questdbsf.spark.rowid.RandomColumns;
+import org.questdbsf.spark.rowid.RowIdOrder;
 
 /**
  * A write whose rows Spark shuffles first. All reads then end before the first row is written, so
@@ -66,6 +70,21 @@ public record ShuffledWrite(
     List<Expression> unlikeAnyJoin = new ArrayList<>(keys);
     unlikeAnyJoin.add(Expressions.literal(null));
     return new ShuffledWrite(write, unlikeAnyJoin, List.copyOf(order), tasks);
+  }
+
+  /**
+   * Adds the shuffle and the sort of {@code exactly_once}.
+   *
+   * @param rows the frame's columns under their names in the table
+   */
+  public static Write inRowIdOrder(
+      SinkWrite write, SfTable table, LogicalWriteInfo info, StructType rows, WritePlan plan) {
+    RowIdOrder order = RowIdOrder.of(new FlatSchema(table.options(), rows), info.schema(), plan);
+    if (order.sorted().isEmpty()) {
+      return write; // its checks refuse a write without a timestamp
+    }
+    table.readsIn(plan).forbidRecomputation(table.session().sparkContext(), info.queryId());
+    return arranged(write, table, info.schema(), order.keys(), order.sorted(), order.random());
   }
 
   /**

@@ -19,6 +19,7 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.plan.SparkType;
+import org.questdbsf.spark.rowid.RandomColumns;
 
 /**
  * Makes the newest version of a key the last that is sent: one task gets all versions, in order.

@@ -8,13 +8,22 @@
  * takes each {@code SfCommitMessage} back to the driver. {@code ExecutorLanes} lets the driver
  * reach the lanes between batches. No {@code abort} throws.
  *
- * <p>{@code RowIdOrder} and {@code VersionOrder} ask Spark for an {@code Arrangement} through a
- * {@code ShuffledWrite}. {@code OrderedWriter} and {@code PlacementWriter} check that the rows
- * arrive so. {@code IdentifyingWriter} then numbers the rows by their {@code IdColumns}, and {@code
- * NullIds} serves the writes that have no such order.
+ * <p>{@code OverwriteMode} tells a dynamic overwrite from a static one, and {@code BadMessages}
+ * judges a batch by its share of bad messages. A {@code ForwardingWriter} adds a step to a task's
+ * writer.
  *
- * <p>{@code TinyTasks} decides when a few writers take the rows of many tasks. {@code MistakeWatch}
- * warns of likely mistakes, such as the {@code Collisions} in a {@code KeySample}.
+ * <p>A {@code ShuffledWrite} asks Spark for the order of row ids, which {@code spark.rowid}
+ * defines, or for a {@code VersionOrder}. The {@code SinkWrite} passes that {@code Arrangement} to
+ * its tasks, where a {@code PlacementWriter} reports the {@code Placement} of the keys.
+ *
+ * <p>{@code TinyTasks} decides when a few writers take the rows of many tasks, by {@code
+ * TaskShape}, {@code TaskOrder} and {@code WriterCount}. {@code GatheredWriter} and {@code
+ * RowSources} then track which task each row came from.
+ *
+ * <p>{@code MistakeWatch} warns of likely mistakes, such as the {@code Collisions} in a {@code
+ * KeySample}, which gets its rows from {@code TaskKeys} and compares them by {@code ValueHash}.
+ *
+ * <p>Must not depend on: the catalog, or repairs.
  */
 @org.questdbsf.Internal
 package org.questdbsf.spark.write;

@@ -1,14 +1,11 @@
-package org.questdbsf.spark.write;
+package org.questdbsf.spark.rowid;
 
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import org.apache.spark.sql.catalyst.InternalRow;
-import org.apache.spark.sql.connector.write.DataWriter;
-import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -29,7 +26,7 @@ import org.questdbsf.spark.report.IdDigest;
  * org.questdbsf.message.MessageIds} derives the others. A checkpoint may be resumed by a later
  * release, so this must never change.
  */
-final class IdentifyingWriter extends ForwardingWriter {
+public final class RowIds {
   private static final long MAX_NUMBER = 0xFFFF_FFFFL;
   private static final byte[] DIGITS = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
 
@@ -52,9 +49,7 @@ final class IdentifyingWriter extends ForwardingWriter {
   private long letters;
   private long destinationsHash;
 
-  IdentifyingWriter(
-      DataWriter<InternalRow> writer, LaneSettings settings, StructType frame, long epoch) {
-    super(writer);
+  public RowIds(LaneSettings settings, StructType frame, long epoch) {
     FlatSchema flat = new FlatSchema(settings.options(), frame);
     IdColumns.Column tableName = new IdColumns(flat).tableName();
     this.tableHash = tableName == null ? null : TieHash.ofColumns(List.of(tableName));
@@ -75,8 +70,8 @@ final class IdentifyingWriter extends ForwardingWriter {
     return row -> query ^ group.applyAsLong(row);
   }
 
-  @Override
-  public void write(InternalRow row) throws IOException {
+  /** Returns the task's next row with its id. The result is valid until the next call. */
+  public InternalRow addTo(InternalRow row) {
     long high = highHalf.applyAsLong(row);
     position = high == lastHigh ? position + 1 : 0;
     if (position > MAX_NUMBER || batch > MAX_NUMBER) {
@@ -96,21 +91,20 @@ final class IdentifyingWriter extends ForwardingWriter {
     putDigits(low, low ^ lastLow, PLACES.length);
     lastHigh = high;
     lastLow = low;
-    writer.write(withId.apply(row));
+    return withId.apply(row);
   }
 
   /** Notes that a row, whose last column is its id, has become a dead letter. */
-  void refused(InternalRow row) {
+  public void refused(InternalRow row) {
     UUID ofRow = UUID.fromString(row.getUTF8String(row.numFields() - 1).toString());
     letters++;
     destinationsHash +=
         UnsafeRows.mix(ofRow.getMostSignificantBits(), ofRow.getLeastSignificantBits());
   }
 
-  @Override
-  public WriterCommitMessage commit() throws IOException {
-    SfCommitMessage done = (SfCommitMessage) writer.commit(); // may refuse the last rows
-    return done.with(new IdDigest(groupsHash, letters, destinationsHash));
+  /** Sums up the ids that were given so far, and where their rows went. */
+  public IdDigest digest() {
+    return new IdDigest(groupsHash, letters, destinationsHash);
   }
 
   /** Writes only up to the highest changed digit, since adjacent ids share most of their text. */

@@ -1,4 +1,4 @@
-package org.questdbsf.spark.write;
+package org.questdbsf.spark.rowid;
 
 import java.io.Serializable;
 import java.util.HashSet;
@@ -28,8 +28,8 @@ import org.questdbsf.spark.plan.FlatSchema;
  * @param names as the table has them
  * @param doubt why a retry may give other ids all the same
  */
-record RandomColumns(Set<String> names, @Nullable String doubt) implements Serializable {
-  static final RandomColumns NONE = new RandomColumns(Set.of(), null);
+public record RandomColumns(Set<String> names, @Nullable String doubt) implements Serializable {
+  public static final RandomColumns NONE = new RandomColumns(Set.of(), null);
 
   /** Takes null for a plan that Spark does not show. */
   static RandomColumns of(FlatSchema flat, StructType frame, @Nullable Randomness plan) {
@@ -65,7 +65,7 @@ record RandomColumns(Set<String> names, @Nullable String doubt) implements Seria
   }
 
   /** Warns of the doubt once for a stream and its target. */
-  void warn(WriteRun run) {
+  public void warn(WriteRun run) {
     String target = run.options().target();
     List<String> subject = List.of(run.shownAs(), target);
     if (doubt != null && EngineContext.shared().warnOnce().isFirst(RandomColumns.class, subject)) {

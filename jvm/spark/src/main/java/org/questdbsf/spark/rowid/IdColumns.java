@@ -1,4 +1,4 @@
-package org.questdbsf.spark.write;
+package org.questdbsf.spark.rowid;
 
 import java.util.ArrayList;
 import java.util.List;

@@ -1,4 +1,4 @@
-package org.questdbsf.spark.write;
+package org.questdbsf.spark.rowid;
 
 import java.io.IOException;
 import java.util.Comparator;
@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.sql.connector.metric.CustomTaskMetric;
 import org.apache.spark.sql.connector.write.DataWriter;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.types.StructType;
@@ -24,7 +25,8 @@ import org.questdbsf.spark.plan.FlatSchema;
  * such columns are sorted again here, with a hash of those columns to decide ties. The hash is not
  * part of the id, so a retry that computes other values still replaces its earlier rows.
  */
-final class OrderedWriter extends ForwardingWriter {
+public final class OrderedWriter implements DataWriter<InternalRow> {
+  private final DataWriter<InternalRow> writer;
   private final StructType frame;
   private final String target;
   private final List<IdColumns.Column> sorted;
@@ -37,9 +39,9 @@ final class OrderedWriter extends ForwardingWriter {
   private long rank; // the same for rows that tie
   private RowSorter held; // null while no row waits
 
-  OrderedWriter(
+  public OrderedWriter(
       DataWriter<InternalRow> writer, SfOptions options, StructType frame, Set<String> random) {
-    super(writer);
+    this.writer = writer;
     IdColumns columns = new IdColumns(new FlatSchema(options, frame), random);
     this.frame = frame;
     this.target = options.target();
@@ -96,5 +98,20 @@ final class OrderedWriter extends ForwardingWriter {
       held.drainTo(writer);
     }
     return writer.commit();
+  }
+
+  @Override
+  public void abort() throws IOException {
+    writer.abort();
+  }
+
+  @Override
+  public void close() throws IOException {
+    writer.close();
+  }
+
+  @Override
+  public CustomTaskMetric[] currentMetricsValues() {
+    return writer.currentMetricsValues();
   }
 }

@@ -1,4 +1,4 @@
-package org.questdbsf.spark.write;
+package org.questdbsf.spark.rowid;
 
 import java.nio.ByteBuffer;
 import java.util.Collection;
@@ -53,7 +53,7 @@ public final class NullIds {
    * @param ofWrite the high half by which the commit knows the fresh ids
    * @param onNull runs for each null that stays
    */
-  NullIds(
+  public NullIds(
       LaneSettings settings,
       StructType schema,
       boolean fills,
@@ -70,7 +70,7 @@ public final class NullIds {
     this.lowHalf = taskId << Integer.SIZE;
     if (areOfStream(schema)) {
       this.highHalf =
-          IdentifyingWriter.highHalves(
+          RowIds.highHalves(
               new FlatSchema(settings.options(), schema),
               fields[column].metadata().getString(OF_STREAM));
     } else {
@@ -84,13 +84,13 @@ public final class NullIds {
   }
 
   /** Whether the rows are those of a repair; see {@link #OF_STREAM}. */
-  static boolean areOfStream(StructType schema) {
+  public static boolean areOfStream(StructType schema) {
     int at = position(schema);
     return at >= 0 && schema.fields()[at].metadata().contains(OF_STREAM);
   }
 
   /** The position of the column, or -1. */
-  static int position(StructType schema) {
+  public static int position(StructType schema) {
     List<String> names = Stream.of(schema.fieldNames()).map(Names::fold).toList();
     return names.indexOf(TableSpec.ROW_ID);
   }
@@ -111,7 +111,7 @@ public final class NullIds {
   /**
    * On the driver: warns of the nulls that a batch has written, once for a stream and its table.
    */
-  static void warn(WriteRun run, long rows) {
+  public static void warn(WriteRun run, long rows) {
     if (rows == 0) {
       return;
     }
@@ -138,7 +138,7 @@ public final class NullIds {
   }
 
   /** Takes a row, which may end before the column. The result is valid until the next call. */
-  InternalRow apply(InternalRow row) {
+  public InternalRow apply(InternalRow row) {
     if (column < row.numFields() && !row.isNullAt(column)) {
       return row;
     }

@@ -1,4 +1,4 @@
-package org.questdbsf.spark.write;
+package org.questdbsf.spark.rowid;
 
 import java.util.List;
 import java.util.function.ToLongFunction;
@@ -17,7 +17,7 @@ import org.questdbsf.spark.internals.UnsafeRows;
 
 /**
  * Hashes whole values of one type, to order the rows that tie in Spark's sort. The order of a map's
- * entries does not count. Unlike {@link ValueHash}, it decides ids, and so must never change. Not
+ * entries does not count. Unlike {@code ValueHash}, it decides ids, and so must never change. Not
  * thread-safe.
  */
 final class TieHash {

@@ -1,4 +1,4 @@
-package org.questdbsf.spark.write;
+package org.questdbsf.spark.rowid;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.spark.Errors;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.write.ForwardingWriter;
 
 class OrderedWriterTest {
   private int passed;
