@@ -13,9 +13,9 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.questdbsf.admission.NewColumns.Addition;
+import org.questdbsf.admission.TableInspection.Assessment;
 import org.questdbsf.admission.TableInspection.Findings;
 import org.questdbsf.admission.TableInspection.Subject;
-import org.questdbsf.admission.TableInspection.Verdict;
 import org.questdbsf.admission.TableWatch.LookupResult;
 import org.questdbsf.admission.TableWatch.Obstacle;
 import org.questdbsf.admission.TableWatch.Query;
@@ -453,19 +453,19 @@ final class ConnectionTables implements TableWatch {
       TableDescription before = one.table.on(endpoint);
       boolean isGone = one.table.isReplacedBy(endpoint, seen);
       visibility.observe(one.table, found, now);
-      Verdict verdict = findings.verdicts().get(one.table.name);
-      if (verdict != null && take(one, verdict) && columns) {
+      Assessment assessment = findings.assessments().get(one.table.name);
+      if (assessment != null && take(one, assessment) && columns) {
         altered |=
-            verdict.byLookup()
+            assessment.byLookup()
                 && seen.table() != null
                 && one.newColumns.differFrom(
                     seen.table(), found.logs().get(one.table.name), query.since());
-        approve(asked, findings, verdict.byLookup(), run);
+        approve(asked, findings, assessment.byLookup(), run);
       }
       if (!one.written) {
         continue;
       }
-      if (isGone || verdict != null && verdict.repaired()) {
+      if (isGone || assessment != null && assessment.repaired()) {
         replaced.add(one.table.name);
         passed &= one.denied == null;
       } else if (seen.failure() != null && !one.isUnchecked()) {
@@ -473,7 +473,7 @@ final class ConnectionTables implements TableWatch {
       }
       TableDescription after = one.table.on(endpoint);
       altered |= before != null && after != null && !after.keepsColumnsOf(before);
-      if (verdict
+      if (assessment
           == null) { // a lookup for OKs, which reads the columns of suspects and in a new run
         boolean fresh = query.suspects().contains(one.table.name) || one.run != run;
         altered |= asked.subject.last().hasLostColumnsIn(seen);
@@ -512,15 +512,15 @@ final class ConnectionTables implements TableWatch {
   }
 
   /** Takes the result of validating a table, and returns whether the table has passed. */
-  private boolean take(WatchedTable one, Verdict verdict) {
-    one.denied = verdict.denied();
+  private boolean take(WatchedTable one, Assessment assessment) {
+    one.denied = assessment.denied();
     if (one.denied != null) {
       one.obstacle = Obstacle.of(Obstacle.Kind.FAILURE, one.denied);
       return false;
     }
-    one.table.checked.compute(endpoint, (key, last) -> verdict.checked());
-    unchecked += Boolean.compare(verdict.basis() != Basis.DESCRIPTION, one.isUnchecked());
-    one.basis = verdict.basis();
+    one.table.checked.compute(endpoint, (key, last) -> assessment.checked());
+    unchecked += Boolean.compare(assessment.basis() != Basis.DESCRIPTION, one.isUnchecked());
+    one.basis = assessment.basis();
     return true;
   }
 

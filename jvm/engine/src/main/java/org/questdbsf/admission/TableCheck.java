@@ -13,8 +13,8 @@ import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.questdbsf.admission.ConnectionTables.Schedule;
 import org.questdbsf.admission.KnownTable.Checked;
+import org.questdbsf.admission.TableInspection.Assessment;
 import org.questdbsf.admission.TableInspection.Subject;
-import org.questdbsf.admission.TableInspection.Verdict;
 import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.admission.WatchedTable.Basis;
 import org.questdbsf.error.ErrorCode;
@@ -354,7 +354,7 @@ public final class TableCheck implements AdmissionCheck {
    *
    * @param asked the table counts as missing only if it was at this time
    */
-  Verdict validate(Endpoint endpoint, Subject subject, TableState found, long asked, long inRun)
+  Assessment validate(Endpoint endpoint, Subject subject, TableState found, long asked, long inRun)
       throws SqlFailure, AdmissionDenied, InterruptedException {
     KnownTable table = subject.table();
     TableSpec spec = subject.spec();
@@ -369,7 +369,7 @@ public final class TableCheck implements AdmissionCheck {
                 .orThrow();
     if (!isNew && last != null && seen.equals(last.seen()) && (byServer || seen.table() != null)) {
       known.put(endpoint, spec, last.state());
-      return new Verdict(last, Basis.DESCRIPTION, true, false, null);
+      return new Assessment(last, Basis.DESCRIPTION, true, false, null);
     }
     TableDescription before = Checked.tableOf(last);
     boolean same = before != null && !last.isReplacedBy(seen);
@@ -390,7 +390,7 @@ public final class TableCheck implements AdmissionCheck {
       state = state.with(RecordedTypes.forWrite(sql, endpoint, state));
     }
     Checked checked = new Checked(seen, known.put(endpoint, spec, state), thisRun);
-    return new Verdict(checked, Basis.DESCRIPTION, true, repaired, null);
+    return new Assessment(checked, Basis.DESCRIPTION, true, repaired, null);
   }
 
   /**

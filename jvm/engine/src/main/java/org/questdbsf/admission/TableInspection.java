@@ -48,20 +48,20 @@ final class TableInspection {
    * @param repaired whether its keys were restored
    * @param denied why it has not passed, in which case the other values mean nothing; or null
    */
-  record Verdict(
+  record Assessment(
       Checked checked, Basis basis, boolean byLookup, boolean repaired, AdmissionDenied denied) {}
 
   /**
    * All that a lookup has found.
    *
-   * @param verdicts by lower-case name, for the tables that needed one
+   * @param assessments by lower-case name, for the tables that needed one
    * @param ownColumns for each table, the columns of this process that account for the changes in
    *     its log; see {@link AddedColumns}
    * @param release null if the server has not answered
    */
   record Findings(
       TableCache.Lookup tables,
-      Map<String, Verdict> verdicts,
+      Map<String, Assessment> assessments,
       Map<String, Map<String, ColumnType>> ownColumns,
       ServerRelease release) {}
 
@@ -105,7 +105,7 @@ final class TableInspection {
       names.forEach(name -> failed.put(name, TableState.of(null, e)));
       found = new TableCache.Lookup(failed, Map.of(), clock.nanoTime(), 0, 0);
     }
-    Map<String, Verdict> verdicts = new HashMap<>();
+    Map<String, Assessment> assessments = new HashMap<>();
     Map<String, Map<String, ColumnType>> ownColumns = new HashMap<>();
     for (Subject one : subjects) {
       TableState seen = found.tables().get(one.table.name);
@@ -113,19 +113,19 @@ final class TableInspection {
           || Checked.tableOf(one.last) == null
           || one.last.isReplacedBy(seen)
           || seen.failure() != null) {
-        Verdict verdict = validate(one, seen, asked, run);
-        verdicts.put(one.table.name, verdict);
-        if (columns && verdict.byLookup && seen.table() != null) {
+        Assessment assessment = validate(one, seen, asked, run);
+        assessments.put(one.table.name, assessment);
+        if (columns && assessment.byLookup && seen.table() != null) {
           TableCache.Log log = found.logs().get(one.table.name);
           ownColumns.put(
               one.table.name,
               AddedColumns.of(sql, endpoint).explaining(sql, endpoint, seen.table(), log));
         }
-        boolean created = seen.table() == null && Checked.tableOf(verdict.checked) != null;
+        boolean created = seen.table() == null && Checked.tableOf(assessment.checked) != null;
         asked = created ? clock.nanoTime() : asked; // others may have created the next meanwhile
       }
     }
-    return new Findings(found, verdicts, ownColumns, release);
+    return new Findings(found, assessments, ownColumns, release);
   }
 
   /**
@@ -214,7 +214,7 @@ final class TableInspection {
     }
   }
 
-  private Verdict validate(Subject one, TableState seen, long asked, long run)
+  private Assessment validate(Subject one, TableState seen, long asked, long run)
       throws InterruptedException {
     try {
       try {
@@ -223,7 +223,7 @@ final class TableInspection {
         return withoutSql(one, e);
       }
     } catch (AdmissionDenied denied) {
-      return new Verdict(one.last, null, false, false, denied);
+      return new Assessment(one.last, null, false, false, denied);
     }
   }
 
@@ -232,7 +232,7 @@ final class TableInspection {
    * that refuses SQL to this login. An expired token does not end an open WebSocket, so a table
    * that has passed goes on by its last description.
    */
-  private Verdict withoutSql(Subject one, SqlFailure e) throws AdmissionDenied {
+  private Assessment withoutSql(Subject one, SqlFailure e) throws AdmissionDenied {
     TableSpec spec = one.spec;
     Checked last = one.last;
     boolean hasTypes =
@@ -247,7 +247,7 @@ final class TableInspection {
         TableState state = last.state().with(last.state().readOnly().asFarAsKnown());
         last = new Checked(state, state, last.run());
       }
-      return new Verdict(last, Basis.DESCRIPTION, false, false, null);
+      return new Assessment(last, Basis.DESCRIPTION, false, false, null);
     }
     check.requireSql(endpoint, spec, one.isNew, e);
     check.known().put(endpoint, spec, TableState.MISSING);
@@ -256,7 +256,7 @@ final class TableInspection {
             + " failed: {}.",
         e);
     Basis basis = e.isExpiredLogin() ? Basis.NOTHING_YET : Basis.NOTHING;
-    return new Verdict(null, basis, false, false, null);
+    return new Assessment(null, basis, false, false, null);
   }
 
   private void warnOnce(String format, SqlFailure e) {

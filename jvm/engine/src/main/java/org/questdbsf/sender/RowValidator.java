@@ -34,7 +34,7 @@ final class RowValidator {
    *
    * @param checks see {@link SchemaMatch#checksOf}; null for empty
    */
-  private record Verdict(
+  private record CheckedSchema(
       TableBlock block,
       TableState table,
       int columns,
@@ -52,7 +52,7 @@ final class RowValidator {
 
   private final KnownTables tables;
   private final boolean refusesValues;
-  private final Map<String, Verdict> verdicts = new HashMap<>();
+  private final Map<String, CheckedSchema> schemas = new HashMap<>();
   private final MessageEncoder encoder = new MessageEncoder();
   private TableBlock lastWhole; // the last block that was checked as a whole
 
@@ -91,9 +91,9 @@ final class RowValidator {
     }
   }
 
-  /** Forgets the verdicts of some blocks, which would keep these alive. */
+  /** Forgets the checked schemas of some blocks, which would keep these alive. */
   void forget(Predicate<TableBlock> blocks) {
-    verdicts.values().removeIf(verdict -> blocks.test(verdict.block));
+    schemas.values().removeIf(schema -> blocks.test(schema.block));
   }
 
   private static boolean isOfValue(ConvertedFrame.Fault fault) {
@@ -105,24 +105,24 @@ final class RowValidator {
     if (table == null) {
       return null;
     }
-    Verdict verdict =
-        verdict(rows.block, rows.origin, nullKeys(rows.nulls, table), table, ignoresRecord);
-    boolean fits = verdict.checks != null && pass(rows.cells, verdict.checks);
-    for (int i = 0; fits && i < verdict.needValues.size(); i++) {
-      fits = !verdict.needValues.get(i).hasNulls(rows.from, rows.to);
+    CheckedSchema schema =
+        checkedSchema(rows.block, rows.origin, nullKeys(rows.nulls, table), table, ignoresRecord);
+    boolean fits = schema.checks != null && pass(rows.cells, schema.checks);
+    for (int i = 0; fits && i < schema.needValues.size(); i++) {
+      fits = !schema.needValues.get(i).hasNulls(rows.from, rows.to);
     }
     if (fits && (oldest >= table.readOnly().writableFrom() || isWritable(rows, table.readOnly()))) {
       return null;
     }
-    return convert(rows, verdict);
+    return convert(rows, schema);
   }
 
-  private ConvertedFrame.Fault convert(Rows rows, Verdict verdict) {
+  private ConvertedFrame.Fault convert(Rows rows, CheckedSchema schema) {
     TableBlock block = rows.block;
     int symbols = block.dictionary().size(); // all count as earlier ones
     encoder.encode(block, rows.from, rows.to, block.dictionary(), symbols, symbols);
     return StoredFrame.of(encoder.array(), 0, encoder.length(), block.dictionary()::utf8)
-        .flatMap(frame -> verdict.match.convert(frame, column -> rows.origin))
+        .flatMap(frame -> schema.match.convert(frame, column -> rows.origin))
         .flatMap(
             converted ->
                 converted.faults().stream()
@@ -158,7 +158,7 @@ final class RowValidator {
     return true;
   }
 
-  /** Only the nulls of keys change a verdict, so a table has few verdicts. */
+  /** Only the nulls of keys change a check, so a table has few checked schemas. */
   private static Set<String> nullKeys(Set<String> nulls, TableState table) {
     if (nulls.isEmpty() || table.table() == null) {
       return Set.of();
@@ -170,24 +170,24 @@ final class RowValidator {
   }
 
   @SuppressWarnings("ReferenceEquality") // asked for each row, so it must be cheap
-  private Verdict verdict(
+  private CheckedSchema checkedSchema(
       TableBlock block,
       Origin origin,
       Set<String> nullKeys,
       TableState table,
       boolean ignoresRecord) {
     String name = nullKeys.isEmpty() ? block.table() : block.table() + "/" + nullKeys;
-    Verdict verdict = verdicts.get(name);
-    if (verdict == null
-        || verdict.block != block
-        || verdict.table != table
-        || verdict.columns != block.columnChanges()) {
+    CheckedSchema schema = schemas.get(name);
+    if (schema == null
+        || schema.block != block
+        || schema.table != table
+        || schema.columns != block.columnChanges()) {
       TableSpec spec = TableSpec.leftToServer(block.table(), List.of(), null);
       ConversionRules rules =
           ConversionRules.PLAIN.withNullsIn(nullKeys).ignoringRecord(ignoresRecord);
       SchemaMatch match = new SchemaMatch(spec.with(rules), table);
-      verdict =
-          new Verdict(
+      schema =
+          new CheckedSchema(
               block,
               table,
               block.columnChanges(),
@@ -198,8 +198,8 @@ final class RowValidator {
         forget(other -> other.equals(lastWhole)); // its producer may have let go of it
         lastWhole = block;
       }
-      verdicts.put(name, verdict);
+      schemas.put(name, schema);
     }
-    return verdict;
+    return schema;
   }
 }

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import org.questdbsf.read.StoredRows.Piece;
+import org.questdbsf.read.RowCensus.Piece;
 
 /**
  * Cuts a read into ranges of the designated timestamp. The first range is open below and the last
@@ -26,7 +26,7 @@ public record ReadPlan(List<Long> cuts) {
    * @param wanted the table, and the times outside which no row is wanted
    * @param ranges how many to plan
    */
-  public static ReadPlan of(StoredRows stored, Select wanted, long ranges) {
+  public static ReadPlan of(RowCensus stored, Select wanted, long ranges) {
     if (ranges <= 1) {
       return UNCUT;
     }

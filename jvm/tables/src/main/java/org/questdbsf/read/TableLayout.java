@@ -12,7 +12,7 @@ import org.questdbsf.net.sql.SqlResult;
 
 /**
  * What planning first asks about a table, in one request that touches no partition. {@link
- * StoredRows} asks for the rest.
+ * RowCensus} asks for the rest.
  *
  * @param features those of the columns
  * @param flags the boolean fields that the server has for a partition, if the table was examined

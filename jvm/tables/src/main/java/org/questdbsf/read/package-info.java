@@ -3,7 +3,7 @@
  *
  * <p>Planning: {@link org.questdbsf.read.ServerChoice}, {@link org.questdbsf.read.ReadSource} with
  * {@code QueryText} and {@code NamesInQuery}, {@link org.questdbsf.read.TableLayout} with {@code
- * TableFeatures}, {@link org.questdbsf.read.StoredRows}, and {@link org.questdbsf.read.ReadPlan},
+ * TableFeatures}, {@link org.questdbsf.read.RowCensus}, and {@link org.questdbsf.read.ReadPlan},
  * which makes a {@link org.questdbsf.read.Select} for each range. Running one: {@link
  * org.questdbsf.read.SelectCursor} with {@code ReadServers}, {@code RunningQuery}, {@code
  * TableVersion}, {@code ReadFloors}, {@code BatchSize} and {@code ReadPosition}. {@code ScanRuns}

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class KeepaliveMonitor {
   /** The action that is due. */
-  enum Verdict {
+  enum Due {
     NOTHING,
     PING,
     DEAD
@@ -92,23 +92,23 @@ final class KeepaliveMonitor {
   /**
    * @param confirmationsPending whether durable confirmations are outstanding
    */
-  Verdict check(long now, boolean confirmationsPending) {
+  Due check(long now, boolean confirmationsPending) {
     if (confirmationsPending && !confirming) {
       confirmingSince = now;
     }
     confirming = confirmationsPending;
     if (lacksConfirmations(now)) {
-      return Verdict.DEAD;
+      return Due.DEAD;
     }
     if (waiting) {
       if (now - waitingSince >= ackTimeout) {
-        return Verdict.DEAD;
+        return Due.DEAD;
       }
       if (now - later(lastPing, waitingSince) >= idleBeforePing) {
-        return Verdict.PING;
+        return Due.PING;
       }
     }
-    return now - lastOutbound >= silence(confirmationsPending) ? Verdict.PING : Verdict.NOTHING;
+    return now - lastOutbound >= silence(confirmationsPending) ? Due.PING : Due.NOTHING;
   }
 
   /** How long the connection may go without a message or a PING. */

@@ -5,7 +5,7 @@ import java.util.List;
 /**
  * The findings of a slot's recovery. A refused slot has no report; the exception gives the reason.
  *
- * @param verdict whether the last write was cut off
+ * @param tail whether the last write was cut off
  * @param baseFsn FSN of the oldest frame, −1 when the slot holds none
  * @param publishedFsn FSN of the newest frame, −1 if none was ever published
  * @param ackedFsn highest acknowledged FSN, −1 when there is none
@@ -15,7 +15,7 @@ import java.util.List;
  * @param notes one clause for each thing that recovery discarded or corrected
  */
 public record RecoveryReport(
-    Verdict verdict,
+    Tail tail,
     long baseFsn,
     long publishedFsn,
     long ackedFsn,
@@ -24,8 +24,8 @@ public record RecoveryReport(
     List<Missing> missing,
     List<String> notes) {
 
-  /** The state a slot was in. */
-  public enum Verdict {
+  /** How the slot's last write ended. */
+  public enum Tail {
     /** All frames are complete. */
     CLEAN,
     /** The last write was cut off: the frames before it are kept. */

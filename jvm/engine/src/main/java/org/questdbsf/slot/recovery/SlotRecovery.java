@@ -297,7 +297,7 @@ public final class SlotRecovery {
   public RecoveryReport report() {
     long frames = decision.keep().stream().mapToLong(f -> f.scan().frames()).sum();
     return new RecoveryReport(
-        decision.tornBytes() > 0 ? RecoveryReport.Verdict.TORN : RecoveryReport.Verdict.CLEAN,
+        decision.tornBytes() > 0 ? RecoveryReport.Tail.TORN : RecoveryReport.Tail.CLEAN,
         frames == 0 ? -1 : decision.keep().get(0).scan().baseFsn(),
         decision.publishedFsn(),
         decision.ackedFsn(),

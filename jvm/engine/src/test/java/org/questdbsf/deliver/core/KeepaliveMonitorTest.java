@@ -15,24 +15,23 @@ class KeepaliveMonitorTest {
   @Test
   void keepalive() {
     KeepaliveMonitor watch = new KeepaliveMonitor(30_000, 0, 0);
-    assertEquals(KeepaliveMonitor.Verdict.NOTHING, watch.check(SECONDS.toNanos(4), false));
-    assertEquals(KeepaliveMonitor.Verdict.PING, watch.check(SECONDS.toNanos(90), false), "idle");
+    assertEquals(KeepaliveMonitor.Due.NOTHING, watch.check(SECONDS.toNanos(4), false));
+    assertEquals(KeepaliveMonitor.Due.PING, watch.check(SECONDS.toNanos(90), false), "idle");
     watch.pinged(SECONDS.toNanos(90));
-    assertEquals(KeepaliveMonitor.Verdict.NOTHING, watch.check(SECONDS.toNanos(94), false));
+    assertEquals(KeepaliveMonitor.Due.NOTHING, watch.check(SECONDS.toNanos(94), false));
     watch.sent(SECONDS.toNanos(100));
     watch.unacknowledged(true, SECONDS.toNanos(100));
     assertEquals(
-        KeepaliveMonitor.Verdict.NOTHING,
+        KeepaliveMonitor.Due.NOTHING,
         watch.check(MILLISECONDS.toNanos(100_900), false),
         "time before there was anything to wait for does not count");
-    assertEquals(KeepaliveMonitor.Verdict.PING, watch.check(SECONDS.toNanos(101), false));
+    assertEquals(KeepaliveMonitor.Due.PING, watch.check(SECONDS.toNanos(101), false));
     watch.pinged(SECONDS.toNanos(101));
-    assertEquals(
-        KeepaliveMonitor.Verdict.NOTHING, watch.check(MILLISECONDS.toNanos(101_500), false));
-    assertEquals(KeepaliveMonitor.Verdict.PING, watch.check(SECONDS.toNanos(102), false));
-    assertEquals(KeepaliveMonitor.Verdict.DEAD, watch.check(SECONDS.toNanos(130), false));
+    assertEquals(KeepaliveMonitor.Due.NOTHING, watch.check(MILLISECONDS.toNanos(101_500), false));
+    assertEquals(KeepaliveMonitor.Due.PING, watch.check(SECONDS.toNanos(102), false));
+    assertEquals(KeepaliveMonitor.Due.DEAD, watch.check(SECONDS.toNanos(130), false));
     watch.progressed(SECONDS.toNanos(129));
-    assertEquals(KeepaliveMonitor.Verdict.PING, watch.check(SECONDS.toNanos(130), false));
+    assertEquals(KeepaliveMonitor.Due.PING, watch.check(SECONDS.toNanos(130), false));
   }
 
   @Test
@@ -43,11 +42,11 @@ class KeepaliveMonitorTest {
           new KeepaliveMonitor(1 + random.nextLong(40_000), random.nextLong(500), now);
       watch.unacknowledged(random.nextBoolean(), now - random.nextLong(SECONDS.toNanos(20)));
       boolean pending = random.nextBoolean();
-      if (watch.check(now, pending) == KeepaliveMonitor.Verdict.NOTHING) {
+      if (watch.check(now, pending) == KeepaliveMonitor.Due.NOTHING) {
         long next = watch.nanosToNextCheck(now, pending);
         long before = now + random.nextLong(next);
-        assertEquals(KeepaliveMonitor.Verdict.NOTHING, watch.check(before, pending), "early");
-        assertNotEquals(KeepaliveMonitor.Verdict.NOTHING, watch.check(now + next, pending), "late");
+        assertEquals(KeepaliveMonitor.Due.NOTHING, watch.check(before, pending), "early");
+        assertNotEquals(KeepaliveMonitor.Due.NOTHING, watch.check(now + next, pending), "late");
       }
     }
   }

@@ -104,14 +104,14 @@ class SlotWitnessTest extends WithFilledSlots {
       }
     }
     try (Slot open = fix.open("s", FaultyDiskIo.afterReboot())) {
-      assertEquals(RecoveryReport.Verdict.TORN, open.report().verdict());
+      assertEquals(RecoveryReport.Tail.TORN, open.report().tail());
       assertEquals(FRAMES - 2, open.report().publishedFsn());
       assertEquals(8, open.report().missing().get(0).fromFsn());
       String notes = open.report().notes().toString();
       assertNames(notes, "frames 8 to 8", "not forced");
     }
     try (Slot again = fix.open("s", FaultyDiskIo.afterReboot())) {
-      assertEquals(RecoveryReport.Verdict.CLEAN, again.report().verdict());
+      assertEquals(RecoveryReport.Tail.CLEAN, again.report().tail());
       assertEquals(List.of(), again.report().missing());
     }
   }

@@ -88,14 +88,14 @@ class SlotRecoveryTest {
     bytes[3000] = 1;
     SlotFiles.write(s, SegmentFormat.fileName(0), bytes);
     try (Slot slot = open()) {
-      assertEquals(RecoveryReport.Verdict.TORN, slot.report().verdict());
+      assertEquals(RecoveryReport.Tail.TORN, slot.report().tail());
       assertTrue(slot.report().tornBytes() > 3000 - 300);
       assertFrames(slot, 0, 4);
       byte[] next = SlotFiles.frames(5)[4];
       assertEquals(4, slot.ring().append(next, 0, next.length, -1, () -> ""));
     }
     try (Slot slot = open()) {
-      assertEquals(RecoveryReport.Verdict.CLEAN, slot.report().verdict());
+      assertEquals(RecoveryReport.Tail.CLEAN, slot.report().tail());
       assertFrames(slot, 0, 5);
     }
   }
@@ -356,7 +356,7 @@ class SlotRecoveryTest {
         assertEquals(e[0], slot.report().baseFsn(), name);
         assertEquals(e[1], slot.ring().publishedFsn(), name);
         assertEquals(e[2], slot.ring().ackedFsn(), name);
-        assertEquals(RecoveryReport.Verdict.CLEAN, slot.report().verdict(), name);
+        assertEquals(RecoveryReport.Tail.CLEAN, slot.report().tail(), name);
         for (long fsn = e[2] + 1; fsn <= e[1]; fsn++) {
           byte[] dst = new byte[slot.ring().frameLength(fsn)];
           slot.ring().copyFrame(fsn, dst, 0);
@@ -377,7 +377,7 @@ class SlotRecoveryTest {
     Files.move(
         swapped.resolve(SegmentFormat.fileName(0)), swapped.resolve(SegmentFormat.fileName(3)));
     try (Slot slot = fix.open("swapped", DiskIo.PRODUCTION)) {
-      assertEquals(RecoveryReport.Verdict.CLEAN, slot.report().verdict());
+      assertEquals(RecoveryReport.Tail.CLEAN, slot.report().tail());
       assertEquals(List.of(-1L, 19L), List.of(slot.ring().ackedFsn(), slot.ring().publishedFsn()));
     }
   }

@@ -151,7 +151,7 @@ public final class RowEncoder {
    * @param maxRowBytes a size up to which a row is known to fit a frame
    * @return the number of rows ended
    */
-  public int fillRun(StagedRows rows, Binding to, long maxRowBytes) {
+  public int fillRun(RowRun rows, Binding to, long maxRowBytes) {
     Runs runs = to.runs;
     long room = maxRowBytes - rows.largest();
     if (to.block.rowBytes() > room) {

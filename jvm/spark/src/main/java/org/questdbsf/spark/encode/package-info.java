@@ -7,8 +7,7 @@
  * {@code ColumnConverter}; {@code TimeWriters} with {@code internals.NanosTimestamps}, {@code
  * ArrayWriter}, {@link org.questdbsf.spark.encode.JsonText}; {@link
  * org.questdbsf.spark.encode.DesignatedRange}, which checks designated timestamps; {@link
- * org.questdbsf.spark.encode.StagedRows}, which collects rows so that they can be encoded by
- * column.
+ * org.questdbsf.spark.encode.RowRun}, which collects rows so that they can be encoded by column.
  *
  * <p>Must not depend on: anything that knows where a block goes (a lane, a sender, a slot).
  */

@@ -20,7 +20,7 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.spark.encode.RowEncoder;
 import org.questdbsf.spark.encode.RowFault;
-import org.questdbsf.spark.encode.StagedRows;
+import org.questdbsf.spark.encode.RowRun;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.RowRange;
@@ -190,7 +190,7 @@ public final class TaskRows {
    * @param number the first row's number in its task
    * @return the number of rows added
    */
-  public int appendRun(StagedRows run, long number) {
+  public int appendRun(RowRun run, long number) {
     int count = onlyBuffer.binding.encoder().fillRun(run, onlyBuffer.binding, sender.frameBytes());
     if (count > 0) {
       added(onlyBuffer, number, count);

@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.read.RowCensus;
 import org.questdbsf.read.Select;
 import org.questdbsf.read.ServerColumn;
-import org.questdbsf.read.StoredRows;
 
 /**
  * Bounds the memory that a server needs for a grouping. A server keeps all groups in memory, and
@@ -21,7 +21,7 @@ import org.questdbsf.read.StoredRows;
  * <p>If the server still refuses a grouping or breaks it off, for example at its limit of memory or
  * time, the task warns and reads its rows instead.
  */
-record GroupMemory(Aggregates grouping, StoredRows stored, Select range) {
+record GroupMemory(Aggregates grouping, RowCensus stored, Select range) {
   static final long MAX_BYTES = 32 << 20;
 
   /** For each value of a group and for its entry, with the slack of a map that has just doubled. */

@@ -36,9 +36,9 @@ import org.questdbsf.read.Conditions;
 import org.questdbsf.read.CursorSettings;
 import org.questdbsf.read.ReadPlan;
 import org.questdbsf.read.ReadServers;
+import org.questdbsf.read.RowCensus;
 import org.questdbsf.read.ScanRuns;
 import org.questdbsf.read.Select;
-import org.questdbsf.read.StoredRows;
 import org.questdbsf.read.TableLayout;
 import org.questdbsf.read.TableVersion;
 import org.questdbsf.read.Translation;
@@ -70,7 +70,7 @@ public final class ReadScan
   private static final long SIZED_ROWS = 10_000;
 
   /** What the scan has seen; {@code stored} is null if it has one task whatever the table holds. */
-  private record Planned(Look look, StoredRows stored, Map<String, Long> floors) {}
+  private record Planned(Look look, RowCensus stored, Map<String, Long> floors) {}
 
   /**
    * What was pushed.
@@ -291,13 +291,13 @@ public final class ReadScan
 
   /** Rows that include those of the scan, if the server can read them at little cost. */
   private Optional<Select> measurable() {
-    StoredRows stored = planned().stored();
+    RowCensus stored = planned().stored();
     if (stored == null || !table.shape().isOnDisk()) {
       return Optional.empty();
     }
     Select range = filter.rangeOf(select);
     boolean few = stored.rowsUnlisted(range) <= SizeEstimate.MAX_MEASURED_ROWS;
-    if (select.limit() >= 0 && select.limit() <= StoredRows.NARROW) {
+    if (select.limit() >= 0 && select.limit() <= RowCensus.NARROW) {
       return few || filter.keepsAll() ? Optional.of(select) : Optional.empty();
     }
     return few && stored.isNarrow(range) ? Optional.of(range) : Optional.empty();
@@ -370,7 +370,7 @@ public final class ReadScan
 
   /** An upper bound for the rows that the server has to find; empty if they are computed. */
   private OptionalLong rows(Translation wanted) {
-    StoredRows stored = planned().stored();
+    RowCensus stored = planned().stored();
     if (stored == null || wanted.keepsNone()) {
       return wanted.keepsNone() ? OptionalLong.of(0) : OptionalLong.empty();
     }
@@ -395,7 +395,7 @@ public final class ReadScan
   }
 
   private long tasks(Translation wanted) {
-    StoredRows stored = planned().stored();
+    RowCensus stored = planned().stored();
     if (stored == null || select.designated() == null || hasSmallLimit()) {
       return 1;
     }
@@ -417,7 +417,7 @@ public final class ReadScan
 
   /** Rows without an order cannot be continued in batches of another size, so they always ask. */
   private long rowBytes() {
-    StoredRows stored = planned().stored();
+    RowCensus stored = planned().stored();
     boolean asks =
         stored != null
             && ofRows().types().stream().anyMatch(type -> BatchSize.varies(type.type()))

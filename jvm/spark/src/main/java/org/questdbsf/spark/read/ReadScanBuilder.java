@@ -26,8 +26,8 @@ import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.read.RowCensus;
 import org.questdbsf.read.Select;
-import org.questdbsf.read.StoredRows;
 import org.questdbsf.read.TableFeatures;
 import org.questdbsf.read.TableLayout;
 import org.questdbsf.read.Translation;
@@ -80,7 +80,7 @@ final class ReadScanBuilder
   }
 
   /** A DataFrame may be older than its table's indexes, so each scan asks. Null for a live view. */
-  private StoredRows stored() {
+  private RowCensus stored() {
     if (look == null && table.shape().isOnDisk()) {
       look = table.raised(() -> table.look(options, true));
     }
@@ -93,7 +93,7 @@ final class ReadScanBuilder
    * alone: every read relies on its order and its ranges, however the rows are stored.
    */
   private TableFeatures features(Stream<? extends Expression> about) {
-    StoredRows stored = stored();
+    RowCensus stored = stored();
     if (stored == null) {
       return TableFeatures.UNKNOWN;
     }

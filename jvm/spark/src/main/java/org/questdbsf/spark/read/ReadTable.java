@@ -33,8 +33,8 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.read.ReadServers;
 import org.questdbsf.read.ReadSource;
+import org.questdbsf.read.RowCensus;
 import org.questdbsf.read.ServerChoice;
-import org.questdbsf.read.StoredRows;
 import org.questdbsf.read.TableLayout;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.internals.StreamedReads;
@@ -60,7 +60,7 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
   record Look(
       Endpoint host,
       TableDescription shape,
-      StoredRows stored,
+      RowCensus stored,
       String execution,
       Map<String, Long> floors) {}
 
@@ -214,7 +214,7 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
             (sql, host) -> {
               ReadSource.Current current = source.current(sql, host, waits);
               TableDescription now = shapeOf(current.state().table());
-              StoredRows stored =
+              RowCensus stored =
                   examine && now.isOnDisk()
                       ? storedRows(ofScan, host, now, TableLayout.of(sql, host, now.name(), true))
                       : null;
@@ -222,9 +222,9 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
             });
   }
 
-  static StoredRows storedRows(
+  static RowCensus storedRows(
       ReadOptions ofScan, Endpoint host, TableDescription table, TableLayout layout) {
-    return new StoredRows(
+    return new RowCensus(
         serversOf(ofScan.connection()).only(host).tables()::queryAside, table, layout);
   }
 

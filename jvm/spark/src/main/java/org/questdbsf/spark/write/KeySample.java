@@ -9,7 +9,7 @@ import java.util.function.IntToLongFunction;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.spark.encode.StagedRows;
+import org.questdbsf.spark.encode.RowRun;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 
@@ -82,7 +82,7 @@ final class KeySample {
   }
 
   /** Does for the leading rows of a run what {@link #wants} and {@link #add} do for one row. */
-  void addRun(Target target, StagedRows run, int count, IntToLongFunction times) {
+  void addRun(Target target, RowRun run, int count, IntToLongFunction times) {
     // If probes have the times of most rows, only their keys can tell the rows apart.
     boolean byKeys = has(timeFilter, ValueHash.mix(0, times.applyAsLong(count / 2)));
     hashes = hashes.length < count ? new long[count] : hashes;

@@ -1,15 +1,15 @@
 package org.questdbsf.spark.write;
 
 import java.util.BitSet;
-import org.questdbsf.spark.encode.StagedRows;
+import org.questdbsf.spark.encode.RowRun;
 
 /**
  * The tasks that would have written a writer's rows if {@link TinyTasks} had not chosen fewer. Dead
  * letters are limited for each of those tasks, so that the choice fails no stream. Not thread-safe.
  */
 final class RowSources {
-  /** A row is judged only after the rest of its run has been staged. */
-  private static final int REMEMBERED = 2 * StagedRows.MAX_ROWS;
+  /** A row is judged only after the rest of its run has been collected. */
+  private static final int REMEMBERED = 2 * RowRun.MAX_ROWS;
 
   private final BitSet seen = new BitSet();
   private final int[] ofLastRows = new int[REMEMBERED];

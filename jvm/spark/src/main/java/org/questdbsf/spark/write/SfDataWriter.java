@@ -27,7 +27,7 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.SparkRules;
 import org.questdbsf.spark.encode.RowFault;
-import org.questdbsf.spark.encode.StagedRows;
+import org.questdbsf.spark.encode.RowRun;
 import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.internals.HookWarnings;
 import org.questdbsf.spark.json.MessageLetters;
@@ -70,7 +70,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   private final TaskLanes lanes;
   private final UnaryOperator<InternalRow> flatten;
   private final MessageRows messages; // null without json_column
-  private final StagedRows staged;
+  private final RowRun run;
   private final TaskKeys keys;
   private final RowSources sources = new RowSources();
   private final RowDeadLetters deadLetters;
@@ -124,7 +124,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
       messages.deriveIds(NullIds.position(flat.schema()));
     }
     this.flatten = messages == null ? flat.rows() : UnaryOperator.identity();
-    this.staged = new StagedRows(flat.schema().fields().length);
+    this.run = new RowRun(flat.schema().fields().length);
     this.keys = new TaskKeys(settings, partition);
     this.metricsDue = clock.nanoTime();
     this.deadLetters = deadLetters(flat.schema());
@@ -168,8 +168,8 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   @Override
   public void write(InternalRow given) throws IOException {
     InternalRow row = flatten.apply(given);
-    if (messages == null && staged.add(row)) {
-      if (staged.isFull()) {
+    if (messages == null && run.add(row)) {
+      if (run.isFull()) {
         writeRows(null);
       }
     } else {
@@ -194,7 +194,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     }
   }
 
-  /** Writes a row without staging it, so that its error comes from this call. */
+  /** Writes a row outside a run, so that its error comes from this call. */
   void writeAtOnce(InternalRow row) throws IOException {
     writeRows(flatten.apply(row));
   }
@@ -232,11 +232,11 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     }
   }
 
-  /** Writes the staged rows, and then {@code last} unless it is null. */
+  /** Writes the run's rows, and then {@code last} unless it is null. */
   private void writeRows(InternalRow last) throws IOException {
     try {
-      for (int i = staged.size() == 0 ? 0 : writeRun(); i < staged.size(); i++) {
-        writeRow(staged.get(i));
+      for (int i = run.size() == 0 ? 0 : writeRun(); i < run.size(); i++) {
+        writeRow(run.get(i));
       }
       if (last != null) {
         writeRow(last);
@@ -244,16 +244,16 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     } catch (InterruptedException e) {
       throw SinkException.interrupted(e, "the task was interrupted while waiting");
     } finally {
-      staged.restart(rows == null ? 0 : rows.runLimit());
+      run.restart(rows == null ? 0 : rows.runLimit());
     }
   }
 
-  /** Returns how many of the staged rows it has written. */
+  /** Returns how many of the run's rows it has written. */
   private int writeRun() throws InterruptedException {
-    int count = rows.appendRun(staged, seen + 1);
+    int count = rows.appendRun(run, seen + 1);
     seen += count;
     if (count > 0) {
-      keys.addRun(rows, staged, count);
+      keys.addRun(rows, run, count);
       appended(count);
     }
     return count;

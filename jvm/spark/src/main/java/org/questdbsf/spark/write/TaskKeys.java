@@ -6,7 +6,7 @@ import java.util.stream.Stream;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.spark.encode.RowEncoder;
-import org.questdbsf.spark.encode.StagedRows;
+import org.questdbsf.spark.encode.RowRun;
 import org.questdbsf.spark.lane.TaskRows;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -47,7 +47,7 @@ final class TaskKeys {
   }
 
   /** Call it right after {@link TaskRows#appendRun}. */
-  void addRun(TaskRows rows, StagedRows run, int count) {
+  void addRun(TaskRows rows, RowRun run, int count) {
     KeySample.Target target = sample == null ? null : target(rows);
     if (target == null || target.keys() == null) {
       return;

@@ -13,7 +13,7 @@ import org.apache.spark.sql.types.Decimal;
 import org.apache.spark.sql.types.MapType;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.unsafe.types.UTF8String;
-import org.questdbsf.spark.encode.StagedRows;
+import org.questdbsf.spark.encode.RowRun;
 import org.questdbsf.spark.internals.RowMemory;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SparkType;
@@ -72,7 +72,7 @@ final class ValueHash {
    * Replaces the seeds of a run's leading rows with their hashes, as {@link #of} gives them. It
    * reads the usual types of keys by column from the run's bytes, which is faster.
    */
-  void ofRun(StagedRows run, int count, long[] hashes) {
+  void ofRun(RowRun run, int count, long[] hashes) {
     starts = starts.length < count ? new long[count] : starts;
     for (int row = 0; row < count; row++) {
       starts[row] = RowMemory.offset((UnsafeRow) run.get(row));

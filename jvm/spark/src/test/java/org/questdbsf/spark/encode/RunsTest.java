@@ -211,12 +211,12 @@ class RunsTest {
       }
     }
 
-    int addRun(StagedRows run, long maxRowBytes) {
+    int addRun(RowRun run, long maxRowBytes) {
       return binding.encoder().fillRun(run, binding, maxRowBytes);
     }
 
     /** Returns how many of the rows went as a run. */
-    int addAll(StagedRows run) {
+    int addAll(RowRun run) {
       int taken = addRun(run, Long.MAX_VALUE);
       for (int i = taken; i < run.size(); i++) {
         add(run.get(i));
@@ -332,7 +332,7 @@ class RunsTest {
         single.dictionary.idOf("old" + i);
         runs.dictionary.idOf("old" + i);
       }
-      StagedRows run = new StagedRows(table.schema.size());
+      RowRun run = new RowRun(table.schema.size());
       for (int rows = 0; rows < ROWS; rows += run.size()) {
         run.restart(2 + table.random.nextInt(table.random.nextInt(4) == 0 ? 300 : 30));
         while (!run.isFull()) {
@@ -385,7 +385,7 @@ class RunsTest {
     for (Object rare : Arrays.copyOf(kind.odd, kind.odd.length + 1)) {
       Side single = new Side(plan, options);
       Side runs = new Side(plan, options);
-      StagedRows run = new StagedRows(2);
+      RowRun run = new RowRun(2);
       run.restart(3);
       for (Object value : new Object[] {usual, rare, usual}) {
         single.add(new GenericInternalRow(new Object[] {value, 1}));
@@ -416,7 +416,7 @@ class RunsTest {
     // As JSON, each of these characters takes six bytes.
     Object text = UTF8String.fromString("\1".repeat(type.equals("string") ? 1200 : 200));
     Object value = type.equals("string") ? text : new GenericInternalRow(new Object[] {text});
-    StagedRows run = new StagedRows(1);
+    RowRun run = new RowRun(1);
     run.restart(2);
     run.add(UnsafeProjection.create(schema).apply(new GenericInternalRow(new Object[] {value})));
     assertEquals(0, side.addRun(run, 1200));

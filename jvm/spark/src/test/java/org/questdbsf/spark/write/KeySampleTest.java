@@ -13,7 +13,7 @@ import org.apache.spark.unsafe.types.UTF8String;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.questdbsf.spark.encode.StagedRows;
+import org.questdbsf.spark.encode.RowRun;
 import org.questdbsf.spark.internals.UnsafeRows;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.SchemaCheck;
@@ -73,7 +73,7 @@ class KeySampleTest {
     var inRuns = new KeySample(plan, 0);
     var target = single.target(new Collisions.Table("t", List.of("ts", "s", "i", "l", "d")));
     var unsafe = UnsafeRows.copier(schema);
-    var run = new StagedRows(schema.length());
+    var run = new RowRun(schema.length());
     for (int n = 0; n < 20_000; ) {
       int first = n;
       for (run.restart(100); !run.isFull(); n++) {

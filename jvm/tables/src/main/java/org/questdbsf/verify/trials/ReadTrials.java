@@ -9,10 +9,10 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.result.ResultBatch;
 import org.questdbsf.read.ReadPlan;
 import org.questdbsf.read.ReadSource;
+import org.questdbsf.read.RowCensus;
 import org.questdbsf.read.Select;
 import org.questdbsf.read.SelectCursor;
 import org.questdbsf.read.ServerChoice;
-import org.questdbsf.read.StoredRows;
 import org.questdbsf.read.TableFeatures;
 import org.questdbsf.read.TableVersion;
 import org.questdbsf.verify.sandbox.Expect;
@@ -58,7 +58,7 @@ final class ReadTrials {
     ServerTables primary = new ServerChoice("primary", null).among(TrialReads.servers(box));
     ReadSource.Current current =
         primary.run((sql, host) -> ReadSource.named(table).current(sql, host, true));
-    StoredRows stored = TrialReads.stored(box, table);
+    RowCensus stored = TrialReads.stored(box, table);
     Select range = TrialReads.select(table, List.of());
     Expect.equal(
         "the table's version",
@@ -75,13 +75,13 @@ final class ReadTrials {
     }
     Expect.equal("the number of symbols", 5L, stored.layout().symbols().get("k"));
     Expect.that(stored.rowBytes() > 0, "a size in table_partitions()", "none");
-    List<StoredRows.Piece> days =
+    List<RowCensus.Piece> days =
         Stream.of(0, 4, 8)
             .map(
                 first ->
-                    new StoredRows.Piece(rows.get(first).micros(), rows.get(first + 3).micros(), 4))
+                    new RowCensus.Piece(rows.get(first).micros(), rows.get(first + 3).micros(), 4))
             .toList();
-    Expect.rows("table_partitions()", days, stored.pieces(range, StoredRows.NARROW));
+    Expect.rows("table_partitions()", days, stored.pieces(range, RowCensus.NARROW));
 
     String slowThenQuick = "SELECT count() FROM " + table + " WHERE v >= 0 UNION ALL SELECT 0";
     Expect.rows(

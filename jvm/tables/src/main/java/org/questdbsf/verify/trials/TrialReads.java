@@ -12,9 +12,9 @@ import org.questdbsf.qwp.result.ResultBatch;
 import org.questdbsf.read.CursorSettings;
 import org.questdbsf.read.ReadServers;
 import org.questdbsf.read.ReadSource;
+import org.questdbsf.read.RowCensus;
 import org.questdbsf.read.Select;
 import org.questdbsf.read.SelectCursor;
-import org.questdbsf.read.StoredRows;
 import org.questdbsf.read.TableLayout;
 import org.questdbsf.verify.sandbox.Sandbox;
 import org.questdbsf.verify.sandbox.Tick;
@@ -115,8 +115,8 @@ final class TrialReads {
     return rows.stream().map(row -> row.get(index)).toList();
   }
 
-  static StoredRows stored(Sandbox box, String table) throws SqlFailure, InterruptedException {
+  static RowCensus stored(Sandbox box, String table) throws SqlFailure, InterruptedException {
     TableLayout layout = TableLayout.of(box.sql(), box.host(), table, true);
-    return new StoredRows(box.db().server()::queryAside, box.db().require(table), layout);
+    return new RowCensus(box.db().server()::queryAside, box.db().require(table), layout);
   }
 }

@@ -12,7 +12,7 @@ import org.questdbsf.spark.internals.RowMemory;
  * reuses a row's memory, and encoding many rows by column is faster than one at a time. Not
  * thread-safe.
  */
-public final class StagedRows {
+public final class RowRun {
   public static final int MAX_ROWS = 256;
 
   /** A run should stay in the processor's cache. */
@@ -32,7 +32,7 @@ public final class StagedRows {
   private int largest;
 
   /** Takes no rows until {@link #restart}. */
-  public StagedRows(int fields) {
+  public RowRun(int fields) {
     this.fields = fields;
     this.view = SAME_ORDER && RowMemory.isReadable() ? RowMemory.newRow(fields) : null;
   }

@@ -23,7 +23,7 @@ import org.questdbsf.net.sql.SqlResult;
  * LIMIT is reached. So a <i>narrow</i> range is counted, and only a wide one is listed. The times
  * of a range's first and last row tell which it is.
  */
-public final class StoredRows {
+public final class RowCensus {
   /** The most partitions in a narrow range. */
   public static final int NARROW = 1_000;
 
@@ -67,8 +67,7 @@ public final class StoredRows {
    *
    * @param server runs a statement aside, on the server that will be read
    */
-  public StoredRows(
-      Function<String, SqlResult> server, TableDescription table, TableLayout layout) {
+  public RowCensus(Function<String, SqlResult> server, TableDescription table, TableLayout layout) {
     this.server = server;
     this.table = table;
     this.layout = layout;
