@@ -213,8 +213,8 @@ FAULTS = (
     Fault(
         "no audit: every OK settles its frames",
         f"{CORE}/AckTracker.java",
-        "OkAudit.Verdict verdict = audit.validate(ok.sequence(), named, now);",
-        "audit.validate(ok.sequence(), named, now);\n    OkAudit.Verdict verdict = OkAudit.Verdict.PROVEN;",
+        "OkAudit.Evidence verdict = audit.validate(ok.sequence(), named, now);",
+        "audit.validate(ok.sequence(), named, now);\n    OkAudit.Evidence verdict = OkAudit.Evidence.PROVEN;",
         (TABLES_DROPPED, JUnit(("org.questdbsf.deliver.AckAuditTest",))),
         simulated=True,
     ),
@@ -237,7 +237,7 @@ FAULTS = (
     Fault(
         "an OK that may be for another table counts without a lookup",
         f"{CORE}/HeldOks.java",
-        "verdict == OkAudit.Verdict.PROVEN || !tables.checksAll()",
+        "verdict == OkAudit.Evidence.PROVEN || !tables.checksAll()",
         "verdict != null",
         (JUnit(("org.questdbsf.deliver.AckAuditTest",)),),
         simulated=True,

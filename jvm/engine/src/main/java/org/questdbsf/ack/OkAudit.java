@@ -22,19 +22,19 @@ import org.questdbsf.qwp.Names;
  * <p>Transactions of other writers can hide the shortfall. However, a replacement table must have
  * been created after the old table was last verified, and no server commits more than {@link
  * #MAX_TRANSACTIONS_PER_MILLI} transactions per millisecond. A number too high for that interval
- * must belong to the old table. A lower one is {@link Verdict#UNDECIDED} and needs a check of the
+ * must belong to the old table. A lower one is {@link Evidence#UNDECIDED} and needs a check of the
  * table's identity, unless the release refuses the rows that it discards.
  *
  * <p>A shortfall need not be a loss. A server also omits the commit of a frame that reaches its
  * {@code qwp.max.uncommitted.rows}, and newer servers put the frame after a drop into the new
  * table. If the table's identity was known before the connection first wrote to it, a lookup can
- * tell: see {@link Verdict#DOUBTFUL} and {@link Verdict#MOVED}.
+ * tell: see {@link Evidence#DOUBTFUL} and {@link Evidence#MOVED}.
  *
  * <p>One instance per loop; loop thread only. Allocates nothing per frame or per OK.
  */
 public final class OkAudit {
   /** The result of auditing an OK, from the best to the worst. */
-  public enum Verdict {
+  public enum Evidence {
     /** The rows are in the tables. */
     PROVEN,
     /** The rows are in the tables, unless one was replaced and others have written to it since. */
@@ -66,7 +66,7 @@ public final class OkAudit {
     /** What SQL called the table before the connection's first frame for it; null if unknown. */
     final String identity;
 
-    /** Whether an OK was {@link Verdict#DOUBTFUL} for it. */
+    /** Whether an OK was {@link Evidence#DOUBTFUL} for it. */
     boolean doubted;
 
     /** Whether it got more commits than {@link #shouldWait} allows. */
@@ -234,7 +234,7 @@ public final class OkAudit {
    * @param sequence the last message it acknowledges; must have been sent
    * @param entries the tables it names
    */
-  public Verdict validate(long sequence, List<TableTxn> entries, long now) {
+  public Evidence validate(long sequence, List<TableTxn> entries, long now) {
     for (; audited < sequence; audited++) {
       inFlight.removeFirst(count);
     }
@@ -244,7 +244,7 @@ public final class OkAudit {
         tables.get(number).reported = entry.seqTxn();
       }
     }
-    Verdict worst = Verdict.PROVEN;
+    Evidence worst = Evidence.PROVEN;
     complete = true;
     namedAll = true;
     for (Table table : touched) {
@@ -252,17 +252,17 @@ public final class OkAudit {
       complete &=
           table.commits == 1
               || table.transaction > 0 && table.reported == table.transaction + table.commits;
-      Verdict verdict = validate(table, millis(now));
+      Evidence verdict = validate(table, millis(now));
       namedAll &= named;
-      if (!named && verdict != Verdict.PROVEN) {
+      if (!named && verdict != Evidence.PROVEN) {
         unnamed.add(table);
       }
-      if (verdict.compareTo(Verdict.UNDECIDED) <= 0) {
+      if (verdict.compareTo(Evidence.UNDECIDED) <= 0) {
         listener.committed(table.name, table.reported, table.rows, now);
       } else {
         complete = false;
         fallenShort.add(Names.fold(table.name));
-        (verdict == Verdict.MOVED ? moved : unnamed).add(table);
+        (verdict == Evidence.MOVED ? moved : unnamed).add(table);
       }
       table.rows = 0;
       worst = verdict.compareTo(worst) > 0 ? verdict : worst;
@@ -282,13 +282,13 @@ public final class OkAudit {
     table.newestSent = sentMillis;
   }
 
-  private Verdict validate(Table table, long now) {
+  private Evidence validate(Table table, long now) {
     long least = table.transaction + (release.get().commitsEachFrame() ? table.commits : 1);
     least = table.overrun ? Math.max(least, table.commits) : least; // a new table could have fewer
     boolean movedUnseen = table.reported > 0 && table.identity == null;
     if (release.get().refusesDiscardedRows() && (table.reported >= least || movedUnseen)) {
       table.transaction = table.reported;
-      return Verdict.PROVEN;
+      return Evidence.PROVEN;
     }
     if (table.reported < least) {
       unprovenTable = table.name;
@@ -298,7 +298,7 @@ public final class OkAudit {
               ? "names no transaction of the table"
               : "names transaction %s of the table, too low for %s commits after transaction %s"
                   .formatted(table.reported, table.commits, table.transaction);
-      return table.identity == null ? Verdict.UNPROVEN : auditShortfall(table, least);
+      return table.identity == null ? Evidence.UNPROVEN : auditShortfall(table, least);
     }
     // With several commits and no baseline, the number may date from before the table was dropped.
     boolean countable = table.transaction > 0 || table.commits == 1;
@@ -308,11 +308,11 @@ public final class OkAudit {
     table.transaction = table.reported;
     long sinceProven = 1L + now - Math.max(lastLookup, table.proven);
     if (!countable || table.reported <= MAX_TRANSACTIONS_PER_MILLI * sinceProven) {
-      return Verdict.UNDECIDED;
+      return Evidence.UNDECIDED;
     }
     // A send time keeps only its low 32 bits, which is enough to compute the frame's age.
     table.proven = now - Integer.toUnsignedLong((int) now - table.newestSent);
-    return Verdict.PROVEN;
+    return Evidence.PROVEN;
   }
 
   /** Whether a transaction that the OK names stands for all of the table's commits. */
@@ -320,24 +320,24 @@ public final class OkAudit {
     return table.commits == 1 || release.get().refusesDiscardedRows();
   }
 
-  private Verdict auditShortfall(Table table, long least) {
+  private Evidence auditShortfall(Table table, long least) {
     if (table.reported == 0 || table.reported > table.transaction) {
       table.doubted = true;
       // Assume that the commits happened, as they did if the lookup confirms the rows. An unknown
       // transaction number (0) stays unknown.
       table.transaction =
           table.transaction == 0 || !release.get().commitsEachFrame() ? table.transaction : least;
-      return Verdict.DOUBTFUL;
+      return Evidence.DOUBTFUL;
     }
     if (namesEachCommit(table) && table.reported < table.transaction) {
       table.transaction = table.reported;
-      return Verdict.MOVED;
+      return Evidence.MOVED;
     }
-    return Verdict.UNPROVEN;
+    return Evidence.UNPROVEN;
   }
 
   /**
-   * The tables that have {@link Verdict#MOVED}, and each of whose commits an OK has named since
+   * The tables that have {@link Evidence#MOVED}, and each of whose commits an OK has named since
    * {@link #clearSuspects}. A server names no commit that it discards, so their rows reached some
    * table of their name. Names in lower case.
    */

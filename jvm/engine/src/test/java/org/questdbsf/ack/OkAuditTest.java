@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.questdbsf.ack.OkAudit.Verdict;
+import org.questdbsf.ack.OkAudit.Evidence;
 import org.questdbsf.metadata.ServerRelease;
 import org.questdbsf.net.ws.ServerReply.TableTxn;
 import org.questdbsf.qwp.MessageHeader;
@@ -73,7 +73,7 @@ class OkAuditTest {
     send(false, Arrays.stream(tables).map(name -> block(name, 2)).toArray(TableBlock[]::new));
   }
 
-  private Verdict ok(long sequence, Object... namesAndTransactions) {
+  private Evidence ok(long sequence, Object... namesAndTransactions) {
     List<TableTxn> named = new ArrayList<>();
     for (int i = 0; i < namesAndTransactions.length; i += 2) {
       named.add(
@@ -85,10 +85,10 @@ class OkAuditTest {
   @Test
   void aCommitForEachFrame() {
     send("t");
-    assertEquals(Verdict.PROVEN, ok(0, "t", 5000));
+    assertEquals(Evidence.PROVEN, ok(0, "t", 5000));
     send("t");
     send("t");
-    assertEquals(Verdict.UNPROVEN, ok(2, "t", 5001));
+    assertEquals(Evidence.UNPROVEN, ok(2, "t", 5001));
     assertTrue(audit.reason().contains("5001"), audit.reason());
     assertTrue(audit.reason().contains("2 commits"), audit.reason());
     assertEquals("t", audit.unprovenTable());
@@ -97,15 +97,15 @@ class OkAuditTest {
   @Test
   void moreTransactionsThanFramesAreThoseOfOthers() {
     send("t");
-    assertEquals(Verdict.PROVEN, ok(0, "t", 5000));
+    assertEquals(Evidence.PROVEN, ok(0, "t", 5000));
     send("t");
-    assertEquals(Verdict.PROVEN, ok(1, "t", 5017));
+    assertEquals(Evidence.PROVEN, ok(1, "t", 5017));
   }
 
   @Test
   void everyTableOfAFrameMustBeNamed() {
     send("a", "b");
-    assertEquals(Verdict.UNPROVEN, ok(0, "a", 5000));
+    assertEquals(Evidence.UNPROVEN, ok(0, "a", 5000));
     assertEquals("b", audit.unprovenTable());
     assertTrue(audit.reason().contains("no transaction"), audit.reason());
   }
@@ -114,22 +114,22 @@ class OkAuditTest {
   void oneOkForSeveralTables() {
     send("a");
     send("b");
-    assertEquals(Verdict.PROVEN, ok(1, "b", 5000, "a", 5000));
+    assertEquals(Evidence.PROVEN, ok(1, "b", 5000, "a", 5000));
     send("a");
     send("b");
     send("a");
-    assertEquals(Verdict.PROVEN, ok(4, "b", 5001, "a", 5002));
+    assertEquals(Evidence.PROVEN, ok(4, "b", 5001, "a", 5002));
     send("a");
     send("b");
-    assertEquals(Verdict.UNPROVEN, ok(6, "a", 5003));
+    assertEquals(Evidence.UNPROVEN, ok(6, "a", 5003));
   }
 
   @Test
   void namesAreTheTablesOwn() {
     send("Trips");
-    assertEquals(Verdict.PROVEN, ok(0, "trips", 5000));
+    assertEquals(Evidence.PROVEN, ok(0, "trips", 5000));
     send("TRIPS");
-    assertEquals(Verdict.UNPROVEN, ok(1, "trips", 5000));
+    assertEquals(Evidence.UNPROVEN, ok(1, "trips", 5000));
   }
 
   @Test
@@ -137,7 +137,7 @@ class OkAuditTest {
     audit.sentDictionary(now);
     send(false);
     send(false, block("t", 0));
-    assertEquals(Verdict.PROVEN, ok(2));
+    assertEquals(Evidence.PROVEN, ok(2));
   }
 
   @Test
@@ -146,11 +146,11 @@ class OkAuditTest {
     send(true, block("b", 1));
     send(true, block("a", 1));
     send(false);
-    assertEquals(Verdict.PROVEN, ok(3, "a", 5000, "b", 4000));
+    assertEquals(Evidence.PROVEN, ok(3, "a", 5000, "b", 4000));
     send(true, block("a", 1));
     send(true, block("b", 1));
     send("a");
-    assertEquals(Verdict.UNPROVEN, ok(6, "a", 5001));
+    assertEquals(Evidence.UNPROVEN, ok(6, "a", 5001));
     assertEquals("b", audit.unprovenTable());
   }
 
@@ -158,26 +158,26 @@ class OkAuditTest {
   @Test
   void aMillionRowsSayNothing() {
     send(false, block("t", 999_999));
-    assertEquals(Verdict.UNPROVEN, ok(0));
+    assertEquals(Evidence.UNPROVEN, ok(0));
     audit.begin(now, identities::get, () -> release);
     send(true, block("t", 999_999));
     send(false, block("t", 1));
-    assertEquals(Verdict.PROVEN, ok(1));
+    assertEquals(Evidence.PROVEN, ok(1));
   }
 
   @Test
   void missingCommitsToAKnownTableAreDoubtful() {
     identities.put("t", "t~1");
     send("t");
-    assertEquals(Verdict.DOUBTFUL, ok(0));
+    assertEquals(Evidence.DOUBTFUL, ok(0));
     send("t");
     send("t");
-    assertEquals(Verdict.UNDECIDED, ok(2, "t", 5000), "there is no baseline yet");
+    assertEquals(Evidence.UNDECIDED, ok(2, "t", 5000), "there is no baseline yet");
     send("t");
     send("t");
-    assertEquals(Verdict.DOUBTFUL, ok(4, "t", 5001));
+    assertEquals(Evidence.DOUBTFUL, ok(4, "t", 5001));
     send("t");
-    assertEquals(Verdict.UNPROVEN, ok(5, "t", 5002), "the doubted commit has that number");
+    assertEquals(Evidence.UNPROVEN, ok(5, "t", 5002), "the doubted commit has that number");
     assertTrue(audit.areDoubtedTablesTheSame());
     identities.put("t", "t~2");
     assertFalse(audit.areDoubtedTablesTheSame());
@@ -187,10 +187,10 @@ class OkAuditTest {
   @Test
   void aTableThatWasFirstSeenAfterAFrameIsNotKnown() {
     send("t");
-    assertEquals(Verdict.PROVEN, ok(0, "t", 5000));
+    assertEquals(Evidence.PROVEN, ok(0, "t", 5000));
     identities.put("t", "t~2");
     send("t");
-    assertEquals(Verdict.UNPROVEN, ok(1));
+    assertEquals(Evidence.UNPROVEN, ok(1));
   }
 
   @Test
@@ -199,16 +199,16 @@ class OkAuditTest {
     send("t");
     ok(0, "t", 5000);
     send("t");
-    assertEquals(Verdict.MOVED, ok(1, "t", 9));
+    assertEquals(Evidence.MOVED, ok(1, "t", 9));
     assertEquals(Set.of("t"), audit.movedWithoutLoss());
     send("t");
     send("t");
-    assertEquals(Verdict.UNPROVEN, ok(3, "t", 2));
+    assertEquals(Evidence.UNPROVEN, ok(3, "t", 2));
     assertEquals(Set.of(), audit.movedWithoutLoss());
     audit.clearSuspects();
     send("t");
     send("t", "u");
-    assertEquals(Verdict.MOVED, ok(4, "t", 1));
+    assertEquals(Evidence.MOVED, ok(4, "t", 1));
     assertEquals(
         Set.of(),
         audit.movedWithoutLoss(),
@@ -218,9 +218,9 @@ class OkAuditTest {
   @Test
   void aRepeatedOkSaysNothingNew() {
     send("t");
-    assertEquals(Verdict.PROVEN, ok(0, "t", 5000));
-    assertEquals(Verdict.PROVEN, ok(0, "t", 5000));
-    assertEquals(Verdict.PROVEN, ok(0));
+    assertEquals(Evidence.PROVEN, ok(0, "t", 5000));
+    assertEquals(Evidence.PROVEN, ok(0, "t", 5000));
+    assertEquals(Evidence.PROVEN, ok(0));
   }
 
   /** At any age of the connection: its milliseconds pass 2^31 on day 25, and 2^32 on day 50. */
@@ -230,15 +230,15 @@ class OkAuditTest {
     now += ageMillis * MILLI;
     send("t");
     now += 100 * MILLI;
-    assertEquals(Verdict.UNDECIDED, ok(0, "t", 900));
+    assertEquals(Evidence.UNDECIDED, ok(0, "t", 900));
     audit.tablesUnchanged(now);
     send("t");
     now += 20 * MILLI;
-    assertEquals(Verdict.PROVEN, ok(1, "t", 901));
+    assertEquals(Evidence.PROVEN, ok(1, "t", 901));
     now += 60_000 * MILLI;
     send("t");
     now += MILLI;
-    assertEquals(Verdict.UNDECIDED, ok(2, "t", 902), "nothing was known for a minute");
+    assertEquals(Evidence.UNDECIDED, ok(2, "t", 902), "nothing was known for a minute");
   }
 
   /** Of two first commits, the number may be that of the one that was not lost. */
@@ -246,10 +246,10 @@ class OkAuditTest {
   void severalFirstCommitsCannotBeCounted() {
     send("t");
     send("t");
-    assertEquals(Verdict.UNDECIDED, ok(1, "t", 1_000_000));
+    assertEquals(Evidence.UNDECIDED, ok(1, "t", 1_000_000));
     send("t");
     send("t");
-    assertEquals(Verdict.PROVEN, ok(3, "t", 1_000_002));
+    assertEquals(Evidence.PROVEN, ok(3, "t", 1_000_002));
   }
 
   /** So a second commit waits for the OK of the first one, where nothing else can tell. */
@@ -284,19 +284,19 @@ class OkAuditTest {
   void aProofIsAsOldAsItsFrame() {
     send("t");
     now += 5_000 * MILLI;
-    assertEquals(Verdict.PROVEN, ok(0, "t", 60_000));
+    assertEquals(Evidence.PROVEN, ok(0, "t", 60_000));
     send("t");
     now += 5_000 * MILLI;
-    assertEquals(Verdict.UNDECIDED, ok(1, "t", 60_001));
+    assertEquals(Evidence.UNDECIDED, ok(1, "t", 60_001));
   }
 
   @Test
   void aNewConnectionKnowsNothing() {
     send("t");
-    assertEquals(Verdict.PROVEN, ok(0, "t", 5000));
+    assertEquals(Evidence.PROVEN, ok(0, "t", 5000));
     audit.begin(now, identities::get, () -> release);
     send("t");
-    assertEquals(Verdict.PROVEN, ok(0, "t", 4000), "another server, another number");
+    assertEquals(Evidence.PROVEN, ok(0, "t", 4000), "another server, another number");
   }
 
   /** A message that does not read well is for the server to refuse. */
@@ -306,7 +306,7 @@ class OkAuditTest {
     MessageEncoder encoder = new MessageEncoder();
     encoder.encode(List.of(block("a", 1), block("b", 1)), new SymbolDictionary(), 0, 0);
     send(encoder.array(), encoder.length() - 3);
-    assertEquals(Verdict.PROVEN, ok(1));
+    assertEquals(Evidence.PROVEN, ok(1));
   }
 
   /**
@@ -357,11 +357,11 @@ class OkAuditTest {
         now += millis * MILLI;
         List<TableTxn> tables = new ArrayList<>();
         named.forEach((name, transaction) -> tables.add(new TableTxn(name, transaction)));
-        Verdict verdict = audit.validate(sequence, tables, now);
+        Evidence verdict = audit.validate(sequence, tables, now);
         if (lost) {
-          assertFalse(verdict == Verdict.PROVEN, "seed " + seed + ": lost and proven");
+          assertFalse(verdict == Evidence.PROVEN, "seed " + seed + ": lost and proven");
         } else if (!replaced) {
-          assertFalse(verdict == Verdict.UNPROVEN, "seed " + seed + ": " + audit.reason());
+          assertFalse(verdict == Evidence.UNPROVEN, "seed " + seed + ": " + audit.reason());
         }
         switch (verdict) {
           case PROVEN -> proven++;
@@ -383,7 +383,7 @@ class OkAuditTest {
   @Test
   void namesAreFoldedAsOnTheServer() {
     send("İzmir");
-    assertEquals(Verdict.PROVEN, ok(0, "izmir", 5000));
+    assertEquals(Evidence.PROVEN, ok(0, "izmir", 5000));
   }
 
   @ParameterizedTest
@@ -398,17 +398,17 @@ class OkAuditTest {
     "QuestDB Enterprise 4.2.0, PROVEN",
     "QuestDB 11.0.0, PROVEN"
   })
-  void aSharedTransactionIsJudgedByTheRelease(String build, Verdict verdict) {
+  void aSharedTransactionIsJudgedByTheRelease(String build, Evidence verdict) {
     release = ServerRelease.of("Build Information: " + build + ", JDK 25.0.2");
     send("t");
     ok(0, "t", 1);
     for (int round = 1; round < 4; round++) {
       send("t");
       send("t");
-      assertEquals(verdict, ok(2L * round, "t", verdict == Verdict.UNPROVEN ? 2 : 1 + round));
+      assertEquals(verdict, ok(2L * round, "t", verdict == Evidence.UNPROVEN ? 2 : 1 + round));
     }
     send("t");
-    assertEquals(Verdict.UNPROVEN, ok(7), "no release may leave the table out");
+    assertEquals(Evidence.UNPROVEN, ok(7), "no release may leave the table out");
   }
 
   @Test
@@ -422,6 +422,6 @@ class OkAuditTest {
       send(frame, frame.length);
     }
     assertEquals(3, sent);
-    assertEquals(Verdict.UNPROVEN, ok(sent, "t", sent - 1));
+    assertEquals(Evidence.UNPROVEN, ok(sent, "t", sent - 1));
   }
 }

@@ -83,11 +83,11 @@ final class AckTracker {
     List<TableTxn> named = audit.known(ok.tables());
     activity.accepted(named, now);
     ServerReply.Ok ours = new ServerReply.Ok(ok.sequence(), named);
-    OkAudit.Verdict verdict = audit.validate(ok.sequence(), named, now);
-    if (verdict == OkAudit.Verdict.UNPROVEN) {
+    OkAudit.Evidence verdict = audit.validate(ok.sequence(), named, now);
+    if (verdict == OkAudit.Evidence.UNPROVEN) {
       verdict = reassess(ok);
     }
-    if (verdict == OkAudit.Verdict.UNPROVEN
+    if (verdict == OkAudit.Evidence.UNPROVEN
         && (durable || !tables.hasOthersThan(audit.fallenShort()))) {
       throw reject(ours);
     }
@@ -187,22 +187,22 @@ final class AckTracker {
    * dropped table. In that case the tables are identified by SQL if possible, and a server that has
    * never named a table is assumed not to name tables.
    */
-  private OkAudit.Verdict reassess(ServerReply.Ok ok) {
+  private OkAudit.Evidence reassess(ServerReply.Ok ok) {
     Endpoint endpoint = link.endpoint();
     boolean nameless = ok.tables().isEmpty() && !activity.namesTables();
     if (nameless && activity.isNameless()) {
-      return OkAudit.Verdict.PROVEN;
+      return OkAudit.Evidence.PROVEN;
     }
     if (history.headRejections() < EXPLAINED_BY_DROPS) {
-      return OkAudit.Verdict.UNPROVEN;
+      return OkAudit.Evidence.UNPROVEN;
     }
     if (nameless) {
       if (activity.foundNameless()) {
         reportNameless(endpoint);
       }
-      return OkAudit.Verdict.PROVEN;
+      return OkAudit.Evidence.PROVEN;
     }
-    return tables.checksAll() ? OkAudit.Verdict.UNDECIDED : OkAudit.Verdict.UNPROVEN;
+    return tables.checksAll() ? OkAudit.Evidence.UNDECIDED : OkAudit.Evidence.UNPROVEN;
   }
 
   private void reportNameless(Endpoint endpoint) {

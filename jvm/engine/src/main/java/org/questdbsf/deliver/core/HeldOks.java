@@ -59,9 +59,9 @@ final class HeldOks {
   record Spared(long sequence, Set<String> except) {}
 
   /** An OK and when it arrived; see {@link OkAudit#wasComplete} and {@link OkAudit#namedAll}. */
-  private record Held(Ok ok, OkAudit.Verdict verdict, boolean complete, boolean named, long at) {
+  private record Held(Ok ok, OkAudit.Evidence verdict, boolean complete, boolean named, long at) {
     boolean fallsShort() {
-      return verdict.compareTo(OkAudit.Verdict.UNDECIDED) > 0;
+      return verdict.compareTo(OkAudit.Evidence.UNDECIDED) > 0;
     }
   }
 
@@ -96,12 +96,12 @@ final class HeldOks {
   }
 
   /** Holds an OK if it needs a lookup or would overtake a held one. False if it counts at once. */
-  boolean holds(Ok ok, OkAudit.Verdict verdict) {
+  boolean holds(Ok ok, OkAudit.Evidence verdict) {
     Held next = new Held(ok, verdict, audit.wasComplete(), audit.namedAll(), context.now());
     if (next.fallsShort()) {
       questioned = ok;
       tables.unproven(audit.unprovenTable());
-    } else if (verdict == OkAudit.Verdict.PROVEN || !tables.checksAll()) {
+    } else if (verdict == OkAudit.Evidence.PROVEN || !tables.checksAll()) {
       if (held.isEmpty()) {
         return false;
       }
@@ -257,7 +257,7 @@ final class HeldOks {
   private boolean isUnexplained() {
     return isQuestioned()
         && (sql == Sql.REFUSES_LOGIN
-            || held.stream().anyMatch(one -> one.verdict.compareTo(OkAudit.Verdict.DOUBTFUL) > 0)
+            || held.stream().anyMatch(one -> one.verdict.compareTo(OkAudit.Evidence.DOUBTFUL) > 0)
             || !audit.areDoubtedTablesTheSame());
   }
 
