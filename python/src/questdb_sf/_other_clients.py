@@ -13,7 +13,9 @@ _T = TypeVar("_T")
 
 WORKING_CALL = (
     "A connect string begins with ws::, or wss:: for TLS, and names QuestDB's HTTP port. For a login, add the keywords "
-    "username and password, or token. With your own address, table and values, run: "
+    "username and password, or token. In place of TimestampNanos, TimestampMicros and ServerTimestamp, pass a "
+    "datetime, or this package's Nanos(n), Micros(n) or SERVER_TIMESTAMP. "
+    "With your own address, table and values, run: "
     "from datetime import datetime, timezone; from questdb_sf import Sender; "
     'sender = Sender.from_conf("ws::addr=localhost:9000;"); '
     'sender.row("trades", symbols={"side": "buy"}, columns={"price": 3.5}, at=datetime.now(timezone.utc)); '

@@ -95,6 +95,11 @@ FIRST_WRITES = {
             "operationType": "replace",
         },
     ),
+    "Java's builder": (
+        UNKNOWN,
+        {"address": "{}", "tableName": "t", "autoFlushRows": "9", "retryTimeoutMillis": "60000"},
+    ),
+    "a position": (UNKNOWN, OURS | {"at": "-1"}),
     "client": (
         UNKNOWN,
         {
@@ -237,6 +242,13 @@ def test_writes_of_the_catalog(df, server, catalog):
         assert_refused(error, CONFLICT, "new_columns=add")
         run_shown(error, df=rows)
     server.assert_count("t", 6)
+
+
+def test_a_count_as_the_time_is_asked_for_its_unit(df, server):
+    counts = df.selectExpr("id", "1704103200000000000 + id * 1000 AS ts")
+    error = refusal(counts.write.format("questdb-sf").save, addr=server.addr, table="t", at="ts")
+    run_shown(error, df=counts, timestamp_unit="ns")
+    server.assert_rows("t", "id, year(ts)", [[0, 2024], [1, 2024], [2, 2024]])
 
 
 def test_reads(spark, server, old_rows, catalog):

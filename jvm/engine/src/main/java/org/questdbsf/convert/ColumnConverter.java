@@ -387,7 +387,9 @@ public final class ColumnConverter {
               .formatted(
                   number,
                   TimeValues.name(numberUnit),
-                  remedy("set this column's unit in timestamp_units", "give it as a time")));
+                  remedy(
+                      "set this column's unit in timestamp_units, as in \"created ns\"",
+                      "give it as a time")));
     }
     return number == Long.MIN_VALUE ? time(number, type) : inColumnUnit(number, numberUnit);
   }

@@ -84,7 +84,8 @@ public final class CatalogCorrection {
     }
     return OptionRules.unsupported(
         text
-            + " Put in your own table below, and keep your mode. To add rows through the catalog,"
+            + " Put in your own table below, and keep your mode. A stream leaves out addr, and ends"
+            + " with toTable(\"questdb.\" + table). To add a batch through the catalog,"
             + " run: df.write.mode(\"append\").saveAsTable(\"questdb.\" + table)");
   }
 

@@ -122,7 +122,10 @@ public record FormatWrite(
           save("df", "overwrite", correction) + " If it is append, run: " + append);
     }
     return correction.error(
-        "An overwrite needs mode(\"overwrite\") and allow_truncate=on. " + ADD, append);
+        "An overwrite needs mode(\"overwrite\") and allow_truncate=on, and save() has no mode"
+            + " that skips an existing table. "
+            + ADD,
+        append);
   }
 
   private static String save(String rows, String mode, Correction correction) {

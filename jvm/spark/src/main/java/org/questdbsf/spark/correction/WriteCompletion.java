@@ -70,8 +70,10 @@ final class WriteCompletion {
     draft.check(this::completeCreation);
     draft.check(this::completeWindow);
     draft.check(this::removeAutoSymbols);
+    draft.check(this::nameTimeByPosition);
     draft.check(this::completeColumns);
     draft.check(this::completeTime);
+    draft.check(this::askForUnit);
     draft.check(this::completeKeys);
     draft.check(this::completeMode);
     draft.condition().ifPresent(condition -> draft.check(() -> checkCondition(condition)));
@@ -224,7 +226,36 @@ final class WriteCompletion {
     boolean namesColumn = List.of(write.schema().fieldNames()).contains("auto");
     if ("auto".equals(draft.options().get("symbols")) && !namesColumn) {
       draft.remove("symbols");
-      draft.note("symbols=auto needs pandas; remove it, or list the columns.");
+      draft.note("symbols=auto has no meaning in Spark; remove it, or list the columns.");
+    }
+  }
+
+  /** QuestDB's Python client also takes the position of a column, from either end. */
+  private void nameTimeByPosition() {
+    String given = draft.options().getOrDefault("timestamp", "");
+    List<String> names = List.of(write.schema().fieldNames());
+    if (!given.matches("-?\\d{1,4}") || names.contains(given)) {
+      return;
+    }
+    int position = Integer.parseInt(given);
+    if (position >= -names.size() && position < names.size()) {
+      add(
+          SfOption.TIMESTAMP,
+          names.get(Math.floorMod(position, names.size())),
+          "because a column is given by its name");
+    }
+  }
+
+  /** Other clients count nanoseconds, and a wrong unit would show only in a task. */
+  private void askForUnit() {
+    String time = draft.parsed().text(SfOption.TIMESTAMP).orElse("");
+    boolean isCount =
+        Stream.of(write.schema().fields())
+            .filter(field -> field.name().equalsIgnoreCase(time))
+            .anyMatch(field -> SparkType.of(field.dataType()).valueKind() == ValueKind.INTEGER);
+    if (isCount && draft.isChanged() && lacks(SfOption.TIMESTAMP_UNIT, SfOption.TIMESTAMP_UNITS)) {
+      draft.note("set timestamp_unit to s, ms, us or ns, because the times are numbers.");
+      draft.ask("timestamp_unit", "us");
     }
   }
 

@@ -68,7 +68,7 @@ final class SessionRules {
     String inQuestDb =
         statement.equals("UPDATE")
             ? "Run it in QuestDB's web console, without the catalog's name, or replace whole rows"
-                  + " as follows. "
+                + " as follows. "
             : "";
     if (table.keys().isEmpty()) {
       return inQuestDb

@@ -80,12 +80,13 @@ public final class ForeignOptions {
             "conf config conf_str from_conf client.conf client.conf.string connectionString",
             "use connect_string, which begins with ws:: or wss::",
             ForeignAddress::translate),
-        renamed(OTHER, "uid sfUser connection.user", "username"),
-        renamed(OTHER, "pwd passwd sfPassword connection.password", "password"),
+        renamed(OTHER, "uid httpUsername sfUser connection.user", "username"),
+        renamed(OTHER, "pwd passwd httpPassword sfPassword connection.password", "password"),
         renamed(OTHER, "accessToken authToken bearerToken httpToken apiKey", "token"),
         new ForeignOption(
             OTHER,
-            "ssl sslmode useSSL ssl.enabled encrypt secure security.protocol protocol scheme",
+            "ssl sslmode useSSL enableTls ssl.enabled encrypt secure security.protocol protocol"
+                + " scheme",
             "use tls=on or tls=off",
             ForeignAddress::translateTls),
         renamed(OTHER, "sslrootcert ssl.truststore.location ssl.ca.location", "tls_roots"),
@@ -294,7 +295,8 @@ public final class ForeignOptions {
             OTHER,
             "subscribePattern assign startingOffsets* endingOffsets* startingTimestamp"
                 + " endingTimestamp change.stream.*",
-            "remove it, read with spark.read, and filter on the designated timestamp"),
+            "a table cannot be read as a stream, so remove it, read with spark.read, and filter"
+                + " on the designated timestamp"),
         needless(
             OTHER,
             "*PerTrigger failOnDataLoss includeHeaders ignoreChanges ignoreDeletes"
@@ -341,6 +343,13 @@ public final class ForeignOptions {
             "batchsize maxBatchSize reWriteBatchedInserts rewriteBatchedStatements",
             "frame_rows"),
         tuning(JDBC, "fetchsize", "max_batch_rows"),
+        tuning(CLIENT, "autoFlush* disableAutoFlush", "frame_rows"),
+        tuning(CLIENT, "bufferCapacity maxBufferCapacity initBufSize maxBufSize", "frame_bytes"),
+        waiting("retryTimeout retryTimeoutMillis", "reconnect_max_duration_millis"),
+        waiting("requestTimeout httpTimeoutMillis", "ack_timeout_millis"),
+        waiting("retryMaxBackoff maxBackoff maxBackoffMillis", "reconnect_max_backoff_millis"),
+        needless(CLIENT, "minRequestThroughput requestMinThroughput", "it applies only to HTTP"),
+        needless(CLIENT, "protocolVersion", "the version is negotiated"),
         tuning(KAFKA, "linger.ms", "linger_millis"),
         tuning(KAFKA, "max.request.size", "frame_bytes"),
         tuning(KAFKA, "buffer.memory", "sf_max_total_bytes"),
@@ -367,6 +376,12 @@ public final class ForeignOptions {
 
   private static ForeignOption renamed(String owner, String names, String key) {
     return new ForeignOption(owner, names, "use " + key, (draft, value) -> draft.offer(key, value));
+  }
+
+  /** A wait of QuestDB's clients has another name here, and the same unit. */
+  private static ForeignOption waiting(String names, String key) {
+    return new ForeignOption(
+        CLIENT, names, "use " + key, (draft, millis) -> draft.carryWait(key, millis));
   }
 
   private static ForeignOption needless(String owner, String names, String why) {

@@ -30,20 +30,6 @@ public final class OptionDraft {
 
   private static final int MIN_MISTYPED_LENGTH = 3;
 
-  /** The waits of QuestDB's clients that have another name here, and the same unit. */
-  private static final Map<String, String> RENAMED_WAITS =
-      Map.of(
-          "retry_timeout",
-          "reconnect_max_duration_millis",
-          "request_timeout",
-          "ack_timeout_millis",
-          "retry_max_backoff",
-          "reconnect_max_backoff_millis",
-          "max_backoff",
-          "reconnect_max_backoff_millis",
-          "max_backoff_millis",
-          "reconnect_max_backoff_millis");
-
   private final Use use;
   private final Map<String, String> options = new TreeMap<>();
   private final Set<String> invalid = new HashSet<>();
@@ -132,14 +118,16 @@ public final class OptionDraft {
       leaveToUser();
     } else if (key.equals("query") || key.matches("store_and_forward|sf_fsync.*")) {
       leaveToUser(); // without these, the write would store other rows, or keep them less safely
-    } else if (use != Use.READ && RENAMED_WAITS.containsKey(key)) {
-      carryWait(RENAMED_WAITS.get(key), value);
+
     } else if (!isOfSenders(key) && ReadOption.named(key).isEmpty()) {
       respell(key, value);
     }
   }
 
-  private void carryWait(String key, String millis) {
+  void carryWait(String key, String millis) {
+    if (use == Use.READ) {
+      return;
+    }
     if (millis.strip().equals("0")) {
       note("0 would mean something else for %s, so leave it at its default.".formatted(key));
     } else {
