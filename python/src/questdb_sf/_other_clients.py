@@ -15,7 +15,7 @@ WORKING_CALL = (
     "A connect string begins with ws::, or wss:: for TLS, and names QuestDB's HTTP port. For a login, add the keywords "
     "username and password, or token. In place of TimestampNanos, TimestampMicros and ServerTimestamp, pass a "
     "datetime, or this package's Nanos(n), Micros(n) or SERVER_TIMESTAMP. "
-    "With your own address, table and values, run: "
+    "A datetime without a zone is read as UTC. With your own address, table and values, run: "
     "from datetime import datetime, timezone; from questdb_sf import Sender; "
     'sender = Sender.from_conf("ws::addr=localhost:9000;"); '
     'sender.row("trades", symbols={"side": "buy"}, columns={"price": 3.5}, at=datetime.now(timezone.utc)); '
@@ -27,7 +27,6 @@ DATAFRAME = (
     'sender.dataframe(df, table_name="trades", at="ts", symbols=["side"], types={"price": "FLOAT"})'
 )
 
-_TIMES = "A time is Micros(n), Nanos(n), SERVER_TIMESTAMP or a datetime, which is read as UTC if it has no zone."
 _NO_BUFFER = "A sender has a buffer of its own and no transactions, so call its row() or dataframe(), and then flush()."
 _NO_QUERIES = "A Sender only writes; run SQL with Spark or with QuestDB's own client."
 _IMPORTS = {
@@ -55,7 +54,7 @@ def missing_name(name: str, caller: FrameType) -> Exception:
     if own is None:
         return AttributeError(absent)
     # An import fails at its first wrong name, so the advice also covers the usual others.
-    advice = f"{own}{_TIMES} An error is a QuestDBSfError with an ErrorCode. {WORKING_CALL}"
+    advice = f"{own}An error is a QuestDBSfError with an ErrorCode. {WORKING_CALL}"
     # "from … import" drops the text of an AttributeError, whereas hasattr() needs that type.
     if caller.f_code.co_code[caller.f_lasti] == dis.opmap["IMPORT_FROM"]:
         return ImportError(

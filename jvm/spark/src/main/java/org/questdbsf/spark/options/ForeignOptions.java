@@ -285,7 +285,8 @@ public final class ForeignOptions {
         byHand(
             DELTA,
             "versionAsOf timestampAsOf readChangeFeed startingVersion endingVersion",
-            "QuestDB keeps no old versions, so remove it, and filter on the designated timestamp"),
+            "QuestDB keeps no old versions and gives no stream, so remove it, read with spark.read,"
+                + " and filter on the designated timestamp"),
         new ForeignOption(
             KAFKA,
             "subscribe",
