@@ -59,7 +59,6 @@ _TASKS = {
     "Sending an Arrow table with `Sender.write`": {"arrow_vs_released": _PYTHON},
     "Single rows with `Sender.row`": {"row_database_vs_released": _PYTHON},
     "Single rows in a program that has just started": {"row_new_process_vs_released": _PYTHON},
-    "The first flush of a Python program": {"start_vs_last_release": "questdb-sf 0.6.0"},
     "Waiting for the acknowledgement of 50 rows": {"ack_vs_released": _PYTHON},
 }
 """What the page for users shows, and the alternatives of each."""
