@@ -251,6 +251,13 @@ def test_a_count_as_the_time_is_asked_for_its_unit(df, server):
     server.assert_rows("t", "id, year(ts)", [[0, 2024], [1, 2024], [2, 2024]])
 
 
+@pytest.mark.parametrize("key", ["addr", "host"])
+def test_a_view_shows_no_login_of_its_address(spark, key):
+    options = f"{key} 'admin:{SECRET}@127.0.0.1', dbtable 't'"
+    error = refusal(spark.sql, f"CREATE TEMP VIEW hidden USING questdb OPTIONS ({options})")
+    assert "dbtable" in str(error)
+
+
 def test_reads(spark, server, old_rows, catalog):
     subquery = '(SELECT "id"\nFROM t WHERE id > 8) AS q'
     error = refusal(spark.read.format("questdb-sf").load, url=server.addr, dbtable=subquery)

@@ -135,7 +135,9 @@ public final class Correction {
     if (REFERENCE.matcher(text).matches()) {
       return false;
     }
-    return MAY_HOLD_SECRET.matcher(text).find()
+    boolean isAddressWithLogin = key.matches("addr|host|connect_string") && text.contains("@");
+    return isAddressWithLogin
+        || MAY_HOLD_SECRET.matcher(text).find()
         || ConnectKey.named(key).filter(ConnectKey::isSecret).isPresent()
         || (key.equals("connect_string") && !ForeignAddress.isPublic(text));
   }

@@ -50,7 +50,8 @@ public final class ReadCorrection {
   /** A view of JDBC also takes an INSERT, so its user may be about to write. */
   private static SfException ofView(
       OptionDraft draft, Correction correction, @Nullable StructType schema) {
-    if (draft.options().containsKey("table") && !draft.isAsked("table")) {
+    boolean knowsTable = draft.options().containsKey("table") && !draft.isAsked("table");
+    if (knowsTable && !draft.needsUser()) {
       CatalogRoute route = CatalogRoute.to(draft, correction);
       String insert = "INSERT INTO " + route.nameOf(draft.options().get("table"));
       if (!route.setup().isEmpty()) {

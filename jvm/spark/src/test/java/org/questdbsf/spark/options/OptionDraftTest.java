@@ -154,6 +154,8 @@ class OptionDraftTest {
         }
       }
     }
+    assertFalse(shown(draft("addr", "u:hush@h:1")).contains("hush"));
+    assertFalse(shown(draft("connect_string", "ws::addr=u:hush@h:1;")).contains("hush"));
     assertFalse(shown(draft("checkpointLocation", "s3a://k:hush@b/c")).contains("hush"));
     assertTrue(shown(draft("pwd", "${env:P}")).endsWith(".option(\"password\", \"${env:P}\")"));
   }
