@@ -61,5 +61,6 @@ def test_the_names_stay_absent_and_free():
     assert Own.table == "t"
     assert not hasattr(questdb_sf, "TimestampNanos")
     assert not hasattr(Sender, "table")
+    assert {"row", "table", "query"} & set(dir(Sender.__new__(Sender))) == {"row"}
     assert "from_conf" in pydoc.plain(pydoc.render_doc(Sender))
     create_autospec(Sender)(addr="h").flush()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dis
+import inspect
 from collections.abc import Callable
 from functools import wraps
 from types import FrameType
@@ -81,11 +82,21 @@ class _AbsentMethod:
         return "<only in QuestDB's own clients>"
 
 
-def explain_absent_methods(sender: type) -> None:
+def _present_names(sender: object) -> list[str]:
+    """A wrapper may read each attribute that ``dir()`` lists."""
+    return [
+        name
+        for name in object.__dir__(sender)
+        if not isinstance(inspect.getattr_static(sender, name, None), _AbsentMethod)
+    ]
+
+
+def explain_absent_methods(sender: Any) -> None:
     """Uses descriptors, because a ``__getattr__`` would slow down each attribute that ``row()`` reads."""
     for names, advice in _METHODS.items():
         for name in names.split():
             setattr(sender, name, _AbsentMethod(sender, name, advice))
+    sender.__dir__ = _present_names
 
 
 def on_wrong_arguments(advice: str) -> Callable[[Callable[_P, _T]], Callable[_P, _T]]:
