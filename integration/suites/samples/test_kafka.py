@@ -18,7 +18,7 @@ from tests.harness.pages import block
 from tests.harness.ports import free_port
 from tests.harness.server import REPOSITORY
 from tests.harness.spark import end_writes, keyed, session, shared_settings, write_stream
-from tests.harness.waiting import eventually
+from tests.harness.waiting import PATIENCE_SECONDS, eventually
 from tests.harness.whole_job import Job, ride
 
 
@@ -62,8 +62,9 @@ def kafka_spark(tmp_path_factory):
 @pytest.fixture(scope="module")
 def send(brokers):
     """Sends messages as a producer does that aborts its first attempt."""
-    producer = Producer({"bootstrap.servers": brokers, "transactional.id": "t", "log_level": 2})
-    producer.init_transactions(60)
+    settings = {"transactional.id": "t", "reconnect.backoff.max.ms": 500, "log_level": 2}
+    producer = Producer({"bootstrap.servers": brokers, **settings})
+    producer.init_transactions(PATIENCE_SECONDS)  # includes the start of the broker
 
     def send(topic, partition, values):
         for end in (producer.abort_transaction, producer.commit_transaction):

@@ -83,7 +83,8 @@ class SinkTest {
       executions.add(runToItsEnd());
     }
     TestSpark.SESSION.sparkContext().listenerBus().waitUntilEmpty(Await.MILLIS);
-    assertTrue(Garbage.alive(executions) < 3, "one is freed");
+    // Java skips a collection while a thread is in native code that holds an array.
+    Await.until("one is freed", () -> Garbage.alive(executions) < 3);
   }
 
   private WeakReference<StreamingQuery> runToItsEnd() throws Exception {
