@@ -127,8 +127,7 @@ class SlotInAnotherJvmTest {
     try (ChildJvm child = new ChildJvm(Truncated.class, null, fix.sfDir.toString())) {
       String writing = child.await("writing: ");
       assertTrue(writing.contains("DISK_FAILED") && writing.contains("faulted"), writing);
-      assertTrue(
-          Integer.parseInt(writing.split(" ")[1]) <= 8, "noticed within a fence: " + writing);
+      assertEquals("0", writing.split(" ")[1], "no lost frame is published: " + writing);
       String reading = child.await("reading: ");
       assertTrue(reading.contains("DISK_FAILED") && reading.contains("sf-0000"), reading);
       assertEquals("result: alive", child.await("result: "));

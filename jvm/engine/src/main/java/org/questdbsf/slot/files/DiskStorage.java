@@ -50,7 +50,7 @@ public final class DiskStorage implements SegmentStorage {
     try {
       io.create(path, segmentBytes);
       region = io.map(path, segmentBytes);
-      SegmentFile segment = new SegmentFile(path, region, 0);
+      SegmentFile segment = new SegmentFile(path, region, 0, io);
       segment.prefault();
       segment.begin(0, files.format().segmentFlags(), clock);
       return segment;
@@ -109,11 +109,6 @@ public final class DiskStorage implements SegmentStorage {
   }
 
   @Override
-  public void fence() {
-    io.fence();
-  }
-
-  @Override
   public boolean durable() {
     return true;
   }
@@ -127,11 +122,18 @@ public final class DiskStorage implements SegmentStorage {
   public static final class SegmentFile extends Segment {
     private final Path path;
     private final DiskIo.Region region;
+    private final DiskIo io;
 
-    public SegmentFile(Path path, DiskIo.Region region, long baseFsn) {
+    public SegmentFile(Path path, DiskIo.Region region, long baseFsn, DiskIo io) {
       super(path.getFileName().toString(), region.bytes(), baseFsn);
       this.path = path;
       this.region = region;
+      this.io = io;
+    }
+
+    @Override
+    protected void fence() {
+      io.fence();
     }
 
     /** Unmaps the file. The segment must not be read or written afterwards. */

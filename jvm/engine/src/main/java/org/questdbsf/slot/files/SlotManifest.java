@@ -9,7 +9,8 @@ import org.questdbsf.slot.io.DiskIo;
 
 /**
  * The file {@code sf-manifest.bin}: the base FSNs of the oldest and the newest segment, as a {@link
- * RecordPair}. It is mapped, so that the producer can name a new segment without a system call.
+ * RecordPair}. It is mapped, so that the producer can name a new segment without waiting for the
+ * disk.
  */
 public final class SlotManifest {
   public static final String FILE = "sf-manifest.bin";
@@ -75,6 +76,7 @@ public final class SlotManifest {
     if (head != current.first() || active != current.second()) {
       current = current.next(head, active);
       region.bytes().put(current.offset(), current.encode());
+      io.fence();
     }
   }
 

@@ -146,6 +146,9 @@ public interface DiskIo {
   /** Returns an id that stays the same until the host reboots, or 0 if unknown. */
   long boot();
 
-  /** See {@code SegmentStorage.fence}. */
+  /**
+   * Throws the {@link InternalError} of a fault in this thread's last access to a mapping. Call it
+   * after each access, or the JVM throws that error later, in unrelated code.
+   */
   void fence();
 }

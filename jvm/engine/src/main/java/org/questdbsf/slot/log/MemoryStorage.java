@@ -69,9 +69,6 @@ final class MemoryStorage implements SegmentStorage {
   public void writeMarks(Marks marks, boolean force) {}
 
   @Override
-  public void fence() {}
-
-  @Override
   public boolean durable() {
     return false;
   }

@@ -41,7 +41,7 @@ final class RingReader {
     }
     try {
       seek(wanted);
-    } catch (InternalError e) { // a fault in a mapping; the JVM may throw it late
+    } catch (InternalError e) { // a fault in a mapping
       throw damaged("cannot be read", e);
     }
     return length;
@@ -135,17 +135,12 @@ final class RingReader {
   private SfException damaged(String what, InternalError fault) {
     final Segment where = segment;
     segment = null;
-    Throwable cause = fault;
-    try {
-      state.storage.fence();
-    } catch (InternalError late) {
-      cause = late;
-    }
+
     return new SfException(
         ErrorCode.DISK_FAILED,
         ("slot %s, segment %s, offset %s: frame %s %s; the disk or another program changed it. Stop"
                 + " the sender and inspect the slot with 'questdb-sf slots show'")
             .formatted(state.slot, where == null ? "?" : where.label(), offset, fsn, what),
-        cause);
+        fault);
   }
 }

@@ -140,7 +140,7 @@ final class RingState {
     return diskFailed;
   }
 
-  /** Fails the ring after a fault in a mapping. Any write since the last fence may be lost. */
+  /** Fails the ring after a fault in a mapping. */
   SfException failMap(InternalError cause, Segment segment) {
     return failDisk(
         ("the mapping of segment %s faulted: the file was truncated or the disk failed. The slot"

@@ -14,8 +14,8 @@ import org.questdbsf.runtime.Clock;
  * link changes once the segment's first frame is published.
  *
  * <p>Other processes and the kernel's write-back read a mapping without the ring's release store.
- * The fences give those readers the order that the slot format promises, and are no instruction on
- * x86.
+ * The store fences give those readers the order that the slot format promises, and are no
+ * instruction on x86.
  */
 public class Segment {
   private static final int SMALLEST_PAGE_BYTES = 4096;
@@ -70,6 +70,7 @@ public class Segment {
     baseFsn = firstFsn;
     bytes.put(0, SegmentFormat.header(firstFsn, flags, clock.epochMillis() * 1000));
     VarHandle.storeStoreFence(); // before the manifest names this segment
+    fence();
   }
 
   /**
@@ -79,6 +80,7 @@ public class Segment {
     for (int at = 0; at < capacity; at += SMALLEST_PAGE_BYTES) {
       bytes.put(at, (byte) 0);
     }
+    fence();
   }
 
   /** Writes one frame. The payload goes first, so a header never exists without its payload. */
@@ -90,11 +92,19 @@ public class Segment {
     }
     VarHandle.storeStoreFence();
     bytes.put(at, header, 0, SegmentFormat.FRAME_HEADER_BYTES);
+    fence();
   }
 
   final void read(int at, byte[] dst, int off, int len) {
     bytes.get(at, dst, off, len);
+    fence();
   }
+
+  /**
+   * Ends each access, so that a fault in a mapping throws its {@link InternalError} here. The heap
+   * needs no fence.
+   */
+  protected void fence() {}
 
   final ByteBuffer bytes() {
     return bytes;

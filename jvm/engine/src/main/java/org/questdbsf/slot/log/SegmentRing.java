@@ -23,19 +23,12 @@ import org.questdbsf.slot.log.RingState.Shortage;
  * one thread reads and acknowledges, and the {@link SegmentKeeper} does all blocking work. The same
  * code serves memory and disk; {@link SegmentStorage} hides the differences.
  *
- * <p>An append is a bounds check, a checksum of heap bytes, two bulk copies and one release store:
- * no lock, no allocation, no system call. When a segment is full, the append takes the keeper's
- * spare or waits for one. The first append after an idle period wakes the keeper.
+ * <p>An append is a bounds check, a checksum of heap bytes, two bulk copies, a {@linkplain
+ * Segment#fence fence} and one release store. It takes no lock and does not wait for the disk. When
+ * a segment is full, the append takes the keeper's spare or waits for one. The first append after
+ * an idle period wakes the keeper.
  */
 public final class SegmentRing implements AutoCloseable {
-  /**
-   * Bytes that the producer writes between calls to {@link SegmentStorage#fence}. A fault in a
-   * mapping may not surface until the fence, so this limits how much can be published but lost.
-   * Checksums detect such frames on read. A fence takes half a microsecond, or under 4 ns per
-   * 500-byte frame.
-   */
-  static final int FENCE_INTERVAL_BYTES = 1 << 16;
-
   private final RingState state;
   private final SegmentKeeper.Registration registration;
   private final RingMaintenance maintenance;
@@ -48,7 +41,6 @@ public final class SegmentRing implements AutoCloseable {
   private final int maxFrameBytes;
   private Segment active; // close() clears it from any thread, so a method reads it once
   private int position;
-  private int unfenced;
   private long nextFsn;
   private final Clock clock;
   private final StallTimer stall;
@@ -227,17 +219,13 @@ public final class SegmentRing implements AutoCloseable {
       }
       headerView.putInt(0, (int) crc.getValue());
       segment.write(position, header, frame);
-      unfenced += bytes;
-      if (unfenced >= FENCE_INTERVAL_BYTES) {
-        fence();
-      }
       position += bytes;
       state.publish(nextFsn);
       wakeUp.run();
       if (!maintenance.scheduled()) { // ordered by wakeUp's fence; see RingMaintenance.marks
         registration.wake();
       }
-    } catch (InternalError e) { // may be thrown late, for an earlier frame
+    } catch (InternalError e) { // a fault in the mapping
       throw state.failMap(e, active);
     }
     return nextFsn++;
@@ -250,11 +238,6 @@ public final class SegmentRing implements AutoCloseable {
       length += part.remaining();
     }
     return length;
-  }
-
-  private void fence() {
-    unfenced = 0;
-    state.storage.fence();
   }
 
   private SfException badLength(int len) {
@@ -282,10 +265,9 @@ public final class SegmentRing implements AutoCloseable {
     }
     state.turnedAway = false;
     try {
-      fence();
       state.storage.begin(next, nextFsn, clock);
     } catch (InternalError e) {
-      throw state.failMap(e, active);
+      throw state.failMap(e, next);
     }
     Segment last = active;
     if (last == null) {
@@ -432,7 +414,6 @@ public final class SegmentRing implements AutoCloseable {
     if (!state.storage.durable()) {
       return;
     }
-    fenceOrFail();
     final long target = nextFsn - 1;
     if (state.forcedFsn < target) {
       state.forceTarget = target;
@@ -444,8 +425,8 @@ public final class SegmentRing implements AutoCloseable {
 
   /**
    * Persists published frames as the ring's durability requires. With FLUSH this calls {@link
-   * #force}. Otherwise it only surfaces faults in the mappings and does not wait for the disk.
-   * Producer thread only.
+   * #force}. Otherwise it only reports an earlier failure and does not wait for the disk. Producer
+   * thread only.
    *
    * @throws SfException as for {@link #force}
    */
@@ -455,15 +436,6 @@ public final class SegmentRing implements AutoCloseable {
       return;
     }
     state.checkUsable();
-    fenceOrFail();
-  }
-
-  private void fenceOrFail() {
-    try {
-      fence();
-    } catch (InternalError e) {
-      throw state.failMap(e, active);
-    }
   }
 
   /** FSN of the newest published frame, −1 if none was ever published. Any thread. */

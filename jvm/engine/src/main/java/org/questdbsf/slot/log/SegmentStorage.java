@@ -4,14 +4,14 @@ import java.io.IOException;
 import org.questdbsf.runtime.Clock;
 
 /**
- * Stores a ring's segments. All methods except {@link #begin} and {@link #fence} are called by one
- * thread at a time: the keeper's, and finally the one that closes the slot.
+ * Stores a ring's segments. All methods except {@link #begin} are called by one thread at a time:
+ * the keeper's, and finally the one that closes the slot.
  */
 public interface SegmentStorage {
   /** Creates an empty segment. */
   Segment create() throws IOException;
 
-  /** Makes a spare the newest segment. Called by the producer; makes no system call. */
+  /** Makes a spare the newest segment. Called by the producer; does not wait for the disk. */
   void begin(Segment spare, long baseFsn, Clock clock);
 
   /** Stores the symbols that are not stored yet. Call it before marks release their frames. */
@@ -37,13 +37,6 @@ public interface SegmentStorage {
 
   /** Stores the ring's marks. They must be forced before a segment that they release is deleted. */
   void writeMarks(Marks marks, boolean force) throws IOException;
-
-  /**
-   * Throws any pending fault from the calling thread's earlier segment accesses as an {@link
-   * InternalError}. Called by the producer every {@value SegmentRing#FENCE_INTERVAL_BYTES} bytes
-   * and when it rotates, persists or forces. Called by the consumer when a frame is damaged.
-   */
-  void fence();
 
   /** Whether segments outlive the process. */
   boolean durable();

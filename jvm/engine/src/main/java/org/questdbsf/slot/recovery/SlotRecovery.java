@@ -161,7 +161,7 @@ public final class SlotRecovery {
       for (ScannedFile f : decision.keep()) {
         Path file = directory.resolve(f.name());
         DiskIo.Region region = io.map(file, (int) f.scan().fileBytes());
-        SegmentFile segment = new SegmentFile(file, region, f.scan().baseFsn());
+        SegmentFile segment = new SegmentFile(file, region, f.scan().baseFsn(), io);
         if (!segments.isEmpty()) {
           segments.get(segments.size() - 1).link(segment);
         }

@@ -278,13 +278,28 @@ class DiskFaultTest {
       try (Slot slot = fix.open("s", io)) {
         Trace trace = new Trace();
         append(slot, trace, 1000);
-        io.faultAtFence(true);
-        SfException e = assertThrows(SfException.class, () -> slot.ring().force());
+        io.faultAtFence();
+        SfException e = assertThrows(SfException.class, () -> append(slot, trace, 10));
         assertEquals(ErrorCode.DISK_FAILED, e.code());
         assertTrue(e.getMessage().contains(SegmentFormat.fileName(0)), e::getMessage);
+        assertThrows(SfException.class, slot.ring()::force);
         assertThrows(SfException.class, () -> append(slot, trace, 1));
         assertEquals(0, slot.ring().publishedFsn());
         check(slot, trace, "readable");
+      }
+    }
+  }
+
+  @Test
+  void aFaultInTheMapFailsTheReadThatMeetsIt() throws Exception {
+    try (SlotFixture fix = SlotFixture.inMemory()) {
+      FaultyDiskIo io = new FaultyDiskIo();
+      try (Slot slot = fix.open("s", io)) {
+        append(slot, new Trace(), 1000);
+        byte[] copy = new byte[slot.ring().frameLength(0)];
+        io.faultAtFence();
+        SfException e = assertThrows(SfException.class, () -> slot.ring().copyFrame(0, copy, 0));
+        assertEquals(ErrorCode.DISK_FAILED, e.code());
       }
     }
   }

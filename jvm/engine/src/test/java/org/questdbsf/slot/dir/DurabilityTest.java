@@ -52,8 +52,8 @@ class DurabilityTest {
               durability == Durability.FLUSH,
               io.log().contains("forceMap " + SegmentFormat.fileName(0)),
               durability + ": " + io.log());
-          append(slot, 10);
-          io.faultAtFence(true);
+          io.faultAtFence();
+          assertThrows(SfException.class, () -> append(slot, 10));
           SfException e = assertThrows(SfException.class, slot.ring()::persist);
           assertEquals(ErrorCode.DISK_FAILED, e.code());
         }
