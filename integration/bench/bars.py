@@ -92,3 +92,5 @@ BARS = {
         Bar("join_bytes", "A join with 2 of 100 symbols, against all", 0.05, "MB"),
     )
 }
+UNPUBLISHED: Final = ("ordered_vs_unordered", "start_vs_last_release")
+"""Checks against our own releases. The pages compare only with what a user would pick instead."""

@@ -31,7 +31,7 @@ from integration.bench import (
     streams,
     tasks,
 )
-from integration.bench.bars import BARS
+from integration.bench.bars import BARS, UNPUBLISHED
 from integration.bench.rig import CLIENT_JAR, LONG, OUT, QUICK, UNORDERED_JAR, USUAL, Rig
 from integration.bench.rounds import Comparison
 from tests.harness import servers
@@ -123,12 +123,13 @@ def arguments(given: list[str]) -> tuple[argparse.Namespace, list[str]]:
         parser.error(
             f"{jdbc[0]} cannot reach a container: set QUESTDB_JAR, or choose keys with --only"
         )
+    required = BARS.keys() - UNPUBLISHED if chosen.write else set(chosen.only or ())
     left_out: list[str] = []
     for variable, (what, keys) in PEERS.items():
         jar = os.environ.get(variable)
         if jar and not Path(jar).is_file():
             parser.error(f"{variable} names no file: {jar}")
-        if not jar and (chosen.write or set(keys) & set(chosen.only or ())):
+        if not jar and required.intersection(keys):
             parser.error(f"set {variable} to {what}")
         left_out += [] if jar else keys
     chosen.only = chosen.only or [key for key in BARS if key not in left_out]
@@ -148,7 +149,8 @@ def measure(rig: Rig, wanted: Collection[str]) -> dict[str, Comparison]:
 
 def write(results: report.Results, setting: str, repository: Path = REPOSITORY) -> None:
     """Puts the results of a whole run into the pages and their picture."""
-    rows, docs = report.rows_of(results), repository / "docs"
+    published = {key: found for key, found in results.items() if key not in UNPUBLISHED}
+    rows, docs = report.rows_of(published), repository / "docs"
     image = "![The ratios of the table below, with their spreads](../images/bench.svg)"
     report.rewrite(docs / "performance.md", f"{report.for_users(rows)}\n\n{setting}")
     report.rewrite(docs / "internals/benchmarks.md", f"{image}\n\n{report.table(rows, False)}")

@@ -110,7 +110,9 @@ def test_users_get_plain_names_and_see_where_we_are_slower(tmp_path: Path) -> No
     assert cells[2] == write
     assert ["8.0 ms", "QuestDB's Python client", "2.0 ms", "**4.0 times as slow**"] in cells
     assert "SETTING" in users
-    assert [key for key in BARS if key in users or key not in contributors] == []
+    assert [key for key in BARS if key in users] == []
+    against_ourselves = ["ordered_vs_unordered", "start_vs_last_release"]
+    assert [key for key in BARS if key not in contributors] == against_ourselves
 
 
 def test_each_bar_has_one_case() -> None:
