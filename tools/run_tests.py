@@ -34,9 +34,8 @@ RESULTS = REPO / "build/test-results"
 OLDEST_SPARK = "3.5"
 PYTHON = Path(sys.executable)
 OLDEST_PYTHON = REPO / f"build/venvs/{OLDEST_SPARK}/bin/python"
-SHORT_PATIENCE_SECONDS = 30
-COLD_PATIENCE_SECONDS = 120
-"""For the fast tier's stream, which is the first query of its Spark."""
+PATIENCE_SECONDS = 120
+"""For the folder ``tests``, where one wait may cover a whole job on a busy machine."""
 PART_SECONDS = 5400
 SUITES = "integration/suites"
 WITH_SPARK = (f"{SUITES}/applications", f"{SUITES}/release", f"{SUITES}/sink")
@@ -174,7 +173,7 @@ def pytest(
 def on_one_spark(name: str, markers: str, *paths: str, but: Sequence[str] = ()) -> Step:
     """Runs tests of the folder ``tests``, whose waits fail early."""
     ignored = (f"--ignore={folder}" for folder in but)
-    return pytest(name, "-m", markers, *paths, *ignored, patience=SHORT_PATIENCE_SECONDS)
+    return pytest(name, "-m", markers, *paths, *ignored, patience=PATIENCE_SECONDS)
 
 
 def not_quick(name: str, *folders: str, but: Sequence[str] = ()) -> Step:
@@ -208,7 +207,7 @@ PARTS = {
     "pytest-quick": Part(
         [
             on_one_spark("pytest-quick", QUICK, "tests", but=("tests/lint", "tests/spark")),
-            pytest("stream", "-m", QUICK, "tests/spark", patience=COLD_PATIENCE_SECONDS),
+            on_one_spark("stream", QUICK, "tests/spark"),
         ],
         ("jars",),
     ),

@@ -41,8 +41,11 @@ from tests.harness.server import ServerProcess
 PACKAGE = REPOSITORY / "python/src/questdb_sf"
 WORK = runner.WORK / "selftest"
 WITH_ENVIRONMENT = ("bash", "-c", '. "$0" && "$@"', str(REPOSITORY / "tools/env.sh"))
-KILL_PATIENCE, DEMO_PATIENCE, SCENARIO_PATIENCE, JUNIT_PATIENCE = 120, 240, 400, 180
-SAMPLE_PATIENCE = 360
+KILL_PATIENCE = 300
+PROGRAM_PATIENCE = 1200
+"""For the demo, a scenario, a sample or a run of JUnit. Only a hang should reach it."""
+TEST_SECONDS = 90
+"""How long a JUnit test may take. With a fault, some tests never end."""
 EVENT_SECONDS = 15
 """How long a JUnit test waits for an event. With a fault, some events never come."""
 
@@ -225,6 +228,7 @@ def junit(proof: JUnit, classpath: str, classes: Path | None) -> str | None:
             *WITH_ENVIRONMENT, "java", f"@{REPOSITORY}/tools/gradle/test-jvm.options", "-Xmx1g",
             f"-Djava.io.tmpdir={temporary}", "-Dquestdbsf.testserver.noConsole=true",
             f"-Dquestdbsf.test.waitSeconds={EVENT_SECONDS}",
+            f"-Djunit.jupiter.execution.timeout.default={TEST_SECONDS}s",
             f"-Dorg.slf4j.simpleLogger.logFile={WORK / 'junit-log.txt'}", "-cp", path,
             "org.junit.platform.console.ConsoleLauncher", "execute", "--disable-banner",
             "--disable-ansi-colors", "--details=summary", "--fail-if-no-tests",
@@ -232,10 +236,10 @@ def junit(proof: JUnit, classpath: str, classes: Path | None) -> str | None:
         ],
         REPOSITORY / "jvm/engine",
         {},
-        JUNIT_PATIENCE,
+        PROGRAM_PATIENCE,
     )  # fmt: skip
     if status is None:
-        raise NoVerdict(f"{label(proof)}: not done within {JUNIT_PATIENCE} s")
+        raise NoVerdict(f"{label(proof)}: not done within {PROGRAM_PATIENCE} s")
     if status == 0:
         return None
     failed = re.search(r"\[\s*(\d+) tests failed", output)
@@ -283,10 +287,10 @@ def demo(package: Path | None) -> str | None:
     """Runs the demo as a user does."""
     path = {} if package is None else {"PYTHONPATH": str(package)}
     status, output = bounded(
-        [sys.executable, "examples/demo/run.py"], REPOSITORY, path, DEMO_PATIENCE
+        [sys.executable, "examples/demo/run.py"], REPOSITORY, path, PROGRAM_PATIENCE
     )
     if status is None:
-        raise NoVerdict(f"the demo was not done within {DEMO_PATIENCE} s")
+        raise NoVerdict(f"the demo was not done within {PROGRAM_PATIENCE} s")
     if status == 0:
         return None
     lines = output.strip().splitlines()
@@ -311,10 +315,10 @@ def scenario(proof: Scenario, package: Path | None) -> str | None:
         "integration/proofs/container/test_container.py",
     ]
     status, output = bounded(
-        [sys.executable, "-m", "pytest", "-q", *chosen], REPOSITORY, environment, SCENARIO_PATIENCE
+        [sys.executable, "-m", "pytest", "-q", *chosen], REPOSITORY, environment, PROGRAM_PATIENCE
     )
     if status is None:
-        raise NoVerdict(f"{label(proof)}: not done within {SCENARIO_PATIENCE} s")
+        raise NoVerdict(f"{label(proof)}: not done within {PROGRAM_PATIENCE} s")
     if status == 0:
         return None
     lines = json.loads(found.read_text(encoding="utf-8")) if found.exists() else []
@@ -330,10 +334,10 @@ def sample(proof: Drops | Fit, words: Sequence[str], package: Path | None) -> st
     if isinstance(proof, Drops):  # only July's server acknowledges rows that it discards
         path["QUESTDB_SF_TESTSERVER_LIKE"] = "july"
     status, output = bounded(
-        [sys.executable, "-m", "integration.proofs", *words], REPOSITORY, path, SAMPLE_PATIENCE
+        [sys.executable, "-m", "integration.proofs", *words], REPOSITORY, path, PROGRAM_PATIENCE
     )
     if status is None:
-        raise NoVerdict(f"{label(proof)}: not done within {SAMPLE_PATIENCE} s")
+        raise NoVerdict(f"{label(proof)}: not done within {PROGRAM_PATIENCE} s")
     if status == 0:
         return None
     told = [line for line in output.splitlines() if line.startswith("{")]

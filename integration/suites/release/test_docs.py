@@ -17,6 +17,7 @@ from tests.harness.pages import ANY_BLOCK, BLOCK, PAGES, README, Reader, block
 from tests.harness.ports import free_port
 from tests.harness.server import ServerProcess
 from tests.harness.slotfiles import make_slot
+from tests.harness.waiting import PATIENCE_SECONDS
 
 REPO = Path(__file__).resolve().parents[3]
 DOCS = REPO / "docs"
@@ -42,7 +43,7 @@ def test_the_pages_build_without_a_warning(tmp_path: Path) -> None:
         ],
         capture_output=True,
         text=True,
-        timeout=240,
+        timeout=2 * PATIENCE_SECONDS,
         check=False,
     )
     assert done.returncode == 0, done.stderr
@@ -92,7 +93,7 @@ def test_a_single_junit_class_runs_as_the_page_says() -> None:
         cwd=REPO,
         capture_output=True,
         text=True,
-        timeout=280,
+        timeout=2 * PATIENCE_SECONDS,
         check=False,
     )
     assert done.returncode == 0, done.stderr
@@ -118,7 +119,7 @@ def test_maven_resolves_the_declaration_of_the_page(tmp_path: Path) -> None:
         cwd=tmp_path,
         capture_output=True,
         text=True,
-        timeout=240,
+        timeout=2 * PATIENCE_SECONDS,
         check=False,
     )
     assert done.returncode == 0, done.stdout

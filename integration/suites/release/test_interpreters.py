@@ -11,6 +11,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.harness.waiting import PATIENCE_SECONDS
+
 pytestmark = pytest.mark.nightly
 
 REPO = Path(__file__).resolve().parents[3]
@@ -70,7 +72,7 @@ def test_the_wheel_on_another_python(python: Path, tmp_path: Path) -> None:
             env=ours,
             capture_output=True,
             text=True,
-            timeout=280,
+            timeout=2 * PATIENCE_SECONDS,
             check=False,
         )
         assert done.returncode == 0, f"{command}\n{done.stdout}\n{done.stderr}"

@@ -23,7 +23,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -41,7 +40,6 @@ import org.questdbsf.slot.io.DiskIo;
  * Tests what lookups find, and how many statements they cost. The clock moves only when a test says
  * so.
  */
-@Timeout(120)
 class TableCacheTest extends WithTestServer {
   private static final List<String> MANY =
       IntStream.range(0, 90).mapToObj(i -> "cached_measurements_" + i).toList();

@@ -12,7 +12,6 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.deliver.core.State;
 
 /** A sample of {@code make simulate}. */
@@ -21,7 +20,6 @@ class SimulatorTest {
   private static final int SEEDS = 1500;
 
   @Test
-  @Timeout(180)
   void noHistoryLosesAltersOrDoublesARowOrLeavesAWriterStuck() {
     Set<State> states = EnumSet.noneOf(State.class);
     Set<String> hazards = new TreeSet<>();

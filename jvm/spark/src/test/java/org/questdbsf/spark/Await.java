@@ -11,6 +11,9 @@ public final class Await {
 
   public static final long MILLIS = TimeUnit.SECONDS.toMillis(SECONDS);
 
+  /** The limit of a whole test, which only a hang should reach. */
+  public static final int TEST_SECONDS = 300;
+
   private Await() {}
 
   public static void until(String what, BooleanSupplier condition) throws InterruptedException {

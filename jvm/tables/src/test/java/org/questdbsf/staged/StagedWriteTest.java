@@ -11,7 +11,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -22,7 +21,6 @@ import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.staged.server.TimeRanges;
 
 /** Staged writes whose rows SQL puts into the staging table, in place of tasks. */
-@Timeout(120)
 class StagedWriteTest extends WithTestServer {
   private static final TimeRanges FIRST_DAY = TimeRanges.of(null, Instant.ofEpochSecond(86_400));
 

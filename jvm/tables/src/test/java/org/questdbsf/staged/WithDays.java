@@ -12,7 +12,6 @@ import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.SfException;
@@ -24,7 +23,6 @@ import org.questdbsf.staged.server.TimeRanges;
  * A table of five days from 10 January 2026, with the value 1 in each hour. SQL fills the staging
  * tables in place of tasks.
  */
-@Timeout(120)
 abstract class WithDays extends WithTestServer {
   static final String KEYS = "DEDUP UPSERT KEYS(ts, k)";
   static final TimeRanges THIRD = times("2026-01-12T00:00:00Z", "2026-01-13T00:00:00Z");

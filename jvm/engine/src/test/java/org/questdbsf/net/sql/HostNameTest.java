@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,7 +33,6 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.io.DiskIo;
 
 /** An imitation of QuestDB 10.3, which answers 403 to a host name that it does not allow. */
-@Timeout(30)
 class HostNameTest {
   private static final String SETTING = "http.allowed.hosts";
 

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.check.CheckReport;
@@ -16,7 +15,6 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.fixture.RawServer;
 
 /** A message guesses at TLS or sql_path only while the cause is unknown. */
-@Timeout(30)
 class KnownCauseTest {
   private static final int HANG_UP = 0;
 

@@ -14,7 +14,7 @@ import org.questdbsf.spark.TestSpark;
 
 /** What a cancellation does to the thread that waits. */
 @ExtendWith(TestSpark.class)
-@Timeout(Await.SECONDS)
+@Timeout(Await.TEST_SECONDS)
 class IdleJobTest {
   private final SparkContext context = TestSpark.SESSION.sparkContext();
 

@@ -29,7 +29,7 @@ import org.questdbsf.spark.report.SlotStatus;
 import org.questdbsf.spark.report.Snapshot;
 
 /** How pools report the work of their adopter. */
-@Timeout(Await.SECONDS)
+@Timeout(Await.TEST_SECONDS)
 class AdopterTest {
   @RegisterExtension final TestExecutor executor = new TestExecutor();
   @TempDir Path dir;

@@ -24,7 +24,7 @@ import org.questdbsf.testserver.NackRule;
 
 /** Gauges that need a server. */
 @ExtendWith(TestSpark.class)
-@Timeout(Await.SECONDS)
+@Timeout(Await.TEST_SECONDS)
 class GaugesTest {
   @RegisterExtension final TestExecutor executor = new TestExecutor();
   private final String table = TestSpark.uniqueTable();

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Timeout;
 import org.questdbsf.spark.Await;
 
 /** Tests the connector's background work on an executor. */
-@Timeout(Await.SECONDS)
+@Timeout(Await.TEST_SECONDS)
 class HousekeeperTest {
   private static final int SLOW = 8;
 

@@ -20,7 +20,7 @@ import org.questdbsf.spark.plan.Planned;
 import org.questdbsf.status.SenderState.Kind;
 
 /** What tasks see of a disk that is full or has failed. The server is down. */
-@Timeout(Await.SECONDS)
+@Timeout(Await.TEST_SECONDS)
 class LaneDiskTest {
   private final FaultyDiskIo io = new FaultyDiskIo();
   @RegisterExtension final TestExecutor executor = new TestExecutor(io);

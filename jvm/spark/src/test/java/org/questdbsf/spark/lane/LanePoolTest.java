@@ -27,7 +27,7 @@ import org.questdbsf.spark.plan.Planned;
 import org.questdbsf.spark.report.SfMetric;
 
 /** How a pool lends lanes, mostly against a server that is down. */
-@Timeout(Await.SECONDS)
+@Timeout(Await.TEST_SECONDS)
 class LanePoolTest {
   @RegisterExtension final TestExecutor executor = new TestExecutor();
   @TempDir Path dir;

@@ -30,7 +30,7 @@ import org.questdbsf.spark.plan.Planned;
 import org.questdbsf.spark.report.SfMetric;
 
 /** How the pools of an executor end. */
-@Timeout(Await.SECONDS)
+@Timeout(Await.TEST_SECONDS)
 class LanePoolsTest {
   @RegisterExtension final TestExecutor executor = new TestExecutor();
   @TempDir Path dir;

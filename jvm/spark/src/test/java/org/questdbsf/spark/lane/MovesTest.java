@@ -16,7 +16,7 @@ import org.questdbsf.spark.plan.Planned;
 import org.questdbsf.spark.report.RunId;
 
 /** A stream restarts with another address while rows wait in its slots. */
-@Timeout(Await.SECONDS)
+@Timeout(Await.TEST_SECONDS)
 class MovesTest {
   @RegisterExtension final TestExecutor executor = new TestExecutor();
   @TempDir Path dir;

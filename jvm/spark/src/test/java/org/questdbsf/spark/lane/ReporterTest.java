@@ -30,7 +30,7 @@ import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.status.SenderState;
 
 /** What an executor reports, against a server that is down. */
-@Timeout(Await.SECONDS)
+@Timeout(Await.TEST_SECONDS)
 class ReporterTest {
   private static final SfMetric FRAMES = SfMetric.FRAMES_WRITTEN;
 

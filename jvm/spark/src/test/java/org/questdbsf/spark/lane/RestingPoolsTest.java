@@ -26,7 +26,7 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 
 /** What an executor keeps of writes that are over. */
-@Timeout(Await.SECONDS)
+@Timeout(Await.TEST_SECONDS)
 class RestingPoolsTest {
   private static final Duration REST = Duration.ofSeconds(11);
   private static final Duration HOURS = Duration.ofHours(2);

@@ -20,7 +20,7 @@ import org.questdbsf.spark.report.SlotStatus;
 import org.questdbsf.spark.report.Snapshot;
 
 /** What a query that has no task finds in its {@code sf_dir}. */
-@Timeout(Await.SECONDS)
+@Timeout(Await.TEST_SECONDS)
 class SlotWatchTest {
   @RegisterExtension final TestExecutor executor = new TestExecutor();
   @RegisterExtension final TestExecutor earlier = new TestExecutor();

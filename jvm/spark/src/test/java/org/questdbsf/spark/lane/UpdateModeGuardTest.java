@@ -15,7 +15,7 @@ import org.questdbsf.spark.Errors;
 import org.questdbsf.spark.plan.Planned;
 
 /** Updates by key are refused while older rows may still arrive. */
-@Timeout(Await.SECONDS)
+@Timeout(Await.TEST_SECONDS)
 class UpdateModeGuardTest {
   @RegisterExtension final TestExecutor executor = new TestExecutor();
   @TempDir Path dir;

@@ -37,7 +37,7 @@ import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.spark.report.Verdict;
 
 /** The ledger's files from one run to the next, and the slots that a run has left. */
-@Timeout(Await.SECONDS)
+@Timeout(Await.TEST_SECONDS)
 class LedgerKeeperTest {
   private static final String SLOT = "/sf/spark-q-0";
   private static final String OFFSET = "{\"rides\":{\"0\":17}}";

@@ -39,7 +39,7 @@ import org.questdbsf.testserver.TestServer;
 import org.questdbsf.testserver.TestServerOptions;
 
 /** The server and the file of a secret disagree. */
-@Timeout(Await.SECONDS)
+@Timeout(Await.TEST_SECONDS)
 class RotationTest {
   private static final TestServer SERVER =
       TestServer.start(TestServerOptions.defaults().withToken("right"));

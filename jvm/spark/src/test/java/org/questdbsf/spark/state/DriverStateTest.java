@@ -22,7 +22,7 @@ import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.status.SenderState.Kind;
 
 /** The driver's view of executors that come and go, and of reports in any order. */
-@Timeout(Await.SECONDS)
+@Timeout(Await.TEST_SECONDS)
 class DriverStateTest {
   private static final SfMetric SENT = SfMetric.FRAMES_SENT;
   private static final SfMetric UNACKED = SfMetric.UNACKED_FRAMES;

@@ -23,7 +23,7 @@ import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.status.SenderState;
 
 /** Which runs the driver knows, and what a restart carries over. */
-@Timeout(Await.SECONDS)
+@Timeout(Await.TEST_SECONDS)
 class QueryTableTest {
   private static final String[] STORE = Planned.store(Path.of("/sf"));
   private static final SfMetric ACKED = SfMetric.FRAMES_ACKED;

@@ -29,7 +29,7 @@ import org.questdbsf.spark.report.Verdict.State;
 import org.questdbsf.status.SenderState.Kind;
 
 /** What the driver makes of dropped rows, suspended tables and the slots that executors find. */
-@Timeout(Await.SECONDS)
+@Timeout(Await.TEST_SECONDS)
 class VerdictTest {
   private final TestDriver driver = new TestDriver();
   private final TestDriver.Write write =

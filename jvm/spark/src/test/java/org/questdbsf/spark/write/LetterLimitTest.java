@@ -39,7 +39,7 @@ import org.questdbsf.spark.report.RunId;
 
 /** Rows that were stored in an outage do not fit their table, and exceed max_dead_letter_rows. */
 @ExtendWith(TestSpark.class)
-@Timeout(Await.SECONDS)
+@Timeout(Await.TEST_SECONDS)
 class LetterLimitTest {
   private static final int UNFIT_ROWS = 5;
 

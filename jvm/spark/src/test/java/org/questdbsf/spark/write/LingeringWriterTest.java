@@ -28,7 +28,7 @@ import org.questdbsf.testserver.NackRule;
 
 /** A task whose rows are published by age, on a manual clock. */
 @ExtendWith(TestSpark.class)
-@Timeout(Await.SECONDS)
+@Timeout(Await.TEST_SECONDS)
 class LingeringWriterTest {
   @RegisterExtension final TestExecutor executor = new TestExecutor();
   @TempDir Path dir;

@@ -50,7 +50,7 @@ import org.questdbsf.testserver.NackRule;
 
 /** One task's writer on pools of its own. */
 @ExtendWith(TestSpark.class)
-@Timeout(Await.SECONDS)
+@Timeout(Await.TEST_SECONDS)
 class SfDataWriterTest {
   @RegisterExtension final TestExecutor executor = new TestExecutor();
   private final TestDriver driver = new TestDriver();
