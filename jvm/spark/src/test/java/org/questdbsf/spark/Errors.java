@@ -20,7 +20,7 @@ public final class Errors {
     return e;
   }
 
-  static void says(String message, String... words) {
+  public static void says(String message, String... words) {
     for (String word : words) {
       assertTrue(message.contains(word), "'" + word + "' is not in: " + message);
     }
