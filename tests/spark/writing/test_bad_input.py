@@ -245,37 +245,16 @@ def test_continuous_trigger(spark: Any, server: ServerProcess, tmp_path: Path) -
     assert server.untouched("bad_trigger")
 
 
-# The value in row 4 as SQL, the other rows' value, the type named for the column, and the values that the error names.
-WRONG_VALUES: dict[str, tuple[str, str, str | None, list[str]]] = {
-    "smallest long": (f"{-(2**63)}L", "1L", None, [str(-(2**63)), "sentinel_values=null"]),
-    "smallest int": (str(-(2**31)), "1", None, [str(-(2**31)), "sentinel_values=null"]),
-    "null boolean": ("NULL", "true", None, ["BOOLEAN", "nulls_boolean=zero"]),
-    "null byte": ("NULL", "1Y", "BYTE", ["BYTE", "nulls_byte=zero"]),
-    "int for byte": ("300", "1", "BYTE", ["300", "BYTE"]),
-    "no uuid": ("'12-34'", "NULL", "UUID", ["12-34", "UUID"]),
-    "no address": ("'1.2.3'", "NULL", "IPV4", ["1.2.3", "IPv4"]),
-    "address 0.0.0.0": ("'0.0.0.0'", "NULL", "IPV4", ["0.0.0.0"]),
-    "no geohash": ("'u3a'", "NULL", "GEOHASH(3c)", ["u3a"]),
-    "two letters": ("'ab'", "'a'", "CHAR", ["ab", "CHAR"]),
-    "jagged array": ("array(array(1D), array(1D, 2D))", "NULL", None, ["1 and 2"]),
-    "null in nested arrays": ("array(array(1D), NULL)", "NULL", None, ["index 1"]),
-    "long for double": (str(2**53 + 1), "NULL", "DOUBLE", [str(2**53 + 1)]),
-    "micros for date": ("timestamp_micros(1)", "NULL", "DATE", ["milliseconds"]),
-}
-
-
-@pytest.mark.parametrize("case", WRONG_VALUES)
-def test_values_that_questdb_cannot_hold(spark, server, table, case):
-    """The error names the table, column, row and value. The task's earlier rows are not sent either."""
-    wrong, good, named, values = WRONG_VALUES[case]
+def test_a_value_that_questdb_cannot_hold(spark, server, table):
+    """The task's earlier rows are not sent either. ``ConversionsTest`` has the other such values."""
     frame = spark.range(0, 5, 1, 1).selectExpr(
-        f"IF(id = 3, {wrong}, {good}) AS x", "timestamp_micros(id) AS ts"
+        "IF(id = 3, 300, 1) AS x", "timestamp_micros(id) AS ts"
     )
-    options = base(server, table, column_types=named and f"x {named}")
+    options = base(server, table, column_types="x BYTE")
     with pytest.raises(Exception) as caught:
         frame.write.format("questdb-sf").mode("append").options(**options).save()
     assert_refused(
-        caught.value, "VALUE_INVALID", f"'{table}'", "'x'", "row 4 of partition 0", *values
+        caught.value, "VALUE_INVALID", f"'{table}'", "'x'", "row 4 of partition 0", "300", "BYTE"
     )
     assert server.untouched(table)
 

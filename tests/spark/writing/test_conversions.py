@@ -1,12 +1,14 @@
-"""Spark types and options that the sink converts or refuses. ``test_edge_values`` has the plain cases."""
+"""Spark types and options that the sink converts or refuses.
+
+JUnit runs on Spark 3.5, so the newer types and Python's own are tested here. ``ConversionsTest`` has the others, and
+``test_edge_values`` the plain cases.
+"""
 
 from __future__ import annotations
 
 import datetime
-import uuid
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass, field
-from decimal import Decimal
 from typing import Any
 
 import pytest
@@ -14,8 +16,6 @@ import pytest
 from tests.harness.points import Point
 from tests.harness.server import ServerProcess
 from tests.harness.spark import assert_refused
-
-UTC = datetime.timezone.utc
 
 
 @dataclass
@@ -27,7 +27,6 @@ class Case:
     column: str
     shown: list[Any]
     options: dict[str, str] = field(default_factory=dict)
-    read: Callable[[Any], Any] = lambda value: value
     made_by: str = "x"
     """An expression that converts the value, for types that pyspark cannot construct."""
     since: tuple[int, int] = (3, 5)
@@ -38,45 +37,8 @@ def named(target: str, **more: str) -> dict[str, str]:
     return {"column_types": f"x {target}", **more}
 
 
-def hexed(value: str | None) -> int | None:
-    return int(value, 16) if value else None
-
-
-MOMENT = datetime.datetime(2024, 2, 29, 23, 59, 59, 123456, UTC)
 FINE = "2024-02-29T23:59:59.123456789Z"
-DEVICE = uuid.UUID("00112233-4455-6677-8899-aabbccddeeff")
 CASES = {
-    "boolean, null as zero": Case(
-        "BOOLEAN", [True, None], "BOOLEAN", [True, False], {"nulls_boolean": "zero"}
-    ),
-    "short as SHORT, null as zero": Case(
-        "SHORT", [-32768, None], "SHORT", [-32768, 0], named("SHORT", nulls_short="zero")
-    ),
-    "int, smallest as null": Case(
-        "INT", [-(2**31), 5], "INT", [None, 5], {"sentinel_values": "null"}
-    ),
-    "long as INT": Case("LONG", [1, None], "INT", [1, None], named("INT")),
-    "double, infinity as null": Case(
-        "DOUBLE", [float("inf"), 1.5], "DOUBLE", [None, 1.5], {"sentinel_values": "null"}
-    ),
-    "double that is no number": Case("DOUBLE", [float("nan")], "DOUBLE", [None]),
-    "decimal as DOUBLE": Case(
-        "DECIMAL(10,2)",
-        [Decimal("1.25")],
-        "DOUBLE",
-        [1.25],
-        named("DOUBLE", decimals_double="x"),
-    ),
-    "symbol": Case(
-        "STRING", ["a", None, "a", ""], "SYMBOL", ["a", None, "a", ""], {"symbols": "x"}
-    ),
-    "timestamp as TIMESTAMP_NS": Case(
-        "TIMESTAMP",
-        [MOMENT],
-        "TIMESTAMP_NS",
-        ["2024-02-29T23:59:59.123456000Z"],
-        named("TIMESTAMP_NS"),
-    ),
     "timestamp_ntz in a zone": Case(
         "TIMESTAMP_NTZ",
         # The second value is ambiguous because of DST. The earlier instant wins.
@@ -128,49 +90,6 @@ CASES = {
         {"unsupported": "json"},
         made_by="named_struct('l', CAST(x AS TIMESTAMP_LTZ(9)), 'n', CAST(x AS TIMESTAMP_NTZ(9)))",
         since=(4, 3),
-    ),
-    "date as DATE": Case(
-        "DATE", [datetime.date(2024, 2, 29)], "DATE", ["2024-02-29T00:00:00.000Z"], named("DATE")
-    ),
-    "long as TIMESTAMP": Case(
-        "LONG",
-        [1_704_067_200_123, None],
-        "TIMESTAMP",
-        ["2024-01-01T00:00:00.123000Z", None],
-        named("TIMESTAMP", timestamp_unit="ms"),
-    ),
-    "array of floats": Case("ARRAY<FLOAT>", [[0.5]], "DOUBLE[]", [[0.5]]),
-    "array of ints as DOUBLE[]": Case(
-        "ARRAY<INT>", [[1, -2]], "DOUBLE[]", [[1.0, -2.0]], named("DOUBLE[]")
-    ),
-    "uuid from bytes": Case("BINARY", [DEVICE.bytes], "UUID", [str(DEVICE)], named("UUID")),
-    "long256 from bytes": Case(
-        "BINARY",
-        [(7 << 200).to_bytes(32, "big")],
-        "LONG256",
-        [7 << 200],
-        named("LONG256"),
-        read=hexed,
-    ),
-    "interval as LONG": Case(
-        "INTERVAL DAY TO SECOND",
-        [datetime.timedelta(seconds=1, microseconds=5), None],
-        "LONG",
-        [1_000_005, None],
-        named("LONG"),
-    ),
-    "struct as JSON": Case(
-        "STRUCT<a: INT, b: STRING>",
-        [(1, "ü"), None],
-        "VARCHAR",
-        ['{"a":1,"b":"ü"}', None],
-        {"unsupported": "json"},
-    ),
-    "map as JSON": Case(
-        "MAP<STRING, DOUBLE>", [{"k": 1.5}], "VARCHAR", ['{"k":1.5}'], {"unsupported": "json"}
-    ),
-    "array of strings as JSON": Case(
-        "ARRAY<STRING>", [["a", None]], "VARCHAR", ['["a",null]'], {"unsupported": "json"}
     ),
     "intervals as JSON": Case(
         "INT",
@@ -277,17 +196,11 @@ def test_conversions(spark: Any, server: ServerProcess, table: str, name: str) -
     server.assert_count(table, len(case.values))
     kind = server.sql(f"SELECT type FROM table_columns('{table}') WHERE \"column\" = 'x'")[0][0]
     rows = server.sql(f"SELECT x FROM {table} ORDER BY n")
-    assert (kind, [case.read(row[0]) for row in rows]) == (case.column, case.shown)
+    assert (kind, [row[0] for row in rows]) == (case.column, case.shown)
 
 
 POINT = "tests.harness.points.PointType (user-defined, stored as ARRAY<DOUBLE>)"
 REFUSED: dict[str, tuple[str, tuple[int, int], str, str]] = {
-    "struct": ("named_struct('a', 1)", (3, 5), "STRUCT<a: INT", "unsupported=json"),
-    "map": ("map('k', 1)", (3, 5), "MAP<STRING, INT>", "unsupported=json"),
-    "array of strings": ("array('a')", (3, 5), "ARRAY<STRING>", "unsupported=json"),
-    "interval of months": ("make_ym_interval(1, 2)", (3, 5), "INTERVAL YEAR TO MONTH", "json"),
-    "interval of seconds": ("make_dt_interval(1)", (3, 5), "INTERVAL DAY TO SECOND", "[LONG]"),
-    "interval of both": ("make_interval(1)", (3, 5), "INTERVAL", "cast"),
     "variant": ("parse_json('1')", (4, 0), "VARIANT", "unsupported=json"),
     "time": ("CAST('01:02:03' AS TIME(6))", (4, 3), "TIME(6)", "[LONG]"),
     "user-defined type": ("point", (3, 5), POINT, "UDF"),

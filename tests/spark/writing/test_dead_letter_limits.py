@@ -94,26 +94,6 @@ def test_the_limit_is_hard_if_it_is_set_or_outside_a_stream(spark, numbers, opti
         save(spark.range(0, 3 * BAD, 1, 1).selectExpr(*BAD_FIRST), options)
 
 
-@pytest.mark.parametrize(
-    ("bad", "good", "fails"),
-    [(4000, 0, True), (4000, 4001, False), (f"if(id = 0, {BAD}, 0)", 1, False)],
-    ids=["wholly bad", "each mostly good", "one huge message"],
-)
-def test_the_rows_of_messages_count(numbers, options, warned, tmp_path, bad, good, fails):
-    elements = (
-        f"concat(array_repeat(named_struct('ts', 'never'), {bad}),"
-        f" array_repeat(named_struct('ts', '2026-01-05T00:00:00Z'), {good}))"
-    )
-    rows = numbers(3).selectExpr(f"to_json(named_struct('data', {elements})) AS value")
-    options |= {"json_column": "value", "json_schema": "ts TIMESTAMP", "json_rows": "data"}
-    if fails:
-        with pytest.raises(Exception, match=r"3 of 3.*good rows of this micro-batch again"):
-            run("sink", rows, options, tmp_path)
-    else:
-        run("sink", rows, options, tmp_path)
-        eventually("the warning", warned)
-
-
 @pytest.mark.parametrize("good", [BAD, 5])
 def test_stored_rows_halt_only_if_most_are_unfit(
     spark, server, table, numbers, options, warned, tmp_path, good

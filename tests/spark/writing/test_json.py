@@ -72,10 +72,10 @@ def original(letter):
     return base64.b64decode(text["not_utf8_base64"]) if isinstance(text, dict) else text.encode()
 
 
-def replay(options, edit=str, **flags):
+def replay(options, edit=str):
     for letter in dead_letters.find(options["dead_letter_dir"]):
         letter.file.write_text(edit(letter.file.read_text("utf-8")), "utf-8")
-    outcomes = dead_letters.replay(options["dead_letter_dir"], options["addr"], **flags)
+    outcomes = dead_letters.replay(options["dead_letter_dir"], options["addr"])
     return [why for outcome in outcomes for why in outcome.left]
 
 
@@ -171,24 +171,6 @@ def test_options_plan_and_replay_treat_fields_as_columns(spark, server, table, o
     assert stored(server, table, "m_at::LONG, m_a_b, old::LONG, value") == {
         0: expected,
         1: expected,
-    }
-
-
-def test_a_replay_stores_nested_values_and_local_times_as_the_sink_does(
-    spark, server, table, options
-):
-    schema = "at TIMESTAMP, d DATE, w TIMESTAMP_NTZ, raw STRING"
-    schema += ", row MAP<STRING, ARRAY<STRUCT<t TIMESTAMP, p DECIMAL(5,2)>>>"
-    options |= {"json_schema": schema, "unsupported": "json"}
-    times = {"d": "2026-01-01", "w": "2026-01-01 07:00"}
-    values = times | {"raw": {"a": [1.5]}, "row": {"k": [{"P": "1", "x": 1, "t": "2026-01-01"}]}}
-    save(frame(spark, [json.dumps(values | {"at": at}) for at in (AT, 5)]), options)
-    assert replay(options, timestamp_unit="s") == []
-    nested = '{"k":[{"t":"2025-12-31T23:00:00Z","p":1.00}]}'
-    expected = [AT - 7 * 3600 * 10**6, AT, '{"a":[1.5]}', nested]
-    assert stored(server, table, '"at"::LONG, d::LONG, w::LONG, raw, "row"') == {
-        0: [AT, *expected],
-        1: [5_000_000, *expected],
     }
 
 

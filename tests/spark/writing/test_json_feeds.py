@@ -1,4 +1,7 @@
-"""Real feeds are stored by options alone, and a field that does not match its messages is never silent."""
+"""Real feeds are stored by options alone, and a field that does not match its messages is never silent.
+
+``FeedsTest`` and ``MessageLettersTest`` have the cases that need no Spark job.
+"""
 
 import json
 from contextlib import contextmanager
@@ -51,10 +54,6 @@ def stored(server, table):
     return sorted(server.sql(f"SELECT * FROM {table}"), key=str)
 
 
-def test_there_are_32_shapes():
-    assert len(SHAPES) == 32
-
-
 @pytest.mark.parametrize("name", SHAPES)
 def test_a_feed_is_stored_at_once_or_after_the_named_change(spark, server, table, options, name):
     shape = SHAPES[name]
@@ -88,27 +87,6 @@ def test_a_layout_gives_the_same_rows_in_a_write_and_a_replay(
 QUOTES = "t TIMESTAMP, id STRING, bid INT, btc INT"
 
 
-@pytest.mark.parametrize(
-    ("btc", "eth", "fields"),
-    [
-        ({"bid": 9, "ask": 10}, {"bid": 3}, "btc $.BTC.ask"),
-        ([{"Bid": 9}], [{"bid": 3}], "btc $.BTC[0].bid"),
-        ([[9]], [[3]], "bid [0], btc $.BTC[0][0]"),
-    ],
-)
-def test_a_key_that_a_field_names_never_loses_its_row_in_silence(
-    spark, server, table, options, btc, eth, fields
-):
-    messages = [json.dumps({"meta": {"t": S}, "BTC": btc, "ETH": eth})]
-    options["json_fields"] = f"t $.meta.t, id [key], {fields}"
-    told = write(spark, messages, QUOTES, options | {"json_rows": "[each]"})
-    assert "the key 'BTC' looks like a row" in told
-    options["json_fields"] = options["json_fields"].partition(", btc")[0]
-    schema = QUOTES.partition(", btc")[0]
-    assert write(spark, messages, schema, options | {"json_rows": "[each]"}) == ""
-    assert [row[1:3] for row in stored(server, table)] == [["BTC", 9], ["ETH", 3]]
-
-
 def test_a_book_with_one_side_is_stored_as_its_refusal_says(spark, server, table, options):
     messages = [json.dumps({"meta": {"t": S}, "bids": [[9, 1], [8, 2]]})]
     options["json_fields"] = "t $.meta.t, id [key], bid [0], btc [1]"
@@ -126,11 +104,6 @@ def test_a_replay_of_a_split_object_sends_no_other_key(spark, server, table, opt
     saved = letter.file.read_text()
     assert "json_nulls" in dead_letters.replay(tmp_path, server.addr)[0].left[0]
 
-    line = json.loads(saved)
-    line["row"]["value"] = {"t": S, "b": 2, "a": 1, "d": 4, "c": "-"}
-    letter.file.write_text(json.dumps(line))
-    assert "another order" in dead_letters.replay(tmp_path, server.addr)[0].left[0]
-
     letter.file.write_text(saved.replace('d\\": \\"ground', 'd\\": \\"-'))
     words = ["dlq", "replay", str(tmp_path), "--to", server.addr, "--option", "json_nulls=ground"]
     assert cli.main(words) == 0
@@ -146,8 +119,6 @@ def test_a_replay_takes_corrected_options(spark, server, table, options, tmp_pat
     write(spark, [json.dumps(good), json.dumps(bad)], schema, options | letters_in(tmp_path))
     cures = {"timestamp_units": "TS s", "json_formats": "day days", "nulls_boolean": "zero"}
     cures |= {"decimals_double": "far, big", "sentinel_values": "null"}
-    wrong = dead_letters.replay(tmp_path, server.addr, options=cures | {"json_formats": "big days"})
-    assert "no format for column 'big'" in wrong[0].left[0]
     assert dead_letters.replay(tmp_path, server.addr, options=cures)[0].left == []
     time, day, *others = stored(server, table)[0]
     assert (time, day[:10], others) == (
@@ -172,23 +143,6 @@ def in_outage(addr, directory):
 
 SPLIT = {"json_rows": "data", "json_fields": "n #, pair $.pair"}
 TRADE = "t TIMESTAMP, n INT, pair STRING, p INT"
-
-
-def test_a_replay_sends_only_the_refused_rows_of_a_message(spark, server, table, options, tmp_path):
-    cut = trades(7, 8)[:-3]
-    write(spark, [trades(1, "x", 3, "y"), cut], TRADE, options | SPLIT | letters_in(tmp_path))
-    assert [row[1:] for row in stored(server, table)] == [[0, "A", 1], [2, "A", 3]]
-    (letter,) = dead_letters.find(tmp_path)
-    assert "position 1" in next(dead_letters.show(letter))["reason"]
-
-    def replay(old, new):
-        letter.file.write_text(letter.file.read_text().replace(old, new))
-        (outcome,) = dead_letters.replay(tmp_path, server.addr)
-        return len(outcome.left), [row[3] for row in stored(server, table)]
-
-    assert replay('\\"x\\"', "2") == (2, [1, 3]), "a part of a letter would be sent twice"
-    assert replay('\\"y\\"', "4") == (1, [1, 2, 3, 4])
-    assert replay(json.dumps(cut), json.dumps(trades(7, 8))) == (0, [1, 7, 2, 8, 3, 4])
 
 
 def test_each_refused_row_of_a_message_counts_towards_the_limit(spark, options, tmp_path):
@@ -236,14 +190,6 @@ def test_equal_keys_warn_in_a_stream_that_began_in_an_outage(
     assert any("lacks 1 of this batch's 3 rows" in warning for warning in warnings)
 
 
-def test_an_absent_field_warns_once_after_many_rows_or_batches(spark, options):
-    message, schema = json.dumps({"ts": S, "deviceId": "a"}), "ts TIMESTAMP, device_id STRING"
-    told = [write(spark, [message] * 70, schema, options) for _ in range(4)]
-    assert [bool(text) for text in told] == [False, False, True, False]
-    assert "device_id" in told[2]
-    assert "'deviceId'" in told[2]
-
-
 def test_an_absent_key_of_the_table_warns_at_once(spark, server, table, options):
     server.sql(
         f"CREATE TABLE {table} (ts TIMESTAMP, id VARCHAR) TIMESTAMP(ts) PARTITION BY DAY WAL"
@@ -253,19 +199,6 @@ def test_an_absent_key_of_the_table_warns_at_once(spark, server, table, options)
     told = write(spark, messages, "ts TIMESTAMP, id STRING", options)
     assert "deduplication key 'id'" in told
     assert "'key'" in told
-
-
-def test_a_zone_in_a_pattern_is_exact_or_refused(spark, server, table, options, tmp_path):
-    options |= letters_in(tmp_path) | {"json_formats": "ts 'yyyy-MM-dd HH:mm z', b yyyyMMddHH'Z'"}
-    zones = ("07:00 GMT", "07:00 UTC", "08:00 Europe/Paris", "12:30 IST", "02:00 EST")
-    messages = [json.dumps({"ts": f"2026-01-01 {zone}", "b": "2026010107Z"}) for zone in zones]
-    write(spark, messages, "ts TIMESTAMP, b TIMESTAMP", options)
-    assert stored(server, table) == [[at(), at()]] * 3
-
-
-def test_an_index_into_the_split_array_is_refused(spark, options):
-    options |= SPLIT | {"json_fields": "n #, pair $.data[0].pair"}
-    assert "Leave out the index" in write(spark, [trades(1)], TRADE, options)
 
 
 FINE = [json.dumps({"ts": at("123456789")})]

@@ -35,22 +35,12 @@ def test_flatten_writes_lists_of_text_and_maps_as_json(save, server, table):
     assert stored(server, table) == [row, row]
 
 
-@pytest.mark.parametrize(
-    ("number", "options", "fraction"),
-    [
-        ("1767603600.000001D", {"timestamp_unit": "s"}, "000001"),
-        ("1767603600123.456D", {}, "123456"),
-        ("1767603600.1234567D", {"time_precision": "truncate"}, "123456"),
-        ("1767603600.1234567D", {"column_types": "ts TIMESTAMP_NS"}, "123456700"),
-        ("1.7676036001E18D", {}, "100000"),
-        ("1767603600123456789BD", {"timestamp_unit": "ns"}, "123456789"),
-    ],
-)
-def test_a_fraction_gives_the_same_time_as_in_json(save, server, table, number, options, fraction):
-    save(f"{number} ts", **options)
-    message = f"""'{{"ts":{number.rstrip("BD")}}}' value"""
-    save(message, json_column="value", json_schema="ts TIMESTAMP", **options)
-    assert stored(server, table) == 2 * [[f"{SECOND}.{fraction}Z"]]
+def test_a_decimal_gives_the_same_time_as_in_json(save, server, table):
+    """``ConversionsTest`` has the doubles."""
+    save("1767603600123456789BD ts", timestamp_unit="ns")
+    message = """'{"ts":1767603600123456789}' value"""
+    save(message, json_column="value", json_schema="ts TIMESTAMP", timestamp_unit="ns")
+    assert stored(server, table) == 2 * [[f"{SECOND}.123456789Z"]]
 
 
 def test_a_fraction_keeps_its_nanoseconds_through_an_outage(save, server, table, tmp_path):
