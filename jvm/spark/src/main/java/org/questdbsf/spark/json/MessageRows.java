@@ -14,6 +14,7 @@ import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.unsafe.types.UTF8String;
+import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.message.FieldFault;
@@ -46,6 +47,7 @@ public final class MessageRows {
   private final int[] slots; // of the layout's columns, in a row of the flat schema
   private final int[] others;
   private final UnaryOperator<InternalRow> flatten;
+  private final ConversionRules rules;
   private final MessageParser parser;
   private int time = -1; // the designated timestamp's place in the layout, if the message has it
   private List<Object[]> rows = List.of();
@@ -81,12 +83,13 @@ public final class MessageRows {
     for (int i = 0; i < slots.length; i++) {
       time = Names.fold(columns[slots[i]].name()).equals(timestamp) ? i : time;
     }
+    this.rules = SenderSettings.rules(options);
     this.parser =
         new MessageParser(
             layout,
             slots,
             columns.length,
-            SenderSettings.rules(options),
+            rules,
             new SparkValues(),
             EngineContext.shared().clock().now());
   }
@@ -147,7 +150,7 @@ public final class MessageRows {
     boolean cuts =
         time >= 0
             && table != null
-            && options.is(SfOption.TIME_PRECISION, "truncate")
+            && rules.cutsTimes()
             && settings.plan().designated().target().type() == QwpType.TIMESTAMP;
     if (!keys.isEmpty()
         && IntStream.of(compared).allMatch(i -> layout.columns().get(i).path() != null)) {

@@ -10,6 +10,7 @@ import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.unsafe.types.UTF8String;
+import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.Names;
@@ -19,6 +20,7 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.ImpliedOptions;
 import org.questdbsf.spark.plan.MessageColumn;
+import org.questdbsf.spark.plan.SenderSettings;
 
 /**
  * Makes of each message the rows that the sink would store, and one more row if the sink would
@@ -42,9 +44,10 @@ final class ParsedRows {
     this.messages = new MessageRows(flat, options, zone);
     this.encoder = new TrialEncoder(flat, options);
     this.ordinals = IntStream.range(0, columns.length).filter(flat::isInMessage).toArray();
+    ConversionRules rules = SenderSettings.rules(options);
     this.fields =
         IntStream.of(ordinals)
-            .mapToObj(i -> new ParsedValues(columns[i], encoder.cell(i), options))
+            .mapToObj(i -> new ParsedValues(columns[i], encoder.cell(i), rules))
             .toArray(ParsedValues[]::new);
     this.withNanos = Stream.of(fields).filter(ParsedValues::hasNanos).toArray(ParsedValues[]::new);
     this.width = schema().length();

@@ -21,12 +21,11 @@ import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.types.VarcharType;
 import org.questdbsf.convert.ColumnType;
+import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.spark.encode.RowFault;
-import org.questdbsf.spark.options.SfOption;
-import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.SparkType;
 
 /** Gives the values of one field the form that a DataFrame can hold. */
@@ -38,14 +37,14 @@ final class ParsedValues {
   private final boolean nested;
   private final boolean cutsTimes;
 
-  ParsedValues(StructField field, ColumnBuffer cell, SfOptions options) {
+  ParsedValues(StructField field, ColumnBuffer cell, ConversionRules rules) {
     this.name = field.name();
     this.type = plain(field.dataType());
     this.cell = cell;
     this.absent = cell == null || ColumnType.of(cell.type()).hasNull() ? null : zero(type);
     this.nested =
         type instanceof StructType || type instanceof ArrayType || type instanceof MapType;
-    this.cutsTimes = options.is(SfOption.TIME_PRECISION, "truncate") || hasNanos();
+    this.cutsTimes = rules.cutsTimes() || hasNanos();
   }
 
   String name() {
