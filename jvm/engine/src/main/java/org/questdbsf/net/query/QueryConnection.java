@@ -52,6 +52,7 @@ public final class QueryConnection {
   private final BlockingQueue<byte[]> queue = new LinkedBlockingQueue<>();
   private final AtomicLong queuedBytes = new AtomicLong();
   private volatile String endReason;
+  private volatile int closeCode;
 
   private QueryConnection(Channel channel, ResponseSanitizer sanitizer, long maxQueuedBytes) {
     this.channel = channel;
@@ -115,6 +116,11 @@ public final class QueryConnection {
   /** Runs on the event loop only, so that the latest check wins. */
   private void updateAutoRead() {
     channel.config().setAutoRead(queuedBytes.get() <= maxQueuedBytes);
+  }
+
+  /** The code of the server's close frame; 0 if no such frame has come. */
+  public int closeCode() {
+    return closeCode;
   }
 
   /** Returns a server's text without secrets and control characters. */
@@ -183,6 +189,7 @@ public final class QueryConnection {
       } else if (frame instanceof PingWebSocketFrame && channel.isWritable()) {
         ctx.writeAndFlush(new PongWebSocketFrame(frame.content().retain()));
       } else if (frame instanceof CloseWebSocketFrame close) {
+        closeCode = close.statusCode();
         end("the server sent close code " + close.statusCode() + " " + close.reasonText());
       } else if (frame instanceof TextWebSocketFrame) {
         end("the server sent a text frame");

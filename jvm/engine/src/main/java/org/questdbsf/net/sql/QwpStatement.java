@@ -24,7 +24,7 @@ import org.questdbsf.runtime.EngineContext;
 final class QwpStatement {
   private static final long NO_CREDIT_LIMIT = 0;
   private static final int STATUS_NOT_ALLOWED = 0x08;
-  private static final String TOO_BIG = "close code 1009";
+  private static final int CLOSE_TOO_BIG = 1009;
 
   /** The number is a position in the statement, or an error code of the server's system. */
   private static final Pattern NUMBERED = Pattern.compile("\\[-?\\d+] ");
@@ -60,7 +60,7 @@ final class QwpStatement {
       return answer;
     } catch (IOException e) {
       connection.abort();
-      if (e.getMessage().contains(TOO_BIG)) {
+      if (connection.closeCode() == CLOSE_TOO_BIG) {
         throw new SfException(
             ErrorCode.LIMIT_EXCEEDED,
             ("the SQL statement is too long for %s: its request has %s bytes. Shorten it, or raise"
