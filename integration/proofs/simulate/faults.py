@@ -104,7 +104,7 @@ DRIVER_FAULTS = (
         "a refused login counts as an answer",
         "state/ServerTroubles",
         "if (found.isOk()) {",
-        "if (found.isOk() || OF_LOGIN.matcher(found.cause()).find()) {",
+        "if (found.isOk() || found.causeKind() == CauseKind.LOGIN) {",
     ),
     fault("a batch that waits has no age", "state/QueryState", "health.batchWaits()", "false"),
     fault(

@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.net.Endpoint;
 
 /**
@@ -54,5 +55,5 @@ public interface AdmissionCheck {
   }
 
   /** The failure of a producer's lookup, and when it first failed. */
-  record Wait(Instant since, String cause) {}
+  record Wait(Instant since, String cause, CauseKind causeKind) {}
 }

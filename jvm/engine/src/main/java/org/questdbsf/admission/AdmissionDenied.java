@@ -1,5 +1,6 @@
 package org.questdbsf.admission;
 
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.Endpoint;
@@ -9,7 +10,7 @@ import org.questdbsf.net.Endpoint;
  * incompatible table, will not resolve itself. Otherwise the loop reconnects with the usual pacing
  * and checks again.
  */
-public final class AdmissionDenied extends Exception {
+public final class AdmissionDenied extends Exception implements CauseKind.Carrier {
   private static final long serialVersionUID = 1L;
 
   private final boolean terminal;
@@ -39,6 +40,17 @@ public final class AdmissionDenied extends Exception {
 
   public boolean terminal() {
     return terminal;
+  }
+
+  /** A failed creation or repair has its own advice, and so is no unknown refusal. */
+  @Override
+  public CauseKind causeKind() {
+    CauseKind kind = CauseKind.of(error());
+    boolean isOfPlainLookup = error().code() == ErrorCode.CONNECT_FAILED;
+    if (kind == CauseKind.UNKNOWN_REFUSAL && !isOfPlainLookup) {
+      return CauseKind.OTHER;
+    }
+    return kind;
   }
 
   /** The table at fault, or null. */

@@ -29,8 +29,6 @@ public final class RetentionFloor {
   /** A table whose newest row has this age counts as current. */
   private static final long CURRENT_MICROS = 600 * MICROS;
 
-  private static final String TOO_OLD = "is older than the table's TTL allows";
-
   /**
    * One value, so that no reader pairs an old amount with a new unit.
    *
@@ -90,13 +88,8 @@ public final class RetentionFloor {
 
   /** Says why a row of this time is refused. */
   public static String reason(Object time, Object floor) {
-    return "%s %s (%s): the server would acknowledge the row and discard it. Filter such rows, or raise the TTL"
-        .formatted(time, TOO_OLD, floor);
-  }
-
-  /** Whether the text of an error has a {@link #reason}, and lists no fault of a further row. */
-  public static boolean isReason(String text) {
-    return text.contains(TOO_OLD) && !text.contains("; row ");
+    return "%s is older than the table's TTL allows (%s): the server would acknowledge the row and discard it. Filter such rows, or raise the TTL"
+        .formatted(time, floor);
   }
 
   /** Whether the table has a TTL at all. */

@@ -17,6 +17,7 @@ import org.questdbsf.admission.TableInspection.Assessment;
 import org.questdbsf.admission.TableInspection.Subject;
 import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.admission.WatchedTable.Basis;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
@@ -266,17 +267,20 @@ public final class TableCheck implements AdmissionCheck {
         : suspended.among(name -> known.find(name) != null, endpoint);
   }
 
-  /**
-   * Says why the producer waits for a server, or null when it has stopped; see {@link #awaited()}.
-   */
-  public void awaited(String cause) {
+  /** Says why the producer waits for a server; see {@link #awaited()}. */
+  public void awaited(String cause, CauseKind causeKind) {
     Wait last = awaited;
-    awaited = cause == null ? null : new Wait(last == null ? clock.now() : last.since(), cause);
+    awaited = new Wait(last == null ? clock.now() : last.since(), cause, causeKind);
   }
 
   @Override
   public Wait awaited() {
     return awaited;
+  }
+
+  /** Says that the producer no longer waits. */
+  public void endWait() {
+    awaited = null;
   }
 
   /** Checks all tables as they are now, for a caller that sends no frames. */

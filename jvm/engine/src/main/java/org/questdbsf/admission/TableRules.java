@@ -1,7 +1,5 @@
 package org.questdbsf.admission;
 
-import static org.questdbsf.convert.ColumnConverter.invalid;
-
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
@@ -86,7 +84,7 @@ public final class TableRules {
   public void checkTime(long micros, long keptFrom) {
     state.readOnly().check(micros);
     if (micros < keptFrom) {
-      throw invalid("time " + RetentionFloor.reason(instant(micros), instant(keptFrom)));
+      throw new TooOld("time " + RetentionFloor.reason(instant(micros), instant(keptFrom)));
     }
   }
 

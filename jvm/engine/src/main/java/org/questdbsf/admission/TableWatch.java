@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.questdbsf.convert.ColumnType;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.metadata.ServerRelease;
 
 /**
@@ -76,9 +77,14 @@ public interface TableWatch {
   }
 
   /** Why frames or OKs wait. */
-  record Obstacle(Kind kind, String cause) {
+  record Obstacle(Kind kind, String cause, CauseKind causeKind) {
+    Obstacle(Kind kind, String cause) {
+      this(kind, cause, CauseKind.OTHER);
+    }
+
     static Obstacle of(Kind kind, AdmissionDenied denied) {
-      return new Obstacle(kind, denied.error().detail().replaceFirst("\\.$", ""));
+      return new Obstacle(
+          kind, denied.error().detail().replaceFirst("\\.$", ""), denied.causeKind());
     }
 
     /** What may end it. */

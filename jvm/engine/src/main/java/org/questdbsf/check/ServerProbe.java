@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.ConnectSettings;
@@ -37,7 +38,7 @@ public final class ServerProbe {
    *
    * @param host the last server tried
    */
-  public record Unreachable(String host, String cause) {}
+  public record Unreachable(String host, String cause, CauseKind causeKind) {}
 
   /** What a server says of itself when it accepts a connection. */
   record Greeting(Endpoint host, String role, int maxBatchBytes) {}
@@ -63,7 +64,9 @@ public final class ServerProbe {
       return Optional.empty();
     }
     List<Endpoint> hosts = settings.endpoints();
-    return Optional.of(new Unreachable(hosts.get(hosts.size() - 1).toString(), round.describe()));
+    return Optional.of(
+        new Unreachable(
+            hosts.get(hosts.size() - 1).toString(), round.describe(), round.causeKind()));
   }
 
   /** Connects and disconnects, and returns the probe with what it has found. */
@@ -84,7 +87,8 @@ public final class ServerProbe {
       return Optional.empty();
     }
     return Optional.of(
-        new Unreachable(round.failures().get(0).endpoint().toString(), round.describe()));
+        new Unreachable(
+            round.failures().get(0).endpoint().toString(), round.describe(), round.causeKind()));
   }
 
   /** The servers that have failed, with their causes. */

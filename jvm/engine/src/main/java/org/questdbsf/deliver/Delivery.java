@@ -9,6 +9,7 @@ import java.util.function.IntSupplier;
 import org.questdbsf.admission.AdmissionCheck;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
@@ -16,6 +17,7 @@ import org.questdbsf.reject.Category;
 import org.questdbsf.reject.FrameRefusal.Retryability;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.slot.log.SegmentRing;
+import org.questdbsf.status.DeliveryState;
 import org.questdbsf.status.SenderCounters;
 import org.questdbsf.status.SenderState;
 import org.questdbsf.target.SlotTargetFile;
@@ -157,16 +159,27 @@ public final class Delivery implements AutoCloseable {
    * BACKPRESSURE if the loop is well and frames have to wait.
    */
   public SenderState state() {
+    return detailedState().toSenderState();
+  }
+
+  /** As {@link #state}, with the kind of the cause. */
+  public DeliveryState detailedState() {
     Optional<SfException> failure = ring.failure(); // first: the loop fails before its ring
-    SenderState loopState = context.progress().state();
+    DeliveryState loopState = context.progress().detailedState();
     AdmissionCheck.Wait wait = context.admission().awaited();
     if (wait != null && loopState.kind() == SenderState.Kind.OK) {
       loopState =
-          new SenderState(
-              SenderState.Kind.UNANSWERED, wait.since(), wait.cause(), loopState.host(), 0);
+          new DeliveryState(
+              SenderState.Kind.UNANSWERED,
+              wait.since(),
+              wait.cause(),
+              wait.causeKind(),
+              loopState.host(),
+              0);
     }
     if (failure.isPresent() && loopState.kind() != SenderState.Kind.FAILED) {
-      return impaired(SenderState.Kind.FAILED, 0, failure.get().getMessage(), loopState);
+      return impaired(
+          SenderState.Kind.FAILED, 0, failure.get().getMessage(), CauseKind.OTHER, loopState);
     }
     long stalled = outbox.stalledMillis();
     // A ring that fills while its loop waits for a connection permit is not backpressure from the
@@ -175,23 +188,36 @@ public final class Delivery implements AutoCloseable {
         (stalled >= STALL_MILLIS || ring.isBlocked())
             && (ring.lacksDiskSpace() || !context.progress().waitsForPermit());
     if (loopState.kind() == SenderState.Kind.OK && full) {
-      String cause = ring.lacksDiskSpace() ? DISK_IS_FULL : loopState.cause();
-      return impaired(SenderState.Kind.BACKPRESSURE, stalled, cause, loopState);
+      if (ring.lacksDiskSpace()) {
+        return impaired(
+            SenderState.Kind.BACKPRESSURE, stalled, DISK_IS_FULL, CauseKind.OTHER, loopState);
+      }
+      return impaired(
+          SenderState.Kind.BACKPRESSURE,
+          stalled,
+          loopState.cause(),
+          loopState.causeKind(),
+          loopState);
     }
     impaired = null;
     return loopState;
   }
 
   /** The state dates from when it was first seen, unless a frame has been published since. */
-  private SenderState impaired(
-      SenderState.Kind kind, long stalledMillis, String cause, SenderState loopState) {
+  private DeliveryState impaired(
+      SenderState.Kind kind,
+      long stalledMillis,
+      String cause,
+      CauseKind causeKind,
+      DeliveryState loopState) {
     Impaired last = impaired;
     long published = ring.publishedFsn();
     if (last == null || last.kind() != kind || last.publishedFsn() != published) {
       last = new Impaired(kind, published, context.clock().now().minusMillis(stalledMillis));
       impaired = last;
     }
-    return new SenderState(kind, last.since(), cause, loopState.host(), loopState.attempts());
+    return new DeliveryState(
+        kind, last.since(), cause, causeKind, loopState.host(), loopState.attempts());
   }
 
   public Optional<SenderError> terminalError() {

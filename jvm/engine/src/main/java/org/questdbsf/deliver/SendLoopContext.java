@@ -115,7 +115,7 @@ record SendLoopContext(
         times,
         sizeLimit::limit,
         sizeLimit::neverFitted,
-        inbox::offer,
+        inbox,
         inbox.logs(),
         engine.warnOnce(),
         server(),

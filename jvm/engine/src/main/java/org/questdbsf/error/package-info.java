@@ -4,7 +4,7 @@
  *
  * <p>{@code Escaping}, {@code EscapingLogger} and {@code ShellWord} make text safe for messages,
  * logs and advised commands. {@code PlainErrors} serializes errors for a receiver that lacks this
- * library.
+ * library. {@code CauseKind} classifies the cause of a wait.
  */
 @org.questdbsf.Internal
 package org.questdbsf.error;

@@ -1,12 +1,13 @@
 package org.questdbsf.net;
 
 import java.util.Objects;
+import org.questdbsf.error.CauseKind;
 
 /**
  * A failed attempt to connect. The message gives the endpoint, what happened, the server's text if
  * any, and what to check. It never holds a credential.
  */
-public final class ConnectFailure extends Exception {
+public final class ConnectFailure extends Exception implements CauseKind.Carrier {
   private static final long serialVersionUID = 1L;
 
   /** Classes of failure, by what a reconnect loop does about them. */
@@ -35,6 +36,7 @@ public final class ConnectFailure extends Exception {
   private final Kind kind;
   private final Endpoint endpoint;
   private final int httpStatus;
+  private CauseKind causeKind;
   private boolean hungUp;
   private boolean ofProxy;
   private boolean ofHostName;
@@ -46,6 +48,7 @@ public final class ConnectFailure extends Exception {
     this.kind = Objects.requireNonNull(kind, "kind");
     this.endpoint = Objects.requireNonNull(endpoint, "endpoint");
     this.httpStatus = httpStatus;
+    this.causeKind = CauseKind.ofRequest(httpStatus, cause);
   }
 
   public static ConnectFailure transport(Endpoint endpoint, String message, Throwable cause) {
@@ -93,12 +96,23 @@ public final class ConnectFailure extends Exception {
   public ConnectFailure awaitingRotation(String note) {
     var copy = new ConnectFailure(kind, endpoint, httpStatus, getMessage() + note, getCause());
     copy.awaitsRotation = true;
-    return copy;
+    return copy.causedBy(causeKind);
   }
 
   /** Whether this failure of a {@link Login} may still pass, whatever its kind. */
   public boolean awaitsRotation() {
     return awaitsRotation;
+  }
+
+  /** Marks a failure whose status and cause do not tell its {@link CauseKind}. */
+  public ConnectFailure causedBy(CauseKind known) {
+    causeKind = known;
+    return this;
+  }
+
+  @Override
+  public CauseKind causeKind() {
+    return causeKind;
   }
 
   public Kind kind() {

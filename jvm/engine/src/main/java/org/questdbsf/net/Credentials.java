@@ -2,6 +2,7 @@ package org.questdbsf.net;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import org.questdbsf.error.CauseKind;
 
 /** Supplies the value of the {@code Authorization} header. */
 public interface Credentials {
@@ -30,14 +31,18 @@ public interface Credentials {
     try {
       value = authorization();
     } catch (RuntimeException e) {
-      throw ConnectFailure.misconfigured(endpoint, prefix + Channels.describe(e), e);
+      throw ConnectFailure.misconfigured(endpoint, prefix + Channels.describe(e), e)
+          .causedBy(CauseKind.LOGIN);
     }
     // checked here, because Netty's own message would show the value
     for (int i = 0; value != null && i < value.length(); i++) {
       if (value.charAt(i) < ' ' || value.charAt(i) > '~') {
         String problem = "the Authorization header has an invalid character at index " + i;
         throw ConnectFailure.misconfigured(
-            endpoint, prefix + problem + "; check the token file for a trailing line break", null);
+                endpoint,
+                prefix + problem + "; check the token file for a trailing line break",
+                null)
+            .causedBy(CauseKind.LOGIN);
       }
     }
     return value;

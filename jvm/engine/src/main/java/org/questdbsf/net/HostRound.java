@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.net.ConnectFailure.Kind;
 
 /**
@@ -86,7 +87,15 @@ public final class HostRound {
     ConnectFailure first = failures().get(0);
     Kind kind = only(first.kind()) ? first.kind() : Kind.TRANSPORT;
     return new ConnectFailure(
-        kind, first.endpoint(), first.httpStatus(), describe(), first.getCause());
+            kind, first.endpoint(), first.httpStatus(), describe(), first.getCause())
+        .causedBy(causeKind());
+  }
+
+  /** The kind of all failures together. */
+  public CauseKind causeKind() {
+    return failures.values().stream()
+        .map(ConnectFailure::causeKind)
+        .reduce(CauseKind.OTHER, CauseKind::and);
   }
 
   /** Each server's failure, in one line. */

@@ -20,6 +20,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.dir.SlotDirectory;
+import org.questdbsf.status.DeliveryState;
 import org.questdbsf.status.SenderErrorHandler;
 import org.questdbsf.status.SenderState;
 import org.questdbsf.target.SlotTarget;
@@ -194,9 +195,9 @@ public final class DrainerPool implements AutoCloseable {
   }
 
   /** The states of the drainers whose frames do not get through, and are still tried. */
-  public List<SenderState> hindered() {
+  public List<DeliveryState> hindered() {
     return active.stream()
-        .map(drainer -> drainer.delivery().state())
+        .map(drainer -> drainer.delivery().detailedState())
         .filter(state -> state.kind() != SenderState.Kind.OK)
         .filter(state -> state.kind() != SenderState.Kind.FAILED)
         .toList();

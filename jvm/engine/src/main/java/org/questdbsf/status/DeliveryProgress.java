@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.reject.SenderError;
@@ -31,15 +32,17 @@ public final class DeliveryProgress {
   private volatile boolean waitsForPermit;
   private volatile TerminalFailure failure;
   private volatile boolean failureSeen;
-  private SenderState degraded; // applies until frames are acknowledged; loop's thread only
-  private volatile SenderState state;
+  private DeliveryState degraded; // applies until frames are acknowledged; loop's thread only
+  private volatile DeliveryState state;
   private volatile long unverifiedFsn = -1;
   private volatile Instant lookupBegan; // null outside a lookup
 
   public DeliveryProgress(String name, Clock clock) {
     this.name = name;
     this.clock = clock;
-    this.state = new SenderState(Kind.RECONNECTING, clock.now(), NOT_CONNECTED_YET, null, 0);
+    this.state =
+        new DeliveryState(
+            Kind.RECONNECTING, clock.now(), NOT_CONNECTED_YET, CauseKind.OTHER, null, 0);
   }
 
   /**
@@ -50,12 +53,13 @@ public final class DeliveryProgress {
   }
 
   /** Records a connection attempt during an outage that began at {@code since}. */
-  public void reconnecting(Instant since, String cause, String host, int attempts) {
+  public void reconnecting(
+      Instant since, String cause, CauseKind causeKind, String host, int attempts) {
     // The very first attempt has no host or cause to tell. The first attempt after a refusal is
     // part of the retry.
     boolean tried = attempts > 0;
     if (tried || connectedOnce && degraded == null) {
-      state = new SenderState(Kind.RECONNECTING, since, cause, host, attempts);
+      state = new DeliveryState(Kind.RECONNECTING, since, cause, causeKind, host, attempts);
       wakeWaiters();
     }
   }
@@ -74,20 +78,20 @@ public final class DeliveryProgress {
 
   /** Records that a server is refusing the head frame. */
   public void refusing(String cause, String host) {
-    degraded(Kind.REJECTING, clock.now(), cause, host);
+    degraded(Kind.REJECTING, clock.now(), cause, CauseKind.OTHER, host);
   }
 
   /** Records that a connected server has left frames unacknowledged for {@code nanos}. */
   public void unanswered(long nanos, String host) {
     if (degraded == null) {
       Instant since = clock.now().minusNanos(nanos);
-      degraded(Kind.UNANSWERED, since, "no acknowledgement since " + since, host);
+      degraded(Kind.UNANSWERED, since, "no acknowledgement since " + since, CauseKind.OTHER, host);
     }
   }
 
   /** Records that frames or their OKs have waited for {@code nanos} because of a lookup. */
-  public void waitsForLookup(long nanos, String cause, String host) {
-    degraded(Kind.UNANSWERED, clock.now().minusNanos(nanos), cause, host);
+  public void waitsForLookup(long nanos, String cause, CauseKind causeKind, String host) {
+    degraded(Kind.UNANSWERED, clock.now().minusNanos(nanos), cause, causeKind, host);
   }
 
   /** Records that a lookup begins or has ended. One that drags on shows in the state. */
@@ -104,9 +108,9 @@ public final class DeliveryProgress {
     return unverifiedFsn;
   }
 
-  private void degraded(Kind kind, Instant since, String cause, String host) {
+  private void degraded(Kind kind, Instant since, String cause, CauseKind causeKind, String host) {
     Instant first = degraded == null ? since : degraded.since();
-    degraded = new SenderState(kind, first, cause, host, 0);
+    degraded = new DeliveryState(kind, first, cause, causeKind, host, 0);
     state = degraded;
   }
 
@@ -126,17 +130,22 @@ public final class DeliveryProgress {
     wakeWaiters();
   }
 
-  private SenderState ok(String host) {
+  private DeliveryState ok(String host) {
     String cause = state.host() == null ? null : state.cause();
-    return new SenderState(Kind.OK, clock.now(), cause, host, 0);
+    return new DeliveryState(Kind.OK, clock.now(), cause, state.causeKind(), host, 0);
   }
 
   /** Records the loop's terminal failure. */
   public void failed(TerminalFailure why) {
-    SenderState now = state;
+    DeliveryState now = state;
     state =
-        new SenderState(
-            Kind.FAILED, why.error().at(), why.error().describe(), now.host(), now.attempts());
+        new DeliveryState(
+            Kind.FAILED,
+            why.error().at(),
+            why.error().describe(),
+            CauseKind.OTHER,
+            now.host(),
+            now.attempts());
     failure = why;
     wakeWaiters();
   }
@@ -210,13 +219,23 @@ public final class DeliveryProgress {
 
   /** The last recorded state, or UNANSWERED while a lookup drags on. */
   public SenderState state() {
-    SenderState now = state;
+    return detailedState().toSenderState();
+  }
+
+  /** As {@link #state}, with the kind of the cause. */
+  public DeliveryState detailedState() {
+    DeliveryState now = state;
     Instant began = lookupBegan;
     if (now.kind() == Kind.OK
         && began != null
         && began.plusNanos(UNANSWERED_NANOS).isBefore(clock.now())) {
-      return new SenderState(
-          Kind.UNANSWERED, began, "the lookup of a table has no answer yet", now.host(), 0);
+      return new DeliveryState(
+          Kind.UNANSWERED,
+          began,
+          "the lookup of a table has no answer yet",
+          CauseKind.OTHER,
+          now.host(),
+          0);
     }
     return now;
   }

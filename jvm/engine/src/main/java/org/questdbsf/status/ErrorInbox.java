@@ -23,11 +23,13 @@ import org.slf4j.Logger;
  * something to deliver. An inbox uses at most one thread at a time, so a slow handler delays no
  * other sender.
  */
-public final class ErrorInbox {
+public final class ErrorInbox implements ErrorReceiver {
   private static final Logger LOG = EscapingLogger.of(ErrorInbox.class);
   private static final long CLOSE_MILLIS = 100;
   private static final PerContext<ThreadPoolExecutor> DISPATCHERS =
       PerContext.of(ErrorInbox::dispatchers);
+
+  private record Queued(SenderError error, boolean ofExpiredRows) {}
 
   private final String sender;
   private final int capacity;
@@ -35,7 +37,7 @@ public final class ErrorInbox {
   private final Consumer<SenderError> delivered;
   private final SenderCounters counters;
   private final EngineContext context;
-  private final ArrayDeque<SenderError> waiting = new ArrayDeque<>();
+  private final ArrayDeque<Queued> waiting = new ArrayDeque<>();
   private Thread dispatcher;
   private boolean dispatching;
 
@@ -77,20 +79,34 @@ public final class ErrorInbox {
 
   /** Queues an error. Any thread; never blocks. */
   public void offer(SenderError error) {
+    enqueue(new Queued(error, false));
+  }
+
+  @Override
+  public void onError(SenderError error) {
+    offer(error);
+  }
+
+  @Override
+  public void onExpiredRows(SenderError error) {
+    enqueue(new Queued(error, true));
+  }
+
+  private void enqueue(Queued queued) {
     counters.errorNotificationsOffered.increment();
     synchronized (waiting) {
       if (waiting.size() == capacity) {
         waiting.removeFirst();
         counters.errorNotificationsDropped.increment();
       }
-      waiting.addLast(error);
+      waiting.addLast(queued);
     }
     startDispatcher();
   }
 
   /** If no thread is available, errors stay queued until the next offer or {@link #close}. */
   private void startDispatcher() {
-    SenderError newest;
+    Queued newest;
     synchronized (waiting) {
       newest = waiting.peekLast();
       if (dispatching || newest == null) {
@@ -105,7 +121,8 @@ public final class ErrorInbox {
         dispatching = false;
         waiting.notifyAll();
       }
-      LOG.error("sender '{}': no thread for the error handler; {}", sender, newest.describe(), e);
+      LOG.error(
+          "sender '{}': no thread for the error handler; {}", sender, newest.error.describe(), e);
     }
   }
 
@@ -113,31 +130,36 @@ public final class ErrorInbox {
     synchronized (waiting) {
       dispatcher = Thread.currentThread();
     }
-    for (SenderError error = next(); error != null; error = next()) {
-      deliver(error);
+    for (Queued queued = next(); queued != null; queued = next()) {
+      deliver(queued);
     }
   }
 
-  private SenderError next() {
+  private Queued next() {
     synchronized (waiting) {
-      SenderError error = waiting.pollFirst();
-      if (error == null) {
+      Queued queued = waiting.pollFirst();
+      if (queued == null) {
         dispatching = false;
         dispatcher = null;
         waiting.notifyAll();
       }
-      return error;
+      return queued;
     }
   }
 
-  private void deliver(SenderError error) {
+  private void deliver(Queued queued) {
+    SenderError error = queued.error;
     if (handler == null) {
       log(error);
       counters.errorNotificationsDelivered.increment();
       return;
     }
     try {
-      handler.onError(error);
+      if (queued.ofExpiredRows && handler instanceof ErrorReceiver receiver) {
+        receiver.onExpiredRows(error);
+      } else {
+        handler.onError(error);
+      }
     } catch (Throwable thrown) {
       // Whatever a handler does, the next error must still be delivered.
       LOG.error("sender '{}': the error handler threw; error {}", sender, error.describe(), thrown);

@@ -15,11 +15,14 @@ import org.questdbsf.admission.TableWatch.Lookup;
 import org.questdbsf.admission.TableWatch.LookupResult;
 import org.questdbsf.admission.TableWatch.Obstacle;
 import org.questdbsf.admission.TableWatch.Query;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.Logs;
 import org.questdbsf.fixture.RawServer.Request;
+import org.questdbsf.fixture.Senders;
 import org.questdbsf.sender.Sender;
+import org.questdbsf.sender.SenderStates;
 import org.questdbsf.status.DeliveryProgress;
 import org.questdbsf.status.SenderState;
 import org.questdbsf.testserver.Release;
@@ -41,6 +44,8 @@ class RefusedLookupsTest extends WithOwnClock {
     assertTrueEventually(
         () -> String.valueOf(sender.state().cause()).contains("HTTP " + status), "the cause");
     assertEquals(SenderState.Kind.UNANSWERED, sender.state().kind());
+    boolean isDenied = status == 401 || status == 403;
+    assertEquals(isDenied, SenderStates.detailed(sender).causeKind() == CauseKind.LOGIN);
   }
 
   @ParameterizedTest
@@ -57,6 +62,15 @@ class RefusedLookupsTest extends WithOwnClock {
       assertEquals(SenderState.Kind.OK, sender.state().kind());
     }
     assertOnce(table, 3);
+  }
+
+  @Test
+  void aSecretThatCannotBeReadIsATroubleOfTheLogin() throws Exception {
+    try (Sender sender =
+        Senders.builder("127.0.0.1:" + server.port(), "token=${env:QUESTDB_SF_NOT_SET};").build()) {
+      assertTrueEventually(
+          () -> SenderStates.detailed(sender).causeKind() == CauseKind.LOGIN, "the kind");
+    }
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.fixture.ManualClock;
 import org.questdbsf.status.SenderState.Kind;
 
@@ -13,7 +14,7 @@ class DeliveryProgressTest {
   private final DeliveryProgress progress = new DeliveryProgress("s", clock);
 
   private void reconnecting(int attempts) {
-    progress.reconnecting(clock.now(), "refused", "h:1", attempts);
+    progress.reconnecting(clock.now(), "refused", CauseKind.OTHER, "h:1", attempts);
   }
 
   @Test

@@ -92,7 +92,7 @@ final class Context {
 
   /** Hands an error to the user's handler. */
   void report(SenderError error) {
-    parts.errors().accept(error);
+    parts.errors().onError(error);
   }
 
   /** Creates an error about a server's reply. */

@@ -1,5 +1,7 @@
 package org.questdbsf.deliver.core;
 
+import org.questdbsf.error.CauseKind;
+
 /** Ends the current connection; the machine then makes another. The message is for display. */
 final class Disconnect extends Exception {
   private static final long serialVersionUID = 1L;
@@ -19,11 +21,17 @@ final class Disconnect extends Exception {
   }
 
   final Kind kind;
+  final CauseKind causeKind;
   final long pauseMillis; // before the next connection, in addition to pacing
 
   Disconnect(Kind kind, String message, long pauseMillis) {
+    this(kind, message, CauseKind.OTHER, pauseMillis);
+  }
+
+  private Disconnect(Kind kind, String message, CauseKind causeKind, long pauseMillis) {
     super(message, null, false, false); // no stack trace
     this.kind = kind;
+    this.causeKind = causeKind;
     this.pauseMillis = pauseMillis;
   }
 
@@ -37,5 +45,9 @@ final class Disconnect extends Exception {
 
   static Disconnect transport(String cause) {
     return of(Kind.TRANSPORT, cause);
+  }
+
+  static Disconnect transport(String cause, CauseKind causeKind) {
+    return new Disconnect(Kind.TRANSPORT, cause, causeKind, 0);
   }
 }

@@ -8,6 +8,7 @@ import org.questdbsf.admission.AdmissionDenied;
 import org.questdbsf.config.Behavior;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.config.SenderConfig.InitialConnect;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.net.Backoff;
@@ -51,6 +52,7 @@ final class Failover {
   private long lostAt; // when a connection was last lost, or could not be made
   private Event.OutageStart outage;
   private String cause = DeliveryProgress.NOT_CONNECTED_YET;
+  private CauseKind causeKind = CauseKind.OTHER;
 
   Failover(Context context) {
     this.context = context;
@@ -106,6 +108,7 @@ final class Failover {
   /** Ranks the host whose connection has ended, and begins the pause that the ending asks for. */
   State lost(Disconnect disconnect) {
     cause = disconnect.getMessage();
+    causeKind = disconnect.causeKind;
     switch (disconnect.kind) {
       case TRANSPORT -> hosts.recordMidStreamFailure(host);
       case HOST_REFUSES -> hosts.recordRoleRefusal(host, Kind.ROLE_TOPOLOGY);
@@ -134,7 +137,7 @@ final class Failover {
       return endRound();
     }
     if (!planned || attempts > 0) {
-      context.progress.reconnecting(outage.at(), cause, lastHost(), attempts);
+      context.progress.reconnecting(outage.at(), cause, causeKind, lastHost(), attempts);
     }
     host = next;
     attempts++;
@@ -147,12 +150,14 @@ final class Failover {
     return State.CONNECTING;
   }
 
-  private State tryAnother(Kind kind, String why) throws TerminalFailure {
-    return tryAnother(new ConnectFailure(kind, hosts.endpoint(host), 0, why, null));
+  private State tryAnother(Kind kind, String why, CauseKind kindOfWhy) throws TerminalFailure {
+    return tryAnother(
+        new ConnectFailure(kind, hosts.endpoint(host), 0, why, null).causedBy(kindOfWhy));
   }
 
   private State tryAnother(ConnectFailure failure) throws TerminalFailure {
     cause = failure.getMessage();
+    causeKind = failure.causeKind();
     lostAt = context.now();
     round.failed(failure);
     return dialNext();
@@ -173,7 +178,7 @@ final class Failover {
     if (failure.awaitsRotation()) {
       return tryAnother(failure);
     }
-    return tryAnother(kind, failure.getMessage());
+    return tryAnother(kind, failure.getMessage(), failure.causeKind());
   }
 
   private State admit(Link opened) throws TerminalFailure {
@@ -181,7 +186,7 @@ final class Failover {
     if (opened.isTooLarge(head)) {
       context.emit(new Action.Abort());
       capIsTooSmall();
-      return tryAnother(Kind.ROLE_TOPOLOGY, opened.describeTooLarge(head));
+      return tryAnother(Kind.ROLE_TOPOLOGY, opened.describeTooLarge(head), CauseKind.OTHER);
     }
     link = opened;
     dialNanos = context.now() - dialedAt;
@@ -200,7 +205,7 @@ final class Failover {
     }
     context.emit(new Action.Abort());
     hosts.recordTransportError(host);
-    return tryAnother(Kind.TRANSPORT, denial.getMessage());
+    return tryAnother(Kind.TRANSPORT, denial.getMessage(), denial.causeKind());
   }
 
   /** Records that the connection has passed its admission check, and returns it. */
@@ -247,7 +252,7 @@ final class Failover {
     long sleep = onlyRoles ? backoff.roleRefusalSleepMillis() : backoff.nextSleepMillis();
     resumeAt =
         context.now() + Math.min(MILLISECONDS.toNanos(round.pauseMillis(sleep)), remainingBudget());
-    context.progress.reconnecting(outage.at(), cause, lastHost(), attempts);
+    context.progress.reconnecting(outage.at(), cause, causeKind, lastHost(), attempts);
     hosts.beginRound(true);
     return State.BACKING_OFF;
   }

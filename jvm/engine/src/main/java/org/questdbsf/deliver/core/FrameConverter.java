@@ -14,6 +14,7 @@ import org.questdbsf.admission.RetentionFloor;
 import org.questdbsf.admission.SchemaMatch;
 import org.questdbsf.admission.SchemaMatch.Expiry;
 import org.questdbsf.admission.TableWatch;
+import org.questdbsf.admission.TooOld;
 import org.questdbsf.config.Policy;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ConvertedFrame;
@@ -57,6 +58,12 @@ final class FrameConverter {
 
     boolean isPremature() {
       return converted == null;
+    }
+
+    /** Whether the table's TTL is the only fault that was recorded for the refused rows. */
+    boolean isOnlyTooOld() {
+      List<ConvertedFrame.Fault> faults = converted.faults();
+      return faults.size() == 1 && faults.get(0).error() instanceof TooOld;
     }
   }
 
@@ -260,16 +267,21 @@ final class FrameConverter {
     if (context.parts.keepsLetters()) {
       throw letter(replacement, rows, error);
     }
-    dropped(replacement.fsn, rows, error);
+    dropped(replacement, rows, error);
   }
 
-  private void dropped(long fsn, BitSet rows, SenderError error) {
-    history.droppedRows(fsn).or(rows);
-    if (RetentionFloor.isReason(error.message())) {
+  private void dropped(Replacement replacement, BitSet rows, SenderError error) {
+    history.droppedRows(replacement.fsn).or(rows);
+    boolean expired = replacement.isOnlyTooOld();
+    if (expired) {
       context.counters.lettersExpired.add(rows.cardinality());
     }
     context.counters.rowsDropped.add(rows.cardinality());
-    context.report(error);
+    if (expired) {
+      context.parts.errors().onExpiredRows(error);
+    } else {
+      context.report(error);
+    }
   }
 
   private Letters letter(Replacement replacement, BitSet rows, SenderError error) {
@@ -283,7 +295,7 @@ final class FrameConverter {
 
       @Override
       void saved(String keptIn) {
-        dropped(fsn, rows, error.withDeadLetter(keptIn));
+        dropped(replacement, rows, error.withDeadLetter(keptIn));
       }
 
       @Override

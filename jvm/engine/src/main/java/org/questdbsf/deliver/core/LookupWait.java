@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import org.questdbsf.admission.TableWatch.Obstacle;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.reject.Category;
 import org.questdbsf.status.TerminalFailure;
@@ -40,7 +41,7 @@ final class LookupWait {
     obstacle = next;
     retryAt = now + Math.max(LEAST_PAUSE, Math.min((now - since) / 2, MOST_PAUSE));
     if (now - since >= NOTICEABLE) {
-      context.progress.waitsForLookup(now - since, next.cause(), host);
+      context.progress.waitsForLookup(now - since, next.cause(), next.causeKind(), host);
     }
   }
 
@@ -59,6 +60,10 @@ final class LookupWait {
 
   String cause() {
     return obstacle.cause();
+  }
+
+  CauseKind causeKind() {
+    return obstacle.causeKind();
   }
 
   /** How long the wait has lasted on this connection. */

@@ -1,19 +1,18 @@
 package org.questdbsf.deliver.core;
 
 import java.util.SplittableRandom;
-import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.IntSupplier;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.net.Server;
 import org.questdbsf.order.SlotOrder;
-import org.questdbsf.reject.SenderError;
 import org.questdbsf.replay.ReplayPlan;
 import org.questdbsf.replay.SymbolEpochs;
 import org.questdbsf.runtime.WarnOnce;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.status.DeliveryProgress;
+import org.questdbsf.status.ErrorReceiver;
 import org.questdbsf.status.PublishTimestamps;
 import org.questdbsf.status.SenderCounters;
 
@@ -46,7 +45,7 @@ public record MachineParts(
     PublishTimestamps times,
     IntSupplier frameLimit,
     IntPredicate neverFitted,
-    Consumer<SenderError> errors,
+    ErrorReceiver errors,
     boolean errorsAreLogged,
     WarnOnce warnOnce,
     Server server,

@@ -207,7 +207,7 @@ final class Session {
         && wait.onConnection(context.now()) >= timeout
         && context.config.endpoints().size() > 1
         && inFlight.nextFsn() <= context.head()) {
-      throw Disconnect.transport(wait.cause());
+      throw Disconnect.transport(wait.cause(), wait.causeKind());
     }
   }
 

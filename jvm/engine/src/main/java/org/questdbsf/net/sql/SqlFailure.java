@@ -3,6 +3,7 @@ package org.questdbsf.net.sql;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.Endpoint;
@@ -11,11 +12,11 @@ import org.questdbsf.net.Endpoint;
  * A failed SQL request over HTTP. Messages never contain a credential. A server's error is
  * classified by HTTP status and message prefix; the rest contains user-defined names.
  */
-public final class SqlFailure extends Exception {
+public final class SqlFailure extends Exception implements CauseKind.Carrier {
   private static final long serialVersionUID = 1L;
 
   /** Follows a refusal that is retried only because its words are on neither list below. */
-  public static final String UNKNOWN_WORDING =
+  private static final String UNKNOWN_WORDING =
       " (questdb-sf does not know this error, which may never pass)";
 
   private static final int BAD_REQUEST = 400;
@@ -161,9 +162,21 @@ public final class SqlFailure extends Exception {
 
   /** A note for a message about a wait for this failure to pass; empty if its words are known. */
   public String doubt() {
+    return isUnknownRefusal() ? UNKNOWN_WORDING : "";
+  }
+
+  @Override
+  public CauseKind causeKind() {
+    if (isUnknownRefusal()) {
+      return CauseKind.UNKNOWN_REFUSAL;
+    }
+    return CauseKind.ofRequest(httpStatus, getCause());
+  }
+
+  private boolean isUnknownRefusal() {
     boolean known =
         Stream.concat(TRANSIENT.stream(), LASTING.stream()).anyMatch(reason()::startsWith);
-    return ofLookup && source == Source.QUESTDB && !known ? UNKNOWN_WORDING : "";
+    return ofLookup && source == Source.QUESTDB && !known;
   }
 
   /** Whether the server refused the statement itself. */

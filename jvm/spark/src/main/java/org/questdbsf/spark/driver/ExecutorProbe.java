@@ -1,8 +1,10 @@
 package org.questdbsf.spark.driver;
 
+import javax.annotation.Nullable;
 import org.apache.spark.api.java.function.Function;
 import org.questdbsf.check.ServerProbe;
 import org.questdbsf.check.ServerProbe.Unreachable;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.plan.LaneSettings;
 
@@ -13,7 +15,7 @@ record ExecutorProbe(LaneSettings lanes, WorkedPaths worked) implements Function
     this(lanes, WorkedPaths.of(lanes));
   }
 
-  /** Returns why a lane would wait, or no text. Any driver and any serializer can read a text. */
+  /** Returns an answer for {@link #decode}. Any driver and any serializer can read a text. */
   @Override
   public String call(Object ignored) throws InterruptedException {
     worked.learn();
@@ -23,6 +25,20 @@ record ExecutorProbe(LaneSettings lanes, WorkedPaths worked) implements Function
       return ""; // this is no outage, and the tasks will say what is missing
     }
     ServerProbe probe = ServerProbe.tried(lanes.config().connectSettings());
-    return probe.outage().or(probe::rotation).map(Unreachable::cause).orElse("");
+    return probe.outage().or(probe::rotation).map(ExecutorProbe::encode).orElse("");
+  }
+
+  static String encode(Unreachable why) {
+    return why.causeKind().name() + " " + why.cause();
+  }
+
+  /** Why a lane would wait for this host; null if a lane would not wait. */
+  @Nullable
+  static Unreachable decode(String answer, String host) {
+    if (answer.isEmpty()) {
+      return null;
+    }
+    String[] kindAndCause = answer.split(" ", 2);
+    return new Unreachable(host, kindAndCause[1], CauseKind.valueOf(kindAndCause[0]));
   }
 }

@@ -289,7 +289,7 @@ public final class OutageGate implements AutoCloseable {
             unreachable.cause(),
             unreachable.host());
       }
-      Health health = Health.of(state, unreachable.cause());
+      Health health = reconnecting(unreachable, since, attempts);
       run.post((driver, write) -> driver.driverFailed(write, health, true));
       clock.sleep(
           Math.min(
@@ -318,9 +318,13 @@ public final class OutageGate implements AutoCloseable {
   /** The tasks decide whether a refused login ends the write. Until then, it is not well. */
   private void passRefused(Unreachable refusal, Instant since, int attempts) {
     lost = false;
-    var health =
-        new Health(SenderState.Kind.RECONNECTING, since, refusal.cause(), refusal.host(), attempts);
+    Health health = reconnecting(refusal, since, attempts);
     run.post((driver, write) -> driver.driverFailed(write, health, true));
+  }
+
+  private static Health reconnecting(Unreachable why, Instant since, int attempts) {
+    return new Health(
+        SenderState.Kind.RECONNECTING, since, why.cause(), why.causeKind(), why.host(), attempts);
   }
 
   private long millisLeft(long waitedNanos, SenderState state) {
@@ -346,8 +350,8 @@ public final class OutageGate implements AutoCloseable {
     String description = context.getLocalProperty(DESCRIPTION);
     context.setJobDescription("Waiting for QuestDB: " + fromDriver.cause());
     try {
-      String cause = Sessions.askExecutor(context, new ExecutorProbe(run.settings()));
-      return cause.isEmpty() ? null : new Unreachable(fromDriver.host(), cause);
+      String answer = Sessions.askExecutor(context, new ExecutorProbe(run.settings()));
+      return ExecutorProbe.decode(answer, fromDriver.host());
     } catch (Exception e) { // Scala throws checked exceptions without declaring them
       if (e instanceof InterruptedException || status.stopped()) {
         throw new InterruptedException();

@@ -94,7 +94,12 @@ final class ServerWatch {
     Health before = found;
     Instant since = before.isOk() ? clock.now() : before.since();
     return new Health(
-        SenderState.Kind.RECONNECTING, since, why.cause(), why.host(), before.attempts() + 1);
+        SenderState.Kind.RECONNECTING,
+        since,
+        why.cause(),
+        why.causeKind(),
+        why.host(),
+        before.attempts() + 1);
   }
 
   /**

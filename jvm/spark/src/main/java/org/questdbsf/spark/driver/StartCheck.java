@@ -23,6 +23,7 @@ import org.questdbsf.check.ServerProbe;
 import org.questdbsf.config.ClearCredentials;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.convert.ConversionRules;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
@@ -31,6 +32,7 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.HostRound;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
@@ -404,8 +406,11 @@ public final class StartCheck {
   }
 
   /** Why no server was reached, after {@link #run}; empty if one was. */
-  public Optional<String> connectFailure() {
-    return Optional.ofNullable(connectFailure);
+  public Optional<HostRound> connectFailure() {
+    if (connectFailure == null) {
+      return Optional.empty();
+    }
+    return Optional.of(probe.failures());
   }
 
   private TableCheck tableCheck(TableSpec required) {
@@ -484,7 +489,12 @@ public final class StartCheck {
     if (failure.code() == ErrorCode.AUTH_FAILED && config != null) {
       var refused =
           new Health(
-              SenderState.Kind.RECONNECTING, registry.clock().now(), failure.getMessage(), null, 0);
+              SenderState.Kind.RECONNECTING,
+              registry.clock().now(),
+              failure.getMessage(),
+              CauseKind.LOGIN,
+              null,
+              0);
       ConnectSettings login = config.connectSettings();
       registry.loop.post(state -> state.serverTried(login, refused));
     }

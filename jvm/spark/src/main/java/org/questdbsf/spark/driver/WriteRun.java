@@ -12,11 +12,13 @@ import org.apache.spark.SparkContext;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.read.streaming.ReportsSinkMetrics;
 import org.questdbsf.admission.TableDigests;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.metadata.ServerLimits;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.net.ConnectionLimit;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.HostRound;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.internals.Accumulators;
@@ -76,6 +78,7 @@ public final class WriteRun {
   @Nullable private volatile OutageGate gate;
   @Nullable private BatchPlace place;
   @Nullable private String outageAtStart;
+  private CauseKind kindOfOutage = CauseKind.OTHER;
   @Nullable private IdDigest idsOfBatch;
   private int maxConnections; // 0 until known
   private int tasksOfBatch;
@@ -136,8 +139,9 @@ public final class WriteRun {
   }
 
   /** Records that the checks have reached no server. Call this before {@link #begin}. */
-  public void unreachableAtStart(String cause) {
-    outageAtStart = cause;
+  public void unreachableAtStart(HostRound failures) {
+    outageAtStart = failures.describe();
+    kindOfOutage = failures.causeKind();
   }
 
   /** Announces a registered run that has passed its checks. */
@@ -145,7 +149,7 @@ public final class WriteRun {
     begun = true;
     WriteSpec spec = spec();
     String message = this + ": " + options().commitOn().describe();
-    post((driver, write) -> driver.writeChecked(write, spec, message, outageAtStart));
+    post((driver, write) -> driver.writeChecked(write, spec, message, outageAtStart, kindOfOutage));
     DiskWarnings.warn(registry, this);
     startWarnings.stream().filter(this::isNews).forEach(warning -> registry.warn(this, warning));
   }

@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.admission.RetentionFloor;
+import org.questdbsf.admission.TooOld;
 import org.questdbsf.metadata.ReadOnlyPartitions;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
@@ -82,7 +83,7 @@ public final class DesignatedRange {
     }
     if (micros < floor) {
       refused = micros;
-      throw FieldWriters.invalid(
+      throw new TooOld(
           "designated timestamp "
               + RetentionFloor.reason(instant(time), instant(floor * unitsInMicro)));
     }

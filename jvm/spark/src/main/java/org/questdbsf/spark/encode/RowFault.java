@@ -1,5 +1,6 @@
 package org.questdbsf.spark.encode;
 
+import org.questdbsf.admission.TooOld;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
@@ -12,6 +13,7 @@ public final class RowFault extends SfException {
 
   private final String table;
   private final String column;
+  private final boolean tooOld;
 
   /**
    * Creates the error.
@@ -23,6 +25,24 @@ public final class RowFault extends SfException {
     super(code, message, cause);
     this.table = table;
     this.column = column;
+    this.tooOld = cause instanceof TooOld;
+  }
+
+  private RowFault(RowFault original, String table, String message) {
+    super(original.code(), message);
+    this.table = table;
+    this.column = original.column;
+    this.tooOld = original.tooOld;
+  }
+
+  /** The same fault in other words. It has no cause, because a cause would show the old words. */
+  public RowFault reworded(String shownTable, String message) {
+    return new RowFault(this, shownTable, message);
+  }
+
+  /** Whether the row is older than its table's TTL allows. */
+  public boolean isTooOld() {
+    return tooOld;
   }
 
   /** The row's target table. */

@@ -11,7 +11,6 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.annotation.Nullable;
 import org.questdbsf.admission.Receipts;
-import org.questdbsf.admission.RetentionFloor;
 import org.questdbsf.admission.SuspendedTables;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.config.Policy;
@@ -37,7 +36,8 @@ import org.questdbsf.spark.report.SfErrorEvent;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.SlotStatus;
-import org.questdbsf.status.SenderState;
+import org.questdbsf.status.DeliveryState;
+import org.questdbsf.status.ErrorReceiver;
 import org.questdbsf.target.SlotTarget;
 import org.slf4j.Logger;
 
@@ -135,7 +135,7 @@ final class Adopter implements DrainListener, AutoCloseable {
             .amendment(this::amend)
             .suspended(suspended)
             .receipts(receipts)
-            .errorHandlers(slot -> error -> refused(slot, error))
+            .errorHandlers(this::errorsOf)
             .deadLetters(deadLetters)
             .start();
   }
@@ -185,13 +185,27 @@ final class Adopter implements DrainListener, AutoCloseable {
     return disk;
   }
 
-  private void refused(String slot, SenderError error) {
+  private ErrorReceiver errorsOf(String slot) {
+    return new ErrorReceiver() {
+      @Override
+      public void onError(SenderError error) {
+        refused(slot, error, 0);
+      }
+
+      @Override
+      public void onExpiredRows(SenderError error) {
+        refused(slot, error, error.rows());
+      }
+    };
+  }
+
+  private void refused(String slot, SenderError error, int expiredRows) {
     try (var scope = new LogContext(null, error.table(), slot, error.category().name()).open()) {
       LOG.warn("Slot {}: {}", slot, error.describe());
     }
     count(SfMetric.SERVER_ERRORS, error.status() >= 0 ? 1 : 0);
     if (error.policy() == Policy.DROP) {
-      countDropped(error);
+      countDropped(error, expiredRows);
     }
     if (error.policy() == Policy.HALT) {
       ended.add(slot);
@@ -228,10 +242,9 @@ final class Adopter implements DrainListener, AutoCloseable {
     enqueue(queryId -> SfEvent.ofWarning(at, queryId, text));
   }
 
-  private synchronized void countDropped(SenderError error) {
+  private synchronized void countDropped(SenderError error, int expiredRows) {
     counts.add(SfMetric.ROWS_DROPPED, error.rows());
-    boolean expired = RetentionFloor.isReason(String.valueOf(error.message()));
-    counts.addExpiredRows(expired ? error.rows() : 0);
+    counts.addExpiredRows(expiredRows);
   }
 
   private synchronized void count(SfMetric metric, long more) {
@@ -391,7 +404,7 @@ final class Adopter implements DrainListener, AutoCloseable {
   }
 
   /** The states of the adopted slots whose frames do not get through. */
-  List<SenderState> hindered() {
+  List<DeliveryState> hindered() {
     return drainers.hindered();
   }
 

@@ -18,6 +18,7 @@ import org.questdbsf.admission.SuspendedTables;
 import org.questdbsf.admission.TableCheck;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.deliver.OutageClock;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
@@ -37,7 +38,7 @@ import org.questdbsf.slot.dir.SlotInfo;
 import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.RowRange;
-import org.questdbsf.status.SenderState;
+import org.questdbsf.status.DeliveryState;
 import org.questdbsf.status.SenderState.Kind;
 import org.slf4j.Logger;
 
@@ -115,7 +116,7 @@ final class LaneOpener {
   @Nullable private volatile String disk;
 
   /** The tasks that have found the disk full, until their {@link #open} ends. */
-  private final Map<Thread, SenderState> waitingForDisk = new ConcurrentHashMap<>();
+  private final Map<Thread, DeliveryState> waitingForDisk = new ConcurrentHashMap<>();
 
   LaneOpener(
       Shared shared,
@@ -181,7 +182,7 @@ final class LaneOpener {
   }
 
   /** The states of the tasks that have no lane yet, because the disk is full. Any thread. */
-  List<SenderState> waitingForDisk() {
+  List<DeliveryState> waitingForDisk() {
     return List.copyOf(waitingForDisk.values());
   }
 
@@ -193,7 +194,8 @@ final class LaneOpener {
         if (e.code() == ErrorCode.DISK_FULL) {
           waitingForDisk.putIfAbsent(
               Thread.currentThread(),
-              new SenderState(Kind.BACKPRESSURE, engine.clock().now(), e.detail(), null, 0));
+              new DeliveryState(
+                  Kind.BACKPRESSURE, engine.clock().now(), e.detail(), CauseKind.OTHER, null, 0));
           warn(e);
           engine.clock().sleep(POLL_MILLIS);
         } else if (e.code() == ErrorCode.BACKPRESSURE_TIMEOUT) {

@@ -193,7 +193,7 @@ final class LaneTables {
     }
     RowPlan plan =
         last != null ? last.binding.encoder().plan() : plan(Names.fold(table), task, null);
-    boolean cuts = task.options().is(SfOption.TIME_PRECISION, "truncate");
+    boolean cuts = SenderSettings.rules(task.options()).cutsTimes();
     return plan.withNanos(column -> cuts || column.equals(tooFineColumn));
   }
 
@@ -317,12 +317,13 @@ final class LaneTables {
             return null; // the send loop refuses a table that cannot be read
           }
           check.awaited(
-              "table '%s' cannot be looked up: %s%s".formatted(table, e.describe(), e.doubt()));
+              "table '%s' cannot be looked up: %s%s".formatted(table, e.describe(), e.doubt()),
+              e.causeKind());
           awaitConnection(table, budget, wait, e);
         }
       }
     } finally {
-      check.awaited(null);
+      check.endWait();
     }
   }
 

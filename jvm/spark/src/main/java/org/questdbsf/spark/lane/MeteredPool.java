@@ -10,6 +10,7 @@ import org.questdbsf.admission.Receipts;
 import org.questdbsf.admission.SuspendedTables;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.sender.SenderStates;
 import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -23,6 +24,7 @@ import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.SlotStatus;
 import org.questdbsf.spark.report.Verdict;
+import org.questdbsf.status.DeliveryState;
 import org.questdbsf.status.SenderState;
 import org.questdbsf.target.SlotTarget;
 
@@ -256,7 +258,7 @@ final class MeteredPool {
     List<Health> states = new ArrayList<>(List.of(slots.health()));
     opener.waitingForDisk().forEach(state -> states.add(Health.of(state, state.cause())));
     for (Lane lane : reporting) {
-      SenderState state = lane.sender().state();
+      DeliveryState state = SenderStates.detailed(lane.sender());
       if (!isJustOpened(state)) {
         String cause = settings.forUser(state.cause());
         boolean halts = state.kind() == SenderState.Kind.FAILED && onDisk();
@@ -272,7 +274,7 @@ final class MeteredPool {
   }
 
   /** A new lane is RECONNECTING while it first connects, which is no sign of an outage. */
-  private boolean isJustOpened(SenderState state) {
+  private boolean isJustOpened(DeliveryState state) {
     return state.kind() == SenderState.Kind.RECONNECTING
         && state.host() == null
         && clock.now().isBefore(state.since().plusSeconds(FIRST_ATTEMPT_TIMEOUT_SECONDS));

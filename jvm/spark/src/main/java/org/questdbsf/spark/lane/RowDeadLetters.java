@@ -11,7 +11,6 @@ import javax.annotation.Nullable;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
-import org.questdbsf.admission.RetentionFloor;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.ErrorCode;
@@ -136,7 +135,7 @@ public final class RowDeadLetters {
       firstError = reason;
     }
     rows += badRows;
-    if (RetentionFloor.isReason(reason.detail())) {
+    if (reason instanceof RowFault fault && fault.isTooOld()) {
       expiredRows += badRows;
     }
   }
@@ -281,6 +280,6 @@ public final class RowDeadLetters {
       return settings.forUser(e);
     }
     String table = settings.forUser(fault.table());
-    return new RowFault(e.code(), table, fault.column(), settings.forUser(e.detail()), null);
+    return fault.reworded(table, settings.forUser(e.detail()));
   }
 }

@@ -3,23 +3,37 @@ package org.questdbsf.spark.report;
 import java.io.Serializable;
 import java.time.Instant;
 import java.util.Locale;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.error.Escaping;
+import org.questdbsf.status.DeliveryState;
 import org.questdbsf.status.SenderState;
 
 /**
- * The state of an executor's worst lane or slot. The components are those of {@link SenderState}.
+ * The state of an executor's worst lane or slot. The components are those of {@link DeliveryState}.
  */
-public record Health(SenderState.Kind kind, Instant since, String cause, String host, int attempts)
+public record Health(
+    SenderState.Kind kind,
+    Instant since,
+    String cause,
+    CauseKind causeKind,
+    String host,
+    int attempts)
     implements Serializable {
   public static final Health OK = new Health(SenderState.Kind.OK, null, null, null, 0);
+
+  /** A health whose cause needs no advice of its own. */
+  public Health(SenderState.Kind kind, Instant since, String cause, String host, int attempts) {
+    this(kind, since, cause, CauseKind.OTHER, host, attempts);
+  }
 
   /**
    * Converts a lane's state, with its cause as users see it. All healthy states become {@link #OK}.
    */
-  public static Health of(SenderState state, String cause) {
+  public static Health of(DeliveryState state, String cause) {
     return state.kind() == SenderState.Kind.OK
         ? OK
-        : new Health(state.kind(), state.since(), cause, state.host(), state.attempts());
+        : new Health(
+            state.kind(), state.since(), cause, state.causeKind(), state.host(), state.attempts());
   }
 
   public boolean isOk() {

@@ -33,7 +33,7 @@ public record ReadWait(String streamId, String reader, Health health, long limit
     return new ReadWait(
         streamId,
         reader,
-        new Health(now.kind(), health.since(), now.cause(), now.host(), 0),
+        new Health(now.kind(), health.since(), now.cause(), now.causeKind(), now.host(), 0),
         limitMillis);
   }
 
@@ -45,7 +45,9 @@ public record ReadWait(String streamId, String reader, Health health, long limit
         Instant since = EngineContext.shared().clock().now().minusMillis(waitedMillis);
         String cause = "a read of this stream waits: " + round.describe();
         String host = round.failures().get(round.failures().size() - 1).endpoint().toString();
-        send(new Health(SenderState.Kind.RECONNECTING, since, cause, host, 0), limitMillis);
+        send(
+            new Health(SenderState.Kind.RECONNECTING, since, cause, round.causeKind(), host, 0),
+            limitMillis);
       }
 
       @Override

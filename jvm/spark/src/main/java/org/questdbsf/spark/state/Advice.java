@@ -10,11 +10,11 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import javax.annotation.Nullable;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.ShellWord;
 import org.questdbsf.metadata.Sql;
-import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -64,7 +64,7 @@ public final class Advice {
     if (isUnknownRefusal(health)) {
       return Verdict.of(health, where, investigate(servers) + meanwhile);
     }
-    if (health.kind() == SenderState.Kind.RECONNECTING && ServerTroubles.isOfLogin(health)) {
+    if (health.kind() == SenderState.Kind.RECONNECTING && health.causeKind() == CauseKind.LOGIN) {
       String cure =
           "Make the server and the job agree on the login, or the write fails with AUTH_FAILED. ";
       return Verdict.of(
@@ -97,8 +97,7 @@ public final class Advice {
   }
 
   private static boolean isUnknownRefusal(Health health) {
-    return health.kind() != SenderState.Kind.FAILED
-        && String.valueOf(health.cause()).contains(SqlFailure.UNKNOWN_WORDING);
+    return health.causeKind() == CauseKind.UNKNOWN_REFUSAL;
   }
 
   private static String investigate(String servers) {

@@ -161,7 +161,7 @@ final class Destination {
     if (!isPartialRecovery && query.isNews(newest, health)) {
       String logged =
           ", executor %s on %s: health is %s".formatted(from.id(), from.host(), health.text());
-      query.announceLanes(newest, from, health.text(), logged);
+      query.announceLanes(newest, from, health, logged);
     }
   }
 
@@ -194,7 +194,7 @@ final class Destination {
   void driverFailed(Health health, boolean holdsBatch) {
     if (healthOnDriver.isOk()) {
       String logged = holdsBatch ? null : ", driver: health is " + health.text();
-      query.announceLanes(newest, null, health.text(), logged);
+      query.announceLanes(newest, null, health, logged);
     }
     if (holdsBatch) {
       heldSince = health.since();
@@ -202,7 +202,13 @@ final class Destination {
     // The driver may have found the outage long before this batch.
     Instant since = healthOnDriver.isOk() ? health.since() : healthOnDriver.since();
     healthOnDriver =
-        new Health(health.kind(), since, health.cause(), health.host(), health.attempts());
+        new Health(
+            health.kind(),
+            since,
+            health.cause(),
+            health.causeKind(),
+            health.host(),
+            health.attempts());
   }
 
   /** Ends the outages that the driver has found, and announces the recovery. */
@@ -220,7 +226,7 @@ final class Destination {
       query.announceLanes(
           newest,
           null,
-          Health.OK.text(),
+          Health.OK,
           ": QuestDB answers; health is " + query.judge().verdict.health());
     }
   }

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import javax.annotation.Nullable;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.spark.ledger.BatchStart;
 import org.questdbsf.spark.ledger.Findings;
@@ -209,7 +210,11 @@ public final class DriverState {
    * @param outage why the checks have reached no server
    */
   public void writeChecked(
-      WriteState write, WriteSpec spec, String message, @Nullable String outage) {
+      WriteState write,
+      WriteSpec spec,
+      String message,
+      @Nullable String outage,
+      CauseKind causeKind) {
     write.begun = true;
     write.spec = spec;
     Destination destination = write.destination;
@@ -217,14 +222,13 @@ public final class DriverState {
     emit(event(SfEvent.Kind.STARTED, write.id(), message, null));
     if (outage != null) {
       destination.healthAtStart =
-          new Health(SenderState.Kind.RECONNECTING, now.instant(), outage, null, 0);
-      String text = destination.healthAtStart.text();
+          new Health(SenderState.Kind.RECONNECTING, now.instant(), outage, causeKind, null, 0);
       if (write.query.isNews(write, destination.healthAtStart)) {
         String logged = null;
         if (spec.kind() == WriteSpec.Kind.FOREACH_BATCH) { // other writes log in their checks
           logged = Advice.outageAtStart(destination.healthAtStart, spec);
         }
-        write.query.announceLanes(write, null, text, logged);
+        write.query.announceLanes(write, null, destination.healthAtStart, logged);
       }
     } else {
       write.query.outageEnded(write);

@@ -350,10 +350,10 @@ public final class QueryState {
     Map<String, Long> orphans = WaitingSlot.byPlace(health.slots, WaitingSlot::isOrphaned);
     if (!announcedOrphans.containsAll(orphans.keySet())) {
       String text = health.orphans.health();
-      announceLanes(newest, null, text, ": health is " + text + ". All slots: " + orphans);
+      announce(health.orphans, ": health is " + text + ". All slots: " + orphans);
     } else if (orphans.isEmpty() && !announcedOrphans.isEmpty()) {
       String text = health.verdict.health();
-      announceLanes(newest, null, text, ": the orphaned slots are drained; health is " + text);
+      announce(health.verdict, ": the orphaned slots are drained; health is " + text);
     }
     announcedOrphans = orphans.keySet();
     Set<String> warned = newest.destination.group.warnedSlots;
@@ -393,7 +393,11 @@ public final class QueryState {
 
   void announce(Verdict verdict) {
     String advice = verdict.advice() == null ? "" : " " + verdict.advice();
-    announceLanes(newest, null, verdict.health(), ": health is " + verdict.health() + advice);
+    announce(verdict, ": health is " + verdict.health() + advice);
+  }
+
+  private void announce(Verdict verdict, String logged) {
+    emitHealth(newest, null, verdict.state(), verdict.health(), logged);
   }
 
   /**
@@ -415,13 +419,22 @@ public final class QueryState {
 
   /** Announces the health of an executor, or of the driver's connection. */
   void announceLanes(
-      WriteState write, @Nullable ExecutorId from, String text, @Nullable String logged) {
+      WriteState write, @Nullable ExecutorId from, Health found, @Nullable String logged) {
+    emitHealth(write, from, Verdict.State.of(found.kind()), found.text(), logged);
+  }
+
+  private void emitHealth(
+      WriteState write,
+      @Nullable ExecutorId from,
+      Verdict.State state,
+      String text,
+      @Nullable String logged) {
     if (isTwin) {
       return;
     }
     lanesWereAnnounced = true;
     serversWereAnnounced = false;
-    outageWasAnnounced = text.startsWith(Verdict.State.RECONNECTING.word());
+    outageWasAnnounced = state == Verdict.State.RECONNECTING;
     if (logged != null) {
       driver.output.log(spec.queryId(), logged);
     }

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.TlsSettings;
 import org.questdbsf.runtime.LruMap;
@@ -22,10 +22,6 @@ final class ServerTroubles {
 
   /** A trouble that no attempt has renewed for so long is no longer known to last. */
   private static final long TTL_NANOS = TimeUnit.MINUTES.toNanos(2);
-
-  /** A lane reports its cause only as text. */
-  private static final Pattern OF_LOGIN =
-      Pattern.compile("HTTP 40[13]\\b|cannot log in|AUTH_FAILED");
 
   private record Trouble(Health health, long atNanos) {}
 
@@ -45,10 +41,6 @@ final class ServerTroubles {
         settings.tiers());
   }
 
-  static boolean isOfLogin(Health health) {
-    return OF_LOGIN.matcher(String.valueOf(health.cause())).find();
-  }
-
   private static List<Object> loginKey(ConnectSettings settings) {
     return List.of(serverKey(settings), settings.credentials());
   }
@@ -59,7 +51,7 @@ final class ServerTroubles {
   }
 
   private static List<Object> keyOf(ConnectSettings settings, Health found) {
-    if (isOfLogin(found)) {
+    if (found.causeKind() == CauseKind.LOGIN) {
       return loginKey(settings);
     }
     return found.isJustDisconnected() ? connectionKey(settings) : serverKey(settings);

@@ -333,7 +333,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
       return fault;
     }
     String text = "position %s of the message, %s".formatted(position, fault.detail());
-    return new RowFault(fault.code(), fault.table(), fault.column(), text, null);
+    return fault.reworded(fault.table(), text);
   }
 
   private void refuse(InternalRow row, MessageLetters.Part part, RowFault fault) {

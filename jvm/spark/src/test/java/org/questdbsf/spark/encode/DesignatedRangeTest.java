@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.questdbsf.admission.RetentionFloor;
 import org.questdbsf.admission.TableCheck;
 import org.questdbsf.admission.TableSpec;
+import org.questdbsf.admission.TooOld;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
@@ -38,6 +39,7 @@ class DesignatedRangeTest {
 
   private static void refused(DesignatedRange range, long time) {
     Errors.of(ErrorCode.VALUE_INVALID, () -> range.check(time), "TTL");
+    assertThrows(TooOld.class, () -> range.check(time));
   }
 
   @Test

@@ -27,6 +27,7 @@ import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.SlotStatus;
 import org.questdbsf.spark.report.Snapshot;
+import org.questdbsf.testserver.TestServer;
 
 /** How pools report the work of their adopter. */
 @Timeout(Await.TEST_SECONDS)
@@ -92,6 +93,43 @@ class AdopterTest {
     executor.pass(Duration.ofHours(2));
     assertTrue(executor.pools.report(draining).isPresent());
     assertFalse(executor.pools.report(idle).isPresent());
+  }
+
+  @Test
+  void adoptedRowsThatAreTooOldCountAsExpired() throws Exception {
+    TestServer server = TestServer.shared();
+    server.sql(
+        "CREATE TABLE adopted_old (id LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY TTL 2 DAYS"
+            + " WAL");
+    server.sql("INSERT INTO adopted_old VALUES (0, '2020-01-01')");
+    server.awaitRows("adopted_old", 1);
+    executor.borrow(keepingLetters("ended", "127.0.0.1:1", "off")).publishRow("adopted_old");
+    executor.pools.closeLanes();
+
+    LaneSettings next = keepingLetters("next", "127.0.0.1:" + server.port(), "own");
+    executor.pools.of(next);
+
+    Await.until("the drop", () -> executor.value(next, SfMetric.ROWS_DROPPED) == 1);
+    assertEquals(1, executor.snapshot(next).metrics().expiredRows());
+  }
+
+  private LaneSettings keepingLetters(String query, String addr, String drainOrphans) {
+    return Planned.stream(
+        query,
+        Planned.store(
+            dir,
+            "addr",
+            addr,
+            "target_id",
+            "db",
+            "table",
+            "adopted_old",
+            "drain_orphans",
+            drainOrphans,
+            "on_row_error",
+            "dead_letter",
+            "dead_letter_dir",
+            dir.resolve(".letters").toString()));
   }
 
   /** Lets something happen in the middle of any code that reads the clock on the test's thread. */

@@ -174,7 +174,11 @@ final class Job {
     } else {
       write = world.ask(this::writeBegan);
     }
-    world.post(state -> state.writeChecked(write, spec, "started", world.attempt(this).cause()));
+    world.post(
+        state -> {
+          Health found = world.attempt(this);
+          state.writeChecked(write, spec, "started", found.cause(), found.causeKind());
+        });
     if (isStream() && world.oneIn(2)) {
       look();
     }

@@ -19,6 +19,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.annotation.Nullable;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.fixture.ManualClock;
 import org.questdbsf.spark.ledger.Scheduler;
 import org.questdbsf.spark.report.ExecutorId;
@@ -241,7 +242,9 @@ final class World implements Scheduler, DriverState.Output {
     }
     Instant since = isServerUp() ? refusedSince : connection.since();
     String cause = isServerUp() ? "HTTP 401" : connection.cause();
-    return new Health(SenderState.Kind.RECONNECTING, since, cause, "db:9000", (int) nextNumber());
+    CauseKind kind = isServerUp() ? CauseKind.LOGIN : CauseKind.OTHER;
+    return new Health(
+        SenderState.Kind.RECONNECTING, since, cause, kind, "db:9000", (int) nextNumber());
   }
 
   private void refuseLogin(Job job) {

@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.spark.Await;
 import org.questdbsf.spark.plan.Planned;
 import org.questdbsf.spark.report.Health;
@@ -163,7 +164,8 @@ class DriverStateTest {
   @Test
   void anOutageAtTheStartLastsUntilAFrameIsSentAndEachChangeIsOneEvent() throws Exception {
     BlockingQueue<SfEvent> events = driver.events();
-    write.apply((state, own) -> state.writeChecked(own, own.spec, "started", "down"));
+    write.apply(
+        (state, own) -> state.writeChecked(own, own.spec, "started", "down", CauseKind.OTHER));
     assertEquals("started", events.take().message());
     String atStart = "reconnecting since " + driver.clock.now() + ": down";
     assertEquals(atStart, write.verdict().health());

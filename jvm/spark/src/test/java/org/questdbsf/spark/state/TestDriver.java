@@ -6,6 +6,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.fixture.ManualClock;
 import org.questdbsf.spark.ledger.Findings;
 import org.questdbsf.spark.plan.LaneSettings;
@@ -90,7 +91,7 @@ public final class TestDriver implements DriverState.Output {
                           : known,
                       spec);
                 }));
-    post(driver -> driver.writeChecked(write.handle, spec, "started", null));
+    post(driver -> driver.writeChecked(write.handle, spec, "started", null, CauseKind.OTHER));
     if (spec.hasSlots()) {
       post(
           driver ->

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.spark.Await;
 import org.questdbsf.spark.plan.LaneSettings;
@@ -217,20 +217,26 @@ class VerdictTest {
   }
 
   private static Health reconnecting(String cause, int attempts) {
-    return new Health(Kind.RECONNECTING, Instant.EPOCH, cause, "db:9000", attempts);
+    return reconnecting(cause, CauseKind.OTHER, attempts);
+  }
+
+  private static Health reconnecting(String cause, CauseKind kind, int attempts) {
+    return new Health(Kind.RECONNECTING, Instant.EPOCH, cause, kind, "db:9000", attempts);
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"HTTP 401", "HTTP 503"})
-  void aLostConnectionHidesNoFailedAttempt(String refusal) {
+  @EnumSource
+  void aLostConnectionHidesNoFailedAttempt(CauseKind kind) {
+    String refusal = "HTTP 401"; // the kind decides, whatever the words are
     TestDriver.Write neighbour = driver.begin(Planned.stream("neighbour"));
     neighbour.apply((state, its) -> state.streamIsInBatch(its.query, true));
-    write.apply((state, own) -> state.serverTried(own.login, reconnecting(refusal, 1)));
+    write.apply((state, own) -> state.serverTried(own.login, reconnecting(refusal, kind, 1)));
 
     driver.clock.pass(1);
     after(new Reports("1").at(0, 1).health(reconnecting("connection lost", 0)));
     assertEquals(refusal, write.verdict().cause());
-    assertEquals(refusal.contains("401"), write.verdict().advice().contains("login"));
+    assertEquals(kind == CauseKind.UNKNOWN_REFUSAL, write.verdict().advice().contains("newer"));
+    assertEquals(kind == CauseKind.LOGIN, write.verdict().advice().contains("login"));
     assertEquals(refusal, neighbour.verdict().cause());
 
     driver.clock.pass(1);
@@ -241,7 +247,8 @@ class VerdictTest {
 
   @Test
   void aLostConnectionShowsIfAnAnswerHasOutdatedTheFailedAttempts() {
-    write.apply((state, own) -> state.serverTried(own.login, reconnecting("HTTP 401", 1)));
+    write.apply(
+        (state, own) -> state.serverTried(own.login, reconnecting("HTTP 401", CauseKind.LOGIN, 1)));
     write.apply((state, own) -> state.serverTried(own.login, Health.OK));
     after(new Reports("1").health(reconnecting("connection lost", 0)));
     assertEquals("connection lost (executor 1)", write.verdict().cause());

@@ -1,0 +1,12 @@
+package org.questdbsf.status;
+
+import org.questdbsf.reject.SenderError;
+
+/** An internal error handler, which can learn more than the public {@link SenderError} holds. */
+@FunctionalInterface
+public interface ErrorReceiver extends SenderErrorHandler {
+  /** Replaces {@link #onError} for rows that were dropped as too old for their table's TTL. */
+  default void onExpiredRows(SenderError error) {
+    onError(error);
+  }
+}
