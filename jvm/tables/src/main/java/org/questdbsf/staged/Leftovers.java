@@ -81,7 +81,7 @@ final class Leftovers {
           return Optional.empty();
         }
         seen.put(other, look(other));
-        Optional<Claim> claim = Claim.load(db, other.ready(), other.staging());
+        Optional<Claim> claim = Claim.load(db, other.claimTable(), other.staging());
         if (claim.isEmpty()) {
           return Optional.empty();
         }
@@ -103,11 +103,9 @@ final class Leftovers {
     return new Seen(db.millis(), db.logged(other.staging()));
   }
 
-  /**
-   * Watches a write until it shows life, drops this table, or has been silent for too long. An
-   * outage silences every write, so the watch lasts at least two beats, and slow answers count
-   * little.
-   */
+/**
+ * Watches another write until its heartbeat shows, the given table is gone, or the silence has lasted too long. An outage silences every write, so the watch lasts at least two beats.
+ */
   private boolean isDead(StagingTables other, String table)
       throws SqlFailure, InterruptedException {
     Seen first = seen.get(other);
@@ -120,7 +118,8 @@ final class Leftovers {
       if (hasBeaten || db.find(table).isEmpty()) {
         return false;
       }
-      left -= StagingSql.POLL_MILLIS + Math.min(db.millis() - asked, StagingSql.POLL_MILLIS);
+      // A slow answer counts as one poll at most, so a stalled server makes no write look dead.
+left -= StagingSql.POLL_MILLIS + Math.min(db.millis() - asked, StagingSql.POLL_MILLIS);
       if (left <= 0) {
         return true;
       }
@@ -195,7 +194,8 @@ final class Leftovers {
     if (table == null) {
       return;
     }
-    if (claim.begun()) { // the crash that ended the write may have put both tables back
+    if (claim.begun()) { 
+// After a server's crash, both tables may still be replaying their logs; see LogFloors.
       db.awaitApplied(other.staging());
       db.awaitApplied(table.name());
       table = db.findAtFloor(table.name()).orElse(table);
@@ -204,8 +204,8 @@ final class Leftovers {
     if (claim.begun() && isSameTable && canFill(table, claim.rows())) {
       RowCopy copy = new RowCopy(db, claim.rows(), table, taken);
       long present = db.count(table, claim.times());
-      boolean mayBeRemoved = present == 0 || present != claim.before();
-      if (mayBeRemoved) {
+      boolean removalMayHaveRun = present == 0 || present != claim.before();
+      if (removalMayHaveRun) {
         fill(copy, claim.times());
       }
       boolean isRefilled =

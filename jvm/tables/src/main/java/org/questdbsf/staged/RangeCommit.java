@@ -67,13 +67,12 @@ final class RangeCommit {
   }
 
   private boolean isUnfinished() {
-    return remains.kind() == Remains.Kind.ROWS_AND_CLAIM;
+    return remains.kind() == Remains.Kind.KEEP_TABLES_AND_CLAIM;
   }
 
-  /**
-   * Waits for the turn to replace these times. Another write's gap would look like a view's
-   * history, and its transactions like a conflict, so a write that judges either runs alone.
-   */
+/**
+ * Waits for the turn to replace these times.
+ */
   void begin(TimeRanges times, NewRows rows) throws SqlFailure, InterruptedException {
     TableDescription table = target.table();
     boolean alone = mustRunAlone(times);
@@ -81,6 +80,9 @@ final class RangeCommit {
     before = db.count(table, times);
   }
 
+/**
+ * A write that checks views or watches the log must run alone. Another write's briefly empty partitions would look like rows that only a view still has, and that write's transactions would look like a conflict.
+ */
   private boolean mustRunAlone(TimeRanges times) throws SqlFailure, InterruptedException {
     if (views.exist()) {
       return true;
@@ -126,10 +128,10 @@ final class RangeCommit {
     NewRows rows = claim.rows();
     staging.requireUnexpired(rows, times);
     target.requireRunning();
-    List<String> rebuilt = views.before(Views.Change.ADDS, times.and(staging.span()));
+    List<String> rebuildable = views.before(Views.Change.ADDS, times.and(staging.span()));
     watch(read.within(times));
     TableDescription table = staging.widenTarget();
-    RowCopy copy = new RowCopy(db, rows, table, names.ready());
+    RowCopy copy = new RowCopy(db, rows, table, names.claimTable());
     boolean ranOnce = sendUpsert(copy);
     Interference interference;
     try {
@@ -150,7 +152,7 @@ final class RangeCommit {
     } catch (SfException e) {
       throw unverified(e.code(), e.detail(), e);
     }
-    views.after(rebuilt);
+    views.after(rebuildable);
     report(interference, read.within(times));
   }
 
@@ -178,7 +180,7 @@ final class RangeCommit {
   }
 
   private SfException unverified(ErrorCode code, String why, Exception cause) {
-    remains.now(Remains.Kind.TABLES);
+    remains.now(Remains.Kind.KEEP_TABLES);
     return new SfException(
         code,
         "the upsert of the rows %s of table '%s' is not confirmed: %s. No row was removed. Look at these rows, and run the write again if they are the old ones. Table '%s' keeps the new ones."
@@ -201,6 +203,19 @@ final class RangeCommit {
   }
 
   /**
+ * Puts the staged rows in place of the claimed times' rows.
+ *
+ * @param zone as for {@link Partitions#holding}
+ */
+void replaceTimes(Staging staging, ZoneId zone) throws SqlFailure, InterruptedException { replace(staging, zone, /* savesHistory= */ false, /* backup= */ false); }
+
+/** Replaces all rows, once the old rows are copied to {@link StagingTables#backup}. */
+void replaceAllAfterBackup(Staging staging) throws SqlFailure, InterruptedException { replace(staging, /* zone= */ null, /* savesHistory= */ false, /* backup= */ true); }
+
+/** Removes the rows of the claimed times. */
+void delete(boolean savesHistory) throws SqlFailure, InterruptedException { replace(/* staging= */ null, /* zone= */ null, savesHistory, /* backup= */ false); }
+
+/**
    * Drops the partitions that hold the old rows, and inserts the new ones.
    *
    * @param staging null if there are no new rows
@@ -208,7 +223,7 @@ final class RangeCommit {
    * @param savesHistory whether to save the rows that the views lose
    * @param backup whether the old rows were copied to {@link StagingTables#backup}
    */
-  void replace(Staging staging, ZoneId zone, boolean savesHistory, boolean backup)
+  private void replace(Staging staging, ZoneId zone, boolean savesHistory, boolean backup)
       throws SqlFailure, InterruptedException {
     TimeRanges times = claim.times();
     boolean hasOldRows = before > 0;
@@ -220,8 +235,8 @@ final class RangeCommit {
       staging.requireWhole(claim.rows());
     }
     target.requireRunning();
-    List<String> rebuilt = prepareViews(staging, savesHistory);
-    claim = claim.begun(before, rebuilt);
+    List<String> rebuildable = prepareViews(staging, savesHistory);
+    claim = claim.begun(before, rebuildable);
     TableDescription table = staging == null ? target.table() : staging.widenTarget();
     if (staging != null && hasOldRows && db.release().mayHavePolicies()) {
       // A login that may not insert must fail before the old rows are gone.
@@ -239,8 +254,8 @@ final class RangeCommit {
         logged = db.logged(table.name());
         lock.announce(claim);
       }
-      remains.now(Remains.Kind.ROWS_AND_CLAIM);
-      RowCopy copy = new RowCopy(db, claim.rows(), table, names.ready());
+      remains.now(Remains.Kind.KEEP_TABLES_AND_CLAIM);
+      RowCopy copy = new RowCopy(db, claim.rows(), table, names.claimTable());
       for (TimeRanges part : claim.rows().parts(times)) {
         copy.fill(part);
       }
@@ -262,7 +277,7 @@ final class RangeCommit {
       throw e;
     }
     remains.now(settled);
-    views.after(rebuilt);
+    views.after(rebuildable);
     if (hasOldRows) {
       views.warnOfLive();
     }
@@ -276,8 +291,8 @@ final class RangeCommit {
       TimeRanges added = staging == null ? claim.times() : staging.span();
       return views.before(Views.Change.ADDS, added);
     }
-    List<String> rebuilt = views.before(claim.change(), claim.times());
-    return savesHistory ? views.saved(rebuilt) : rebuilt;
+    List<String> rebuildable = views.before(claim.change(), claim.times());
+    return savesHistory ? views.saveDeletedRows(rebuildable) : rebuildable;
   }
 
   /** Drops the partitions, and tells whether rows of other writers may have gone with them. */
@@ -298,7 +313,7 @@ final class RangeCommit {
           // The last look waits for no new transaction, or a long log would use up the deadline.
           boolean hasChanged =
               !watched.isEmpty()
-                  && db.count(statement("%s WHERE ", table.name()) + watched.sql(table)) != rows;
+                  && countVisibleNow(table, watched) != rows;
           if (hasChanged) {
             throw beyond.isEmpty() ? target.unchanged(ReadRows.WRITTEN) : intruded(watched);
           }
@@ -387,11 +402,12 @@ final class RangeCommit {
     staging.requireWritable(rows, TimeRanges.none());
     TableDescription table = staging.widenTarget();
     List<TimeRanges> parts = atomic ? List.of(TimeRanges.all()) : rows.parts(TimeRanges.all());
-    RowCopy copy = new RowCopy(db, rows, table, names.ready());
+    RowCopy copy = new RowCopy(db, rows, table, names.claimTable());
     staging.requireWhole(rows);
     logged = db.logged(table.name());
-    // The claim's count is older than the lock. Under keys, new rows may replace all old rows.
-    before = table.dedupKeys().isEmpty() ? visible(table) : 0;
+    // The rows are counted again under the lock. With keys, new rows may replace old rows and
+// the count need not grow, so the baseline is 0.
+    before = table.dedupKeys().isEmpty() ? countVisibleNow(table, claim.times()) : 0;
     int done = 0;
     try {
       for (; done < parts.size(); done++) {
@@ -405,7 +421,7 @@ final class RangeCommit {
         throw refused;
       }
       StagingSql.keepInterrupt(e);
-      remains.now(Remains.Kind.ROWS_AND_CLAIM);
+      remains.now(Remains.Kind.KEEP_TABLES_AND_CLAIM);
       if (parts.size() > 1) {
         throw new SfException(
             ErrorCode.OUTCOME_UNKNOWN,
@@ -433,11 +449,11 @@ final class RangeCommit {
     try {
       copy.requireLogged(logged);
       if (db.awaitApplied(target.name())) {
-        copy.confirm(claim.times(), visible(copy.into()) - before);
+        copy.confirm(claim.times(), countVisibleNow(copy.into(), claim.times()) - before);
       }
     } catch (SqlFailure | InterruptedException | SfException e) {
       StagingSql.keepInterrupt(e);
-      remains.now(Remains.Kind.ROWS_AND_CLAIM);
+      remains.now(Remains.Kind.KEEP_TABLES_AND_CLAIM);
       throw new SfException(
           ErrorCode.OUTCOME_UNKNOWN,
           "the append of %s rows to table '%s' is not confirmed (%s). Compare the table with table '%s', which keeps the rows, and drop that one."
@@ -446,8 +462,8 @@ final class RangeCommit {
     }
   }
 
-  /** Counts the rows of the claim's times, also in a table that is suspended. */
-  private long visible(TableDescription table) throws SqlFailure, InterruptedException {
-    return db.count(statement("%s WHERE ", table.name()) + claim.times().sql(table));
+  /** Counts without waiting for the log to be applied, and so works on a suspended table too. */
+private long countVisibleNow(TableDescription table, TimeRanges times) throws SqlFailure, InterruptedException {
+    return db.count(statement("%s WHERE ", table.name()) + times.sql(table));
   }
 }

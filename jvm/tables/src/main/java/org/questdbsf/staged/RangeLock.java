@@ -65,7 +65,7 @@ final class RangeLock {
     while (true) {
       claim = wanted.run();
       if (storesClaim) {
-        claim.store(db, names.ready());
+        claim.store(db, names.claimTable());
       }
       List<Claim> rivals = rivals();
       if (rivals.isEmpty()) {
@@ -74,7 +74,7 @@ final class RangeLock {
         return claim;
       }
       if (storesClaim) {
-        db.drop(names.ready());
+        db.drop(names.claimTable());
       }
       while (!rivals.isEmpty()) {
         boolean wantSameTimes =
@@ -98,7 +98,7 @@ final class RangeLock {
   void announce(Claim next) throws SqlFailure, InterruptedException {
     claim = next;
     if (storesClaim) {
-      claim.update(db, names.ready());
+      claim.update(db, names.claimTable());
     }
   }
 
@@ -120,7 +120,7 @@ final class RangeLock {
   /** Whether another write is known to have taken over. */
   boolean wasLost() throws InterruptedException {
     try {
-      return held && db.once().find(names.ready()).isEmpty();
+      return held && db.once().find(names.claimTable()).isEmpty();
     } catch (SqlFailure unknown) {
       return false;
     }

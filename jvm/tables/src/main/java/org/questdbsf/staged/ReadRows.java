@@ -19,7 +19,7 @@ final class ReadRows {
   /**
    * The dynamic mode does not know its times yet, so it remembers only so many of the newest rows.
    */
-  private static final long MAX_SPARE_ROWS = 10_000_000;
+  private static final long MAX_CHECKSUMMED_ROWS = 10_000_000;
 
   static final String WRITTEN =
       "this write reads the table, and another has changed it since that read, which this one would"
@@ -52,7 +52,7 @@ final class ReadRows {
       return;
     }
     began = LogWindow.Counts.of(db, table);
-    Map<String, Long> current = Map.of(table.identity(), began.first());
+    Map<String, Long> current = Map.of(table.identity(), began.minTransaction());
     boolean earlierReadsAreCurrent = current.entrySet().containsAll(earlier.entrySet());
     if (!earlierReadsAreCurrent) {
       throw target.unchanged(
@@ -61,11 +61,11 @@ final class ReadRows {
               + " again");
     }
     if (replaced instanceof Replaced.Touched touched) {
-      long surplus = db.count(table, read) - MAX_SPARE_ROWS;
+      long surplus = db.count(table, read) - MAX_CHECKSUMMED_ROWS;
       Instant from = surplus > 0 ? db.timeOfRow(table, read, surplus).orElse(null) : null;
       PartitionUnit unit = target.partitions().grain();
       if (unit == PartitionUnit.DAY && !touched.days().normalized().equals(ZoneOffset.UTC)) {
-        unit = PartitionUnit.HOUR;
+        unit = PartitionUnit.HOUR; // a day in the user's zone cuts through two days of UTC
       }
       checksums = Checksums.of(db, table, read.and(TimeRanges.of(from, null)), unit);
     } else if (replaced instanceof Replaced.Times) {
@@ -91,11 +91,11 @@ final class ReadRows {
    * Whether the table, which may have another name by now, has got a transaction since the read.
    */
   boolean wasWritten(String name) throws SqlFailure, InterruptedException {
-    if (began == null || db.logged(name) == began.first()) {
+    if (began == null || db.logged(name) == began.minTransaction()) {
       return false;
     }
-    boolean logShowsWrites = db.count(StagingSql.writes(name, began.first())) > 0;
-    return logShowsWrites || !db.logReaches(name, began.first());
+    boolean logShowsWrites = db.count(StagingSql.writes(name, began.minTransaction())) > 0;
+    return logShowsWrites || !db.logReaches(name, began.minTransaction());
   }
 
   /** Throws unless what was read of these times is known to be unchanged. */
@@ -109,7 +109,7 @@ final class ReadRows {
           ("this write reads the table, which has been written to since that read, and the dynamic"
                   + " mode can watch only the newest %s rows. Name the times with"
                   + " overwrite(condition)")
-              .formatted(MAX_SPARE_ROWS));
+              .formatted(MAX_CHECKSUMMED_ROWS));
     }
     if (checksums == null || !checksums.stillHold(db, watched)) {
       throw target.unchanged(WRITTEN);

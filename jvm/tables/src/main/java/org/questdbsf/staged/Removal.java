@@ -71,7 +71,7 @@ public final class Removal {
     Wait wait = db.poll();
     while (lateTries < MAX_LATE_TRIES) {
       long deadline = check.deadline(lateTries > 0);
-      remains.now(Remains.Kind.ROWS_AND_CLAIM);
+      remains.now(Remains.Kind.KEEP_TABLES_AND_CLAIM);
       try {
         db.sendOnce(statementUntil(deadline));
         boolean wasInTime = truncates || db.nowMicros() < deadline;
@@ -80,7 +80,7 @@ public final class Removal {
         }
       } catch (SqlFailure e) {
         if (!e.mayHaveRun()) {
-          remains.now(lateTries > 0 ? Remains.Kind.ROWS_AND_CLAIM : before);
+          remains.now(lateTries > 0 ? Remains.Kind.KEEP_TABLES_AND_CLAIM : before);
           pauseOrThrow(e, wait);
           continue;
         }

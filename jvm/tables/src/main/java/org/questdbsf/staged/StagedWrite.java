@@ -254,7 +254,7 @@ public final class StagedWrite {
 
   private void createStaging(String statement) throws InterruptedException {
     if (staging == null) {
-      remains.now(Remains.Kind.NOTHING);
+      remains.now(Remains.Kind.DROP_ALL);
       try {
         staging = new Staging(db, target, names, statement);
         isLikeTarget = aim == Plan.Aim.REPLACE_ALL && target.isLike(staging());
@@ -408,13 +408,17 @@ public final class StagedWrite {
     }
     plan = Plan.of(aim, facts(times, rows));
     switch (plan) {
-      case APPEND -> range.append(staging, rows, leftovers, serverTime, rival == null);
+      case APPEND -> {
+// A creation that joins a rival's table was never promised a single transaction.
+boolean atomic = rival == null;
+range.append(staging, rows, leftovers, serverTime, atomic);
+}
       case UPSERT -> range.upsert(staging);
       case FILL, REMOVE_AND_INSERT ->
-          range.replace(staging, mode == null ? null : mode.mode().days(), false, false);
+          range.replaceTimes(staging, mode == null ? null : mode.mode().days());
       case BACK_UP_AND_REPLACE -> {
         overwrite().backUp();
-        range.replace(staging, null, false, true);
+        range.replaceAllAfterBackup(staging);
       }
       case SWAP -> swap(rows);
       default -> {}
@@ -448,10 +452,10 @@ public final class StagedWrite {
   private void swap(NewRows rows) throws SqlFailure, InterruptedException {
     List<String> ended = aim == Plan.Aim.REDEFINE ? target.belongings(views) : List.of();
     TableDescription finished = staging.finished(rows);
-    List<String> rebuilt = views.before(range.claim().change(), TimeRanges.all());
-    lock.announce(range.claim().invalidating(rebuilt));
+    List<String> rebuildable = views.before(range.claim().change(), TimeRanges.all());
+    lock.announce(range.claim().invalidating(rebuildable));
     heartbeat.stop();
-    overwrite().commit(finished, () -> views.after(rebuilt));
+    overwrite().commit(finished, () -> views.after(rebuildable));
     if (!ended.isEmpty()) {
       note(
           "Table '%s' has a new definition, so a new table has taken its name. That ends %s; set these up again."
@@ -477,16 +481,17 @@ public final class StagedWrite {
     try {
       boolean hasRows = db.count(target.table(), times) > 0;
       if (hasRows || !leftovers.recover().isEmpty()) { // a live write may yet bring rows
-        remains.now(Remains.Kind.NOTHING);
+        remains.now(Remains.Kind.DROP_ALL);
         if (target.table().walEnabled() && tryCreateBareStaging()) {
           heartbeat.start(db, staging());
         } else {
-          remains.now(Remains.Kind.NONE_MADE);
+          remains.now(Remains.Kind.NO_CLEANUP);
           lock.doWithoutClaim();
         }
         plan = Plan.of(aim, facts(times, NewRows.none(staging())));
         if (plan == Plan.REMOVE_AND_INSERT) {
-          range.replace(null, null, savesHistory && times.contains(Instant.EPOCH), false);
+          boolean lacksLowerBound = times.contains(Instant.EPOCH);
+range.delete(savesHistory && lacksLowerBound);
         }
       }
       sweep(times);
@@ -550,17 +555,18 @@ public final class StagedWrite {
    */
   public void close() {
     heartbeat.stop();
-    boolean dropsTables = remains.kind() == Remains.Kind.NOTHING;
-    if (!dropsTables && remains.kind() != Remains.Kind.TABLES) {
+    boolean dropsTables = remains.kind() == Remains.Kind.DROP_ALL;
+    boolean dropsClaim = dropsTables || remains.kind() == Remains.Kind.KEEP_TABLES;
+if (!dropsClaim) {
       return;
     }
-    remains.now(Remains.Kind.NONE_MADE);
+    remains.now(Remains.Kind.NO_CLEANUP);
     boolean interrupted = Thread.interrupted();
     // A claim that stays would put a known success in doubt, so a restart is waited out.
     StagingSql cleanup = committed && !interrupted ? db : db.briefly();
     try {
       if (!creates()) {
-        cleanup.drop(names.ready());
+        cleanup.drop(names.claimTable());
       }
       if (dropsTables && replaced instanceof Replaced.All) {
         cleanup.discard(plan == Plan.BACK_UP_AND_REPLACE ? names.backup() : names.copy());

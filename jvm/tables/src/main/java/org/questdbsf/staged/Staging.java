@@ -82,7 +82,7 @@ final class Staging {
       RecordedTypes.copy(db.server(), target.table(), name);
     }
     if (create != null && target.skipsKeys()) {
-      setKeys(name, created.dedupKeys());
+      setKeys(name, created.dedupKeys()); // the same keys, but in the target's SKIP mode
     }
   }
 
@@ -95,7 +95,9 @@ final class Staging {
           statement("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s LONG", name, Numbering.COLUMN));
       Set<String> keys = new LinkedHashSet<>(created.dedupKeys());
       keys.addAll(List.of(created.designated().orElseThrow(), Numbering.COLUMN));
-      if (!serverTime || !created.dedupKeys().isEmpty()) {
+      // With the server's times, a resent row gets a new time, so keys cannot merge repeats.
+// But keys that exist already must get the hidden column, or they would merge attempts.
+if (!serverTime || !created.dedupKeys().isEmpty()) {
         setKeys(name, keys);
       }
       requireApplied(name);
@@ -143,7 +145,8 @@ final class Staging {
       span = span.or(TimeRanges.of(start, TimeRanges.time(attempt.last() + 1, table)));
     }
     boolean filtersAttempts = numbered && (repeated || count > sent.rows());
-    boolean hasUnmergedKeys = keyed && serverTime; // each row has a number of its own
+    // With the server's times, each row's number is a key, so the user's keys have merged nothing.
+boolean hasUnmergedKeys = keyed && serverTime;
     if (filtersAttempts || hasUnmergedKeys) {
       needsCopy = true;
     }
@@ -174,7 +177,7 @@ final class Staging {
         "SELECT %s, count(), cast(min(%s) AS long), cast(max(%2$s) AS long) FROM %s s"
             .formatted(numbered ? Numbering.ATTEMPT : "0", time, identifier(name));
     List<Attempt> found = new ArrayList<>();
-    for (List<Object> row : db.slow(query)) {
+    for (List<Object> row : db.readAtFloors(query)) {
       long rows = (Long) row.get(1);
       if (rows != 0) {
         found.add(new Attempt(row.get(0), rows, (Long) row.get(2), (Long) row.get(3)));

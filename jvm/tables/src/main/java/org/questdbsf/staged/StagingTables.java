@@ -35,15 +35,17 @@ record StagingTables(String table, String staging) {
   private static final int RANDOM_DIGITS = 6;
   private static final int ID_DIGITS = 13;
 
-  /**
-   * What follows the prefix. An id of eight digits comes from 0.3.0, or is a date. Such tables are
-   * reported, but never touched.
-   */
+/**
+ * What follows the prefix. Eight digits are an id of 0.3.0, or a date in a user's own table such as {@code t_staging_20240101}. Such tables are reported, but never touched.
+ */
   private static final Pattern SUFFIX =
       Pattern.compile(
           "([0-9a-f]{8}|[0-9a-f]{13})(_old|_copy|_backup|_ready|_taken(_[0-9]+)?|_kept|_aside|_late_[0-9]+)?");
 
-  static StagingTables fresh(String table) {
+  /** A name that ends in an id of 0.3.0. The id must have a letter, so that no date matches. */
+private static final Pattern LEGACY_NAME = Pattern.compile(".*_(?![0-9]+$)[0-9a-f]{8}");
+
+static StagingTables fresh(String table) {
     return new StagingTables(
         table,
         withChecksum(prefix(table) + UUID.randomUUID().toString().substring(0, RANDOM_DIGITS)));
@@ -68,9 +70,9 @@ record StagingTables(String table, String staging) {
   }
 
   /** Tables that look as if 0.3.0 had stopped between its renames. Its ids had no checksum. */
-  static Optional<StagingTables> unchecked(String table, Map<String, Long> ids) {
+  static Optional<StagingTables> legacySwap(String table, Map<String, Long> ids) {
     return ids.keySet().stream()
-        .filter(name -> name.matches(".*_(?![0-9]+$)[0-9a-f]{8}"))
+        .filter(LEGACY_NAME.asMatchPredicate())
         .map(name -> new StagingTables(table, name))
         .filter(names -> names.hasOlderTableAside(ids))
         .findAny();
@@ -100,14 +102,14 @@ record StagingTables(String table, String staging) {
   }
 
   /** The table that holds the write's {@link Claim}. */
-  String ready() {
+  String claimTable() {
     return staging + "_ready";
   }
 
   /** The name that the claim has now, if it is among these tables and not yet {@link #kept}. */
   Optional<String> claimIn(Collection<String> tables) {
     return tables.stream()
-        .filter(name -> name.equals(ready()) || name.startsWith(staging + "_taken"))
+        .filter(name -> name.equals(claimTable()) || name.startsWith(staging + "_taken"))
         .findAny();
   }
 

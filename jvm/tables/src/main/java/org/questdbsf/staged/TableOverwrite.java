@@ -75,9 +75,9 @@ public final class TableOverwrite {
       Map<String, Long> ids = StagingTables.list(sql, host, table);
       Set<String> tables = ids.keySet();
       boolean exists = tables.remove(table);
-      Optional<StagingTables> unchecked = StagingTables.unchecked(table, ids);
-      if (unchecked.isPresent()) {
-        throw undecided(unchecked.get(), tables);
+      Optional<StagingTables> legacySwap = StagingTables.legacySwap(table, ids);
+      if (legacySwap.isPresent()) {
+        throw undecided(legacySwap.get(), tables);
       }
       List<StagingTables> stopped =
           StagingTables.owners(table, tables).stream()
@@ -163,7 +163,7 @@ public final class TableOverwrite {
     TableSwap swap = new TableSwap(db.sql(), db.host(), names);
     Party fresh = new Party(staging, finished.id());
     // From here on, the write's tables may be the only tables that have the rows.
-    remains.now(Remains.Kind.TABLES);
+    remains.now(Remains.Kind.KEEP_TABLES);
     try {
       exchange(swap, new Party(names.old(), target.table().id()), fresh);
       Optional<Changed> changed = dropUnlessChanged(names.old());
@@ -173,7 +173,7 @@ public final class TableOverwrite {
             "%s. The new rows, and any that others wrote just now, are in table '%s'"
                 .formatted(changed.get().how, staging));
       }
-      remains.now(Remains.Kind.NOTHING);
+      remains.now(Remains.Kind.DROP_ALL);
     } finally {
       swap.lateTables().forEach(this::settleLateTable);
       if (swap.hasRenamed()) {
@@ -259,7 +259,7 @@ public final class TableOverwrite {
   private void settleLateTable(String late) {
     try {
       boolean isEmpty =
-          db.awaitApplied(late) && db.slow(statement("SELECT 1 FROM %s LIMIT 1", late)).isEmpty();
+          db.awaitApplied(late) && db.readAtFloors(statement("SELECT 1 FROM %s LIMIT 1", late)).isEmpty();
       if (isEmpty) {
         db.drop(late);
         return;

@@ -83,7 +83,7 @@ public final class LedgerKeeper implements LedgerInput {
   private List<SlotUse> slots = List.of(); // the slots that this run uses
   private List<SlotUse> earlierSlots = List.of(); // the slots that were unfound at the load
   private boolean loaded; // the stored ledger was read; nothing is saved before that
-  private boolean awaitsLateAudit; // the ledger was read late, and is not audited yet
+  private boolean awaitsLateAudit; // read only after a failure of the files, and not audited
   private boolean changed; // the files lack something that is in memory
   private int copiesToCreate = 2; // each run writes both copies, even without a change
   private long sequence; // the number of the newest whole copy
@@ -331,7 +331,8 @@ public final class LedgerKeeper implements LedgerInput {
         () -> {
           deliveredBefore = batch;
           advance();
-          // After a kill, only the slots that were saved can be missed.
+          // A new slot is saved at once: after a kill, the next run notices the loss of a slot
+// only if the ledger names that slot.
           boolean grew = inUse.stream().anyMatch(slot -> slots.stream().noneMatch(slot::isSame));
           slots = inUse;
           saveSoon(grew ? 0 : SAVE_MILLIS);
@@ -431,7 +432,9 @@ public final class LedgerKeeper implements LedgerInput {
     return isMissing && auditsWithoutTable < AUDITS_OF_MISSING_TABLE;
   }
 
-  /** Open connections outlast their secret, so only audits show a rotation's start and end. */
+/**
+ * Lanes stay logged in when a secret changes, so their reports say nothing of a rotation. Audits log in anew, and repeat until the new secret works.
+ */
   private void followRotation() {
     if (servers.awaitsRotation()) {
       audit.within(POLL_MILLIS);

@@ -18,11 +18,9 @@ import org.questdbsf.runtime.Wait;
  * changes those times. No statement can depend on a table's log, so these transactions can only be
  * judged afterwards, and the rows of a dropped partition are gone by then.
  *
- * <p>A log in parts has the first and the last time of each transaction, which settles the matter.
- * The default log has neither, so the table's counts must serve: each harmless transaction has
- * added or merged a row. The counts reveal a lost row unless a larger transaction hides the loss,
- * so they prove nothing, and the result is {@code UNPROVEN}. The same holds if the server has
- * deleted the part of the log in which the window begins.
+ * <p>With {@code cairo.default.sequencer.part.txn.count}, a server keeps its log in parts, and records the first and the last time of each transaction. That settles the matter.
+ *
+ * <p>The default log has no times, so the table's counts must serve: each harmless transaction has added or merged a row. A large transaction can hide the loss of another, so after a removal the best result is {@code UNPROVEN}. The same holds if the server has deleted the part of the log in which the window begins.
  */
 public final class LogWindow {
   /** Whether other writers have written to the times that this write has changed. */
@@ -42,11 +40,11 @@ public final class LogWindow {
   /**
    * A table's counts.
    *
-   * @param first the last transaction that the counts surely include
-   * @param last the last transaction that the counts may include
+   * @param minTransaction the last transaction that the counts surely include
+   * @param maxTransaction the last transaction that the counts may include
    * @param merged the rows that keys have merged since the server started
    */
-  public record Counts(long first, long last, long rows, long merged) {
+  public record Counts(long minTransaction, long maxTransaction, long rows, long merged) {
     /** Reads the counts, after the server has applied the log. */
     public static Counts of(StagingSql db, TableDescription table)
         throws SqlFailure, InterruptedException {
@@ -92,7 +90,7 @@ public final class LogWindow {
 
   /** The length of the log when the window was opened. */
   public long opened() {
-    return opened.last;
+    return opened.maxTransaction;
   }
 
   /**
@@ -103,16 +101,17 @@ public final class LogWindow {
   public Interference afterRemoval(TimeRanges watched, long rows)
       throws SqlFailure, InterruptedException {
     long end = db.logged(table.name());
-    if (end - opened.last <= 1) { // the removal itself is one transaction
+    if (end - opened.maxTransaction <= 1) { // the removal itself is one transaction
       return Interference.HARMLESS;
     }
     Counts now = Counts.of(db, table);
-    List<Entry> span = entries(now.first);
-    List<Entry> window = span.stream().filter(entry -> entry.number <= end).toList();
+    List<Entry> upToCounts = entries(now.minTransaction);
+    // The log may have grown between the removal and the counts.
+List<Entry> window = upToCounts.stream().filter(entry -> entry.number <= end).toList();
     long merged = now.merged - opened.merged;
-    long gained = now.rows - (opened.rows - rows) + merged;
-    if (!db.logReaches(table.name(), opened.last)) {
-      return byCountsAlone(gained, now, merged);
+    long rowsOfOthers = now.rows - (opened.rows - rows) + merged;
+    if (!db.logReaches(table.name(), opened.maxTransaction)) {
+      return byCountsAlone(rowsOfOthers, now, merged);
     }
     if (window.size() <= 1) {
       return Interference.HARMLESS;
@@ -120,11 +119,11 @@ public final class LogWindow {
     if (window.stream().anyMatch(entry -> entry.times != null)) {
       return byLoggedTimes(window, watched, end);
     }
-    long surplus = gained - (span.size() - 1); // beyond one row for each foreign transaction
+    long surplus = rowsOfOthers - (upToCounts.size() - 1); // beyond one row for each foreign transaction
     if (surplus < 0 || isNewMerge(merged)) {
       return Interference.CONFLICT;
     }
-    boolean mayHideLoss = surplus > 0 && hasStranger(window, span, watched);
+    boolean mayHideLoss = surplus > 0 && hasStranger(window, upToCounts, watched);
     return mayHideLoss ? Interference.CONFLICT : Interference.UNPROVEN;
   }
 
@@ -149,35 +148,38 @@ public final class LogWindow {
   public Interference afterUpsert(TimeRanges times, long before, long sent)
       throws SqlFailure, InterruptedException {
     long end = db.logged(table.name());
-    if (end - opened.last <= 1) { // the upsert itself is one transaction
+    if (end - opened.maxTransaction <= 1) { // the upsert itself is one transaction
       return Interference.HARMLESS;
     }
     Counts now = Counts.of(db, table);
-    List<Entry> span = entries(now.first);
-    boolean logIsWhole = db.logReaches(table.name(), opened.last);
+    List<Entry> upToCounts = entries(now.minTransaction);
+    boolean logIsWhole = db.logReaches(table.name(), opened.maxTransaction);
     long possibleHits =
-        span.stream().filter(entry -> entry.number <= end).filter(mayHit(times)).count();
+        upToCounts.stream().filter(entry -> entry.number <= end).filter(mayHit(times)).count();
     if (logIsWhole && possibleHits <= 1) {
       return Interference.HARMLESS;
     }
     long merged = now.merged - opened.merged;
     long growth = db.count(table, times) - before;
-    long mergedByUpsert = Math.max(before, sent - growth);
+    // The upsert has each old row's key, so it has merged at least `before` rows. Each sent row
+// that has not raised the count was merged too.
+long mergedByUpsert = Math.max(before, sent - growth);
     long mergedByOthers = merged - mergedByUpsert;
-    long gained = now.rows - opened.rows + merged - sent;
+    long rowsOfOthers = now.rows - opened.rows + merged - sent;
     if (!logIsWhole) {
-      return byCountsAlone(gained, now, mergedByOthers);
+      return byCountsAlone(rowsOfOthers, now, mergedByOthers);
     }
-    if (gained < span.size() - 1 || isNewMerge(mergedByOthers)) {
+    if (rowsOfOthers < upToCounts.size() - 1 || isNewMerge(mergedByOthers)) {
       return Interference.CONFLICT;
     }
-    return mergedByOthers > 0 ? Interference.UNPROVEN : Interference.HARMLESS;
+    // An upsert harms only by merging, so without a further merge there is no harm.
+return mergedByOthers > 0 ? Interference.UNPROVEN : Interference.HARMLESS;
   }
 
   /** Assumes that each transaction of another writer had rows, since the log does not tell. */
-  private Interference byCountsAlone(long gained, Counts now, long merged) {
-    long foreignTransactions = now.first - opened.last - 1;
-    if (gained < foreignTransactions || isNewMerge(merged)) {
+  private Interference byCountsAlone(long rowsOfOthers, Counts now, long merged) {
+    long foreignTransactions = now.minTransaction - opened.maxTransaction - 1;
+    if (rowsOfOthers < foreignTransactions || isNewMerge(merged)) {
       return Interference.CONFLICT;
     }
     return Interference.UNPROVEN;
@@ -191,21 +193,23 @@ public final class LogWindow {
     return entry -> entry.times == null || hits(entry, times);
   }
 
-  /** Merged rows are harmless only if a feed has merged rows elsewhere during the whole job. */
+/**
+ * Whether rows were merged in the window, although none were between the job's start and the check. A feed that has merged rows before may well go on doing so.
+ */
   private boolean isNewMerge(long merged) {
     return merged > 0 && opened.merged == began.merged;
   }
 
   /** Whether a feed's rows may hide the transaction of a writer that has not been seen before. */
-  private boolean hasStranger(List<Entry> window, List<Entry> span, TimeRanges removed)
+  private boolean hasStranger(List<Entry> window, List<Entry> upToCounts, TimeRanges removed)
       throws SqlFailure, InterruptedException {
     Set<Object> feeds =
-        db.slow("SELECT DISTINCT cast(walId AS long) FROM " + log(began.last, opened.last)).stream()
+        db.readAtFloors("SELECT DISTINCT cast(walId AS long) FROM " + log(began.maxTransaction, opened.maxTransaction)).stream()
             .map(row -> row.get(0))
             .collect(Collectors.toSet());
     List<Entry> unknown =
         new ArrayList<>(window.stream().filter(entry -> !feeds.contains(entry.writer)).toList());
-    boolean feedHasWritten = span.stream().anyMatch(entry -> feeds.contains(entry.writer));
+    boolean feedHasWritten = upToCounts.stream().anyMatch(entry -> feeds.contains(entry.writer));
     if (unknown.size() <= 1 || !feedHasWritten) { // one unknown transaction is the removal
       return false;
     }
@@ -214,7 +218,8 @@ public final class LogWindow {
       List<Entry> log = entries(db.logged(table.name()));
       unknown.removeIf(entry -> carriesOn(entry.writer, feeds, log, end));
       if (unknown.size() <= 1 || wait.isOver()) {
-        return unknown.size() > 1 || db.count(table, removed) > 0;
+        // Even a feed counts as a stranger if it has put rows into the removed times again.
+return unknown.size() > 1 || db.count(table, removed) > 0;
       }
     }
   }
@@ -239,7 +244,7 @@ public final class LogWindow {
     String query =
         "SELECT sequencerTxn, cast(walId AS long), cast(minTimestamp AS long),"
             + " cast(maxTimestamp AS long) FROM ";
-    return db.slow(query + log(opened.last, last)).stream()
+    return db.readAtFloors(query + log(opened.maxTransaction, last)).stream()
         .map(row -> new Entry((Long) row.get(0), (Long) row.get(1), times(row.get(2), row.get(3))))
         .toList();
   }

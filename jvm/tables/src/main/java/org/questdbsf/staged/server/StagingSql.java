@@ -28,7 +28,16 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.Wait;
 
 /**
- * The SQL of a staged write, on its one host. Blocking and interruptible.
+ * The SQL of a staged write, on its one host. Blocking and interruptible. The ways to send a statement are:
+ *
+ * <ul>
+ * <li>{@link #rows}, for a quick query that needs no floor, such as a query of metadata.
+ * <li>{@link #readAtFloors}, for a query of a table's rows. A crash meanwhile repeats the query.
+ * <li>{@link #atFloors}, for a change that reads rows and must not run twice.
+ * <li>{@link #repeatable}, for a change that may run twice.
+ * <li>{@link #until}, for a change whose effect can be looked up after a lost answer.
+ * <li>{@link #sendOnce}, for a caller that waits and retries by itself.
+ * </ul>
  *
  * @param timeoutMillis how long the server may apply nothing, or not answer; 0 for no limit
  * @param floors the transactions that statements must see; {@link LogFloors} explains floors
@@ -41,6 +50,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   private static final int SLOW_MILLIS = 1_800_000;
 
   private static final int ATTEMPTS = 5;
+private static final int QUIET_POLLS = 5;
 
   public static final long POLL_MILLIS = 250;
 
@@ -57,12 +67,12 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     return template.formatted(Stream.of(names).map(Sql::identifier).toArray());
   }
 
-  /** Returns these statements without a second try after a refusal or an outage. */
+  /** Returns a copy that makes no second try after a refusal or an outage. */
   public StagingSql once() {
     return new StagingSql(sql.with(Retry.NEVER), host, timeoutMillis, floors);
   }
 
-  /** Returns these statements with little patience for an outage. */
+  /** Returns a copy with little patience for an outage. */
   public StagingSql briefly() {
     long patience = timeoutMillis > 0 ? Math.min(timeoutMillis, BRIEF_MILLIS) : BRIEF_MILLIS;
     return new StagingSql(sql.with(Retry.within(patience)), host, timeoutMillis, floors);
@@ -73,7 +83,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   }
 
   /** Runs a query that reads rows, on tables that are at their floors. */
-  public List<List<Object>> slow(String query) throws SqlFailure, InterruptedException {
+  public List<List<Object>> readAtFloors(String query) throws SqlFailure, InterruptedException {
     return untilSteady(query, () -> atFloors(query));
   }
 
@@ -114,7 +124,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     return sql.with(Retry.NEVER).answeredWithin(SLOW_MILLIS).queryAside(host, statement).rows();
   }
 
-  /** See {@link LogFloors#awaitReplay}. */
+  /** Waits for the floor of each table whose quoted name is in this text, which may be just a name. Returns whether a table was below its floor. */
   private boolean awaitReplay(String statement) throws SqlFailure, InterruptedException {
     return floors.awaitReplay(this, statement);
   }
@@ -204,7 +214,8 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     Optional<TableDescription> found = find(table);
     if (found.isPresent()) {
       drop(table);
-      if (found.get().besideRecord()) {
+      boolean mayHaveRecordedTypes = found.get().besideRecord();
+if (mayHaveRecordedTypes) {
         RecordedTypes.forget(server(), found.get());
       }
     }
@@ -221,7 +232,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     return number("SELECT cast(now() AS long)");
   }
 
-  /** The first value of a quick query; 0 if there is none. */
+  /** The sum of a quick query's first column; 0 without rows. */
   public long number(String query) throws SqlFailure, InterruptedException {
     return rows(query).stream().mapToLong(row -> row.get(0) instanceof Long n ? n : 0).sum();
   }
@@ -271,7 +282,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
    * applied parts of a log, so ask this after reading the transactions.
    */
   public boolean logReaches(String table, long after) throws SqlFailure, InterruptedException {
-    return slow("SELECT sequencerTxn FROM " + call("wal_transactions", table) + " LIMIT 1").stream()
+    return readAtFloors("SELECT sequencerTxn FROM " + call("wal_transactions", table) + " LIMIT 1").stream()
         .anyMatch(first -> (Long) first.get(0) <= after + 1);
   }
 
@@ -301,7 +312,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     String query =
         "SELECT cast(min(%1$s) AS long), cast(max(%1$s) AS long), timestamp_floor('%2$s', %1$s) FROM %3$s"
             .formatted("s." + identifier(table.designated().orElseThrow()), grain.stride(), from);
-    return slow(query).stream()
+    return readAtFloors(query).stream()
         .map(
             row ->
                 new Span(
@@ -317,7 +328,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
         statement(
             "SELECT cast(s.%s AS long) FROM %s s WHERE ",
             table.designated().orElseThrow(), table.name());
-    return slow(query + times.sql(table) + " LIMIT " + row + "," + (row + 1)).stream()
+    return readAtFloors(query + times.sql(table) + " LIMIT " + row + "," + (row + 1)).stream()
         .findAny()
         .map(found -> TimeRanges.time((Long) found.get(0), table));
   }
@@ -332,7 +343,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     List<Instant> edges = times.edges();
     for (int i = edges.size() - 2; i >= 0; i -= 2) { // a server scans all rows for an OR
       String range = TimeRanges.of(edges.get(i), edges.get(i + 1)).sql(table);
-      List<List<Object>> last = slow(query + range + " LIMIT -1) s");
+      List<List<Object>> last = readAtFloors(query + range + " LIMIT -1) s");
       if (!last.isEmpty()) {
         return Optional.of(TimeRanges.time((Long) last.get(0).get(0), table));
       }
@@ -354,7 +365,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   }
 
   public long count(String from) throws SqlFailure, InterruptedException {
-    return sum(slow("SELECT count() FROM " + from));
+    return sum(readAtFloors("SELECT count() FROM " + from));
   }
 
   private static long sum(List<List<Object>> counts) {
@@ -363,7 +374,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
 
   /**
    * Waits until no insert reads a staging table. An insert goes on when its client is gone, and
-   * commits just after leaving {@code query_activity()}, so several polls in a row must be quiet.
+   * commits just after leaving {@code query_activity()}, so several polls in a row must be quiet. The wait has no limit.
    */
   public void awaitInsertsFrom(String staging) throws SqlFailure, InterruptedException {
     String running =
@@ -371,7 +382,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
             .formatted(literal(staging));
     Wait wait = poll();
     int quietPolls = 0;
-    while (quietPolls < ATTEMPTS) {
+    while (quietPolls < QUIET_POLLS) {
       wait.pause();
       if (rows(running).isEmpty()) {
         quietPolls++;
@@ -383,7 +394,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
 
   /** The partitions in a table's directory that no query sees, and that a drop would delete. */
   public List<Object> detached(String table) throws SqlFailure, InterruptedException {
-    return slow(
+    return readAtFloors(
             "SELECT name FROM " + call("table_partitions", table) + " WHERE detached OR attachable")
         .stream()
         .map(row -> row.get(0))

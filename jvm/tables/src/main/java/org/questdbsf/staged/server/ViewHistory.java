@@ -48,20 +48,22 @@ record ViewHistory(
   /**
    * Whether the view has history.
    *
-   * @param changed times that are known to have no history
+   * @param withoutHistory times that are known to have no history
    */
-  boolean exists(TimeRanges changed) throws SqlFailure, InterruptedException {
+  boolean exists(TimeRanges withoutHistory) throws SqlFailure, InterruptedException {
     SortedSet<Instant> partial = new TreeSet<>();
     PartitionUnit grain = new Partitions(db, base).grain();
     for (StagingSql.Span rows : db.spans(view, statement("%s s", view.name()), grain)) {
       for (Instant start : List.of(rows.first(), rows.last())) {
         TimeRanges bucket = buckets().at(start);
-        if (changed.overlaps(bucket)) {
+        if (withoutHistory.overlaps(bucket)) {
           continue;
         } else if (!filled.overlaps(bucket)) {
           return true;
         }
-        boolean reachesIntoGap =
+        // A valid view's base is taken to have lost only its oldest partitions, by expiry. An
+// invalid view's base may have lost any partition.
+boolean reachesIntoGap =
             state.isInvalid() ? !filled.covers(bucket) : start.isBefore(filled.start());
         if (reachesIntoGap) {
           partial.add(start);
@@ -84,8 +86,9 @@ record ViewHistory(
    * Any refresh of that bucket leaves those earlier rows out.
    */
   boolean sharesBucketWith(TimeRanges times) throws SqlFailure, InterruptedException {
-    TimeRanges first = filled.isEmpty() ? filled : buckets().lastBefore(filled.start());
-    return first.overlaps(times.and(filled)) && hasLostRows(first.start());
+    if (filled.isEmpty()) { return false; }
+TimeRanges straddling = buckets().lastBefore(filled.start());
+return straddling.overlaps(times.and(filled)) && hasLostRows(straddling.start());
   }
 
   /**
@@ -94,8 +97,10 @@ record ViewHistory(
    * @param deleted times whose rows are to go
    */
   boolean hasFrozenRows(TimeRanges deleted) throws SqlFailure, InterruptedException {
-    return !state.frozen().isEmpty()
-        && buckets().anyOutside(state.frozen().not(), deleted.not(), PartitionUnit.DAY);
+    if (state.frozen().isEmpty()) { return false; }
+TimeRanges refreshable = state.frozen().not();
+TimeRanges kept = deleted.not();
+return buckets().anyOutside(refreshable, kept, PartitionUnit.DAY);
   }
 
   /**
@@ -134,8 +139,8 @@ record ViewHistory(
     TimeRanges near = TimeRanges.of(start, buckets().at(start).end().plus(1, ChronoUnit.DAYS));
     String with =
         statement("WITH %1$s AS (SELECT * FROM %1$s WHERE ", base.name()) + near.sql(base) + ") ";
-    List<List<Object>> stored = db.slow(sums + identifier(view.name()) + where);
-    List<List<Object>> computed = db.slow(with + sums + "(\n" + state.sql() + "\n)" + where);
+    List<List<Object>> stored = db.readAtFloors(sums + identifier(view.name()) + where);
+    List<List<Object>> computed = db.readAtFloors(with + sums + "(\n" + state.sql() + "\n)" + where);
     return computed.isEmpty()
         || !IntStream.range(0, stored.get(0).size())
             .allMatch(i -> isClose(stored.get(0).get(i), computed.get(0).get(i)));

@@ -21,16 +21,20 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
   /** A view that is still invalid so long after its full refresh began has failed. */
   private static final long FAILURE_MILLIS = 5_000;
 
-  /** How long a refresh is awaited that the server may skip. */
-  private static final long GAP_MILLIS = 1_000;
+/**
+ * How long to wait for a refresh of times without a base partition, which a server may skip.
+ */
+  private static final long SKIPPABLE_MILLIS = 1_000;
 
   private static final long POLL_MILLIS = 50;
 
-  /** Waits until a test holds for the view, or until this time in {@link StagingSql#millis}. */
-  boolean isBy(long millis, Predicate<MaterializedView> test)
+/**
+ * Waits for a test to hold, and returns whether it does. See {@link StagingSql#millis}.
+ */
+  boolean holdsBy(long deadlineMillis, Predicate<MaterializedView> test)
       throws SqlFailure, InterruptedException {
     while (true) {
-      boolean over = db.millis() >= millis;
+      boolean over = db.millis() >= deadlineMillis;
       boolean holds = test.test(view.current(db));
       if (over || holds) {
         return holds;
@@ -95,7 +99,7 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
     Predicate<MaterializedView> begun = now -> !Objects.equals(now.lastStart(), before.lastStart());
     refresh(clause(range));
     if (!held.overlaps(range)) {
-      return isBy(db.millis() + GAP_MILLIS, begun);
+      return holdsBy(db.millis() + SKIPPABLE_MILLIS, begun);
     }
     await(before, begun);
     return true;
@@ -118,7 +122,7 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
   }
 
   /**
-   * Waits for as long as the view's log grows. The view's status is no help, since it stays {@code
+   * Waits until the view is valid and {@code done} holds. Throws if the view turns invalid, or if its log stops growing for too long. The view's status is no help, since it stays {@code
    * refreshing} after the refresh of a range.
    */
   private void await(MaterializedView before, Predicate<MaterializedView> done)
@@ -140,8 +144,8 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
         wait.extend();
       }
       logged = length;
-      boolean failed = now.isInvalid() && !Objects.equals(now.lastStart(), before.lastStart());
-      wait.atMost(failed ? FAILURE_MILLIS : patience);
+      boolean begunButInvalid = now.isInvalid() && !Objects.equals(now.lastStart(), before.lastStart());
+      wait.atMost(begunButInvalid ? FAILURE_MILLIS : patience);
     }
     throw new SfException(
         ErrorCode.TABLE_MISMATCH, "its refresh has failed or not begun; see materialized_views().");

@@ -58,10 +58,10 @@ public final class Views {
   // The keys of the next five collections are names in lower case.
 
   /** Why a view gets no full refresh. */
-  private final Map<String, String> spared = new HashMap<>();
+  private final Map<String, String> whyNoFullRefresh = new HashMap<>();
 
   /** Why a view gets no refresh at all. */
-  private final Map<String, String> untouched = new HashMap<>();
+  private final Map<String, String> whyNoRefresh = new HashMap<>();
 
   /** The views that may show old rows. A warning has named each. */
   private final Set<String> stale = new HashSet<>();
@@ -70,14 +70,16 @@ public final class Views {
   private final Map<String, TimeRanges> changed = new HashMap<>();
 
   /** When the table or a view lost rows, in {@link StagingSql#millis}. */
-  private final Map<String, Long> emptiedAt = new HashMap<>();
+  private final Map<String, Long> lostRowsAt = new HashMap<>();
 
   /** The views as last listed, each after its base; null until then. */
   private List<MaterializedView> found;
 
   private Change change = Change.ADDS;
 
-  /** The table's first partition, without the times that the write replaces. */
+/**
+ * The table's first partition, without the times that the write replaces; none if that part has no rows. If those rows are gone after the write, the partition has expired, and a full refresh would erase history.
+ */
   private TimeRanges oldest = TimeRanges.none();
 
   /** The times before the table's first partition, as it was before the write. */
@@ -104,7 +106,7 @@ public final class Views {
     return !found.isEmpty();
   }
 
-  /** The live views of a table or a view. Empty if this login may not list them. */
+  /** The live views of a table or a view. There is no list at all if the server refuses the query. */
   public Optional<List<Object>> live(String base) throws SqlFailure, InterruptedException {
     String query = "SELECT view_name FROM live_views() WHERE lower(base_table_name) = lower(%s)";
     try {
@@ -131,52 +133,54 @@ public final class Views {
   }
 
   /**
-   * Decides which views must be spared, and returns the views that may get a full refresh.
+   * Records why views must not be refreshed, and returns the views that may get a full refresh.
    *
-   * @param removed the times in which the table is known to have lost no history
+   * @param removed the times whose rows a dead write may have removed; none before a change
    */
   private List<String> judge(TimeRanges removed) throws SqlFailure, InterruptedException {
     List<String> names = new ArrayList<>();
-    List<MaterializedView> current = exist() ? list() : found;
-    for (MaterializedView view : current) {
+    if (!exist()) { return names; }
+boolean beforeChange = removed.isEmpty();
+for (MaterializedView view : list()) {
       String key = Names.fold(view.name());
       try {
         db.requireApplied(view.name());
         Partitions base = new Partitions(db, db.require(view.base()));
         TimeRanges filled = base.filled();
         boolean isDirect = view.base().equalsIgnoreCase(table);
-        if (isDirect && removed.isEmpty()) {
-          expired = TimeRanges.of(null, filled.isEmpty() ? null : filled.start());
-        }
-        if (isDirect && !filled.isEmpty()) {
-          oldest = base.around(filled.start()).and(replaced.not());
-          if (db.count(base.table(), oldest) == 0) {
-            oldest = TimeRanges.none();
-          }
-        }
-        var history = new ViewHistory(db, view, db.require(view.name()), base.table(), filled);
+        if (isDirect) { noteTableStart(base, filled, beforeChange); }
+var history = new ViewHistory(db, view, db.require(view.name()), base.table(), filled);
         TimeRanges deleted = change == Change.DELETES ? replaced : TimeRanges.none();
         TimeRanges withoutHistory = isDirect ? removed : TimeRanges.none();
-        if (removed.isEmpty() && history.sharesBucketWith(replaced)) {
-          untouched.put(
+        if (beforeChange && history.sharesBucketWith(replaced)) {
+          whyNoRefresh.put(
               key, HISTORY + ", and a refresh of the bucket with the new rows drops them");
         } else if (change == Change.ADDS && !view.isInvalid()) {
-          spared.put(key, "it may hold history"); // the view will need no full refresh
+          whyNoFullRefresh.put(key, "it may hold history"); // the view will need no full refresh
         } else if (history.hasFrozenRows(deleted)) {
-          spared.put(key, "it has rows before its REFRESH LIMIT");
+          whyNoFullRefresh.put(key, "it has rows before its REFRESH LIMIT");
         } else if (history.exists(withoutHistory)) {
-          spared.put(key, HISTORY);
+          whyNoFullRefresh.put(key, HISTORY);
         } else {
           names.add(view.name());
         }
       } catch (SqlFailure | SfException e) {
-        untouched.put(key, because("its rows could not be compared with its base", e));
+        whyNoRefresh.put(key, because("its rows could not be compared with its base", e));
       }
     }
     return names;
   }
 
-  private static String because(String why, Exception cause) {
+  /** Sets {@link #expired} and {@link #oldest} from the times that have partitions. */
+private void noteTableStart(Partitions partitions, TimeRanges filled, boolean beforeChange) throws SqlFailure, InterruptedException {
+if (beforeChange) { expired = TimeRanges.of(null, filled.isEmpty() ? null : filled.start()); }
+if (!filled.isEmpty()) {
+oldest = partitions.around(filled.start()).and(replaced.not());
+if (db.count(partitions.table(), oldest) == 0) { oldest = TimeRanges.none(); }
+}
+}
+
+private static String because(String why, Exception cause) {
     return "%s (%s)".formatted(why, cause.getMessage());
   }
 
@@ -185,19 +189,19 @@ public final class Views {
    *
    * @return the views that may still get a full refresh
    */
-  public List<String> saved(List<String> names) throws InterruptedException {
-    untouched.putAll(spared);
+  public List<String> saveDeletedRows(List<String> names) throws InterruptedException {
+    whyNoRefresh.putAll(whyNoFullRefresh);
     List<String> saved = new ArrayList<>();
     for (MaterializedView view : found) {
       String key = Names.fold(view.name());
-      if (untouched.containsKey(Names.fold(view.base()))) {
-        untouched.putIfAbsent(key, "its base was not refreshed");
+      if (whyNoRefresh.containsKey(Names.fold(view.base()))) {
+        whyNoRefresh.putIfAbsent(key, "its base was not refreshed");
       } else if (names.contains(view.name())) {
         try {
           save(view);
           saved.add(view.name());
         } catch (SqlFailure | SfException e) {
-          untouched.put(key, because("the rows that a refresh would erase could not be saved", e));
+          whyNoRefresh.put(key, because("the rows that a refresh would erase could not be saved", e));
         }
       }
     }
@@ -225,15 +229,15 @@ public final class Views {
    * Call this after the change. Refreshes the views, waits for them, and warns of each view that
    * must be left alone. Never throws, because the table has changed.
    *
-   * @param rebuilt the views that may get a full refresh
+   * @param rebuildable the views that may get a full refresh
    */
-  public void after(List<String> rebuilt) {
+  public void after(List<String> rebuildable) {
     if (change != Change.ADDS) {
-      emptiedAt.put(Names.fold(table), db.millis());
+      lostRowsAt.put(Names.fold(table), db.millis());
     }
     boolean mayHaveViews = found == null || !found.isEmpty();
     if (mayHaveViews || change != Change.ADDS) {
-      followAll(rebuilt);
+      followAll(rebuildable);
     }
   }
 
@@ -243,20 +247,20 @@ public final class Views {
    *
    * @param removed the times whose rows that write may have removed, which are no history
    */
-  public void revive(List<String> rebuilt, TimeRanges removed, Change how)
+  public void revive(List<String> rebuildable, TimeRanges removed, Change how)
       throws SqlFailure, InterruptedException {
     change = how;
     replaced = removed;
     List<String> still = judge(removed);
-    still.retainAll(rebuilt);
+    still.retainAll(rebuildable);
     followAll(still);
   }
 
-  private void followAll(List<String> rebuilt) {
+  private void followAll(List<String> rebuildable) {
     try {
       for (MaterializedView view : list()) {
         try {
-          follow(view, rebuilt.contains(view.name()));
+          follow(view, rebuildable.contains(view.name()));
         } catch (SqlFailure | SfException e) {
           warn(view, e.getMessage());
         }
@@ -274,18 +278,20 @@ public final class Views {
     String key = Names.fold(view.name());
     String base = Names.fold(view.base());
     ViewRefresh refresh = new ViewRefresh(db, view);
-    if (untouched.containsKey(key)) {
-      warn(view, untouched.get(key));
-    } else if (stale.contains(base) && !changed.containsKey(base)) {
-      warn(view, "its base was not refreshed");
-    } else if (staysValid(base, refresh) && refreshInPlace(view, refresh)) {
-      if (stale.contains(base)) {
-        warn(view, "its base has kept old rows");
-      }
-    } else if (stale.contains(base)) {
+    if (whyNoRefresh.containsKey(key)) {
+      warn(view, whyNoRefresh.get(key)); return; }
+boolean baseIsStale = stale.contains(base);
+boolean baseGotNoRefresh = baseIsStale && !changed.containsKey(base);
+if (!baseGotNoRefresh && staysValid(base, refresh)) {
+boolean isCurrent = refreshInPlace(view, refresh);
+if (isCurrent) {
+if (baseIsStale) { warn(view, "its base has kept old rows"); }
+return; } }
+// Only a full refresh can help now.
+if (baseIsStale) {
       warn(view, "its base was not refreshed");
     } else if (!mayRebuild) {
-      warn(view, spared.getOrDefault(key, "it may hold history"));
+      warn(view, whyNoFullRefresh.getOrDefault(key, "it may hold history"));
     } else if (!oldest.isEmpty() && db.count(db.require(table), oldest) == 0) {
       warn(view, HISTORY); // a partition has expired meanwhile
     } else {
@@ -296,34 +302,42 @@ public final class Views {
   /** Whether the view is valid, once the server has had time to notice that the base lost rows. */
   private boolean staysValid(String base, ViewRefresh refresh)
       throws SqlFailure, InterruptedException {
-    Long emptied = emptiedAt.get(base);
-    long deadline = emptied == null ? Long.MIN_VALUE : emptied + INVALIDATION_MILLIS;
-    return !refresh.isBy(deadline, MaterializedView::isInvalid);
+    Long lostAt = lostRowsAt.get(base);
+    long deadline = lostAt == null ? Long.MIN_VALUE : lostAt + INVALIDATION_MILLIS;
+    return !refresh.holdsBy(deadline, MaterializedView::isInvalid);
   }
 
   /** Refreshes a valid view for the replaced times. False if the view keeps rows that are gone. */
   private boolean refreshInPlace(MaterializedView view, ViewRefresh refresh)
       throws SqlFailure, InterruptedException {
     Partitions base = new Partitions(db, db.require(view.base()));
-    TimeRanges span = span(base.table());
-    boolean removes = change != Change.ADDS;
-    TimeRanges held = removes ? base.filled().and(span) : span;
-    TimeRanges ofBase = changedIn(view.base(), span);
-    ViewBuckets buckets = new ViewBuckets(db, db.require(view.name()), view.sql());
-    TimeRanges times = removes ? buckets.widened(ofBase) : ofBase;
-    if (removes) {
-      refresh.ranges(times.and(span).and(view.frozen().not()), held);
-    }
-    boolean refreshesItself = view.immediate() && view.appliedTxn() >= 0;
-    refresh.incremental(removes || !refreshesItself);
-    changed.put(Names.fold(view.name()), times);
-    if (removes && buckets.anyOutside(held, times, base.grain())) {
-      spared.computeIfPresent(Names.fold(view.name()), (name, why) -> why + KEPT_ROWS);
-      return false;
-    }
-    warnIfFrozen(view, times.and(span));
-    return true;
-  }
+    TimeRanges baseSpan = span(base.table());
+if (change != Change.ADDS) { return followRemoval(view, refresh, base, baseSpan); }
+db.require(view.name()); // a view that was dropped meanwhile is reported as missing
+TimeRanges added = changedIn(view.base(), baseSpan);
+boolean refreshesItself = view.immediate() && view.appliedTxn() >= 0;
+refresh.incremental(/* asks= */ !refreshesItself);
+changed.put(Names.fold(view.name()), added);
+warnIfFrozen(view, added.and(baseSpan));
+return true;
+}
+
+/** The server follows added rows, but each bucket that has lost rows needs a refresh of its own. */
+private boolean followRemoval(MaterializedView view, ViewRefresh refresh, Partitions base, TimeRanges baseSpan) throws SqlFailure, InterruptedException {
+TimeRanges basePartitions = base.filled().and(baseSpan);
+ViewBuckets buckets = new ViewBuckets(db, db.require(view.name()), view.sql());
+TimeRanges changedBuckets = buckets.widened(changedIn(view.base(), baseSpan));
+refresh.ranges(changedBuckets.and(baseSpan).and(view.frozen().not()), basePartitions);
+refresh.incremental(/* asks= */ true);
+changed.put(Names.fold(view.name()), changedBuckets);
+boolean keepsRemovedRows = buckets.anyOutside(basePartitions, changedBuckets, base.grain());
+if (keepsRemovedRows) {
+whyNoFullRefresh.computeIfPresent(Names.fold(view.name()), (name, why) -> why + KEPT_ROWS);
+return false;
+}
+warnIfFrozen(view, changedBuckets.and(baseSpan));
+return true;
+}
 
   /**
    * The times in which a view's base has changed. Times before both the table's old rows and its
@@ -351,7 +365,7 @@ public final class Views {
   private void rebuild(MaterializedView view, ViewRefresh refresh)
       throws SqlFailure, InterruptedException {
     refresh.full();
-    emptiedAt.put(Names.fold(view.name()), db.millis());
+    lostRowsAt.put(Names.fold(view.name()), db.millis());
     if (change != Change.DELETES && !view.frozen().isEmpty()) {
       warnIfFrozen(view, replaced.and(span(db.require(view.base()))));
     }
