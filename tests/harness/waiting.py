@@ -8,7 +8,7 @@ from collections.abc import Callable
 from typing import Any
 
 PATIENCE_SECONDS = int(os.environ.get("QUESTDB_SF_PATIENCE", "300"))
-"""A timeout that only a hang should reach. ``make`` sets 120 s for ``tests``; ``integration`` runs many JVMs at once."""
+"""A timeout that only a hang should reach. ``make`` sets 120 s for ``tests``; ``integration`` runs many JVMs."""
 
 
 def eventually(

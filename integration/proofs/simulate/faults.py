@@ -66,7 +66,7 @@ DRIVER_FAULTS = (
     fault(
         "the ledger takes waiting rows for delivered",
         "state/StreamState",
-        "first = Math.min(first, slot.batch());",
+        "firstUndelivered = Math.min(firstUndelivered, slot.batch());",
         "",
     ),
     fault(

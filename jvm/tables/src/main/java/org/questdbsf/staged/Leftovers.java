@@ -103,9 +103,10 @@ final class Leftovers {
     return new Seen(db.millis(), db.logged(other.staging()));
   }
 
-/**
- * Watches another write until its heartbeat shows, the given table is gone, or the silence has lasted too long. An outage silences every write, so the watch lasts at least two beats.
- */
+  /**
+   * Watches another write until its heartbeat shows, the given table is gone, or the silence has
+   * lasted too long. An outage silences every write, so the watch lasts at least two beats.
+   */
   private boolean isDead(StagingTables other, String table)
       throws SqlFailure, InterruptedException {
     Seen first = seen.get(other);
@@ -119,7 +120,7 @@ final class Leftovers {
         return false;
       }
       // A slow answer counts as one poll at most, so a stalled server makes no write look dead.
-left -= StagingSql.POLL_MILLIS + Math.min(db.millis() - asked, StagingSql.POLL_MILLIS);
+      left -= StagingSql.POLL_MILLIS + Math.min(db.millis() - asked, StagingSql.POLL_MILLIS);
       if (left <= 0) {
         return true;
       }
@@ -194,8 +195,8 @@ left -= StagingSql.POLL_MILLIS + Math.min(db.millis() - asked, StagingSql.POLL_M
     if (table == null) {
       return;
     }
-    if (claim.begun()) { 
-// After a server's crash, both tables may still be replaying their logs; see LogFloors.
+    if (claim.begun()) {
+      // After a server's crash, both tables may still be replaying their logs; see LogFloors.
       db.awaitApplied(other.staging());
       db.awaitApplied(table.name());
       table = db.findAtFloor(table.name()).orElse(table);

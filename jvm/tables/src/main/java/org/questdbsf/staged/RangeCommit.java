@@ -70,9 +70,7 @@ final class RangeCommit {
     return remains.kind() == Remains.Kind.KEEP_TABLES_AND_CLAIM;
   }
 
-/**
- * Waits for the turn to replace these times.
- */
+  /** Waits for the turn to replace these times. */
   void begin(TimeRanges times, NewRows rows) throws SqlFailure, InterruptedException {
     TableDescription table = target.table();
     boolean alone = mustRunAlone(times);
@@ -80,9 +78,11 @@ final class RangeCommit {
     before = db.count(table, times);
   }
 
-/**
- * A write that checks views or watches the log must run alone. Another write's briefly empty partitions would look like rows that only a view still has, and that write's transactions would look like a conflict.
- */
+  /**
+   * A write that checks views or watches the log must run alone. Another write's briefly empty
+   * partitions would look like rows that only a view still has, and that write's transactions would
+   * look like a conflict.
+   */
   private boolean mustRunAlone(TimeRanges times) throws SqlFailure, InterruptedException {
     if (views.exist()) {
       return true;
@@ -203,19 +203,25 @@ final class RangeCommit {
   }
 
   /**
- * Puts the staged rows in place of the claimed times' rows.
- *
- * @param zone as for {@link Partitions#holding}
- */
-void replaceTimes(Staging staging, ZoneId zone) throws SqlFailure, InterruptedException { replace(staging, zone, /* savesHistory= */ false, /* backup= */ false); }
+   * Puts the staged rows in place of the claimed times' rows.
+   *
+   * @param zone as for {@link Partitions#holding}
+   */
+  void replaceTimes(Staging staging, ZoneId zone) throws SqlFailure, InterruptedException {
+    replace(staging, zone, /* savesHistory= */ false, /* backup= */ false);
+  }
 
-/** Replaces all rows, once the old rows are copied to {@link StagingTables#backup}. */
-void replaceAllAfterBackup(Staging staging) throws SqlFailure, InterruptedException { replace(staging, /* zone= */ null, /* savesHistory= */ false, /* backup= */ true); }
+  /** Replaces all rows, once the old rows are copied to {@link StagingTables#backup}. */
+  void replaceAllAfterBackup(Staging staging) throws SqlFailure, InterruptedException {
+    replace(staging, /* zone= */ null, /* savesHistory= */ false, /* backup= */ true);
+  }
 
-/** Removes the rows of the claimed times. */
-void delete(boolean savesHistory) throws SqlFailure, InterruptedException { replace(/* staging= */ null, /* zone= */ null, savesHistory, /* backup= */ false); }
+  /** Removes the rows of the claimed times. */
+  void delete(boolean savesHistory) throws SqlFailure, InterruptedException {
+    replace(/* staging= */ null, /* zone= */ null, savesHistory, /* backup= */ false);
+  }
 
-/**
+  /**
    * Drops the partitions that hold the old rows, and inserts the new ones.
    *
    * @param staging null if there are no new rows
@@ -311,9 +317,7 @@ void delete(boolean savesHistory) throws SqlFailure, InterruptedException { repl
           dropped[0] = watched.isEmpty() ? 0 : db.count(table, partitions);
           long deadline = lock.deadline(claim, wasLate);
           // The last look waits for no new transaction, or a long log would use up the deadline.
-          boolean hasChanged =
-              !watched.isEmpty()
-                  && countVisibleNow(table, watched) != rows;
+          boolean hasChanged = !watched.isEmpty() && countVisibleNow(table, watched) != rows;
           if (hasChanged) {
             throw beyond.isEmpty() ? target.unchanged(ReadRows.WRITTEN) : intruded(watched);
           }
@@ -406,7 +410,7 @@ void delete(boolean savesHistory) throws SqlFailure, InterruptedException { repl
     staging.requireWhole(rows);
     logged = db.logged(table.name());
     // The rows are counted again under the lock. With keys, new rows may replace old rows and
-// the count need not grow, so the baseline is 0.
+    // the count need not grow, so the baseline is 0.
     before = table.dedupKeys().isEmpty() ? countVisibleNow(table, claim.times()) : 0;
     int done = 0;
     try {
@@ -463,7 +467,8 @@ void delete(boolean savesHistory) throws SqlFailure, InterruptedException { repl
   }
 
   /** Counts without waiting for the log to be applied, and so works on a suspended table too. */
-private long countVisibleNow(TableDescription table, TimeRanges times) throws SqlFailure, InterruptedException {
+  private long countVisibleNow(TableDescription table, TimeRanges times)
+      throws SqlFailure, InterruptedException {
     return db.count(statement("%s WHERE ", table.name()) + times.sql(table));
   }
 }

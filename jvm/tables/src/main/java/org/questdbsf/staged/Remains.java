@@ -20,7 +20,7 @@ final class Remains {
      * A swap is under way, or an upsert is not confirmed. The tables stay without a claim, and
      * their names tell a later write how far a swap came.
      */
-KEEP_TABLES
+    KEEP_TABLES
   }
 
   private Kind kind = Kind.NO_CLEANUP;

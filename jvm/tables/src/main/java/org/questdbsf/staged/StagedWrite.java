@@ -409,10 +409,10 @@ public final class StagedWrite {
     plan = Plan.of(aim, facts(times, rows));
     switch (plan) {
       case APPEND -> {
-// A creation that joins a rival's table was never promised a single transaction.
-boolean atomic = rival == null;
-range.append(staging, rows, leftovers, serverTime, atomic);
-}
+        // A creation that joins a rival's table was never promised a single transaction.
+        boolean atomic = rival == null;
+        range.append(staging, rows, leftovers, serverTime, atomic);
+      }
       case UPSERT -> range.upsert(staging);
       case FILL, REMOVE_AND_INSERT ->
           range.replaceTimes(staging, mode == null ? null : mode.mode().days());
@@ -491,7 +491,7 @@ range.append(staging, rows, leftovers, serverTime, atomic);
         plan = Plan.of(aim, facts(times, NewRows.none(staging())));
         if (plan == Plan.REMOVE_AND_INSERT) {
           boolean lacksLowerBound = times.contains(Instant.EPOCH);
-range.delete(savesHistory && lacksLowerBound);
+          range.delete(savesHistory && lacksLowerBound);
         }
       }
       sweep(times);
@@ -557,7 +557,7 @@ range.delete(savesHistory && lacksLowerBound);
     heartbeat.stop();
     boolean dropsTables = remains.kind() == Remains.Kind.DROP_ALL;
     boolean dropsClaim = dropsTables || remains.kind() == Remains.Kind.KEEP_TABLES;
-if (!dropsClaim) {
+    if (!dropsClaim) {
       return;
     }
     remains.now(Remains.Kind.NO_CLEANUP);

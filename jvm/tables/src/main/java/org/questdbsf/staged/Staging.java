@@ -96,8 +96,8 @@ final class Staging {
       Set<String> keys = new LinkedHashSet<>(created.dedupKeys());
       keys.addAll(List.of(created.designated().orElseThrow(), Numbering.COLUMN));
       // With the server's times, a resent row gets a new time, so keys cannot merge repeats.
-// But keys that exist already must get the hidden column, or they would merge attempts.
-if (!serverTime || !created.dedupKeys().isEmpty()) {
+      // But keys that exist already must get the hidden column, or they would merge attempts.
+      if (!serverTime || !created.dedupKeys().isEmpty()) {
         setKeys(name, keys);
       }
       requireApplied(name);
@@ -146,7 +146,7 @@ if (!serverTime || !created.dedupKeys().isEmpty()) {
     }
     boolean filtersAttempts = numbered && (repeated || count > sent.rows());
     // With the server's times, each row's number is a key, so the user's keys have merged nothing.
-boolean hasUnmergedKeys = keyed && serverTime;
+    boolean hasUnmergedKeys = keyed && serverTime;
     if (filtersAttempts || hasUnmergedKeys) {
       needsCopy = true;
     }

@@ -35,17 +35,18 @@ record StagingTables(String table, String staging) {
   private static final int RANDOM_DIGITS = 6;
   private static final int ID_DIGITS = 13;
 
-/**
- * What follows the prefix. Eight digits are an id of 0.3.0, or a date in a user's own table such as {@code t_staging_20240101}. Such tables are reported, but never touched.
- */
+  /**
+   * What follows the prefix. Eight digits are an id of 0.3.0, or a date in a user's own table such
+   * as {@code t_staging_20240101}. Such tables are reported, but never touched.
+   */
   private static final Pattern SUFFIX =
       Pattern.compile(
           "([0-9a-f]{8}|[0-9a-f]{13})(_old|_copy|_backup|_ready|_taken(_[0-9]+)?|_kept|_aside|_late_[0-9]+)?");
 
   /** A name that ends in an id of 0.3.0. The id must have a letter, so that no date matches. */
-private static final Pattern LEGACY_NAME = Pattern.compile(".*_(?![0-9]+$)[0-9a-f]{8}");
+  private static final Pattern LEGACY_NAME = Pattern.compile(".*_(?![0-9]+$)[0-9a-f]{8}");
 
-static StagingTables fresh(String table) {
+  static StagingTables fresh(String table) {
     return new StagingTables(
         table,
         withChecksum(prefix(table) + UUID.randomUUID().toString().substring(0, RANDOM_DIGITS)));

@@ -259,7 +259,8 @@ public final class TableOverwrite {
   private void settleLateTable(String late) {
     try {
       boolean isEmpty =
-          db.awaitApplied(late) && db.readAtFloors(statement("SELECT 1 FROM %s LIMIT 1", late)).isEmpty();
+          db.awaitApplied(late)
+              && db.readAtFloors(statement("SELECT 1 FROM %s LIMIT 1", late)).isEmpty();
       if (isEmpty) {
         db.drop(late);
         return;

@@ -343,9 +343,13 @@ final class Adopter implements DrainListener, AutoCloseable {
   /** Lets a new run's options apply to the slots, and retries the slots that have halted. */
   void usedBy(LaneSettings run) {
     LaneSettings before = newest;
-    newest = run.run() >= before.run() ? run : before; // a stream's first batch completes its plan
+    // The same run counts as newer, because a stream's first batch brings a fuller plan.
+    if (run.run() >= before.run()) {
+      newest = run;
+    }
     if (isRestart(run, before)) {
-      retried.clear(); // so that the new run's rows await the retry
+      // The slots then no longer count as failed, so the new run's rows wait for their retry.
+      retried.clear();
       counted.clear();
       drainers.retryNow();
     }
@@ -369,7 +373,10 @@ final class Adopter implements DrainListener, AutoCloseable {
     return stored.with(stored.rules().amendedBy(SenderSettings.rules(run.options())));
   }
 
-  /** Options apply to their own table; with {@code table_column}, to the query's own slots. */
+  /**
+   * A run's options apply to the table that they name. With {@code table_column} they apply to
+   * every table, unless {@code drain_orphans=all} may have brought in the slots of other queries.
+   */
   private static boolean optionsApply(LaneSettings run, TableSpec stored) {
     String table = run.plan().table();
     if (table == null) {

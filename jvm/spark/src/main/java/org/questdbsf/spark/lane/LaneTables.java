@@ -56,22 +56,34 @@ final class LaneTables {
   /**
    * A table's binding, and what the binding was made from.
    *
-   * @param table null if the table was not seen
-   * @param unchecked whether old rows pass unchecked, because the table's partitions are unknown
+   * @param state null if the server was not asked or did not answer; without a description if the
+   *     table does not exist
+   * @param oldRowsUnchecked whether old rows pass unchecked, because the table's partitions are
+   *     unknown
    */
   private record Bound(
       RowEncoder.Binding binding,
-      TableState table,
+      TableState state,
       ReadOnlyPartitions readOnly,
-      boolean unchecked) {
+      boolean oldRowsUnchecked) {
     /** A table that was not seen again counts as unchanged. */
     boolean agreesWith(@Nullable TableState seen) {
-      return seen == null || seen.equals(table);
+      return seen == null || seen.equals(state);
     }
 
     boolean isMadeFrom(RowPlan plan, ReadOnlyPartitions partitions) {
       return plan.equals(binding.encoder().plan()) && partitions.equals(readOnly);
     }
+  }
+
+  /**
+   * Why a row was refused, as far as a new binding can help.
+   *
+   * @param forOldRows whether the row was refused for its age
+   * @param tooFineColumn the column whose time had nanoseconds, or null
+   */
+  private record Refusal(boolean forOldRows, @Nullable String tooFineColumn) {
+    static final Refusal NONE = new Refusal(false, null);
   }
 
   private final Sender sender;
@@ -112,7 +124,6 @@ final class LaneTables {
    */
   RowEncoder.Binding binding(String table, LaneSettings task, @Nullable RowFault fault)
       throws InterruptedException {
-    boolean recheck = fault != null;
     if (check.begin(task.run())) {
       bound.clear();
       recheckedAt.clear();
@@ -122,31 +133,57 @@ final class LaneTables {
     Bound last = bound.get(table);
     TableBlock block = last == null ? sender.newBlock(table) : null; // refuses a bad name first
     check.known().touch(table);
-    DesignatedRange range = recheck ? last.binding.range() : null;
+    if (fault != null) {
+      return bindingAfter(fault, table, task, last);
+    }
+    TableState seen = see(table, task);
+    // A task that could not ask about old partitions has left them to the send loop. This one asks.
+    boolean isCurrent = last != null && !last.oldRowsUnchecked && last.agreesWith(seen);
+    if (isCurrent) {
+      return last.binding;
+    }
+    return rebind(table, task, seen, Refusal.NONE, block);
+  }
+
+  /** Returns the last binding, unless the refused row may fit a new binding. */
+  private RowEncoder.Binding bindingAfter(
+      RowFault fault, String table, LaneSettings task, Bound last) throws InterruptedException {
+    DesignatedRange range = last.binding.range();
     boolean forOldRows = range != null && check.known().isOld(range.takeRefusedMicros());
     if (forOldRows) {
       backfills = true;
     }
     boolean partitionsUnknown = forOldRows && last.readOnly.unknownBefore() > 0;
-    TableState seen =
-        recheck ? recheck(table, task, forOldRows, partitionsUnknown) : see(table, task);
-    // A task that could not ask has left old rows to the send loop. The next task asks again.
-    boolean leftToLoop = last != null && last.unchecked && !recheck;
+    TableState seen = recheck(table, task, forOldRows, partitionsUnknown);
     // Until a table is known, its times keep their nanoseconds, and the send loop checks them.
-    boolean lostPrecision = recheck && seen == null && fault.getCause() instanceof LostPrecision;
+    boolean lostPrecision = seen == null && fault.getCause() instanceof LostPrecision;
     String tooFineColumn = lostPrecision ? fault.column() : null;
-    boolean mustReconsider =
-        last == null || partitionsUnknown || leftToLoop || tooFineColumn != null;
-    if (!mustReconsider && last.agreesWith(seen)) {
+    boolean mayFitNow = partitionsUnknown || tooFineColumn != null || !last.agreesWith(seen);
+    if (!mayFitNow) {
       return last.binding;
     }
+    return rebind(table, task, seen, new Refusal(forOldRows, tooFineColumn), /* block= */ null);
+  }
 
-    seen = requireCompatible(table, task, seen, forOldRows);
-    RowPlan plan = nextPlan(table, task, seen, last, tooFineColumn);
+  /**
+   * Binds a table as it was just seen. The last binding stays if nothing has changed for the rows.
+   *
+   * @param block an empty block, if the caller has made one already
+   */
+  private RowEncoder.Binding rebind(
+      String table,
+      LaneSettings task,
+      @Nullable TableState found,
+      Refusal refusal,
+      @Nullable TableBlock block)
+      throws InterruptedException {
+    Bound last = bound.get(table);
+    TableState seen = requireCompatible(table, task, found, refusal.forOldRows);
+    RowPlan plan = nextPlan(table, task, seen, last, refusal.tooFineColumn);
     LaneSettings.Times times = task.times() == null ? LaneSettings.Times.ALL : task.times();
     ReadOnlyPartitions readOnly = seen == null ? times.readOnly() : seen.readOnly();
-    boolean unanswered = forOldRows && readOnly.unknownBefore() > 0;
-    if (unanswered) {
+    boolean oldRowsUnchecked = refusal.forOldRows && readOnly.unknownBefore() > 0;
+    if (oldRowsUnchecked) {
       readOnly = readOnly.asFarAsKnown();
     }
     RowEncoder.Binding binding;
@@ -158,7 +195,7 @@ final class LaneTables {
       }
       binding = bind(block, plan, task, new LaneSettings.Times(times.ttlFloorMicros(), readOnly));
     }
-    bound.put(table, new Bound(binding, seen, readOnly, unanswered));
+    bound.put(table, new Bound(binding, seen, readOnly, oldRowsUnchecked));
     return binding;
   }
 
@@ -171,7 +208,7 @@ final class LaneTables {
     if (problems(table, task, seen).isEmpty()) {
       return seen;
     }
-    TableState current = lookUp(table, task, true, forOldRows);
+    TableState current = lookUp(table, task, /* again= */ true, forOldRows);
     List<String> problems = problems(table, task, current);
     if (!problems.isEmpty()) {
       throw new SfException(
@@ -200,18 +237,18 @@ final class LaneTables {
   /** A table's deduplication keys when its binding was made; empty if the table was not seen. */
   Optional<List<String>> keys(String table) {
     Bound last = bound.get(table);
-    boolean seen = last != null && last.table != null && last.table.table() != null;
-    return seen ? Optional.of(last.table.table().dedupKeys()) : Optional.empty();
+    boolean seen = last != null && last.state != null && last.state.table() != null;
+    return seen ? Optional.of(last.state.table().dedupKeys()) : Optional.empty();
   }
 
   /**
    * Fits the task's plan to a table, and notes who casts the times. Takes null for an unseen table.
    */
   private RowPlan plan(String name, LaneSettings task, TableState seen) {
-    boolean unknown = task.recorded().isUnknown(task.plan(), task.options());
-    TableState state = seen == null && unknown ? castByTasks.get(name) : seen;
+    boolean lacksRecordedTypes = task.recorded().isUnknown(task.plan(), task.options());
+    TableState state = seen == null && lacksRecordedTypes ? castByTasks.get(name) : seen;
     if (state == null) {
-      if (unknown) {
+      if (lacksRecordedTypes) {
         castByLoop.add(name);
       }
       return task.plan();
@@ -266,11 +303,11 @@ final class LaneTables {
             && !task.recorded().isUnknown(task.plan(), task.options());
     TableState known = check.known().get(table);
     if (known == null) {
-      return planned ? null : lookUp(table, task, false, backfills);
+      return planned ? null : lookUp(table, task, /* again= */ false, backfills);
     }
     boolean lacksRecordedTypes =
         known.recorded() == null && task.options().on(SfOption.RECORD_TYPES);
-    return lacksRecordedTypes ? lookUp(table, task, false, backfills) : known;
+    return lacksRecordedTypes ? lookUp(table, task, /* again= */ false, backfills) : known;
   }
 
   /**
@@ -283,14 +320,16 @@ final class LaneTables {
       String table, LaneSettings task, boolean forOldRows, boolean partitionsUnknown)
       throws InterruptedException {
     if (partitionsUnknown) {
-      return lookUp(table, task, false, true);
+      return lookUp(table, task, /* again= */ false, /* forOldRows= */ true);
     }
     Long at = recheckedAt.get(table);
     if (at != null && clock.nanoTime() - at < RECHECK_NANOS) {
       return null;
     }
     try {
-      return check.known().forRows(task.table(table), true, forOldRows, false);
+      return check
+          .known()
+          .forRows(task.table(table), /* recheck= */ true, forOldRows, /* patient= */ false);
     } catch (SqlFailure e) {
       return null; // the send loop reports an outage
     } finally {

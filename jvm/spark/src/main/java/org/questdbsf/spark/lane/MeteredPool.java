@@ -339,7 +339,12 @@ final class MeteredPool {
     return adopter != null && !adopter.isAtRest();
   }
 
-  /** Closes an unused pool, unless rows wait in its {@code sf_dir}: only a pool can report them. */
+  /**
+   * Closes an unused pool, unless rows wait in its {@code sf_dir}: only a pool can report them.
+   *
+   * @param early whether too many pools are idle. Then waiting rows keep this pool open only while
+   *     its adopter sends them.
+   */
   boolean closeIfUnused(boolean early) {
     boolean adopterDrains = adopter != null && adopter.isDraining();
     boolean hasRowsToReport = adopterDrains || (slots.seesRows() && !early);

@@ -140,7 +140,7 @@ final class OrderKeeper implements BatchOrder.Listener {
     order.forgetDisk();
     synchronized (this) {
       hurried = true;
-      want(true);
+      requestScanAndExchange();
       notifyAll();
     }
   }
@@ -150,47 +150,60 @@ final class OrderKeeper implements BatchOrder.Listener {
     boolean adopts = !slot.failed() && adoption.sends(slot);
     if (!adopts && !slot.locked()) {
       return ClosedSlots.Sender.NOBODY;
-    } else if (!adopts && relay.isOpen()) {
-      boolean tended = view().tends(here.host(), disk, slot.directory().toString());
-      return tended ? ClosedSlots.Sender.REPORTED : ClosedSlots.Sender.UNREPORTED;
-    } else if (!slot.locked() && announced.add(slot.name())) {
-      adoption.scanFor(slot);
     }
+    if (!adopts && relay.isOpen()) {
+      // Somebody else holds the lock, and the driver knows whether that is one of its executors.
+      boolean heldByExecutor = view().tends(here.host(), disk, slot.directory().toString());
+      return heldByExecutor ? ClosedSlots.Sender.REPORTED : ClosedSlots.Sender.UNREPORTED;
+    }
+    notifyAdopters(slot);
     boolean hasError = !slot.locked() && SlotDirectory.hasError(slot.directory(), engine.disk());
     if (hasError && adoption.backsOff(slot)) {
       // The pause is longer than later rows would wait, and their job may stop meanwhile.
       return ClosedSlots.Sender.NOBODY;
     }
     boolean halted = hasError || adoption.hasFailed(slot);
-    return adopts && !halted ? ClosedSlots.Sender.THIS_PROCESS : ClosedSlots.Sender.UNKNOWN;
+    if (adopts && !halted) {
+      return ClosedSlots.Sender.THIS_PROCESS;
+    }
+    return ClosedSlots.Sender.UNKNOWN; // the lock's holder or a retry may still send the slot
+  }
+
+  /** Makes the adopters scan once for each free slot. */
+  private void notifyAdopters(SlotInfo slot) {
+    if (!slot.locked() && announced.add(slot.name())) {
+      adoption.scanFor(slot);
+    }
   }
 
   @Override
   public void needsReports() {
-    want(true);
+    requestScanAndExchange();
   }
 
   @Override
   public void changed() {
     if (relay.isOpen()) {
-      want(false);
+      requestExchange();
     }
   }
 
   /** Call this every second: the driver takes a silent executor for lost. */
   void tick() {
     if (!order.onDisk().isEmpty()) {
-      want(true);
+      requestScanAndExchange();
     } else if (relay.isOpen() && order.pending(false).stream().anyMatch(PendingSlot::hasRows)) {
-      want(false);
+      requestExchange();
     }
   }
 
-  /** Asks the worker thread for an exchange with the driver, and perhaps for a scan before that. */
-  private synchronized void want(boolean scan) {
-    if (scan) {
-      wantsScan = true;
-    }
+  private synchronized void requestScanAndExchange() {
+    wantsScan = true;
+    requestExchange();
+  }
+
+  /** Asks the worker thread for an exchange with the driver. */
+  private synchronized void requestExchange() {
     wantsExchange = true;
     if (!working) {
       working = true;
@@ -254,7 +267,9 @@ final class OrderKeeper implements BatchOrder.Listener {
   private void scan() {
     long losses = view().losses();
     closed.reportTo(order);
-    disk = disk == null ? DiskId.of(sfDir) : disk;
+    if (disk == null) {
+      disk = DiskId.of(sfDir);
+    }
     lossesAtScan = losses;
     scannedAt = engine.clock().nanoTime();
   }
@@ -291,9 +306,9 @@ final class OrderKeeper implements BatchOrder.Listener {
   }
 
   /**
-   * Learns that no more news will come. A slot with one batch is being sent by its executor, which
-   * is stopping too. Frames go on waiting for a longer backlog, and stay on the disk for the next
-   * run.
+   * Learns that the application stops, so that no more news will come. Frames stop waiting for
+   * another executor's slot with one batch, which that executor is sending as it stops. Frames that
+   * wait for a slot with several batches stay on the disk for the next run.
    */
   void relayClosed() {
     synchronized (views) {
@@ -310,7 +325,10 @@ final class OrderKeeper implements BatchOrder.Listener {
   OrderReport report() {
     boolean live = relay.isOpen();
     long losses = lossesAtScan; // first, so that the slots are at least as new
-    disk = disk == null && losses >= 0 ? DiskId.of(sfDir) : disk;
+    boolean hasScanned = losses >= 0;
+    if (disk == null && hasScanned) {
+      disk = DiskId.of(sfDir);
+    }
     synchronized (order) {
       return new OrderReport(
           writer,

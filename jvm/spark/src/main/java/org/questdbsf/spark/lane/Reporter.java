@@ -37,8 +37,8 @@ import org.slf4j.Logger;
  * reports in their commit messages; between commits they go through a {@link Channel}, if a channel
  * is connected. Thread-safe.
  *
- * <p>An executor reports on an idle query only if the query is among the last served, or has frames
- * in its slots. Without the plugin, reports also go on for each query with {@code sf_dir}.
+ * <p>A query is reported on while it has a pool. {@link LanePools} decides when an idle pool
+ * closes.
  */
 public final class Reporter {
   private static final Logger LOG = EscapingLogger.of(Reporter.class);

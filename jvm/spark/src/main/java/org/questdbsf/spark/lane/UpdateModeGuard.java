@@ -45,9 +45,11 @@ final class UpdateModeGuard {
     Optional<String> dir = options.text(SfOption.SF_DIR);
     boolean hasUpdateOptions =
         options.isSet(SfOption.UPDATE_KEYS) || options.isSet(SfOption.VERSION_COLUMN);
-    boolean updates = hasUpdateOptions && !options.commitOn().onDisk();
-    if (passed || dir.isEmpty() || !updates) {
-      return; // SparkRules refuses update mode with commit_on=store
+    if (passed || dir.isEmpty() || !hasUpdateOptions) {
+      return;
+    }
+    if (options.commitOn().onDisk()) {
+      return; // not in update mode, which SparkRules refuses with commit_on=store
     }
     List<SlotInfo> slots;
     try {

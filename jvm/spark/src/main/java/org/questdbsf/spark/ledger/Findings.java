@@ -9,7 +9,8 @@ import org.questdbsf.spark.report.Verdict;
 /**
  * What a stream's ledger has found.
  *
- * @param alarm the alarm that stands. Without an alarm this is OK, or unknown if there is no ledger to go by
+ * @param alarm the alarm that stands. Without an alarm this is OK, or unknown if there is no ledger
+ *     to go by
  * @param suspended the tables that the stream wrote to last, as far as they are suspended
  * @param unfound the slots of earlier runs that no executor has looked at
  * @param earlierSlots the slots in which earlier runs may have left rows

@@ -332,7 +332,7 @@ public final class LedgerKeeper implements LedgerInput {
           deliveredBefore = batch;
           advance();
           // A new slot is saved at once: after a kill, the next run notices the loss of a slot
-// only if the ledger names that slot.
+          // only if the ledger names that slot.
           boolean grew = inUse.stream().anyMatch(slot -> slots.stream().noneMatch(slot::isSame));
           slots = inUse;
           saveSoon(grew ? 0 : SAVE_MILLIS);
@@ -432,9 +432,10 @@ public final class LedgerKeeper implements LedgerInput {
     return isMissing && auditsWithoutTable < AUDITS_OF_MISSING_TABLE;
   }
 
-/**
- * Lanes stay logged in when a secret changes, so their reports say nothing of a rotation. Audits log in anew, and repeat until the new secret works.
- */
+  /**
+   * Lanes stay logged in when a secret changes, so their reports say nothing of a rotation. Audits
+   * log in anew, and repeat until the new secret works.
+   */
   private void followRotation() {
     if (servers.awaitsRotation()) {
       audit.within(POLL_MILLIS);

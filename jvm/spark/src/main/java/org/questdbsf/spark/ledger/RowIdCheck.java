@@ -155,7 +155,7 @@ final class RowIdCheck {
     for (Write write : added) {
       Write before = known.get(write.key());
       // Only the first write to each table must be known from the earlier run, which may have
-// died before making its later writes.
+      // died before making its later writes.
       boolean isRetriedBatch = old.batch() == lastOfEarlierRuns;
       boolean isFirstToTable = isRetriedBatch && repeatedTables.add(write.table());
       if (before != null) {
@@ -185,9 +185,9 @@ final class RowIdCheck {
     // A corrected job or table rightly accepts rows that were dead letters.
     boolean asManyLetters = before.ids().letters() == now.ids().letters();
     // Both are hashes: of how many rows each time or message has, and of where each id went.
-boolean sameGroups = before.ids().groups() == now.ids().groups();
-boolean sameDestinations = before.ids().destinations() == now.ids().destinations();
-if (!sameGroups) {
+    boolean sameGroups = before.ids().groups() == now.ids().groups();
+    boolean sameDestinations = before.ids().destinations() == now.ids().destinations();
+    if (!sameGroups) {
       warn(batch, "other times or messages");
     } else if (asManyLetters && !sameDestinations) {
       warn(batch, "other ids for a table or for its dead letters, as a random function causes");

@@ -63,7 +63,10 @@ final class Destination {
    */
   int runningWrites;
 
-  /** The stream's open micro-batch at the newest write, which may not know its own batch yet. */
+  /**
+   * The stream's open micro-batch when the newest write began. The write itself learns its batch
+   * only later.
+   */
   long batch;
 
   /** Whether the lanes may report drops of rows that no commit has counted yet. */
@@ -81,7 +84,10 @@ final class Destination {
   /** The rows of this run with the backlog that the run took over, less the excused drops. */
   DropTotals totals = DropTotals.NONE;
 
-  /** The dead letters of the totals for which {@code await_visible} has raised. */
+  /**
+   * How many dead letters {@link #totals} had when {@code await_visible} last threw; 0 once those
+   * are excused.
+   */
   long raisedLetters;
 
   /** The outage that a write's checks found at its start; OK once a server has answered. */
@@ -157,16 +163,16 @@ final class Destination {
   }
 
   private void announceChange(ExecutorId from, Health health) {
-    boolean isPartialRecovery = health.isOk() && !isRestWell(from);
-    if (!isPartialRecovery && query.isNews(newest, health)) {
+    boolean isPartialRecovery = health.isOk() && !otherConnectionsAreOk(from);
+    if (!isPartialRecovery && query.announcer.isNews(newest, health)) {
       String logged =
           ", executor %s on %s: health is %s".formatted(from.id(), from.host(), health.text());
-      query.announceLanes(newest, from, health, logged);
+      query.announcer.announceLanes(newest, from, health, logged);
     }
   }
 
   /** A recovery is no news while the driver or the executor's other lanes still have trouble. */
-  private boolean isRestWell(ExecutorId executor) {
+  private boolean otherConnectionsAreOk(ExecutorId executor) {
     return healthOnDriver.isOk()
         && query.health.live.stream()
             .filter(other -> other != this && other.links.containsKey(executor))
@@ -194,7 +200,7 @@ final class Destination {
   void driverFailed(Health health, boolean holdsBatch) {
     if (healthOnDriver.isOk()) {
       String logged = holdsBatch ? null : ", driver: health is " + health.text();
-      query.announceLanes(newest, null, health, logged);
+      query.announcer.announceLanes(newest, null, health, logged);
     }
     if (holdsBatch) {
       heldSince = health.since();
@@ -214,7 +220,8 @@ final class Destination {
   /** Ends the outages that the driver has found, and announces the recovery. */
   void serverAnswered() {
     boolean heldForOutage = heldSince != null && !healthOnDriver.isOk();
-    if (heldForOutage && healthAtStart.isOk()) {
+    boolean wasConnectedBefore = healthAtStart.isOk(); // a first connection is no reconnect
+    if (heldForOutage && wasConnectedBefore) {
       query.count(newest, null, new MetricValues().add(SfMetric.RECONNECTS_SUCCEEDED, 1));
     }
     final boolean recovered = !healthOnDriver.isOk() || !healthAtStart.isOk();
@@ -222,8 +229,8 @@ final class Destination {
     healthOnDriver = Health.OK;
     heldSince = null;
     if (recovered) {
-      query.outageEnded(newest);
-      query.announceLanes(
+      query.announcer.outageEnded(newest);
+      query.announcer.announceLanes(
           newest,
           null,
           Health.OK,

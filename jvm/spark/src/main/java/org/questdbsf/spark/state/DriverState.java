@@ -44,7 +44,10 @@ public final class DriverState {
   final Output output;
   final QueryTable table = new QueryTable(this);
 
-  /** The sums over all queries, including evicted queries. A twin adds nothing. */
+  /**
+   * The sums over all queries, including evicted queries. A {@linkplain #batchWriteBegan twin} adds
+   * nothing, because its stream counts the same rows.
+   */
   final MetricValues counters = new MetricValues();
 
   final SlotTable slots = new SlotTable(this::markOwnersChanged);
@@ -160,7 +163,10 @@ public final class DriverState {
     return write;
   }
 
-  /** A batch write has begun while these streams, of which no write is known, ran a micro-batch. */
+  /**
+   * Records the streams whose {@code foreachBatch} may have made this batch write: each was in a
+   * micro-batch, and had registered no write.
+   */
   public void beganDuring(WriteState write, List<String> streamIds) {
     write.query.possibleStreams = streamIds;
   }
@@ -197,8 +203,12 @@ public final class DriverState {
       query.stream.add(write);
       destination.batch = query.stream.openBatch;
     }
-    if (spec.kind() != WriteSpec.Kind.FOREACH_BATCH || spec.stores()) {
-      write.wrote(List.of(), spec.options().text(SfOption.TABLE).stream().toList());
+    // await_visible must ask about the table from now on. The exception is a foreachBatch that
+    // stores nothing: its user may catch a failed write, so the table counts only after a commit.
+    boolean answersForTableBeforeCommit =
+        spec.kind() != WriteSpec.Kind.FOREACH_BATCH || spec.stores();
+    if (answersForTableBeforeCommit) {
+      write.answerFor(List.of(), spec.options().text(SfOption.TABLE).stream().toList());
     }
     table.closeTroublesBefore(query);
     return write;
@@ -223,15 +233,15 @@ public final class DriverState {
     if (outage != null) {
       destination.healthAtStart =
           new Health(SenderState.Kind.RECONNECTING, now.instant(), outage, causeKind, null, 0);
-      if (write.query.isNews(write, destination.healthAtStart)) {
+      if (write.query.announcer.isNews(write, destination.healthAtStart)) {
         String logged = null;
         if (spec.kind() == WriteSpec.Kind.FOREACH_BATCH) { // other writes log in their checks
           logged = Advice.outageAtStart(destination.healthAtStart, spec);
         }
-        write.query.announceLanes(write, null, destination.healthAtStart, logged);
+        write.query.announcer.announceLanes(write, null, destination.healthAtStart, logged);
       }
     } else {
-      write.query.outageEnded(write);
+      write.query.announcer.outageEnded(write);
     }
   }
 
@@ -256,7 +266,7 @@ public final class DriverState {
   /** The tasks of a micro-batch or of a batch write are about to start. */
   public void batchBegan(WriteState write, long batch) {
     write.batch = batch;
-    write.query.droppedBeforeTasks = write.query.health.surelyDropped();
+    write.query.droppedBeforeTasks = write.query.health.runDropsAtLastCommit();
     write.destination.tasksRun = true;
     markChanged(write.query);
     StreamState stream = write.query.stream;
@@ -276,8 +286,8 @@ public final class DriverState {
     }
     write.destination.tasksRun = false;
     if (!reports.isEmpty()) { // a foreachBatch does not answer for a table that it failed to write
-      write.wrote(List.of(), tables);
-      write.wrote(List.of(), write.spec.options().text(SfOption.TABLE).stream().toList());
+      write.answerFor(List.of(), tables);
+      write.answerFor(List.of(), write.spec.options().text(SfOption.TABLE).stream().toList());
     }
     reports.forEach(report -> merger.merge(write, report));
     markChanged(write.destination.query);
@@ -445,7 +455,7 @@ public final class DriverState {
     } else {
       streamStopped(query, Advice.failed(now.instant(), failure, true));
       table.ended(query, event(SfEvent.Kind.FAILED, id, failure, null));
-      query.announce(query.failure);
+      query.announcer.announce(query.failure);
     }
     if (query.spec.kind() == WriteSpec.Kind.SINK) {
       announceEnd(query.newest, query.end.kind(), query.end.message(), null);

@@ -4,9 +4,17 @@ import java.util.List;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * Says when dropped rows fail {@code await_visible}: if they are most of a run, or most of a
- * table's latest rows and many. Rows that a stream's TTL took count only until current rows follow.
- * Dead letters for which the call has raised count only until good rows flow.
+ * Says when dropped rows fail {@code await_visible}. There are two cases:
+ *
+ * <ul>
+ *   <li>{@link #ofRun}: over half of a run's rows were dropped, or over half of one table's rows.
+ *   <li>{@link #ofLatestRows}: over half of a stream's latest rows were dropped. The drops must
+ *       also reach {@link #MIN_STREAK}, or the expired rows must outnumber all kept rows.
+ * </ul>
+ *
+ * <p>Two kinds of drops are forgiven. A stream's expired rows, which are older than the table's
+ * TTL, stop counting once current rows follow. Dead letters for which the wait has thrown stop
+ * counting once {@link #goodRowsFlow}.
  */
 final class DropRules {
   /** Fewer dropped rows at the end of a good run are no sign of a broken feed. */

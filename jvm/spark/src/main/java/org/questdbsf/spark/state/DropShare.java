@@ -5,13 +5,12 @@ import org.questdbsf.spark.report.SfMetric;
 
 /**
  * The share of a destination's latest rows that were dropped. The latest rows are those of the last
- * report, and at least a few, so the share follows a change of the feed at once but one bad row is
- * no alarm.
+ * report, but at least {@link #MIN_ROWS}. So the share follows a change of the feed at once, and
+ * one bad row is no alarm.
  *
- * <p>A task drops a row at once. A lane drops a frame much later with {@code store}, and does not
- * say which task wrote the frame. So a lane's drops are compared with the rows that have left the
- * backlog, and count as most only if neither the rest of the backlog nor a running task can account
- * for them.
+ * <p>Rows are dropped in two places, and each has an average of its own. A task drops a row at
+ * once, so the tasks' share is exact. A lane may drop a row much later, and does not say which task
+ * wrote that row. So the lanes' drops stay unjudged until their share is certain.
  */
 final class DropShare {
   private static final int MIN_ROWS = 20;
@@ -89,8 +88,15 @@ final class DropShare {
     if (!adopterSends) {
       adopted = 0;
     }
+    judgeLanes(waiting, tasksRun);
+  }
+
+  /** Moves the rows that have left the backlog into the average, if their share is certain. */
+  private void judgeLanes(long waiting, boolean tasksRun) {
     long settled = unjudgedRows - waiting - adopted;
+    // At most half, even if all drops are among the settled rows.
     boolean surelyAtMostHalf = 2 * unjudgedDrops <= settled;
+    // Over half, even if every waiting row is kept. Running tasks have rows that nobody counted.
     boolean surelyMost = !tasksRun && 2 * unjudgedDrops > unjudgedRows;
     if (settled > 0 && (surelyAtMostHalf || surelyMost)) {
       long dropped = Math.min(unjudgedDrops, settled);

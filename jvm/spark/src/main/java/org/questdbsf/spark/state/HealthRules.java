@@ -25,7 +25,8 @@ final class HealthRules {
   final List<Destination> live;
 
   /**
-   * The slots with rows that the live destinations know, except foreign slots that a stream sends.
+   * The slots with rows that the live destinations know. A slot of another writer is left out while
+   * some stream sends that slot.
    */
   final List<WaitingSlot> slots;
 
@@ -269,20 +270,23 @@ final class HealthRules {
     } else if (stranded.stream().anyMatch(WaitingSlot::isOwn)) {
       return shown.or(ofRows());
     }
-    return surelyDropped();
+    return runDropsAtLastCommit();
   }
 
-  /** The totals lack the rows of running tasks, but may already have their drops. */
-  Verdict surelyDropped() {
+  /**
+   * While tasks run, the totals may have their drops but not yet their rows, so the verdict from
+   * before those tasks stands.
+   */
+  Verdict runDropsAtLastCommit() {
     boolean tasksRun = live.stream().anyMatch(destination -> destination.tasksRun);
-    return tasksRun ? query.droppedBeforeTasks : mostlyDropped();
+    return tasksRun ? query.droppedBeforeTasks : runDropsNow();
   }
 
-  Verdict mostlyDropped() {
+  Verdict runDropsNow() {
     return mayJudgeDrops() ? drops.ofRun() : Verdict.OK;
   }
 
-  Verdict latestDropped() {
+  Verdict latestRowDrops() {
     return mayJudgeDrops() ? drops.ofLatestRows() : Verdict.OK;
   }
 

@@ -19,17 +19,14 @@ import org.questdbsf.spark.ledger.Findings;
 import org.questdbsf.spark.plan.Moves;
 import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.FailureCause;
-import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Verdict;
-import org.questdbsf.status.SenderState;
 
 /** A query as its user knows it: a batch write, or a run of a stream with all its writes. */
 public final class QueryState {
   private static final int MAX_NAMES = 5;
-  private static final int MAX_WARNED_SLOTS = 16;
   private static final int MAX_ADOPTIONS = 16_384;
 
   /** Beyond so many, destinations without recent writes or trouble are dropped. */
@@ -66,6 +63,7 @@ public final class QueryState {
   final Map<Verdict.State, Instant> troubleSince = new EnumMap<>(Verdict.State.class);
 
   final WrittenTables tables = new WrittenTables();
+  final HealthAnnouncer announcer;
 
   /** Describes the newest write, as that write was registered. */
   WriteSpec spec;
@@ -133,24 +131,6 @@ public final class QueryState {
   /** For each adopted slot, the keys of the destinations that have counted the slot's rows. */
   private final Map<SlotTable.Adoption, Set<String>> adoptions = new LruMap<>(MAX_ADOPTIONS);
 
-  /** The addresses whose current outage a write of this {@code foreachBatch} has announced. */
-  private final Set<List<Endpoint>> announcedOutages = new HashSet<>();
-
-  /** The slots that were orphaned at the last {@link #announceSlots}, as {@code host:slot}. */
-  private Set<String> announcedOrphans = Set.of();
-
-  /** The announced trouble that is not a trouble of the lanes; null if there is none. */
-  @Nullable private Verdict.State announced;
-
-  /** Whether a health event has followed the last {@link #announceVerdict}. */
-  private boolean lanesWereAnnounced;
-
-  /** Whether the last health event said "reconnecting". */
-  private boolean outageWasAnnounced;
-
-  /** Whether the last health event told of an outage that only other writes had found. */
-  private boolean serversWereAnnounced;
-
   QueryState(
       DriverState driver, WriteSpec first, @Nullable String name, @Nullable StreamState stream) {
     this.driver = driver;
@@ -160,6 +140,7 @@ public final class QueryState {
     this.lastDropper = first;
     this.name = name;
     this.stream = stream;
+    this.announcer = new HealthAnnouncer(this, driver);
   }
 
   boolean isStream() {
@@ -186,7 +167,10 @@ public final class QueryState {
         || destinations.values().stream().anyMatch(destination -> destination.tasksRun);
   }
 
-  /** See {@link Visibility#writing}. A {@code foreachBatch} need not wait for its threads. */
+  /**
+   * Whether a batch write runs, or a stream's write has outlived its micro-batch or its stream. A
+   * write on a thread that a {@code foreachBatch} has started can do that.
+   */
   boolean isWriting() {
     if (stream == null) {
       return running;
@@ -311,9 +295,7 @@ public final class QueryState {
       return; // refused, evicted or restarted
     }
     if (!isSuperseded() && !isTwin) {
-      announceSlots();
-      announceVerdict();
-      announceServers();
+      announcer.announceChanges();
     }
     if (stream != null) {
       stream.record(health.slots, health.surveyed);
@@ -346,111 +328,7 @@ public final class QueryState {
         && !stream.onDisk().contains(destination);
   }
 
-  private void announceSlots() {
-    Map<String, Long> orphans = WaitingSlot.byPlace(health.slots, WaitingSlot::isOrphaned);
-    if (!announcedOrphans.containsAll(orphans.keySet())) {
-      String text = health.orphans.health();
-      announce(health.orphans, ": health is " + text + ". All slots: " + orphans);
-    } else if (orphans.isEmpty() && !announcedOrphans.isEmpty()) {
-      String text = health.verdict.health();
-      announce(health.verdict, ": the orphaned slots are drained; health is " + text);
-    }
-    announcedOrphans = orphans.keySet();
-    Set<String> warned = newest.destination.group.warnedSlots;
-    warned.retainAll(health.stranded.stream().map(WaitingSlot::place).toList());
-    for (WaitingSlot slot : health.stranded) {
-      if (warned.size() < MAX_WARNED_SLOTS && warned.add(slot.place())) {
-        driver.warn(newest.id(), Advice.strandedWarning(slot));
-      }
-    }
-  }
-
-  /** Makes the last event agree with the verdict. Lanes and failures have their own events. */
-  private void announceVerdict() {
-    Verdict verdict = health.own;
-    if (verdict.state() != Verdict.State.FAILED) {
-      Verdict.State before = announced;
-      boolean troubleBeyondLanes = verdict.needsAttention() && !verdict.equals(health.lanes);
-      announced = troubleBeyondLanes ? verdict.state() : null;
-      boolean hiddenByLaterEvent = announced != null && lanesWereAnnounced;
-      if (announced != before || hiddenByLaterEvent) {
-        announce(verdict);
-      }
-      lanesWereAnnounced = false;
-    }
-  }
-
-  /** Announces an outage that only other writes have found, and the end of that outage. */
-  private void announceServers() {
-    boolean shown = !health.verdict.equals(health.own);
-    if (shown && !outageWasAnnounced) {
-      announce(health.verdict);
-      serversWereAnnounced = true;
-    } else if (serversWereAnnounced && !health.verdict.needsAttention()) {
-      announce(health.verdict);
-    }
-  }
-
-  void announce(Verdict verdict) {
-    String advice = verdict.advice() == null ? "" : " " + verdict.advice();
-    announce(verdict, ": health is " + verdict.health() + advice);
-  }
-
-  private void announce(Verdict verdict, String logged) {
-    emitHealth(newest, null, verdict.state(), verdict.health(), logged);
-  }
-
-  /**
-   * Returns whether to announce a health, and remembers an outage as announced. The writes of a
-   * {@code foreachBatch} announce an outage once.
-   */
-  boolean isNews(WriteState write, Health found) {
-    if (spec.kind() == WriteSpec.Kind.FOREACH_BATCH
-        && found.kind() == SenderState.Kind.RECONNECTING) {
-      return announcedOutages.add(write.login.endpoints());
-    }
-    outageEnded(write);
-    return true;
-  }
-
-  void outageEnded(WriteState write) {
-    announcedOutages.remove(write.login.endpoints());
-  }
-
-  /** Announces the health of an executor, or of the driver's connection. */
-  void announceLanes(
-      WriteState write, @Nullable ExecutorId from, Health found, @Nullable String logged) {
-    emitHealth(write, from, Verdict.State.of(found.kind()), found.text(), logged);
-  }
-
-  private void emitHealth(
-      WriteState write,
-      @Nullable ExecutorId from,
-      Verdict.State state,
-      String text,
-      @Nullable String logged) {
-    if (isTwin) {
-      return;
-    }
-    lanesWereAnnounced = true;
-    serversWereAnnounced = false;
-    outageWasAnnounced = state == Verdict.State.RECONNECTING;
-    if (logged != null) {
-      driver.output.log(spec.queryId(), logged);
-    }
-    driver.emit(
-        new SfEvent(
-            SfEvent.Kind.HEALTH,
-            driver.now.instant(),
-            write.id(),
-            from == null ? null : from.id(),
-            from == null ? null : from.host(),
-            text,
-            null,
-            null));
-  }
-
-  /** Whether the query has ended, and later queries answer for all its lanes. */
+  /** Whether this is an ended batch write, and a later query answers for its lanes. */
   boolean isSuperseded() {
     boolean isEndedBatchWrite = !running && stream == null;
     return isEndedBatchWrite && newest != null && newest.destination.superseded;

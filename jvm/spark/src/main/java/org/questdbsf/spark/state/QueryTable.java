@@ -154,16 +154,23 @@ public final class QueryTable {
     if (!isOfThisApplication(query)) {
       return !query.hasWaitingRows();
     }
-    // An executor that has had no later task still reports on stored rows under this write's id.
-    boolean reportedOn =
-        query.isSuperseded()
-            && query.spec.stores()
-            && query.newest.isReportedOn()
-            && query.newest.destination.group.owners().stream()
-                .anyMatch(owner -> owner.query.hasWaitingRows());
+
     boolean failsWait =
         query.isUnconfirmed() && !query.replaced && query.health.hopeless().needsAttention();
-    return !query.isCurrent() && !reportedOn && !failsWait;
+    return !query.isCurrent() && !namesReportsOfWaitingRows(query) && !failsWait;
+  }
+
+  /**
+   * An executor reports on stored rows under the id of the last write that gave it a task. So a
+   * superseded write must stay known while rows wait in its lanes.
+   */
+  private static boolean namesReportsOfWaitingRows(QueryState query) {
+    if (!query.isSuperseded() || !query.spec.stores()) {
+      return false;
+    }
+    LaneGroup lanes = query.newest.destination.group;
+    return query.newest.isReportedOn()
+        && lanes.owners().stream().anyMatch(owner -> owner.query.hasWaitingRows());
   }
 
   private void evict(QueryState query) {
@@ -332,7 +339,10 @@ public final class QueryTable {
     }
   }
 
-  /** A caller that writes again has dealt with the final failures for which its wait has raised. */
+  /**
+   * Once a caller writes again, the drops and refused logins for which {@code await_visible} has
+   * already thrown no longer fail that caller's waits.
+   */
   void excuseRaisedFailures(Caller caller) {
     for (QueryState query : queries.values()) {
       if (!query.isStream() && query.caller.equals(caller)) {

@@ -103,7 +103,7 @@ final class ReportMerger {
   private void takeReceipts(WriteState write, Destination destination, Snapshot snapshot) {
     if (!snapshot.receipts().isEmpty()) {
       WriteState writer = destination == write.destination ? write : destination.newest;
-      writer.wrote(
+      writer.answerFor(
           snapshot.receipts().stream().map(Receipt::host).toList(),
           snapshot.receipts().stream().map(Receipt::table).toList());
     }

@@ -36,9 +36,13 @@ import org.questdbsf.spark.report.TaskReport;
  */
 final class SlotTable {
   /**
-   * Progress can be reported before its commit. An eviction delays a release to the next report.
+   * Bounds the maps that remember a slot's progress, which may be reported before the task's
+   * commit. If an entry is evicted, the next report releases the rows.
    */
   private static final int MAX_PROGRESS = 16_384;
+
+  /** No acknowledgement reaches this FSN, so such rows stay until their slot is drained. */
+  private static final long UNKNOWN_FSN = Long.MAX_VALUE;
 
   record Place(String host, String slot) {}
 
@@ -152,7 +156,9 @@ final class SlotTable {
     trim(entry);
   }
 
-  /** The adoptions that were not known to be over before this snapshot, with their rows. */
+  /**
+   * The rows of each adoption that is still draining, or that this snapshot is the first to show.
+   */
   Map<Adoption, Long> adoptions(Snapshot snapshot) {
     Map<Adoption, Long> open = new HashMap<>();
     for (SlotStatus slot : snapshot.slots(SlotStatus.State.ADOPTED)) {
@@ -257,8 +263,9 @@ final class SlotTable {
         surveys.get(group).remove(survey.executor());
         for (SlotStatus slot : survey.slots(SlotStatus.State.WAITING)) {
           if (!isCounted(group, survey, slot)) {
-            var found = new Commit(Long.MAX_VALUE, slot.rows(), now.nanos(), WaitingSlot.FOUND);
-            add(group, key(survey, slot.slot(), survey.number()), survey, found);
+            var found = new Commit(UNKNOWN_FSN, slot.rows(), now.nanos(), WaitingSlot.FOUND);
+            long incarnation = survey.number(); // an executor draws both from one counter
+            add(group, key(survey, slot.slot(), incarnation), survey, found);
           }
         }
       }

@@ -143,7 +143,10 @@ final class StreamState {
     return surveys.values().stream().map(survey -> survey.destination).toList();
   }
 
-  /** Makes a stranded slot the stream's own if the ledger names the slot, under any sender_id. */
+  /**
+   * Makes a slot of another sender_id the stream's own, if the ledger says that an earlier run used
+   * the slot and none of the stream's adopters will send the slot.
+   */
   WaitingSlot claim(WaitingSlot slot) {
     boolean claimed =
         !slot.isOwn()
@@ -222,24 +225,26 @@ final class StreamState {
 
   /** Tells the ledger how far the stream is delivered. */
   void record(List<WaitingSlot> waiting, boolean surveyed) {
-    long first = surveyed ? openBatch : 0;
+    // A batch of 0 or less, as a found slot has, keeps the ledger from advancing.
+    long firstUndelivered = surveyed ? openBatch : 0;
     Map<String, SlotUse> inUse = new TreeMap<>(slotsOfBatch);
     for (WaitingSlot slot : waiting) {
       if (slot.isOwn()) {
-        first = Math.min(first, slot.batch());
+        firstUndelivered = Math.min(firstUndelivered, slot.batch());
         inUse.put(slot.place(), slot.use());
       } else if (findings.alarm().state() == Verdict.State.UNKNOWN) {
-        first = Math.min(first, 0); // the unread ledger may name this slot
+        firstUndelivered = Math.min(firstUndelivered, 0); // the unread ledger may name this slot
       }
     }
     if (ledger == null) {
       return;
     }
-    boolean changed = first != deliveredBefore || !slotsInUse.equals(Set.copyOf(inUse.values()));
+    boolean changed =
+        firstUndelivered != deliveredBefore || !slotsInUse.equals(Set.copyOf(inUse.values()));
     if (changed) {
-      deliveredBefore = first;
+      deliveredBefore = firstUndelivered;
       slotsInUse = Set.copyOf(inUse.values());
-      ledger.deliveredBefore(first, List.copyOf(inUse.values()));
+      ledger.deliveredBefore(firstUndelivered, List.copyOf(inUse.values()));
     }
   }
 }

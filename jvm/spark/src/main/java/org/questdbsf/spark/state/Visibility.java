@@ -38,7 +38,8 @@ public record Visibility(
     if (!health.surveyed
         || health.live.stream().anyMatch(destination -> lacksSurvey(destination, table))) {
       unknown = "the executors have not looked at sf_dir";
-    } else if (health.mostlyDropped().needsAttention()) {
+    } else if (health.runDropsNow().needsAttention()) {
+      // This matters only while tasks run. Otherwise the same drops make the wait hopeless.
       unknown = "the share of dropped rows is not known until the running tasks commit";
     }
     return new Visibility(
@@ -48,7 +49,7 @@ public record Visibility(
         health.lanes,
         health.ofWait(),
         health.hopeless(),
-        health.latestDropped(),
+        health.latestRowDrops(),
         query.isWriting());
   }
 

@@ -59,10 +59,10 @@ public final class WriteState {
   }
 
   /** Notes tables and hosts that {@code await_visible} must ask about, also for the twin. */
-  void wrote(Collection<Endpoint> hosts, Collection<String> tables) {
+  void answerFor(Collection<Endpoint> hosts, Collection<String> tables) {
     destination.query.tables.add(login, hosts, tables);
     if (twin != null) {
-      twin.wrote(hosts, tables);
+      twin.answerFor(hosts, tables);
     }
   }
 

@@ -44,34 +44,46 @@ final class WriterOrder {
     }
   }
 
+  /** Why slots are expected although no executor reports on them. */
+  private enum Origin {
+    /** Nobody has looked at the host's disk. There may be no slots, so the wait ends in silence. */
+    NEW_HOST(null),
+    EARLIER_APPLICATION("no executor has found that disk"),
+    LOST_EXECUTOR("its executor is lost");
+
+    /** What a warning says after the wait; null for no warning. */
+    @Nullable final String whyOutOfReach;
+
+    Origin(@Nullable String whyOutOfReach) {
+      this.whyOutOfReach = whyOutOfReach;
+    }
+  }
+
   /**
    * Slots that no executor reports on, and until when they are awaited.
    *
-   * @param losses the number of the loss that left the slots, or 0. An executor on the same disk
-   *     replaces the slots once that executor has heard of the loss.
-   * @param why why the slots are out of reach after the wait; null if the slots may not exist, and
-   *     are forgotten in silence
+   * @param loss the number of the executor's loss, or 0 for another origin. A report from the same
+   *     disk replaces this record, if the reporter has scanned the disk since that loss.
    */
-  private record UnreportedSlot(Entry entry, long losses, long until, @Nullable String why) {
-    boolean isOfEarlierApplication() {
-      return losses == 0 && why != null;
-    }
-  }
+  private record UnreportedSlot(Entry entry, Origin origin, long loss, long until) {}
 
   private final LongSupplier nanoTime;
   private final LongSupplier numbers;
   private final Map<String, LastReport> reports = new HashMap<>(); // by executor id
   private final List<UnreportedSlot> unreported = new ArrayList<>();
-  private Map<String, String> hosts = Map.of(); // of the executors at the last batch, by id
+  private Map<String, String> hosts = new HashMap<>(); // at the last batch, by executor id
   private Stamp unsettled; // a lost executor may have unreported frames of this batch
 
   /** Whether any executor has reported that it has the plugin. Never becomes false again. */
-  private boolean live;
+  private boolean hasPlugin;
 
   /** The number of the latest loss of an executor; 0 before any loss. The number only grows. */
-  private long losses;
+  private long lastLoss;
 
-  /** Takes a counter that outlives this order, as executors may. */
+  /**
+   * The counter {@code numbers} must survive this object's eviction, because executors remember the
+   * numbers of views and losses.
+   */
   WriterOrder(LongSupplier nanoTime, LongSupplier numbers) {
     this.nanoTime = nanoTime;
     this.numbers = numbers;
@@ -91,7 +103,7 @@ final class WriterOrder {
     for (String host : Set.copyOf(executors.values())) {
       if (!hosts.containsValue(host)) {
         long patience = looks ? REACH_TIMEOUT_NANOS : TASKS_BEGIN_NANOS;
-        await(entry(host, null, "the slots of " + host), patience, null);
+        await(entry(host, null, "the slots of " + host), patience, Origin.NEW_HOST);
       }
     }
     List<Entry> left =
@@ -99,8 +111,8 @@ final class WriterOrder {
             .map(slot -> entry(slot.host(), slot.disk(), slot.host() + ":" + slot.slot()))
             .toList();
     unreported.removeIf(
-        missing -> missing.isOfEarlierApplication() && !left.contains(missing.entry));
-    left.forEach(slot -> await(slot, REACH_TIMEOUT_NANOS, "no executor has found that disk"));
+        missing -> missing.origin == Origin.EARLIER_APPLICATION && !left.contains(missing.entry));
+    left.forEach(slot -> await(slot, REACH_TIMEOUT_NANOS, Origin.EARLIER_APPLICATION));
     if (!executors.isEmpty()) {
       hosts = new HashMap<>(executors);
     }
@@ -110,9 +122,9 @@ final class WriterOrder {
     return new Entry(new ExecutorId(host, ""), disk, false, PendingSlot.unseen(name));
   }
 
-  private void await(Entry entry, long nanos, @Nullable String why) {
+  private void await(Entry entry, long nanos, Origin origin) {
     if (unreported.stream().noneMatch(missing -> missing.entry.equals(entry))) {
-      unreported.add(new UnreportedSlot(entry, 0, nanoTime.getAsLong() + nanos, why));
+      unreported.add(new UnreportedSlot(entry, origin, 0, nanoTime.getAsLong() + nanos));
       reports.values().forEach(last -> replaceUnreported(last.report));
     }
   }
@@ -138,7 +150,7 @@ final class WriterOrder {
   void take(OrderReport report, boolean lags) {
     String id = report.executor().id();
     LastReport last = reports.get(id);
-    live |= report.live();
+    hasPlugin |= report.live();
     if (last == null || report.number() > last.report.number()) {
       reports.put(id, new LastReport(report, nanoTime.getAsLong(), lags));
       replaceUnreported(report);
@@ -151,14 +163,14 @@ final class WriterOrder {
   private void replaceUnreported(OrderReport report) {
     unreported.removeIf(
         missing ->
-            report.losses() >= missing.losses
+            report.losses() >= missing.loss
                 && missing.entry.isOn(report.executor().host(), report.disk()));
   }
 
   /** Keeps the slots of a removed executor until another executor reports on the same disk. */
   void lost(String id) {
     LastReport last = reports.remove(id);
-    String host = hosts.containsKey(id) ? hosts.remove(id) : null;
+    String host = hosts.remove(id);
     if (last == null && host == null) {
       return;
     }
@@ -175,10 +187,10 @@ final class WriterOrder {
           new Entry(
               executor, disk, false, new PendingSlot(name, anyRows(unsettled), unsettled, null)));
     }
-    losses = numbers.getAsLong();
+    lastLoss = numbers.getAsLong();
     long until = nanoTime.getAsLong() + REACH_TIMEOUT_NANOS;
     entries.forEach(
-        entry -> unreported.add(new UnreportedSlot(entry, losses, until, "its executor is lost")));
+        entry -> unreported.add(new UnreportedSlot(entry, Origin.LOST_EXECUTOR, lastLoss, until)));
     unreported.subList(0, Math.max(0, unreported.size() - MAX_LOST)).clear();
   }
 
@@ -206,15 +218,15 @@ final class WriterOrder {
       }
     }
     for (UnreportedSlot missing : unreported) {
-      boolean awaited = live && now - missing.until < 0;
+      boolean awaited = hasPlugin && now - missing.until < 0;
       if (awaited) {
         slots.add(missing.entry);
-      } else if (missing.why != null) {
-        slots.add(unreachable(missing.entry, missing.why));
+      } else if (missing.origin.whyOutOfReach != null) {
+        slots.add(unreachable(missing.entry, missing.origin.whyOutOfReach));
       }
     }
     boolean waits = reports.values().stream().anyMatch(last -> last.report.waits());
-    return new OrderView(numbers.getAsLong(), losses, waits, slots);
+    return new OrderView(numbers.getAsLong(), lastLoss, waits, slots);
   }
 
   /** Null if the slots of the report are in reach. */

@@ -15,8 +15,9 @@
  *       {@code ServerTroubles} knows which servers are away.
  *   <li>Verdicts: {@code HealthRules} judges a query in the words of {@code Advice}. {@code
  *       DropRules} judges the dropped rows that {@code DropTotals} and {@code DropShare} count.
- *   <li>Results: {@code QuerySnapshot} is what every display shows. {@code Visibility} and {@code
- *       WrittenTables} say what the {@code await_visible} of a {@code Caller} waits for.
+ *   <li>Results: {@code QuerySnapshot} is what every display shows, and {@code HealthAnnouncer}
+ *       tells of each change. {@code Visibility} and {@code WrittenTables} say what the {@code
+ *       await_visible} of a {@code Caller} waits for.
  *   <li>The order of batches: {@code WriterOrders} has a {@code WriterOrder} for each writer.
  * </ol>
  *

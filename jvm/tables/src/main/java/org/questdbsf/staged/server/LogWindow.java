@@ -18,9 +18,13 @@ import org.questdbsf.runtime.Wait;
  * changes those times. No statement can depend on a table's log, so these transactions can only be
  * judged afterwards, and the rows of a dropped partition are gone by then.
  *
- * <p>With {@code cairo.default.sequencer.part.txn.count}, a server keeps its log in parts, and records the first and the last time of each transaction. That settles the matter.
+ * <p>With {@code cairo.default.sequencer.part.txn.count}, a server keeps its log in parts, and
+ * records the first and the last time of each transaction. That settles the matter.
  *
- * <p>The default log has no times, so the table's counts must serve: each harmless transaction has added or merged a row. A large transaction can hide the loss of another, so after a removal the best result is {@code UNPROVEN}. The same holds if the server has deleted the part of the log in which the window begins.
+ * <p>The default log has no times, so the table's counts must serve: each harmless transaction has
+ * added or merged a row. A large transaction can hide the loss of another, so after a removal the
+ * best result is {@code UNPROVEN}. The same holds if the server has deleted the part of the log in
+ * which the window begins.
  */
 public final class LogWindow {
   /** Whether other writers have written to the times that this write has changed. */
@@ -107,7 +111,7 @@ public final class LogWindow {
     Counts now = Counts.of(db, table);
     List<Entry> upToCounts = entries(now.minTransaction);
     // The log may have grown between the removal and the counts.
-List<Entry> window = upToCounts.stream().filter(entry -> entry.number <= end).toList();
+    List<Entry> window = upToCounts.stream().filter(entry -> entry.number <= end).toList();
     long merged = now.merged - opened.merged;
     long rowsOfOthers = now.rows - (opened.rows - rows) + merged;
     if (!db.logReaches(table.name(), opened.maxTransaction)) {
@@ -119,7 +123,8 @@ List<Entry> window = upToCounts.stream().filter(entry -> entry.number <= end).to
     if (window.stream().anyMatch(entry -> entry.times != null)) {
       return byLoggedTimes(window, watched, end);
     }
-    long surplus = rowsOfOthers - (upToCounts.size() - 1); // beyond one row for each foreign transaction
+    long surplus =
+        rowsOfOthers - (upToCounts.size() - 1); // beyond one row for each foreign transaction
     if (surplus < 0 || isNewMerge(merged)) {
       return Interference.CONFLICT;
     }
@@ -162,8 +167,8 @@ List<Entry> window = upToCounts.stream().filter(entry -> entry.number <= end).to
     long merged = now.merged - opened.merged;
     long growth = db.count(table, times) - before;
     // The upsert has each old row's key, so it has merged at least `before` rows. Each sent row
-// that has not raised the count was merged too.
-long mergedByUpsert = Math.max(before, sent - growth);
+    // that has not raised the count was merged too.
+    long mergedByUpsert = Math.max(before, sent - growth);
     long mergedByOthers = merged - mergedByUpsert;
     long rowsOfOthers = now.rows - opened.rows + merged - sent;
     if (!logIsWhole) {
@@ -173,7 +178,7 @@ long mergedByUpsert = Math.max(before, sent - growth);
       return Interference.CONFLICT;
     }
     // An upsert harms only by merging, so without a further merge there is no harm.
-return mergedByOthers > 0 ? Interference.UNPROVEN : Interference.HARMLESS;
+    return mergedByOthers > 0 ? Interference.UNPROVEN : Interference.HARMLESS;
   }
 
   /** Assumes that each transaction of another writer had rows, since the log does not tell. */
@@ -193,9 +198,10 @@ return mergedByOthers > 0 ? Interference.UNPROVEN : Interference.HARMLESS;
     return entry -> entry.times == null || hits(entry, times);
   }
 
-/**
- * Whether rows were merged in the window, although none were between the job's start and the check. A feed that has merged rows before may well go on doing so.
- */
+  /**
+   * Whether rows were merged in the window, although none were between the job's start and the
+   * check. A feed that has merged rows before may well go on doing so.
+   */
   private boolean isNewMerge(long merged) {
     return merged > 0 && opened.merged == began.merged;
   }
@@ -204,7 +210,11 @@ return mergedByOthers > 0 ? Interference.UNPROVEN : Interference.HARMLESS;
   private boolean hasStranger(List<Entry> window, List<Entry> upToCounts, TimeRanges removed)
       throws SqlFailure, InterruptedException {
     Set<Object> feeds =
-        db.readAtFloors("SELECT DISTINCT cast(walId AS long) FROM " + log(began.maxTransaction, opened.maxTransaction)).stream()
+        db
+            .readAtFloors(
+                "SELECT DISTINCT cast(walId AS long) FROM "
+                    + log(began.maxTransaction, opened.maxTransaction))
+            .stream()
             .map(row -> row.get(0))
             .collect(Collectors.toSet());
     List<Entry> unknown =
@@ -219,7 +229,7 @@ return mergedByOthers > 0 ? Interference.UNPROVEN : Interference.HARMLESS;
       unknown.removeIf(entry -> carriesOn(entry.writer, feeds, log, end));
       if (unknown.size() <= 1 || wait.isOver()) {
         // Even a feed counts as a stranger if it has put rows into the removed times again.
-return unknown.size() > 1 || db.count(table, removed) > 0;
+        return unknown.size() > 1 || db.count(table, removed) > 0;
       }
     }
   }

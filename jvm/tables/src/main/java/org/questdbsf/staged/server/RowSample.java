@@ -35,7 +35,8 @@ public record RowSample(TableDescription table, String hash, List<List<Object>> 
 
   private static RowSample of(StagingSql db, TableDescription table, TimeRanges times, String hash)
       throws SqlFailure, InterruptedException {
-    return new RowSample(table, hash, db.readAtFloors(select(table, hash, times) + " LIMIT " + ROWS));
+    return new RowSample(
+        table, hash, db.readAtFloors(select(table, hash, times) + " LIMIT " + ROWS));
   }
 
   private static String select(TableDescription table, String hash, TimeRanges times) {

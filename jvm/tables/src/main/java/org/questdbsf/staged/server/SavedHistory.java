@@ -32,7 +32,7 @@ record SavedHistory(StagingSql db, TableDescription view) {
     TableDescription saved = prepareTable(warnings);
     Instant oldest = db.timeOfRow(view, TimeRanges.all(), 0).orElse(baseStart);
     // The view's oldest bucket may begin before the base does. If that bucket is saved already, an
-// earlier DELETE saved it whole and then cut it, so the cut version must not be saved too.
+    // earlier DELETE saved it whole and then cut it, so the cut version must not be saved too.
     boolean oldestIsSaved = db.count(saved, TimeRanges.of(oldest, baseStart)) > 0;
     TimeRanges wanted = times.and(TimeRanges.of(oldestIsSaved ? baseStart : oldest, null));
     List<String> columns = view.columns().keySet().stream().map(Sql::identifier).toList();

@@ -28,15 +28,16 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.Wait;
 
 /**
- * The SQL of a staged write, on its one host. Blocking and interruptible. The ways to send a statement are:
+ * The SQL of a staged write, on its one host. Blocking and interruptible. The ways to send a
+ * statement are:
  *
  * <ul>
- * <li>{@link #rows}, for a quick query that needs no floor, such as a query of metadata.
- * <li>{@link #readAtFloors}, for a query of a table's rows. A crash meanwhile repeats the query.
- * <li>{@link #atFloors}, for a change that reads rows and must not run twice.
- * <li>{@link #repeatable}, for a change that may run twice.
- * <li>{@link #until}, for a change whose effect can be looked up after a lost answer.
- * <li>{@link #sendOnce}, for a caller that waits and retries by itself.
+ *   <li>{@link #rows}, for a quick query that needs no floor, such as a query of metadata.
+ *   <li>{@link #readAtFloors}, for a query of a table's rows. A crash meanwhile repeats the query.
+ *   <li>{@link #atFloors}, for a change that reads rows and must not run twice.
+ *   <li>{@link #repeatable}, for a change that may run twice.
+ *   <li>{@link #until}, for a change whose effect can be looked up after a lost answer.
+ *   <li>{@link #sendOnce}, for a caller that waits and retries by itself.
  * </ul>
  *
  * @param timeoutMillis how long the server may apply nothing, or not answer; 0 for no limit
@@ -50,7 +51,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   private static final int SLOW_MILLIS = 1_800_000;
 
   private static final int ATTEMPTS = 5;
-private static final int QUIET_POLLS = 5;
+  private static final int QUIET_POLLS = 5;
 
   public static final long POLL_MILLIS = 250;
 
@@ -124,7 +125,10 @@ private static final int QUIET_POLLS = 5;
     return sql.with(Retry.NEVER).answeredWithin(SLOW_MILLIS).queryAside(host, statement).rows();
   }
 
-  /** Waits for the floor of each table whose quoted name is in this text, which may be just a name. Returns whether a table was below its floor. */
+  /**
+   * Waits for the floor of each table whose quoted name is in this text, which may be just a name.
+   * Returns whether a table was below its floor.
+   */
   private boolean awaitReplay(String statement) throws SqlFailure, InterruptedException {
     return floors.awaitReplay(this, statement);
   }
@@ -215,7 +219,7 @@ private static final int QUIET_POLLS = 5;
     if (found.isPresent()) {
       drop(table);
       boolean mayHaveRecordedTypes = found.get().besideRecord();
-if (mayHaveRecordedTypes) {
+      if (mayHaveRecordedTypes) {
         RecordedTypes.forget(server(), found.get());
       }
     }
@@ -282,7 +286,8 @@ if (mayHaveRecordedTypes) {
    * applied parts of a log, so ask this after reading the transactions.
    */
   public boolean logReaches(String table, long after) throws SqlFailure, InterruptedException {
-    return readAtFloors("SELECT sequencerTxn FROM " + call("wal_transactions", table) + " LIMIT 1").stream()
+    return readAtFloors("SELECT sequencerTxn FROM " + call("wal_transactions", table) + " LIMIT 1")
+        .stream()
         .anyMatch(first -> (Long) first.get(0) <= after + 1);
   }
 
@@ -374,7 +379,8 @@ if (mayHaveRecordedTypes) {
 
   /**
    * Waits until no insert reads a staging table. An insert goes on when its client is gone, and
-   * commits just after leaving {@code query_activity()}, so several polls in a row must be quiet. The wait has no limit.
+   * commits just after leaving {@code query_activity()}, so several polls in a row must be quiet.
+   * The wait has no limit.
    */
   public void awaitInsertsFrom(String staging) throws SqlFailure, InterruptedException {
     String running =

@@ -25,7 +25,8 @@ record ViewBuckets(StagingSql db, TableDescription view, String sql) {
           "(?:(?i:\\bSAMPLE\\s+BY\\s+)|(?i:\\btimestamp_floor\\w*\\s*\\(\\s*'))(\\d{0,9})\\s*([smhdwMy])\\b");
 
   /**
-   * The bucket that begins at a time. If the query does not show a length, the bucket is one microsecond long, which errs towards finding history and so erases nothing.
+   * The bucket that begins at a time. If the query does not show a length, the bucket is one
+   * microsecond long, which errs towards finding history and so erases nothing.
    */
   TimeRanges at(Instant start) {
     Matcher found = BUCKET.matcher(sql);
@@ -44,7 +45,7 @@ record ViewBuckets(StagingSql db, TableDescription view, String sql) {
           default -> ChronoUnit.YEARS;
         };
     // East of Greenwich, a month begins on the last UTC day of the previous month. At UTC+14,
-// the largest offset, that start lies in its own month, so the right number of days is added.
+    // the largest offset, that start lies in its own month, so the right number of days is added.
     OffsetDateTime startInItsMonth = start.atOffset(ZoneOffset.ofHours(14));
     return TimeRanges.of(start, startInItsMonth.plus(count, unit).toInstant());
   }

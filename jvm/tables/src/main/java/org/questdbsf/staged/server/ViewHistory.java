@@ -62,8 +62,8 @@ record ViewHistory(
           return true;
         }
         // A valid view's base is taken to have lost only its oldest partitions, by expiry. An
-// invalid view's base may have lost any partition.
-boolean reachesIntoGap =
+        // invalid view's base may have lost any partition.
+        boolean reachesIntoGap =
             state.isInvalid() ? !filled.covers(bucket) : start.isBefore(filled.start());
         if (reachesIntoGap) {
           partial.add(start);
@@ -86,9 +86,11 @@ boolean reachesIntoGap =
    * Any refresh of that bucket leaves those earlier rows out.
    */
   boolean sharesBucketWith(TimeRanges times) throws SqlFailure, InterruptedException {
-    if (filled.isEmpty()) { return false; }
-TimeRanges straddling = buckets().lastBefore(filled.start());
-return straddling.overlaps(times.and(filled)) && hasLostRows(straddling.start());
+    if (filled.isEmpty()) {
+      return false;
+    }
+    TimeRanges straddling = buckets().lastBefore(filled.start());
+    return straddling.overlaps(times.and(filled)) && hasLostRows(straddling.start());
   }
 
   /**
@@ -97,10 +99,12 @@ return straddling.overlaps(times.and(filled)) && hasLostRows(straddling.start())
    * @param deleted times whose rows are to go
    */
   boolean hasFrozenRows(TimeRanges deleted) throws SqlFailure, InterruptedException {
-    if (state.frozen().isEmpty()) { return false; }
-TimeRanges refreshable = state.frozen().not();
-TimeRanges kept = deleted.not();
-return buckets().anyOutside(refreshable, kept, PartitionUnit.DAY);
+    if (state.frozen().isEmpty()) {
+      return false;
+    }
+    TimeRanges refreshable = state.frozen().not();
+    TimeRanges kept = deleted.not();
+    return buckets().anyOutside(refreshable, kept, PartitionUnit.DAY);
   }
 
   /**
@@ -140,7 +144,8 @@ return buckets().anyOutside(refreshable, kept, PartitionUnit.DAY);
     String with =
         statement("WITH %1$s AS (SELECT * FROM %1$s WHERE ", base.name()) + near.sql(base) + ") ";
     List<List<Object>> stored = db.readAtFloors(sums + identifier(view.name()) + where);
-    List<List<Object>> computed = db.readAtFloors(with + sums + "(\n" + state.sql() + "\n)" + where);
+    List<List<Object>> computed =
+        db.readAtFloors(with + sums + "(\n" + state.sql() + "\n)" + where);
     return computed.isEmpty()
         || !IntStream.range(0, stored.get(0).size())
             .allMatch(i -> isClose(stored.get(0).get(i), computed.get(0).get(i)));

@@ -21,16 +21,12 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
   /** A view that is still invalid so long after its full refresh began has failed. */
   private static final long FAILURE_MILLIS = 5_000;
 
-/**
- * How long to wait for a refresh of times without a base partition, which a server may skip.
- */
+  /** How long to wait for a refresh of times without a base partition, which a server may skip. */
   private static final long SKIPPABLE_MILLIS = 1_000;
 
   private static final long POLL_MILLIS = 50;
 
-/**
- * Waits for a test to hold, and returns whether it does. See {@link StagingSql#millis}.
- */
+  /** Waits for a test to hold, and returns whether it does. See {@link StagingSql#millis}. */
   boolean holdsBy(long deadlineMillis, Predicate<MaterializedView> test)
       throws SqlFailure, InterruptedException {
     while (true) {
@@ -122,7 +118,8 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
   }
 
   /**
-   * Waits until the view is valid and {@code done} holds. Throws if the view turns invalid, or if its log stops growing for too long. The view's status is no help, since it stays {@code
+   * Waits until the view is valid and {@code done} holds. Throws if the view turns invalid, or if
+   * its log stops growing for too long. The view's status is no help, since it stays {@code
    * refreshing} after the refresh of a range.
    */
   private void await(MaterializedView before, Predicate<MaterializedView> done)
@@ -144,7 +141,8 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
         wait.extend();
       }
       logged = length;
-      boolean begunButInvalid = now.isInvalid() && !Objects.equals(now.lastStart(), before.lastStart());
+      boolean begunButInvalid =
+          now.isInvalid() && !Objects.equals(now.lastStart(), before.lastStart());
       wait.atMost(begunButInvalid ? FAILURE_MILLIS : patience);
     }
     throw new SfException(

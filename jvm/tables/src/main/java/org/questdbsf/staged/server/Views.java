@@ -77,9 +77,11 @@ public final class Views {
 
   private Change change = Change.ADDS;
 
-/**
- * The table's first partition, without the times that the write replaces; none if that part has no rows. If those rows are gone after the write, the partition has expired, and a full refresh would erase history.
- */
+  /**
+   * The table's first partition, without the times that the write replaces; none if that part has
+   * no rows. If those rows are gone after the write, the partition has expired, and a full refresh
+   * would erase history.
+   */
   private TimeRanges oldest = TimeRanges.none();
 
   /** The times before the table's first partition, as it was before the write. */
@@ -106,7 +108,9 @@ public final class Views {
     return !found.isEmpty();
   }
 
-  /** The live views of a table or a view. There is no list at all if the server refuses the query. */
+  /**
+   * The live views of a table or a view. There is no list at all if the server refuses the query.
+   */
   public Optional<List<Object>> live(String base) throws SqlFailure, InterruptedException {
     String query = "SELECT view_name FROM live_views() WHERE lower(base_table_name) = lower(%s)";
     try {
@@ -139,17 +143,21 @@ public final class Views {
    */
   private List<String> judge(TimeRanges removed) throws SqlFailure, InterruptedException {
     List<String> names = new ArrayList<>();
-    if (!exist()) { return names; }
-boolean beforeChange = removed.isEmpty();
-for (MaterializedView view : list()) {
+    if (!exist()) {
+      return names;
+    }
+    boolean beforeChange = removed.isEmpty();
+    for (MaterializedView view : list()) {
       String key = Names.fold(view.name());
       try {
         db.requireApplied(view.name());
         Partitions base = new Partitions(db, db.require(view.base()));
         TimeRanges filled = base.filled();
         boolean isDirect = view.base().equalsIgnoreCase(table);
-        if (isDirect) { noteTableStart(base, filled, beforeChange); }
-var history = new ViewHistory(db, view, db.require(view.name()), base.table(), filled);
+        if (isDirect) {
+          noteTableStart(base, filled, beforeChange);
+        }
+        var history = new ViewHistory(db, view, db.require(view.name()), base.table(), filled);
         TimeRanges deleted = change == Change.DELETES ? replaced : TimeRanges.none();
         TimeRanges withoutHistory = isDirect ? removed : TimeRanges.none();
         if (beforeChange && history.sharesBucketWith(replaced)) {
@@ -172,15 +180,20 @@ var history = new ViewHistory(db, view, db.require(view.name()), base.table(), f
   }
 
   /** Sets {@link #expired} and {@link #oldest} from the times that have partitions. */
-private void noteTableStart(Partitions partitions, TimeRanges filled, boolean beforeChange) throws SqlFailure, InterruptedException {
-if (beforeChange) { expired = TimeRanges.of(null, filled.isEmpty() ? null : filled.start()); }
-if (!filled.isEmpty()) {
-oldest = partitions.around(filled.start()).and(replaced.not());
-if (db.count(partitions.table(), oldest) == 0) { oldest = TimeRanges.none(); }
-}
-}
+  private void noteTableStart(Partitions partitions, TimeRanges filled, boolean beforeChange)
+      throws SqlFailure, InterruptedException {
+    if (beforeChange) {
+      expired = TimeRanges.of(null, filled.isEmpty() ? null : filled.start());
+    }
+    if (!filled.isEmpty()) {
+      oldest = partitions.around(filled.start()).and(replaced.not());
+      if (db.count(partitions.table(), oldest) == 0) {
+        oldest = TimeRanges.none();
+      }
+    }
+  }
 
-private static String because(String why, Exception cause) {
+  private static String because(String why, Exception cause) {
     return "%s (%s)".formatted(why, cause.getMessage());
   }
 
@@ -201,7 +214,8 @@ private static String because(String why, Exception cause) {
           save(view);
           saved.add(view.name());
         } catch (SqlFailure | SfException e) {
-          whyNoRefresh.put(key, because("the rows that a refresh would erase could not be saved", e));
+          whyNoRefresh.put(
+              key, because("the rows that a refresh would erase could not be saved", e));
         }
       }
     }
@@ -279,16 +293,22 @@ private static String because(String why, Exception cause) {
     String base = Names.fold(view.base());
     ViewRefresh refresh = new ViewRefresh(db, view);
     if (whyNoRefresh.containsKey(key)) {
-      warn(view, whyNoRefresh.get(key)); return; }
-boolean baseIsStale = stale.contains(base);
-boolean baseGotNoRefresh = baseIsStale && !changed.containsKey(base);
-if (!baseGotNoRefresh && staysValid(base, refresh)) {
-boolean isCurrent = refreshInPlace(view, refresh);
-if (isCurrent) {
-if (baseIsStale) { warn(view, "its base has kept old rows"); }
-return; } }
-// Only a full refresh can help now.
-if (baseIsStale) {
+      warn(view, whyNoRefresh.get(key));
+      return;
+    }
+    boolean baseIsStale = stale.contains(base);
+    boolean baseGotNoRefresh = baseIsStale && !changed.containsKey(base);
+    if (!baseGotNoRefresh && staysValid(base, refresh)) {
+      boolean isCurrent = refreshInPlace(view, refresh);
+      if (isCurrent) {
+        if (baseIsStale) {
+          warn(view, "its base has kept old rows");
+        }
+        return;
+      }
+    }
+    // Only a full refresh can help now.
+    if (baseIsStale) {
       warn(view, "its base was not refreshed");
     } else if (!mayRebuild) {
       warn(view, whyNoFullRefresh.getOrDefault(key, "it may hold history"));
@@ -312,32 +332,38 @@ if (baseIsStale) {
       throws SqlFailure, InterruptedException {
     Partitions base = new Partitions(db, db.require(view.base()));
     TimeRanges baseSpan = span(base.table());
-if (change != Change.ADDS) { return followRemoval(view, refresh, base, baseSpan); }
-db.require(view.name()); // a view that was dropped meanwhile is reported as missing
-TimeRanges added = changedIn(view.base(), baseSpan);
-boolean refreshesItself = view.immediate() && view.appliedTxn() >= 0;
-refresh.incremental(/* asks= */ !refreshesItself);
-changed.put(Names.fold(view.name()), added);
-warnIfFrozen(view, added.and(baseSpan));
-return true;
-}
+    if (change != Change.ADDS) {
+      return followRemoval(view, refresh, base, baseSpan);
+    }
+    db.require(view.name()); // a view that was dropped meanwhile is reported as missing
+    TimeRanges added = changedIn(view.base(), baseSpan);
+    boolean refreshesItself = view.immediate() && view.appliedTxn() >= 0;
+    refresh.incremental(/* asks= */ !refreshesItself);
+    changed.put(Names.fold(view.name()), added);
+    warnIfFrozen(view, added.and(baseSpan));
+    return true;
+  }
 
-/** The server follows added rows, but each bucket that has lost rows needs a refresh of its own. */
-private boolean followRemoval(MaterializedView view, ViewRefresh refresh, Partitions base, TimeRanges baseSpan) throws SqlFailure, InterruptedException {
-TimeRanges basePartitions = base.filled().and(baseSpan);
-ViewBuckets buckets = new ViewBuckets(db, db.require(view.name()), view.sql());
-TimeRanges changedBuckets = buckets.widened(changedIn(view.base(), baseSpan));
-refresh.ranges(changedBuckets.and(baseSpan).and(view.frozen().not()), basePartitions);
-refresh.incremental(/* asks= */ true);
-changed.put(Names.fold(view.name()), changedBuckets);
-boolean keepsRemovedRows = buckets.anyOutside(basePartitions, changedBuckets, base.grain());
-if (keepsRemovedRows) {
-whyNoFullRefresh.computeIfPresent(Names.fold(view.name()), (name, why) -> why + KEPT_ROWS);
-return false;
-}
-warnIfFrozen(view, changedBuckets.and(baseSpan));
-return true;
-}
+  /**
+   * The server follows added rows, but each bucket that has lost rows needs a refresh of its own.
+   */
+  private boolean followRemoval(
+      MaterializedView view, ViewRefresh refresh, Partitions base, TimeRanges baseSpan)
+      throws SqlFailure, InterruptedException {
+    TimeRanges basePartitions = base.filled().and(baseSpan);
+    ViewBuckets buckets = new ViewBuckets(db, db.require(view.name()), view.sql());
+    TimeRanges changedBuckets = buckets.widened(changedIn(view.base(), baseSpan));
+    refresh.ranges(changedBuckets.and(baseSpan).and(view.frozen().not()), basePartitions);
+    refresh.incremental(/* asks= */ true);
+    changed.put(Names.fold(view.name()), changedBuckets);
+    boolean keepsRemovedRows = buckets.anyOutside(basePartitions, changedBuckets, base.grain());
+    if (keepsRemovedRows) {
+      whyNoFullRefresh.computeIfPresent(Names.fold(view.name()), (name, why) -> why + KEPT_ROWS);
+      return false;
+    }
+    warnIfFrozen(view, changedBuckets.and(baseSpan));
+    return true;
+  }
 
   /**
    * The times in which a view's base has changed. Times before both the table's old rows and its
