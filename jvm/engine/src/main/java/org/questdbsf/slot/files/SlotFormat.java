@@ -30,7 +30,7 @@ public interface SlotFormat {
    */
   void start(Marks marks, long activeBase) throws IOException;
 
-  /** Records a new segment, before its first frame. Producer's thread; makes no system call. */
+  /** Records a new segment, before its first frame. Producer's thread; does not wait for the disk. */
   void began(long baseFsn);
 
   /** Forces what {@link #began} recorded. The segments must be forced first. */

@@ -141,11 +141,11 @@ final class RingState {
   }
 
   /** Fails the ring after a fault in a mapping. */
-  SfException failMap(InternalError cause, Segment segment) {
+  SfException failMap(InternalError cause, String segment) {
     return failDisk(
         ("the mapping of segment %s faulted: the file was truncated or the disk failed. The slot"
              + " accepts no more frames; inspect it with 'questdb-sf slots show' before reusing it")
-            .formatted(segment == null ? "?" : segment.label()),
+            .formatted(segment),
         cause);
   }
 

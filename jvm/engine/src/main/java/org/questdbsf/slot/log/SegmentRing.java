@@ -226,7 +226,7 @@ public final class SegmentRing implements AutoCloseable {
         registration.wake();
       }
     } catch (InternalError e) { // a fault in the mapping
-      throw state.failMap(e, active);
+      throw state.failMap(e, segment.label());
     }
     return nextFsn++;
   }
@@ -267,7 +267,7 @@ public final class SegmentRing implements AutoCloseable {
     try {
       state.storage.begin(next, nextFsn, clock);
     } catch (InternalError e) {
-      throw state.failMap(e, next);
+      throw state.failMap(e, next.label() + " or of the manifest");
     }
     Segment last = active;
     if (last == null) {

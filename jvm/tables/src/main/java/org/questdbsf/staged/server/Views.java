@@ -109,7 +109,7 @@ public final class Views {
   }
 
   /**
-   * The live views of a table or a view. There is no list at all if the server refuses the query.
+   * The live views of a table or a view. There is no list at all if this login may not ask.
    */
   public Optional<List<Object>> live(String base) throws SqlFailure, InterruptedException {
     String query = "SELECT view_name FROM live_views() WHERE lower(base_table_name) = lower(%s)";
