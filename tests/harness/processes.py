@@ -23,6 +23,7 @@ class Group:
 
     :param output: takes stdout and stderr
     :param environment: in addition to this process's
+    :param descriptors: open files that the program inherits
     """
 
     def __init__(
@@ -31,6 +32,7 @@ class Group:
         output: IO[Any] | int,
         environment: Mapping[str, str] | None = None,
         folder: Path = REPOSITORY,
+        descriptors: Sequence[int] = (),
     ) -> None:
         self.leader = subprocess.Popen(
             command,
@@ -39,6 +41,7 @@ class Group:
             stdin=subprocess.PIPE,
             stdout=output,
             stderr=output,
+            pass_fds=descriptors,
             start_new_session=True,
         )
         self._ended = False
@@ -56,6 +59,8 @@ class Group:
 
     def await_end(self) -> None:
         """Waits until every process has exited, and so released its locks and connections."""
+        if self._ended:
+            return
         self.leader.wait()
         eventually("the group's end", lambda: not self.signal(0), END_SECONDS, 0.02)
         self._ended = True
