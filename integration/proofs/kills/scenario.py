@@ -31,8 +31,9 @@ from integration.proofs.kills.application import is_alarm
 from integration.proofs.kills.server import reach
 from integration.proofs.kills.stream import loss_files
 from integration.proofs.workload import Comparison, add_files, await_rows, make_feed, unacked_ids
-from tests.harness.driver import Driver, DriverEnded
+from tests.harness.driver import Driver
 from tests.harness.gateway import Gateway
+from tests.harness.remote import CallFailed, DriverEnded
 from tests.harness.server import ServerProcess
 from tests.harness.spark import files_logged
 
@@ -231,6 +232,8 @@ class _Run:
                     self.patience,
                 )
                 self.victim.stop(self.patience)
+            except CallFailed as error:
+                self.outcome.problem = f"a query failed: {error!s:.1500}"
             except (DriverEnded, TimeoutError) as error:
                 self.outcome.problem = str(error)
         self.server.resume()  # in case the run was aborted while the server was frozen

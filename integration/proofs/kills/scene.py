@@ -7,8 +7,9 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any
 
-from integration.proofs.kills.application import Application, CallFailed
+from integration.proofs.kills.application import Application
 from integration.proofs.kills.stream import Stream
+from tests.harness.remote import CallFailed
 from tests.harness.reports import say
 from tests.harness.server import ServerProcess
 from tests.harness.waiting import eventually
@@ -94,7 +95,7 @@ class Scene:
         try:
             raised = self.application.await_visible(stream, seconds)
         except CallFailed as error:
-            raised = str(error)
+            raised = f"{error!s:.1500}"
         self.check(raised == code, stream, f"await_visible gave {raised}, and not {code}")
         if raised is None and code is None:
             there, rows = stream.server.count(stream.table), stream.compare().fed

@@ -33,7 +33,7 @@ from integration.proofs.plans.trial import Setup, Trial
 from integration.proofs.runner import Run, in_new_york, seeded
 from integration.proofs.verdict import Verdict
 from questdb_sf.spark import jar_path
-from tests.harness.driver import executors_in
+from tests.harness.remote import executors_in
 from tests.harness.reports import REPOSITORY, say, short
 from tests.harness.spark import shared_settings
 from tests.harness.waiting import eventually

@@ -1,25 +1,20 @@
-"""A Spark driver in a process of its own, which runs jobs side by side and one stream into many tables."""
+"""An application in a remote driver, which runs jobs side by side and one stream into many tables."""
 
 from __future__ import annotations
 
-import os
-import signal
-import sys
 import tempfile
 import threading
+from collections.abc import Callable
 from contextlib import AbstractContextManager
-from functools import cache
-from multiprocessing.connection import Client, Connection, Listener
+from functools import cache, partial
 from pathlib import Path
 from typing import Any
 
 from integration.proofs.reruns.jobs import BY_SESSION, NAMES, SCHEMA, SPELLINGS, Job
 from integration.proofs.reruns.model import Row, Statement
-from tests.harness.ports import free_port
-from tests.harness.processes import Group
-from tests.harness.relay import in_background
+from tests.harness.remote import CallFailed, DriverEnded, RemoteDriver
 from tests.harness.spark import Feed, fast_settings, session, write_stream
-from tests.harness.waiting import PATIENCE_SECONDS, eventually
+from tests.harness.waiting import PATIENCE_SECONDS
 
 SETTINGS = {
     "spark.ui.enabled": "false",
@@ -39,7 +34,6 @@ class Application:
 
     def __init__(self, work: Path, master: str, addr: str) -> None:
         self._work, self._master, self._addr = work, master, addr
-        self._key = os.urandom(16)
         self._adding = threading.Lock()
         self.start()
 
@@ -47,28 +41,27 @@ class Application:
         """Starts a driver without waiting for it."""
         self._home = Path(tempfile.mkdtemp(prefix="driver-", dir=self._work))
         self._feed = Feed(self._home / "feed", SCHEMA)
-        self._port = free_port()
-        arguments = map(str, (self._home, self._master, self._addr, self._port))
-        with (self._home / "driver.log").open("wb") as log:
-            self._group = Group(
-                [sys.executable, "-m", __name__, *arguments],
-                log,
-                {"RERUNS_KEY": self._key.hex(), "SPARK_LOCAL_DIRS": str(self._home)},
-            )
+        self._driver = RemoteDriver(
+            self._home,
+            partial(_Jobs, self._home, self._master, self._addr),
+            environment={"SPARK_LOCAL_DIRS": str(self._home)},
+            concurrent=True,
+            patience=3 * PATIENCE_SECONDS,
+        )
 
     def kill(self) -> None:
         """Sends SIGKILL to Python and the JVM. A cluster's executors end when they notice."""
-        self._group.kill()
+        self._driver.kill()
 
     def frozen(self) -> AbstractContextManager[None]:
-        return self._group.frozen()
+        return self._driver.frozen()
 
     def log(self) -> str:
         return (self._home / "spark.log").read_text(encoding="utf-8")
 
     def run(self, zone: str, addr: str, table: str, statement: Statement) -> str:
         """Returns the job's error, which is empty if it succeeded."""
-        return self._ask(zone, addr, table, statement)
+        return self._error_of(_Jobs.run, zone, addr, table, statement)
 
     def stream(self, table: str, row: Row) -> None:
         """Gives the stream a row."""
@@ -77,65 +70,50 @@ class Application:
 
     def await_stream(self) -> None:
         """Waits until the stream's rows are acknowledged."""
-        error = self._ask()
+        error = self._error_of(_Jobs.await_stream)
         assert not error, f"the stream failed: {error}"
 
-    def _ask(self, *request: object) -> str:
-        eventually("a driver", lambda: (self._home / "ready").exists() or self._group.leader.poll())
-        with Client(("127.0.0.1", self._port), authkey=self._key) as connection:
-            connection.send(request)
-            assert connection.poll(3 * PATIENCE_SECONDS), "the job hangs"
-            try:
-                return str(connection.recv())
-            except (EOFError, ConnectionError):
+    def _error_of(self, method: Callable[..., None], *arguments: object) -> str:
+        """Returns a call's error on one line, without Java's stack."""
+        driver = self._driver  # Another thread may start the next driver during the call.
+        try:
+            driver.call(method, *arguments)
+        except CallFailed as error:
+            return " ".join(line for line in str(error).splitlines() if not line.startswith("\t"))
+        except DriverEnded:
+            if driver.killed:
                 return "the driver has died"
+            raise
+        return ""
 
 
-def _end_with_parent() -> None:
-    sys.stdin.read()
-    os.killpg(0, signal.SIGKILL)
+class _Jobs:
+    """Runs in the driver."""
 
+    def __init__(self, home: Path, master: str, addr: str) -> None:
+        settings = SETTINGS | fast_settings() | {"spark.master": master}
+        self._spark = session("reruns", home, settings=settings)
+        rows = self._spark.readStream.schema(f"{SCHEMA}, target STRING").json(str(home / "feed"))
+        # Spark speculates no lone task, whose copy would double the stream's rows.
+        rows = rows.selectExpr("timestamp_micros(ts) ts", "k", "n", "x", "note", "target").coalesce(
+            1
+        )
+        options = {"addr": addr, "table_column": "target", "timestamp": "ts", "commit_on": "ack"}
+        self._stream = write_stream(rows, home / "checkpoint", options)
 
-def main(home: Path, master: str, server: str, port: int) -> None:
-    """The driver's side."""
-    in_background(_end_with_parent)
-    spark = session("reruns", home, settings=SETTINGS | fast_settings() | {"spark.master": master})
-    rows = spark.readStream.schema(f"{SCHEMA}, target STRING").json(str(home / "feed"))
-    # Spark speculates no lone task, whose copy would double the stream's rows.
-    rows = rows.selectExpr("timestamp_micros(ts) ts", "k", "n", "x", "note", "target").coalesce(1)
-    options = {"addr": server, "table_column": "target", "timestamp": "ts", "commit_on": "ack"}
-    stream = write_stream(rows, home / "checkpoint", options)
-
-    @cache
-    def session_in(zone: str, dynamic: bool) -> Any:
-        own = spark.newSession()
-        own.conf.set("spark.sql.session.timeZone", zone)
-        own.conf.set("spark.sql.sources.partitionOverwriteMode", "dynamic" if dynamic else "static")
-        return own
-
-    def run(zone: str, addr: str, table: str, statement: Statement) -> None:
-        own = session_in(zone, statement.kind == "dynamic" and statement.spelling in BY_SESSION)
-        spark._jvm.SparkSession.setActiveSession(own._jsparkSession)
+    def run(self, zone: str, addr: str, table: str, statement: Statement) -> None:
+        dynamic = statement.kind == "dynamic" and statement.spelling in BY_SESSION
+        own = _session_in(self._spark, zone, dynamic)
+        self._spark._jvm.SparkSession.setActiveSession(own._jsparkSession)
         SPELLINGS[statement.kind][statement.spelling](Job(own, addr, table, statement))
 
-    def serve(connection: Connection) -> None:
-        with connection:
-            try:
-                if request := connection.recv():
-                    run(*request)
-                else:
-                    stream.processAllAvailable()
-                connection.send("")
-            except Exception as error:
-                lines = f"{type(error).__name__}: {error}".splitlines()
-                connection.send(" ".join(line for line in lines if not line.startswith("\t")))
-
-    key = bytes.fromhex(os.environ["RERUNS_KEY"])
-    with Listener(("127.0.0.1", port), backlog=64, authkey=key) as listener:
-        (home / "ready").touch()
-        while True:
-            in_background(serve, listener.accept())
+    def await_stream(self) -> None:
+        self._stream.processAllAvailable()
 
 
-if __name__ == "__main__":
-    main(Path(sys.argv[1]), sys.argv[2], sys.argv[3], int(sys.argv[4]))
+@cache
+def _session_in(spark: Any, zone: str, dynamic: bool) -> Any:
+    own = spark.newSession()
+    own.conf.set("spark.sql.session.timeZone", zone)
+    own.conf.set("spark.sql.sources.partitionOverwriteMode", "dynamic" if dynamic else "static")
+    return own

@@ -11,10 +11,8 @@ not arrive. ``situations`` counts those that were played on every Spark. Screens
 from __future__ import annotations
 
 import argparse
-import json
 import re
 import shutil
-import subprocess
 import sys
 import time
 from collections.abc import Callable, Sequence
@@ -26,9 +24,11 @@ from typing import Any
 from playwright.sync_api import sync_playwright
 
 from integration.proofs.runner import Run, in_new_york
+from integration.proofs.ui.application import TwoStreams
 from integration.proofs.ui.stage import Showing, Stage
 from tests.harness import surfaces, tab
 from tests.harness.gateway import Gateway
+from tests.harness.remote import RemoteDriver
 from tests.harness.reports import REPOSITORY, say
 from tests.harness.situations import SITUATIONS
 from tests.harness.spark import ROW, Feed, rows
@@ -72,16 +72,9 @@ class Watch:
         self._fed = dict.fromkeys(MODES, 0)
         self.mismatches: list[str] = []
         self.console_errors: list[str] = []
-        arguments = [str(work), self._gateway.addr, json.dumps(self._names)]
-        self._application = stack.enter_context(
-            subprocess.Popen(
-                [PYTHONS[spark], "-m", "integration.proofs.ui.application", *arguments],
-                stdin=subprocess.PIPE,
-                stdout=subprocess.PIPE,
-                stderr=stack.enter_context((PICTURES / f"{spark}.log").open("w")),
-                text=True,
-            )
-        )
+        streams = partial(TwoStreams, work, self._gateway.addr, self._names)
+        self._driver = stack.enter_context(RemoteDriver(work, streams, python=PYTHONS[spark]))
+        stack.callback(self._stop)
 
     def run(self, page: Any) -> float:
         """Returns after how many seconds the page showed the outage of both streams."""
@@ -116,8 +109,13 @@ class Watch:
         self._compare(page, "after")
         return seconds
 
+    def _stop(self) -> None:
+        self._driver.call(TwoStreams.stop)
+        self._driver.exit()
+        self._driver.await_end()
+
     def _open(self, page: Any) -> None:
-        address = self._counters()["address"]
+        address = self._driver.call(TwoStreams.address)
         page.goto(address.replace("/questdb/", "/jobs/"))
         note_errors(page, address, self.console_errors)
         page.get_by_role("link", name="QuestDB", exact=True).click()
@@ -127,10 +125,7 @@ class Watch:
         return card.locator("polyline").first.get_attribute("points")
 
     def _counters(self) -> dict[str, Any]:
-        print(file=self._application.stdin, flush=True)
-        line = self._application.stdout.readline()
-        assert line, f"Spark has ended; see {PICTURES}/{self._spark}.log"
-        return json.loads(line)
+        return self._driver.call(TwoStreams.counters)
 
     def _await(self, what: str, condition: Callable[[dict[str, Any]], bool]) -> None:
         eventually(what, lambda: condition(self._counters()), 180, pause=0.2)

@@ -1,25 +1,20 @@
-"""A Spark application that plays the situations one at a time, and its remote control.
+"""An application in a remote driver, which plays the situations one at a time.
 
 It has a session of its own, because the gauge and the tab's summary cover all writes of an application.
 """
 
 from __future__ import annotations
 
-import json
-import os
-import subprocess
 import sys
 from collections.abc import Callable
 from contextlib import suppress
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-from typing import Any, TextIO
 
 from tests.harness import class_archives, surfaces, tab
 from tests.harness.database import QuestDb
-from tests.harness.processes import END_SECONDS
-from tests.harness.reports import REPOSITORY
+from tests.harness.remote import DriverEnded, RemoteDriver
 from tests.harness.scene import Scene
 from tests.harness.situations import SITUATIONS, Situation
 from tests.harness.spark import fast_settings, session
@@ -43,16 +38,8 @@ class Stage:
     """Starts the application when it is needed. After a situation that went wrong, the next gets a new one."""
 
     def __init__(self, server: QuestDb, work: Path, python: str | Path = sys.executable) -> None:
-        self._command = [
-            str(python),
-            "-m",
-            "integration.proofs.ui.stage",
-            str(work),
-            str(server.port),
-        ]
-        self._log = work / "stage.log"
-        self._application: subprocess.Popen[str] | None = None
-        work.mkdir(parents=True, exist_ok=True)
+        self._server, self._work, self._python = server, work, python
+        self._driver: RemoteDriver | None = None
 
     def play(
         self, name: str, linger: bool = False, look: Callable[[Showing], object] = lambda _: None
@@ -61,47 +48,59 @@ class Stage:
 
         :param linger: whether to keep reading the surfaces for as long as the situation says
         """
+        if self._driver is None:
+            player = partial(_Player, self._work, self._server.port)
+            self._driver = RemoteDriver(self._work, player, python=self._python)
         try:
-            during = self._ask({"name": name, "linger": linger})
-            look(Showing(during["address"], during["id"], Expected(**during["expected"])))
-            after = self._ask({})
+            showing, found = self._driver.call(_Player.arrange, name, linger)
+            look(showing)
+            after = self._driver.call(_Player.cure, name)
         except BaseException:
             self.close()
             raise
-        found = Findings(**during["findings"])
-        found.problems += [f"after the cure, {one}" for one in after["problems"]]
+        found.problems += [f"after the cure, {one}" for one in after.problems]
         if found.problems:
             self.close()
         return found
 
-    def _ask(self, question: dict[str, Any]) -> dict[str, Any]:
-        if self._application is None:
-            with self._log.open("a") as log:
-                self._application = subprocess.Popen(
-                    self._command,
-                    cwd=REPOSITORY,
-                    stdin=subprocess.PIPE,
-                    stdout=subprocess.PIPE,
-                    stderr=log,
-                    text=True,
-                )
-        assert self._application.stdout is not None
-        print(json.dumps(question), file=self._application.stdin, flush=True)
-        line = self._application.stdout.readline()
-        assert line, f"Spark has ended; {self._log} says: {self._log.read_text()[-1500:]}"
-        return dict(json.loads(line))
-
     def close(self) -> None:
-        """The end of its input ends the application."""
-        application, self._application = self._application, None
-        if application is not None:
-            with suppress(subprocess.TimeoutExpired):
-                application.communicate(timeout=END_SECONDS)
-            application.kill()
-            application.wait()
+        """Ends the application, by force if a situation has left it stuck."""
+        driver, self._driver = self._driver, None
+        if driver is not None:
+            with driver, suppress(DriverEnded, TimeoutError):
+                driver.submit(_Player.stop)
+                driver.exit()
+                driver.await_end()
 
 
-def _arrange(scene: Scene, situation: Situation, linger: bool) -> dict[str, Any]:
+class _Player:
+    """Runs in the driver. A scene lasts from :meth:`arrange` to :meth:`cure`."""
+
+    def __init__(self, work: Path, port: int) -> None:
+        class_archives.use_in_children()
+        self._work = work
+        self._server = QuestDb()
+        self._server.port = port
+        self._session = partial(session, "market data", work, settings=fast_settings())
+        self._scene: Scene | None = None
+
+    def arrange(self, name: str, linger: bool) -> tuple[Showing, Findings]:
+        table = name.replace("-", "_")
+        self._scene = Scene(self._session, self._server, self._work / name, table)
+        return _arrange(self._scene, SITUATIONS[name], linger)
+
+    def cure(self, name: str) -> Findings:
+        assert self._scene is not None
+        with self._scene:
+            return _cure(self._scene, SITUATIONS[name])
+
+    def stop(self) -> None:
+        if self._scene is not None:
+            self._scene.close()
+            self._scene.spark.stop()
+
+
+def _arrange(scene: Scene, situation: Situation, linger: bool) -> tuple[Showing, Findings]:
     situation.arrange(scene)
     expected = Expected.of(situation, scene)
     lasts = situation.lasts if linger else 0
@@ -110,15 +109,11 @@ def _arrange(scene: Scene, situation: Situation, linger: bool) -> dict[str, Any]
         found.problems.append(
             f"the table has {scene.server.count(scene.table)} of {scene.fed} rows"
         )
-    return {
-        "address": tab.address(scene.spark),
-        "id": (surfaces.write_in_json(scene) or {}).get("id"),
-        "expected": asdict(expected),
-        "findings": asdict(found),
-    }
+    write_id = (surfaces.write_in_json(scene) or {}).get("id")
+    return Showing(tab.address(scene.spark), write_id, expected), found
 
 
-def _cure(scene: Scene, situation: Situation) -> dict[str, Any]:
+def _cure(scene: Scene, situation: Situation) -> Findings:
     situation.cure(scene)
     with suppress(AssertionError):
         eventually("rows", lambda: scene.server.count(scene.table) >= scene.fed, WITHIN_SECONDS)
@@ -127,7 +122,7 @@ def _cure(scene: Scene, situation: Situation) -> dict[str, Any]:
     if (count := scene.server.count(scene.table)) != scene.fed:
         found.problems.append(f"the table has {count} of {scene.fed} rows")
     found.problems += _backlog(scene)
-    return asdict(found)
+    return found
 
 
 def _backlog(scene: Scene) -> list[str]:
@@ -139,30 +134,3 @@ def _backlog(scene: Scene) -> list[str]:
     with suppress(AssertionError):
         eventually("no backlog", lambda: not rows(), WITHIN_SECONDS)
     return [f"undelivered_rows is {left}"] if (left := rows()) else []
-
-
-def main(work: Path, port: int, answers: TextIO) -> None:
-    import pyspark
-
-    os.environ["SPARK_HOME"] = str(Path(pyspark.__file__).parent)
-    os.environ["SPARK_LOCAL_IP"] = "127.0.0.1"
-    class_archives.use_in_children()
-    server = QuestDb()
-    server.port = port
-    spark = partial(session, "market data", work, settings=fast_settings())
-    while line := sys.stdin.readline():
-        question = json.loads(line)
-        situation = SITUATIONS[question["name"]]
-        table = situation.name.replace("-", "_")
-        with Scene(spark, server, work / situation.name, table) as scene:
-            print(json.dumps(_arrange(scene, situation, question["linger"])), file=answers)
-            if sys.stdin.readline():
-                print(json.dumps(_cure(scene, situation)), file=answers)
-    spark().stop()
-
-
-if __name__ == "__main__":
-    # The JVM inherits the standard output, so the answers get a copy of their own.
-    with os.fdopen(os.dup(1), "w", buffering=1) as own:
-        os.dup2(2, 1)
-        main(Path(sys.argv[1]), int(sys.argv[2]), own)

@@ -5,8 +5,7 @@ from __future__ import annotations
 import os
 import re
 import socket
-import subprocess
-import sys
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -14,7 +13,7 @@ import pytest
 
 from questdb_sf.errors import ErrorCode
 from questdb_sf.spark import counters, failure
-from tests.harness.server import REPOSITORY
+from tests.harness.remote import RemoteDriver
 from tests.harness.servers import new_server, scriptable
 from tests.harness.spark import batches_done, feed, keyed, rows, session, sink_metrics, write_stream
 from tests.harness.standalone import Standalone
@@ -91,16 +90,5 @@ def application(work: Path) -> None:
 
 @pytest.mark.spark
 def test_the_driver_waits_only_if_executors_would(tmp_path: Path) -> None:
-    done = subprocess.run(
-        [sys.executable, "-m", "integration.suites.applications.test_outage", tmp_path],
-        cwd=REPOSITORY,
-        capture_output=True,
-        text=True,
-        timeout=3 * PATIENCE_SECONDS,
-        check=False,
-    )
-    assert done.returncode == 0, done.stderr[-5000:]
-
-
-if __name__ == "__main__":
-    application(Path(sys.argv[1]))
+    with RemoteDriver(tmp_path, partial(application, tmp_path)) as driver:
+        driver.exit(3 * PATIENCE_SECONDS)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import signal
-import sys
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -12,8 +12,7 @@ import pytest
 
 from questdb_sf.errors import DeliveryError, ErrorCode
 from questdb_sf.spark import await_visible, counters
-from tests.harness.driver import executors_in
-from tests.harness.processes import Group
+from tests.harness.remote import RemoteDriver, executors_in
 from tests.harness.servers import new_server
 from tests.harness.spark import (
     batches_done,
@@ -111,13 +110,5 @@ def application(work: Path) -> None:
 
 
 def test_rows_outlast_an_outage_and_their_executor(tmp_path: Path) -> None:
-    log = tmp_path / "application.log"
-    command = [sys.executable, "-m", "integration.suites.applications.test_store", str(tmp_path)]
-    with log.open("wb") as output:
-        group = Group(command, output, {"SPARK_WORKER_DIR": str(tmp_path / "executors")})
-        status = group.finish(2 * PATIENCE_SECONDS)
-    assert status == 0, log.read_text(encoding="utf-8", errors="replace")[-5000:]
-
-
-if __name__ == "__main__":
-    application(Path(sys.argv[1]))
+    with RemoteDriver(tmp_path, partial(application, tmp_path)) as driver:
+        driver.exit(2 * PATIENCE_SECONDS)

@@ -1,21 +1,22 @@
-"""Runs Python programs one after the other in this process, so that they share its JVMs.
+"""Runs Python programs one after the other in one process, so that they share its JVMs."""
 
-Each line of the input is a JSON list: the file for what the program prints, the program, and its arguments.
-"""
-
-import json
 import runpy
 import sys
 import traceback
 from contextlib import redirect_stdout
 from pathlib import Path
 
-for line in sys.stdin:
-    printed, *sys.argv = json.loads(line)
-    unfinished = Path(f"{printed}.part")
-    with unfinished.open("w") as output, redirect_stdout(output):
-        try:
-            runpy.run_path(sys.argv[0], run_name="__main__")
-        except BaseException:
-            traceback.print_exc(file=output)
-    unfinished.rename(printed)
+
+class Interpreter:
+    """Runs in the driver."""
+
+    def run(self, program: str, *arguments: str) -> str:
+        """Returns what the program prints, and the traceback if it fails."""
+        sys.argv = [program, *arguments]
+        printed = Path("printed").absolute()
+        with printed.open("w") as output, redirect_stdout(output):
+            try:
+                runpy.run_path(program, run_name="__main__")
+            except BaseException:
+                traceback.print_exc(file=output)
+        return printed.read_text()
