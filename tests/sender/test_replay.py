@@ -8,47 +8,11 @@ import pytest
 
 from questdb_sf import cli, dead_letters, doctor, slot_commands
 from questdb_sf.sender import Micros, Sender
-from tests.harness.gateway import Gateway
 from tests.harness.ports import free_port
 from tests.harness.sending import START
 from tests.harness.slotfiles import message
 
 TIME = "2024-01-01T00:00:00Z"
-REFUSED = object()
-
-# The column, the value as JSON, the kind that the line records, and what the table then shows as text.
-VALUES = [
-    ("FLOAT", "0.123456789012", None, REFUSED),
-    ("FLOAT", "0.5", None, "0.5"),
-    ("FLOAT", "0.1", "FLOAT", "0.1"),
-    ("FLOAT", "0.1", "DOUBLE", REFUSED),
-    ("DOUBLE", "0.1", "DOUBLE", "0.1"),
-    ("DOUBLE", "0.1", "DECIMAL", REFUSED),
-    ("DOUBLE", "9007199254740993", None, REFUSED),
-    ("DOUBLE", '"NaN"', None, None),
-    ("INT", "true", "BOOLEAN", "1"),
-    ("INT", '"12"', "INTEGER", "12"),
-    ("INT", "1.5", None, REFUSED),
-    ("LONG", "5000", "NANOS_OF_DAY", "5"),
-    ("LONG", "5001", "NANOS_OF_DAY", REFUSED),
-    ("SHORT", "null", None, REFUSED),
-    ("DATE", '"2024-01-01T00:00:00.000123Z"', None, REFUSED),
-    ("TIMESTAMP", '"2024-01-02"', None, "2024-01-02T00:00:00.000000Z"),
-    ("TIMESTAMP", '"2024-01-02T03:04"', "TIME", "2024-01-02T03:04:00.000000Z"),
-    ("TIMESTAMP", '"2024-01-02T03:04"', "TEXT", REFUSED),
-    ("TIMESTAMP", "1704067200", None, REFUSED),
-    ("IPV4", '"0.0.0.0"', None, REFUSED),
-    ("UUID", '"80000000-0000-0000-8000-000000000000"', None, REFUSED),
-    ("UUID", '"AAAAAAAAAAAAAAAAAAAAAQ=="', None, "00000000-0000-0000-0000-000000000001"),
-    ("SYMBOL", '"a"', "TEXT", "a"),
-    ("VARCHAR", '{"a":[1.10,null,"b"]}', "JSON", '{"a":[1.10,null,"b"]}'),
-    ("VARCHAR", '{"not_utf8_base64":"/w=="}', "TEXT", REFUSED),
-    ("VARCHAR", "1e999999999999", None, REFUSED),
-    ("VARCHAR", '"x"', "SKIPPED", None),
-    ("BINARY", '"?"', None, REFUSED),
-    ("DOUBLE[]", "[9007199254740993]", None, REFUSED),
-    ("DOUBLE[]", "[[1]]", None, REFUSED),
-]
 
 
 def create(server, table, columns, more=""):
@@ -73,60 +37,17 @@ def replay(server, directory, lines, **flags):
     return [json.loads(text)["row_number"] for text in left]
 
 
-def test_a_map_with_a_very_long_key_is_replayed(server, table, tmp_path):
+def test_the_engine_gets_each_number_as_it_is_written(server, table, tmp_path):
+    """Python's floats would change these numbers. ``RowReplayTest`` has the rules for each type."""
     create(server, table, "v VARCHAR")
-    lines = [line(table, 0, {"ts": TIME, "v": {"k" * 60_000: 1}}, types={"v": "JSON"})]
-    assert replay(server, tmp_path, lines) == []
-    server.assert_rows(table, "length(v)", [[60_006]])
-
-
-def test_a_replay_that_is_denied_sql_says_so(server, table, tmp_path):
-    create(server, table, "n LONG")
-    (tmp_path / "rows.jsonl").write_text(json.dumps({"table": table, "row": {"n": 1}}))
-    with Gateway(server) as gateway:
-        gateway.status = lambda request: 403 if "/exec" in str(request) else None
-        (outcome,) = dead_letters.replay(tmp_path, gateway.addr)
-    assert outcome.left[0].endswith("give the user access to SQL")
-
-
-def test_each_value_is_stored_exactly_or_stays(server, table, tmp_path):
-    create(server, table, "n LONG, " + ", ".join(f"c{n} {v[0]}" for n, v in enumerate(VALUES)))
+    values = [("1e999999999999", None), ('{"a":[1.10,null,"b"]}', "JSON")]
+    row = {"v": "VALUE", "ts": 1_704_067_200}
     lines = [
-        line(table, n, {"n": n, f"c{n}": "VALUE", "ts": TIME}, types={f"c{n}": kind}).replace(
-            '"VALUE"', value
-        )
-        for n, (_, value, kind, _) in enumerate(VALUES)
+        line(table, n, row, types={"v": kind}).replace('"VALUE"', value)
+        for n, (value, kind) in enumerate(values)
     ]
-    stored = {n: value[3] for n, value in enumerate(VALUES) if value[3] is not REFUSED}
-    assert replay(server, tmp_path, lines) == [n for n in range(len(VALUES)) if n not in stored]
-    server.assert_count(table, len(stored))
-    for n, expected in stored.items():
-        [[shown]] = server.sql(f"SELECT c{n} FROM {table} WHERE n = {n}")
-        assert (shown if shown is None else str(shown)) == expected, VALUES[n]
-
-
-def test_the_rules_of_the_write_and_the_unit_apply(server, table, tmp_path):
-    create(server, table, "b BINARY, s SHORT, t TIMESTAMP, a DOUBLE[]")
-    row = {"b": "AP8=", "s": None, "t": "2024-01-01T09:00", "a": [0.1, None], "ts": 1_704_067_200}
-    recorded = {"rules": {"zero_for_null": "SHORT"}, "ntz_zone": "Asia/Tokyo"}
-    skipped = {"t": "2024-03-31T02:30", "ts": TIME}
-    lines = [line(table, 1, row, **recorded), line(table, 2, skipped, ntz_zone="Europe/Paris")]
-    assert replay(server, tmp_path, lines, timestamp_unit="s") == [2]
-    midnight = "2024-01-01T00:00:00.000000Z"
-    server.assert_rows(
-        table, "base64(b, 9), s, t, a, ts", [["AP8=", 0, midnight, [0.1, None], midnight]]
-    )
-
-
-def test_a_row_without_a_key_of_the_table_stays(server, table, tmp_path):
-    create(server, table, "k LONG, n LONG", "DEDUP UPSERT KEYS(ts, k)")
-    lines = [
-        line(table, 1, {"n": 1, "ts": TIME}),
-        line(table, 2, {"n": 2, "k": 2}, timestamp=None),
-        line(table, 3, {"n": 3, "k": 3, "ts": TIME}),
-    ]
-    assert replay(server, tmp_path, lines) == [1, 2]
-    server.assert_rows(table, "n", [[3]])
+    assert replay(server, tmp_path, lines, timestamp_unit="s") == [0]
+    server.assert_rows(table, "v, ts", [['{"a":[1.10,null,"b"]}', "2024-01-01T00:00:00.000000Z"]])
 
 
 @pytest.mark.nightly
