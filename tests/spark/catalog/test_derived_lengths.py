@@ -54,38 +54,26 @@ def assert_freed(spark, server, table):
     assert texts(spark, table) == FREED
 
 
-def in_a_view(spark):
-    spark.sql(f"CREATE OR REPLACE TEMPORARY VIEW all_places AS {UNITED}")
-    frame = spark.table("all_places")
+def test_other_texts_free_a_column_of_its_length(spark, server, table, options):
+    """The texts pass each kind of step. ``OutdatedLengthsTest`` tries the steps one by one."""
+    more = spark.sql(
+        "SELECT coalesce(if(code = '', kind, NULL), 'x') kind, kept,"
+        " CASE code WHEN '' THEN code ELSE 'unknown' END code, ts FROM places"
+    )
+    spark.table("places").unionByName(more).createOrReplaceTempView("all_places")
+    frame = spark.sql(
+        """
+        WITH joined AS (
+          SELECT ts, c code, k kind, kept FROM all_places u (ts, c, k, e) JOIN (SELECT kept FROM places)
+        )
+        SELECT * FROM places WHERE false
+        UNION
+        SELECT max(ts) ts, code, kind, kept FROM joined
+        GROUP BY ROLLUP (code, kind, kept) HAVING grouping_id() = 0
+        """
+    )
     spark.catalog.dropTempView("all_places")
-    return frame
-
-
-QUERIES = {
-    "by name": lambda spark: spark.table("places").unionByName(
-        spark.sql("SELECT 'x' kind, kept, 'unknown' code, ts FROM places")
-    ),
-    "view": in_a_view,
-    "renamed and joined": lambda spark: spark.sql(
-        f"SELECT ts, c code, k kind, kept FROM ({UNITED}) u (ts, c, k, e) JOIN (SELECT kept FROM places)"
-    ),
-    "with and rollup": lambda spark: spark.sql(
-        f"WITH u AS ({UNITED}) SELECT max(ts) ts, code, kind, kept FROM u"
-        " GROUP BY ROLLUP (code, kind, kept) HAVING grouping_id() = 0"
-    ),
-    "union of a union": lambda spark: spark.sql(
-        f"SELECT * FROM places WHERE false UNION SELECT * FROM ({UNITED})"
-    ),
-    "functions": lambda spark: spark.sql(
-        "SELECT ts, CASE id WHEN 0 THEN code ELSE 'unknown' END code,"
-        " coalesce(if(id = 0, kind, NULL), 'x') kind, kept FROM places, range(2)"
-    ),
-}
-
-
-@pytest.mark.parametrize("query", QUERIES)
-def test_other_texts_free_a_column_of_its_length(spark, server, table, options, query):
-    save(QUERIES[query](spark), options)
+    save(frame, options)
     assert_freed(spark, server, table)
 
 

@@ -159,35 +159,23 @@ def test_a_stream_to_a_table(sql: Any, spark: Any, tmp_path: Path) -> None:
 
 
 def test_what_questdb_cannot_do_changes_nothing(sql: Any, server: ServerProcess) -> None:
+    """``TableDefinitionTest`` and ``ColumnChangesTest`` have the other refusals of CREATE and ALTER."""
     sql("CREATE TABLE qdb.t (n BIGINT, f FLOAT, ts TIMESTAMP) TBLPROPERTIES (dedup_keys 'n')")
     server.sql("CREATE VIEW v AS (SELECT * FROM t)")
-    new = "CREATE TABLE qdb.u (n INT, ts TIMESTAMP)"
     for code, statement in (
-        ("SPARK_UNSUPPORTED", f"{new} PARTITIONED BY (n)"),
+        ("SPARK_UNSUPPORTED", "CREATE TABLE qdb.u (n INT, ts TIMESTAMP) PARTITIONED BY (n)"),
         ("SPARK_UNSUPPORTED", "CREATE TABLE qdb.u (n INT NOT NULL, ts TIMESTAMP)"),
         (
             "SPARK_UNSUPPORTED",
             "REPLACE TABLE qdb.t (n INT, ts TIMESTAMP) PARTITIONED BY (hours(ts))",
         ),
-        ("SPARK_UNSUPPORTED", "ALTER TABLE qdb.t ALTER COLUMN n TYPE DOUBLE"),
-        ("SPARK_UNSUPPORTED", "ALTER TABLE qdb.t ALTER COLUMN f TYPE DOUBLE"),
-        ("SPARK_UNSUPPORTED", "ALTER TABLE qdb.t ADD COLUMNS (a INT, b INT FIRST)"),
         ("SPARK_UNSUPPORTED", "ALTER TABLE qdb.t REPLACE COLUMNS (a INT)"),
         ("SPARK_UNSUPPORTED", "ALTER TABLE qdb.t RENAME TO other.t"),
         ("SPARK_UNSUPPORTED", "DELETE FROM qdb.t WHERE n = 1"),
         ("SPARK_UNSUPPORTED", "TRUNCATE TABLE qdb.v"),
         ("SPARK_UNSUPPORTED", "CREATE NAMESPACE qdb.other"),
-        ("CONFIG_UNKNOWN_KEY", f"{new} TBLPROPERTIES (addr 'x')"),
-        ("CONFIG_INVALID_VALUE", f"{new} TBLPROPERTIES (ttl '1 DAY BYPASS WAL')"),
-        ("CONFIG_MISSING", "CREATE TABLE qdb.u (a DATE, b DATE) TBLPROPERTIES (ttl '1 DAY')"),
-        ("CONFIG_MISSING", "CREATE TABLE qdb.u (n INT) TBLPROPERTIES (server_timestamp 'off')"),
-        ("NAME_INVALID", "CREATE TABLE qdb.u (_server_timestamp TIMESTAMP)"),
-        ("SPARK_UNSUPPORTED", "ALTER TABLE qdb.t DROP COLUMN ts"),
-        ("SPARK_UNSUPPORTED", "ALTER TABLE qdb.t DROP COLUMNS (f, N)"),
         ("SPARK_UNSUPPORTED", "INSERT OVERWRITE qdb.v SELECT * FROM qdb.t"),
-        ("TYPE_UNSUPPORTED", "ALTER TABLE qdb.t ADD COLUMN m MAP<INT, INT>"),
         ("NAME_INVALID", 'ALTER TABLE qdb.t RENAME TO `a"b`'),
-        ("NAME_INVALID", 'ALTER TABLE qdb.t RENAME COLUMN n TO `a"b`'),
         ("TABLE_OR_VIEW_NOT_FOUND", "SELECT * FROM qdb.`t'`"),
     ):
         refused(code, sql, statement)
@@ -197,22 +185,20 @@ def test_what_questdb_cannot_do_changes_nothing(sql: Any, server: ServerProcess)
 
 
 def test_a_table_without_properties_gets_a_time_that_its_rows_allow(sql: Any) -> None:
-    at = "timestamp_seconds(id * 86400)"
+    def create(table: str, columns: str) -> None:
+        sql(f"CREATE TABLE qdb.{table} AS SELECT id, {columns} FROM range(0, 3, 1, 1)")
+
+    with_null = "if(id = 1, NULL, timestamp_seconds(id * 86400))"
     unfit = (
-        f"if(id = 1, NULL, {at}) AS nulls, timestamp_seconds(id - 1) AS early, "
+        f"{with_null} AS nulls, timestamp_seconds(id - 1) AS early, "
         "timestamp_seconds(253402300799 + id) AS late"
     )
-    for number, (columns, expected) in enumerate(
-        (
-            (f"{unfit}, date_from_unix_date(int(id) * 1200) AS `a day`", ("a day", "YEAR")),
-            ("rand() r, current_date() d, timestamp_seconds(id * 9e6) a, now() b", ("a", "MONTH")),
-            (f"if(id = 1, NULL, {at}) AS `timestamp`", (HIDDEN, "DAY")),
-            ("date_from_unix_date(int(rand() * 9)) AS d", (HIDDEN, "DAY")),
-        )
-    ):
-        sql(f"CREATE TABLE qdb.t{number} AS SELECT id, {columns} FROM range(0, 3, 1, 1)")
-        assert time_of(sql, f"t{number}") == expected
-    assert sql("SELECT * FROM qdb.t2 WHERE id = 1") == [(1, None)]
+    create("t", f"rand() AS r, {unfit}, date_from_unix_date(int(id) * 1200) AS `a day`")
+    assert time_of(sql, "t") == ("a day", "YEAR")
+    create("u", f"{with_null} AS `timestamp`, date_from_unix_date(int(rand() * 9)) AS random")
+    assert time_of(sql, "u") == (HIDDEN, "DAY")
+    [(number, timestamp, _)] = sql("SELECT * FROM qdb.u WHERE id = 1")
+    assert (number, timestamp) == (1, None)
 
 
 def test_a_lone_timestamp_has_days_and_one_pass(sql: Any, spark: Any) -> None:

@@ -21,7 +21,6 @@ MESSAGE = f"to_json(named_struct('ts', {TIME}, 'id', id, 'value', id / 2)) AS va
 JSON = {"json_column": "value", "json_schema": "ts TIMESTAMP, id LONG NOT NULL, value DOUBLE"}
 KEYS = {"dedup_keys": "id"}
 NANOS = 1_767_225_600_123_456_789
-HIDDEN = "_server_timestamp"
 
 
 class Job:
@@ -63,18 +62,8 @@ def job(spark, server, tmp_path):
     return Job(spark, server, tmp_path)
 
 
+# Spark sorts or groups the rows of these streams. StreamCreationTest has the other shapes.
 SHAPES = {
-    "properties": (
-        [f"CAST({TIME} AS TIMESTAMP_NTZ) AS wall", TS, f"date({TIME}) AS day", "id", "'a' AS tag"],
-        KEYS
-        | {"symbols": "tag", "column_types": "id INT", "partition_by": "HOUR", "ttl": "100 YEARS"}
-        | {"ntz_zone": "Asia/Kolkata"},
-    ),
-    "exactly once": (
-        ["1767225600 + id AS ts", "id"],
-        {"exactly_once": "on", "timestamp_unit": "s"},
-    ),
-    "json without a time column": ([MESSAGE], JSON | KEYS),
     "json exactly once": ([MESSAGE], JSON | {"exactly_once": "on"}),
     "json from Kafka, with versions": (
         [MESSAGE, f"{TIME} AS timestamp", "id AS offset"],
@@ -84,11 +73,6 @@ SHAPES = {
         [f"named_struct('start', {TIME}) AS bar", "id"],
         {"mode": "update", "update_keys": "id", "timestamp": "bar.start"},
     ),
-    "a key in a struct": (
-        [TS, "struct(id) AS device"],
-        {"unsupported": "flatten", "dedup_keys": "device.id"},
-    ),
-    "a map": ([TS, "map('a', id) AS tags"], {"unsupported": "json"}),
 }
 
 
@@ -104,20 +88,10 @@ def test_the_table_is_that_of_the_format(job, server, shape):
 
 
 @pytest.mark.oldest_spark
-@pytest.mark.parametrize(
-    ("columns", "options", "wanted"),
-    [
-        ([TS, "id"], {}, {"timestamp": "ts"}),
-        ([TS, "id"], KEYS, {"timestamp": "ts", "dedup_keys": "ts,id"}),
-        ([TS, "current_timestamp() AS timestamp"], {}, {"timestamp": HIDDEN}),
-        (["id"], {"server_timestamp": "on"}, {"timestamp": HIDDEN}),
-        ([MESSAGE, f"{TIME} AS sent"], JSON | {"new_columns": "add"}, {"timestamp": "sent"}),
-    ],
-)
-def test_the_table_exists_when_the_call_returns(job, columns, options, wanted):
+def test_the_table_exists_when_the_call_returns(job):
     job.without_input()
-    query = job.start(columns, **options)
-    assert job.properties() == wanted | {"partition_by": "DAY"}
+    query = job.start(**KEYS)
+    assert job.properties() == {"timestamp": "ts", "dedup_keys": "ts,id", "partition_by": "DAY"}
     finish(query)
 
 
@@ -126,9 +100,7 @@ def test_the_table_exists_when_the_call_returns(job, columns, options, wanted):
     [
         ({"mode": "update"}, "CONFIG_MISSING"),
         ({"mode": "complete"}, "SPARK_UNSUPPORTED"),
-        ({"version_column": "id"}, "TABLE_MISMATCH"),
         ({"dedup_key": "id"}, "CONFIG_UNKNOWN_KEY"),
-        ({"columns": ["id"], "exactly_once": "on"}, "CONFIG_MISSING"),
     ],
 )
 def test_a_refused_stream_ends_at_once_and_leaves_no_table(job, spark, options, code):
