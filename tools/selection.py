@@ -72,12 +72,15 @@ SUBJECTS = {
         java=(
             *("spark.[A-Z]*", "spark.write.*", "spark.plan.*", "spark.options.*", "spark.lane.*"),
             *("spark.encode.*", "spark.json.*", "spark.deadletter.*", "spark.internals.*"),
-            *("admission.*", "convert.*", "order.*"),
+            *("spark.parse.*", "spark.rowid.*", "admission.*", "convert.*", "order.*"),
         ),
         python=("spark/writing",),
     ),
     "reading": Subject(java=("read.*", "spark.read.*", "qwp.result.*"), python=("spark/reading",)),
-    "catalog": Subject(java=("staged.*", "metadata.*"), python=("spark/catalog",)),
+    "catalog": Subject(
+        java=("staged.*", "metadata.*", "spark.catalog.*", "spark.internals.OutdatedLengthsTest"),
+        python=("spark/catalog",),
+    ),
     "monitoring": Subject(
         java=(
             *("spark.driver.*", "spark.state.*", "spark.ledger.*", "spark.sim.*"),
@@ -86,10 +89,12 @@ SUBJECTS = {
         python=("spark/monitoring",),
     ),
     "json": Subject(
-        java=("spark.json.*",),
+        java=("spark.json.*", "spark.parse.*", "message.*"),
         python=("spark/writing/test_json*.py", "spark/writing/test_*message*.py"),
     ),
-    "sender": Subject(java=("sender.*", "config.*", "command.*"), python=("sender",)),
+    "sender": Subject(
+        java=("sender.*", "config.*", "command.*", "deadletter.*"), python=("sender",)
+    ),
     "delivery": Subject(
         java=("deliver.*", "ack.*", "reject.*", "net.*", "qwp.*", "sim.*", "spark.OutageTest"),
         python=("**/test_outage.py", "**/test_*refusals.py", "unit/test_frames.py"),
