@@ -24,7 +24,7 @@ DRIVER_FAULTS = (
     fault(
         "await_visible forgets the table of an evicted write",
         "state/QueryTable",
-        "ofCaller.addAll(query.writtenTables());",
+        "ofCaller.addAll(query.refreshWrittenTables());",
         "",
     ),
     fault(
@@ -36,8 +36,8 @@ DRIVER_FAULTS = (
     fault(
         "await_visible judges dead letters by the latest rows",
         "state/DropRules",
-        "if (counted(query.totals).isMost()) {",
-        "if (latest.stream().anyMatch(to -> to.drops.isMost())) {",
+        "if (counted(query.totals).isMostlyDropped()) {",
+        "if (latest.stream().anyMatch(to -> to.drops.isMostlyDropped())) {",
     ),
     fault(
         "an adopted backlog counts only with its dropped rows",

@@ -26,9 +26,24 @@ import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.spark.report.Verdict.State;
 import org.questdbsf.status.SenderState;
 
-/** The words of each verdict: its cause, and what somebody who was paged should do. */
+/**
+ * Writes the texts that users read when a query is unhealthy. Most methods build a {@link Verdict}:
+ * a health state, its cause, and advice for the operator.
+ *
+ * <p>Terms:
+ *
+ * <ul>
+ *   <li>A lane is a task's buffer of rows on an executor, with the thread that sends them to
+ *       QuestDB.
+ *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
+ *       acknowledges them. A slot is orphaned once Spark has removed its executor, and stranded if
+ *       only an operator can send it.
+ *   <li>A dead letter is a row that was saved to a file because it could not be written.
+ * </ul>
+ */
 public final class Advice {
-  private static final String LIMIT = "reconnect_max_duration_millis";
+  private static final String TIMEOUT_OPTION = "reconnect_max_duration_millis";
+  private static final int MAX_NAMED_TABLES = 5;
 
   private Advice() {}
 
@@ -36,33 +51,38 @@ public final class Advice {
    * How long a write goes on trying.
    *
    * @param millis 0 for no limit
-   * @param from when that time began to run
+   * @param from when that time began to run; null if no start is known
    */
   record Timeout(long millis, @Nullable Instant from) {
-    String sentence(String forEver) {
+    String sentence(String ifUnlimited) {
       if (millis == 0) {
-        return forEver;
+        return ifUnlimited;
       }
       if (from == null) {
         return "It gives up when rows have waited for %s (%s)."
-            .formatted(Amounts.seconds(millis), LIMIT);
+            .formatted(Amounts.seconds(millis), TIMEOUT_OPTION);
       }
-      return "It gives up at %s (%s).".formatted(from.plusMillis(millis), LIMIT);
+      return "It gives up at %s (%s).".formatted(from.plusMillis(millis), TIMEOUT_OPTION);
     }
   }
 
-  /** The verdict on a write whose worst lane, slot or connection has this health. */
+  /**
+   * The verdict on a write whose worst lane, slot or connection has this health.
+   *
+   * @param where follows the cause, as in {@code " (executor 2)"}; may be empty
+   * @param waitsSince when the reconnect timeout began to run; null if no start is known
+   */
   static Verdict of(Health health, String where, WriteSpec write, @Nullable Instant waitsSince) {
     SfOptions options = write.options();
     SenderConfig config = write.settings().config();
-    String servers = config.endpoints().get(0).toString();
+    String server = config.endpoints().get(0).toString();
     Timeout timeout = new Timeout(config.reconnectMaxDurationMillis(), waitsSince);
     String meanwhile =
         options.commitOn().onDisk()
             ? "Rows are kept on disk. " + timeout.sentence("They are sent when the cause is gone.")
             : timeout.sentence(outlook(health, "write"));
     if (isUnknownRefusal(health)) {
-      return Verdict.of(health, where, investigate(servers) + meanwhile);
+      return Verdict.of(health, where, investigate(server) + meanwhile);
     }
     if (health.kind() == SenderState.Kind.RECONNECTING && health.causeKind() == CauseKind.LOGIN) {
       String cure =
@@ -72,7 +92,7 @@ public final class Advice {
     }
     String advice =
         switch (health.kind()) {
-          case RECONNECTING -> reconnect(servers) + meanwhile;
+          case RECONNECTING -> reconnect(server) + meanwhile;
           case UNANSWERED ->
               "After a 401, renew the login. Otherwise check the server's log and disk. "
                   + meanwhile;
@@ -81,6 +101,7 @@ public final class Advice {
           case BACKPRESSURE ->
               "Make the server faster. To go on meanwhile, raise sf_max_total_bytes or free disk"
                   + " space.";
+          // FAILED: an error has stopped the sending. Its code says how to cure it.
           default ->
               cure(FailureCause.codeIn(String.valueOf(health.cause())), "Fix the cause.")
                   + options.text(SfOption.SF_DIR).map(Advice::restartOrRepair).orElse("");
@@ -96,17 +117,18 @@ public final class Advice {
     return "No row is lost, but the %s waits for as long as the cause lasts.".formatted(subject);
   }
 
+  /** Whether the server has refused for a reason that this release does not know. */
   private static boolean isUnknownRefusal(Health health) {
     return health.causeKind() == CauseKind.UNKNOWN_REFUSAL;
   }
 
-  private static String investigate(String servers) {
+  private static String investigate(String server) {
     return "Read the server's log, and run questdb-sf check %s. A newer QuestDB may need a newer questdb-sf. "
-        .formatted(servers);
+        .formatted(server);
   }
 
-  private static String reconnect(String servers) {
-    return "Start the server, or test the network with questdb-sf check %s. ".formatted(servers);
+  private static String reconnect(String server) {
+    return "Start the server, or test the network with questdb-sf check %s. ".formatted(server);
   }
 
   private static String restartOrRepair(String sfDir) {
@@ -120,11 +142,12 @@ public final class Advice {
     return others == 0 ? "" : " and " + others + " more";
   }
 
+  /** The verdict on a stream whose read from QuestDB waits for its server. */
   static Verdict of(ReadWait read) {
     Timeout timeout = new Timeout(read.limitMillis(), read.health().since());
     Health health = read.health();
     String cure = isUnknownRefusal(health) ? investigate(health.host()) : reconnect(health.host());
-    return Verdict.of(health, "", cure + timeout.sentence(outlook(health, "stream")));
+    return Verdict.of(health, /* where= */ "", cure + timeout.sentence(outlook(health, "stream")));
   }
 
   /** The verdict on a query that an error has ended, with the cure for that error. */
@@ -132,10 +155,11 @@ public final class Advice {
     String forForeignError =
         "The error is not the sink's, and the driver's log has its stack trace. Fix its cause.";
     String cure = cure(FailureCause.codeOf(String.valueOf(cause)), forForeignError);
-    return Verdict.of(State.FAILED, at, cause, cure + repeat(cause, isStream));
+    return Verdict.of(State.FAILED, at, cause, cure + howToRepeat(cause, isStream));
   }
 
-  private static String repeat(String cause, boolean isStream) {
+  /** Says how to repeat the failed write or stream, and what that may duplicate. */
+  private static String howToRepeat(String cause, boolean isStream) {
     if (FailureCause.codeOf(String.valueOf(cause)).orElse(null) == ErrorCode.OUTCOME_UNKNOWN) {
       return ""; // the code's own cure says whether to repeat the write
     }
@@ -146,16 +170,28 @@ public final class Advice {
 
   /** The cure of an error code, without its Markdown. */
   private static String cure(Optional<ErrorCode> code, String otherwise) {
-    return code.map(ErrorCode::advice)
-        .map(text -> text.replaceAll("\\[([^]]*)]\\((\\w+)[^)]*\\)", "$1 (questdb-sf manual $2)"))
-        .map(text -> text.replaceAll("`(\\w+)\\.md`", "questdb-sf manual $1").replace("`", ""))
-        .orElse(otherwise);
+    return code.map(ErrorCode::advice).map(Advice::withoutMarkdown).orElse(otherwise);
   }
 
-  /** Takes the names of the tables, or none if they are not known. */
+  private static String withoutMarkdown(String text) {
+    // "[words](page.md#part)" becomes "words (questdb-sf manual page)".
+    String withoutLinks =
+        text.replaceAll("\\[([^]]*)]\\((\\w+)[^)]*\\)", "$1 (questdb-sf manual $2)");
+    // "`page.md`" becomes "questdb-sf manual page".
+    return withoutLinks.replaceAll("`(\\w+)\\.md`", "questdb-sf manual $1").replace("`", "");
+  }
+
+  /**
+   * The verdict on tables whose write-ahead log QuestDB has stopped applying.
+   *
+   * @param tables empty if the names are not known
+   */
   public static Verdict suspended(Instant since, Collection<String> tables) {
     String names =
-        tables.stream().limit(5).map(name -> "'" + name + "'").collect(Collectors.joining(", "));
+        tables.stream()
+            .limit(MAX_NAMED_TABLES)
+            .map(name -> "'" + name + "'")
+            .collect(Collectors.joining(", "));
     return Verdict.of(
         State.SUSPENDED,
         since,
@@ -165,6 +201,12 @@ public final class Advice {
             .formatted(tables.size() == 1 ? Sql.identifier(tables.iterator().next()) : "…"));
   }
 
+  /**
+   * The verdict on a write that drops most of its rows.
+   *
+   * @param rows begins the message, as in "80% of the latest rows"
+   * @param drops tells the expired rows, which are too old for the TTL, from the otherwise bad rows
+   */
   static Verdict dropping(
       Instant since, String rows, DropTotals drops, @Nullable String lastReason, WriteSpec write) {
     if (drops.expired() > drops.bad()) { // a replay would be refused for the same reason
@@ -177,8 +219,9 @@ public final class Advice {
               + " the TTL.");
     }
     SenderConfig config = write.settings().config();
+    // A bare host:port cannot express TLS, so the command then shows a placeholder.
     String server = config.tls() ? "CONNECT_STRING" : config.endpoints().get(0).toString();
-    String letters =
+    String deadLetterDir =
         write
             .options()
             .text(SfOption.DEAD_LETTER_DIR)
@@ -187,6 +230,7 @@ public final class Advice {
             .orElse("DIR");
     String reason = "";
     if (lastReason != null) {
+      // The replacement adds a full stop if the reason lacks one.
       reason = " The last reason was: " + lastReason.replaceFirst("\\.?$", ".");
     }
     return Verdict.of(
@@ -194,7 +238,7 @@ public final class Advice {
         since,
         "%s were dropped, and are not in the table.%s".formatted(rows, reason),
         "Fix the source or the table. Then send the dead letters with questdb-sf dlq replay %s --to %s."
-            .formatted(letters, server));
+            .formatted(deadLetterDir, server));
   }
 
   static Verdict stranded(Instant since, List<WaitingSlot> slots) {
@@ -217,7 +261,7 @@ public final class Advice {
             slot.rows(), slot.place(), slot.stranding().reason(), slot.stranding().command());
   }
 
-  /** OK if no slot is orphaned. */
+  /** The verdict on the orphaned ones among these slots; OK if there is none. */
   static Verdict orphaned(List<WaitingSlot> slots, SfOptions options) {
     Map<String, Long> bySlot = WaitingSlot.byPlace(slots, WaitingSlot::isOrphaned);
     if (bySlot.isEmpty()) {
@@ -240,11 +284,14 @@ public final class Advice {
         "Let another executor run on that host, or run questdb-sf slots drain there.");
   }
 
+  /** The log line, after the query's id, for a write that has reached no server at its start. */
   static String outageAtStart(Health health, WriteSpec write) {
     return ", driver: health is %s. %s"
-        .formatted(health.text(), of(health, "", write, null).advice());
+        .formatted(
+            health.text(), of(health, /* where= */ "", write, /* waitsSince= */ null).advice());
   }
 
+  /** The log line, after the query's id, for a query that has ended with rows on disk. */
   static String endedWithRows(long rows, Map<String, Long> bySlot) {
     return " ended with %s rows in slots, unacknowledged at the last report: %s. Running executors keep sending them, unless a slot has failed. To send the rest, run it again with the same sf_dir and checkpoint or sender_id, or run questdb-sf slots drain."
         .formatted(rows, bySlot);

@@ -1,9 +1,10 @@
 package org.questdbsf.spark.state;
 
 /**
- * Who has made a write, or waits for a write's rows.
+ * Identifies who has made a write, or who waits for written rows with {@code await_visible}.
+ * Clients of Spark Connect share a driver, and each waits only for its own writes.
  *
- * @param client numbers a session of Spark Connect
+ * @param client numbers a session of Spark Connect; 0 for {@link #APPLICATION}
  */
 public record Caller(long client) {
   /** The driver's own program, with all its sessions. */

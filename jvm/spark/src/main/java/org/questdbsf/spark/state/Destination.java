@@ -14,8 +14,23 @@ import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.status.SenderState;
 
 /**
- * A query's use of one {@link LaneGroup}: the health of its connections, and its dropped rows. Only
- * a stream with {@code foreachBatch} has several destinations.
+ * The driver's record of one place that a query writes to. It tracks the health of the connections
+ * from each executor and from the driver, announces outages and recoveries, and counts dropped
+ * rows. Only a stream with {@code foreachBatch} has several destinations.
+ *
+ * <p>Terms:
+ *
+ * <ul>
+ *   <li>A lane is a task's buffer of rows on an executor, with the thread that sends them to
+ *       QuestDB. Writes with equal settings share their lanes, as a {@link LaneGroup}. A
+ *       destination is one query's use of such a group.
+ *   <li>A frame is a group of rows that is sent and acknowledged as a whole. A receipt names the
+ *       host, table and transaction of rows that QuestDB has acknowledged.
+ *   <li>A run lasts from one start of a query to its stop.
+ *   <li>{@code await_visible} is the user's call that waits until written rows can be queried. It
+ *       throws if most rows were dropped. Drops are excused, which means no longer counted, some
+ *       time after the user has had such an error.
+ * </ul>
  */
 final class Destination {
   /** These counters grow only if a server has answered. */
@@ -28,7 +43,10 @@ final class Destination {
 
   /** The state of one executor's lanes. */
   final class Link {
-    /** The last health that was believed. An "ok" without proof does not replace an outage. */
+
+    /**
+     * The last accepted health. See {@link Destination#lacksProofOfRecovery} for what is ignored.
+     */
     Health health = healthAtStart;
 
     /** The sum of the executor's {@link #ANSWERS} counters. The sum never falls. */
@@ -49,7 +67,7 @@ final class Destination {
   /** The executors that have reported. A removed executor has no link. */
   final Map<ExecutorId, Link> links = new TreeMap<>();
 
-  /** The query that answers for the rows. A stream's next run takes the destination over. */
+  /** The query that is responsible for the rows. A stream's next run takes the destination over. */
   QueryState query;
 
   /**
@@ -69,10 +87,13 @@ final class Destination {
    */
   long batch;
 
-  /** Whether the lanes may report drops of rows that no commit has counted yet. */
+  /**
+   * Whether a batch's tasks are running. Their rows are counted only when they commit, but lanes
+   * may report drops of those rows earlier.
+   */
   boolean tasksRun;
 
-  /** Whether a later query of the same kind has taken over the lanes. */
+  /** Whether a later query of the same kind (stream or batch write) has taken over the lanes. */
   boolean superseded;
 
   /** Whether an executor has reported since the start, even if Spark has removed that executor. */
@@ -85,10 +106,10 @@ final class Destination {
   DropTotals totals = DropTotals.NONE;
 
   /**
-   * How many dead letters {@link #totals} had when {@code await_visible} last threw; 0 once those
-   * are excused.
+   * How many rows of {@link #totals} had been dropped, other than for their age, when {@code
+   * await_visible} last threw; 0 once those are excused.
    */
-  long raisedLetters;
+  long badRowsAtLastThrow;
 
   /** The outage that a write's checks found at its start; OK once a server has answered. */
   Health healthAtStart = Health.OK;
@@ -96,7 +117,7 @@ final class Destination {
   /** The driver's last failed attempt, dated from its first failure; OK after an answer. */
   Health healthOnDriver = Health.OK;
 
-  /** Since when the driver holds a batch back; null while no batch is held. */
+  /** Since when the driver delays a batch's tasks to wait for a server; null while it does not. */
   @Nullable Instant heldSince;
 
   Destination(LaneGroup group, QueryState query) {
@@ -104,14 +125,22 @@ final class Destination {
     this.query = query;
   }
 
+  /**
+   * Counts rows and drops from the counters' increase, and {@code inherited} rows of earlier runs.
+   */
   void count(MetricValues gain, long inherited) {
     drops.count(gain, inherited);
     totals = totals.plus(gain, inherited);
   }
 
-  /** A new write tries the server anew. Only the trouble of stored rows outlasts their write. */
-  void resetHealth(boolean keepsStored) {
-    if (keepsStored) {
+  /**
+   * Forgets earlier troubles when a new write begins, because that write tries the server anew.
+   *
+   * @param rowsMayWaitOnDisk whether earlier rows may still wait on disk, so that the troubles
+   *     which executors have reported stay valid
+   */
+  void resetHealth(boolean rowsMayWaitOnDisk) {
+    if (rowsMayWaitOnDisk) {
       links.values().removeIf(link -> link.health.isOk() || link.health.equals(healthAtStart));
     } else {
       links.clear();
@@ -122,11 +151,27 @@ final class Destination {
     heldSince = null;
   }
 
-  /** Takes an executor's newest snapshot, and what its counters have gained. */
+  /** Updates an executor's health from its newest snapshot and its counters' increase. */
   void report(Snapshot snapshot, MetricValues gain) {
     Link link = links.computeIfAbsent(snapshot.executor(), key -> new Link());
     long answers = ANSWERS.stream().mapToLong(gain::get).sum();
     link.answers += answers;
+    Health health = snapshot.health();
+    noteNewOutage(link, snapshot);
+    if (health.isOk() && lacksProofOfRecovery(link, snapshot)) {
+      return;
+    }
+    if (health.kind() != link.health.kind()) {
+      announceChange(snapshot.executor(), health);
+    }
+    link.health = health;
+    if (answers > 0 && health.isOk()) {
+      endOutagesOfIdleDestinations();
+    }
+  }
+
+  /** Remembers the answers up to the start of an outage, so that a later answer can be told. */
+  private static void noteNewOutage(Link link, Snapshot snapshot) {
     Health health = snapshot.health();
     boolean framesWaitForServer =
         health.kind() == SenderState.Kind.RECONNECTING
@@ -136,20 +181,17 @@ final class Destination {
       link.answersBeforeOutage = link.answers;
       link.receiptsBeforeOutage = snapshot.receipts();
     }
-    if (health.isOk() && lacksProofOfRecovery(link, snapshot)) {
-      return;
-    }
-    if (health.kind() != link.health.kind()) {
-      announceChange(snapshot.executor(), health);
-    }
-    link.health = health;
-    if (answers > 0 && health.isOk()) {
-      // The driver no longer watches for an ended write, and an idle executor never finds out.
-      query.destinations.values().stream()
-          .filter(other -> other.runningWrites == 0)
-          .filter(other -> other.newest.login.endpoints().equals(newest.login.endpoints()))
-          .forEach(Destination::endOutageAtStart);
-    }
+  }
+
+  /**
+   * Passes a server's answer on to the query's destinations that have the same address and no
+   * running write. Neither the driver nor an idle executor tries the server for those any more.
+   */
+  private void endOutagesOfIdleDestinations() {
+    query.destinations.values().stream()
+        .filter(other -> other.runningWrites == 0)
+        .filter(other -> other.newest.login.endpoints().equals(newest.login.endpoints()))
+        .forEach(Destination::endOutageAtStart);
   }
 
   /** An executor without lanes says "ok" too, so a recovery needs an answer of a server. */
@@ -164,7 +206,11 @@ final class Destination {
 
   private void announceChange(ExecutorId from, Health health) {
     boolean isPartialRecovery = health.isOk() && !otherConnectionsAreOk(from);
-    if (!isPartialRecovery && query.announcer.isNews(newest, health)) {
+    if (isPartialRecovery) {
+      return;
+    }
+    boolean isNews = query.announcer.recordHealth(newest, health);
+    if (isNews) {
       String logged =
           ", executor %s on %s: health is %s".formatted(from.id(), from.host(), health.text());
       query.announcer.announceLanes(newest, from, health, logged);
@@ -179,7 +225,10 @@ final class Destination {
             .allMatch(other -> other.links.get(executor).health.isOk());
   }
 
-  /** An answer during the write outdates the outage at its start, also for idle executors. */
+  /**
+   * Records the end of a write. After the last running write, an answer to any executor ends the
+   * outage that was found at the start, also for executors that have had no rows to send.
+   */
   void writeEnded() {
     runningWrites--;
     boolean answered =
@@ -196,11 +245,16 @@ final class Destination {
     healthAtStart = Health.OK;
   }
 
-  /** Takes a failed attempt of the driver. */
+  /**
+   * Records that the driver has failed to reach a server, and announces the first such failure.
+   *
+   * @param holdsBatch whether the driver delays a batch meanwhile; the failure then gets an event,
+   *     but no log line from here
+   */
   void driverFailed(Health health, boolean holdsBatch) {
     if (healthOnDriver.isOk()) {
       String logged = holdsBatch ? null : ", driver: health is " + health.text();
-      query.announcer.announceLanes(newest, null, health, logged);
+      query.announcer.announceLanes(newest, /* from= */ null, health, logged);
     }
     if (holdsBatch) {
       heldSince = health.since();
@@ -222,7 +276,8 @@ final class Destination {
     boolean heldForOutage = heldSince != null && !healthOnDriver.isOk();
     boolean wasConnectedBefore = healthAtStart.isOk(); // a first connection is no reconnect
     if (heldForOutage && wasConnectedBefore) {
-      query.count(newest, null, new MetricValues().add(SfMetric.RECONNECTS_SUCCEEDED, 1));
+      query.count(
+          newest, /* executor= */ null, new MetricValues().add(SfMetric.RECONNECTS_SUCCEEDED, 1));
     }
     final boolean recovered = !healthOnDriver.isOk() || !healthAtStart.isOk();
     endOutageAtStart();
@@ -232,9 +287,9 @@ final class Destination {
       query.announcer.outageEnded(newest);
       query.announcer.announceLanes(
           newest,
-          null,
+          /* from= */ null,
           Health.OK,
-          ": QuestDB answers; health is " + query.judge().verdict.health());
+          ": QuestDB answers; health is " + query.updateHealth().verdict.health());
     }
   }
 

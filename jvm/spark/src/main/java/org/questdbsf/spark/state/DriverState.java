@@ -14,7 +14,6 @@ import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.spark.ledger.BatchStart;
 import org.questdbsf.spark.ledger.Findings;
 import org.questdbsf.spark.ledger.LedgerInput;
-import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.MetricValues;
@@ -26,7 +25,24 @@ import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.spark.report.WriteSummary;
 import org.questdbsf.status.SenderState;
 
-/** All that a driver knows of its queries. An event calls these methods, through {@link #apply}. */
+/**
+ * The Spark driver's record of all queries that write to QuestDB: their counters, health and
+ * undelivered rows. Most public methods record one event. One thread calls them, within {@link
+ * #apply}, which then recomputes the verdict (health state, cause and advice) of each changed
+ * query.
+ *
+ * <ul>
+ *   <li>A query is a batch write, or one run of a stream from start to stop. A stream has one write
+ *       if it uses the sink, and many if it uses {@code foreachBatch}.
+ *   <li>A lane buffers and sends a task's rows on an executor. Writes with equal settings share a
+ *       group of lanes, and a destination is one query's use of such a group.
+ *   <li>A slot is a lane's directory below {@code sf_dir}. A write that "stores" commits once its
+ *       rows are there. A survey is an executor's report of the slots in which it has found unsent
+ *       rows.
+ *   <li>The ledger is a record in a stream's checkpoint, by which the sink notices lost rows.
+ *   <li>{@code await_visible} is the user's call that waits until written rows can be queried.
+ * </ul>
+ */
 public final class DriverState {
   /** An older executor keeps its part in the totals, but is no longer listed. */
   private static final int MAX_REMOVED_EXECUTORS = 256;
@@ -59,6 +75,7 @@ public final class DriverState {
   /** The id of the current Spark application; null until an event has named it. */
   @Nullable String application;
 
+  /** Keeps later batches from overtaking earlier ones that still wait in slots. */
   private final WriterOrders orders = new WriterOrders(() -> now);
 
   /** The ids of the executors that Spark has removed, the oldest first. */
@@ -127,14 +144,7 @@ public final class DriverState {
     var query = new QueryState(this, first, name, new StreamState(ledger, findings, display, now));
     QueryState previous = table.queries.get(first.queryId());
     if (previous != null) {
-      for (Destination destination : previous.destinations.values()) {
-        destination.runningWrites = 0;
-        query.inherit(destination);
-      }
-      if (first.kind() == WriteSpec.Kind.FOREACH_BATCH && previous.hasWaitingRows()) {
-        query.tables.addAll(previous.tables.copy(null));
-      }
-      previous.destinations.clear();
+      query.takeOverFrom(previous);
     }
     return table.add(first.queryId(), query);
   }
@@ -148,12 +158,12 @@ public final class DriverState {
    * Registers a write that its session's {@code await_visible} covers.
    *
    * <p>If another thread writes the rows of a {@code foreachBatch}, both the stream and the session
-   * answer for the write. The stream shows the write. For the session, the write gets a twin, which
-   * is judged like any batch write, but is not listed and announces nothing.
+   * must be able to wait for it. For the session, the write gets a twin: a second record, which is
+   * judged like any batch write, but is not listed and announces nothing.
    */
   public WriteState batchWriteBegan(@Nullable QueryState stream, WriteSpec spec, Caller caller) {
     table.excuseRaisedFailures(caller);
-    WriteState ofSession = register(null, spec.asBatchWrite(), caller);
+    WriteState ofSession = register(/* stream= */ null, spec.asBatchWrite(), caller);
     if (stream == null) {
       return ofSession;
     }
@@ -175,17 +185,15 @@ public final class DriverState {
     final WriteState previousRun = table.writes.get(spec.run().queryId());
     QueryState query = stream;
     if (query == null) {
-      query = table.add(spec.queryId(), new QueryState(this, spec, null, null));
+      query = table.add(spec.queryId(), QueryState.withoutStream(this, spec));
     }
     query.caller = caller;
     LaneGroup group = table.groups.computeIfAbsent(spec.lanesKey(), LaneGroup::new);
-    if (!query.destinations.containsKey(group.key)) {
-      query.inherit(new Destination(group, query));
-    }
-    Destination destination = query.destinations.get(group.key);
+    Destination destination = query.getOrAddDestination(group);
     destination.runningWrites++;
     if (destination.runningWrites == 1) {
-      destination.resetHealth(spec.kind() == WriteSpec.Kind.FOREACH_BATCH && spec.stores());
+      boolean rowsMayWaitOnDisk = spec.kind() == WriteSpec.Kind.FOREACH_BATCH && spec.stores();
+      destination.resetHealth(rowsMayWaitOnDisk);
     }
     if (spec.kind() == WriteSpec.Kind.SINK) {
       slots.forgetSurveys(group); // the new run may send other slots, or look elsewhere
@@ -205,10 +213,9 @@ public final class DriverState {
     }
     // await_visible must ask about the table from now on. The exception is a foreachBatch that
     // stores nothing: its user may catch a failed write, so the table counts only after a commit.
-    boolean answersForTableBeforeCommit =
-        spec.kind() != WriteSpec.Kind.FOREACH_BATCH || spec.stores();
-    if (answersForTableBeforeCommit) {
-      write.answerFor(List.of(), spec.options().text(SfOption.TABLE).stream().toList());
+    boolean awaitsTableBeforeCommit = spec.kind() != WriteSpec.Kind.FOREACH_BATCH || spec.stores();
+    if (awaitsTableBeforeCommit) {
+      write.addOwnTableToAwait();
     }
     table.closeTroublesBefore(query);
     return write;
@@ -217,7 +224,7 @@ public final class DriverState {
   /**
    * Announces a write that has passed its checks, which may have completed its settings.
    *
-   * @param outage why the checks have reached no server
+   * @param outage why the checks have reached no server; null if they have found no outage
    */
   public void writeChecked(
       WriteState write,
@@ -229,31 +236,31 @@ public final class DriverState {
     write.spec = spec;
     Destination destination = write.destination;
     markChanged(destination.query);
-    emit(event(SfEvent.Kind.STARTED, write.id(), message, null));
+    emit(event(SfEvent.Kind.STARTED, write.id(), message));
     if (outage != null) {
       destination.healthAtStart =
           new Health(SenderState.Kind.RECONNECTING, now.instant(), outage, causeKind, null, 0);
-      if (write.query.announcer.isNews(write, destination.healthAtStart)) {
+      boolean isNews = write.query.announcer.recordHealth(write, destination.healthAtStart);
+      if (isNews) {
         String logged = null;
         if (spec.kind() == WriteSpec.Kind.FOREACH_BATCH) { // other writes log in their checks
           logged = Advice.outageAtStart(destination.healthAtStart, spec);
         }
-        write.query.announcer.announceLanes(write, null, destination.healthAtStart, logged);
+        write.query.announcer.announceLanes(
+            write, /* from= */ null, destination.healthAtStart, logged);
       }
     } else {
       write.query.announcer.outageEnded(write);
     }
   }
 
-  /**
-   * Keeps a write that was refused at its start. Its caller gets the error, and no handler does.
-   */
+  /** Lists a write that was refused at its start. Its caller gets the error; no event fires. */
   public void writeRefused(WriteSpec spec, String cause) {
     QueryState query =
-        table.add(QueryTable.REFUSED + spec.queryId(), new QueryState(this, spec, null, null));
+        table.add(QueryTable.REFUSED + spec.queryId(), QueryState.withoutStream(this, spec));
     query.failure = Advice.failed(now.instant(), cause, query.isStream());
     table.closeTroublesBefore(query);
-    table.ended(query, event(SfEvent.Kind.FAILED, spec.queryId(), cause, null));
+    table.ended(query, event(SfEvent.Kind.FAILED, spec.queryId(), cause));
     events.keep(query.end);
   }
 
@@ -281,19 +288,19 @@ public final class DriverState {
   public void tasksCommitted(
       WriteState write, List<TaskReport> reports, Collection<String> tables) {
     StreamState stream = write.query.stream;
-    if (stream != null && !write.spec.isStaged()) {
+    if (stream != null && !write.spec.isStaged()) { // staged: written through a staging table
       stream.tasksCommitted(write, reports);
     }
     write.destination.tasksRun = false;
-    if (!reports.isEmpty()) { // a foreachBatch does not answer for a table that it failed to write
-      write.answerFor(List.of(), tables);
-      write.answerFor(List.of(), write.spec.options().text(SfOption.TABLE).stream().toList());
+    if (!reports.isEmpty()) { // await_visible skips a table that a foreachBatch failed to write
+      write.addTablesToAwait(/* hosts= */ List.of(), tables);
+      write.addOwnTableToAwait();
     }
     reports.forEach(report -> merger.merge(write, report));
     markChanged(write.destination.query);
     boolean wroteRows = reports.stream().anyMatch(report -> report.output().rows() > 0);
     if (wroteRows && !write.destination.healthOnDriver.isOk()) {
-      write.destination.serverAnswered(); // or those tasks would not have ended
+      write.destination.serverAnswered(); // tasks that wrote rows count as an answer
     }
   }
 
@@ -303,14 +310,16 @@ public final class DriverState {
     if (write != null && write.destination.group.users.contains(write.destination)) {
       merger.merge(write, report);
     } else {
-      slots.release(report.snapshot());
+      // The write or its destination was evicted, but the acknowledgements still count.
+      slots.releaseDelivered(report.snapshot());
       report.events().forEach(this::emit);
     }
   }
 
   /** Tells all streams how an attempt to reach a server has ended. */
   public void serverTried(ConnectSettings login, Health found) {
-    if (servers.attempted(login, found, now)) {
+    boolean troublesChanged = servers.recordAttempt(login, found, now);
+    if (troublesChanged) {
       table.active().stream().filter(QueryState::isStream).forEach(changed::add);
     }
   }
@@ -323,7 +332,7 @@ public final class DriverState {
     }
   }
 
-  /** An attempt of the driver to reach a server has failed. */
+  /** The driver has failed to reach a server, and delays a batch if {@code holdsBatch}. */
   public void driverFailed(WriteState write, Health health, boolean holdsBatch) {
     markChanged(write.destination.query);
     write.destination.driverFailed(health, holdsBatch);
@@ -351,7 +360,7 @@ public final class DriverState {
     return write.destination.isReconnecting();
   }
 
-  /** Tells a write's order of batches which executors run, with their hosts by id. */
+  /** Tells {@link #orders} which executors run. The map has their hosts by executor id. */
   public void executorsAre(String writeId, Map<String, String> executors) {
     WriteState write = table.writes.get(writeId);
     if (write != null) {
@@ -364,9 +373,7 @@ public final class DriverState {
     orders.executorRemoved(id);
     for (LaneGroup group : table.groups.values()) {
       slots.orphan(group, id, now);
-      group.reports.keySet().removeIf(executor -> executor.id().equals(id));
-      group.users.forEach(
-          user -> user.links.keySet().removeIf(executor -> executor.id().equals(id)));
+      group.forgetExecutor(id);
       markOwnersChanged(group);
     }
     if (removedExecutors.add(id) && removedExecutors.size() > MAX_REMOVED_EXECUTORS) {
@@ -375,7 +382,7 @@ public final class DriverState {
       for (QueryState query : table.queries.values()) {
         query.byExecutor.keySet().removeIf(executor -> executor.id().equals(oldest));
       }
-      table.writes.values().forEach(write -> write.forget(oldest));
+      table.writes.values().forEach(write -> write.forgetExecutor(oldest));
     }
   }
 
@@ -389,7 +396,7 @@ public final class DriverState {
     query.stream.committed(batch, next);
   }
 
-  /** No read waits at the end of a trigger, although a dead executor cannot say so. */
+  /** A trigger has ended. Clears the waiting reads, since a dead executor never ends its own. */
   public void triggerEnded(QueryState query) {
     markChanged(query);
     query.stream.reads.clear();
@@ -413,16 +420,16 @@ public final class DriverState {
     }
   }
 
-  /** A look at a write's {@code sf_dir} has ended, while executors ran on these hosts. */
+  /** The job that asks executors to survey {@code sf_dir} has ended. They ran on these hosts. */
   public void lookEnded(WriteSpec spec, Collection<String> hosts) {
     WriteState write = table.writes.get(spec.run().queryId());
     if (write != null && write.query.stream != null && write.spec.run().equals(spec.run())) {
       markChanged(write.query);
-      write.query.stream.lookEnded(spec, hosts);
+      write.query.stream.surveyJobEnded(spec, hosts);
     }
   }
 
-  /** Takes what a ledger has found, and logs when its audits begin to fail. */
+  /** Takes what a ledger has found, and logs when its checks of the server begin to fail. */
   public void ledgerFound(QueryState query, Findings findings) {
     Verdict audit = findings.audit();
     if (audit.state() == Verdict.State.UNKNOWN && query.findings().audit().equals(Verdict.OK)) {
@@ -451,14 +458,14 @@ public final class DriverState {
     String id = query.spec.queryId();
     if (failure == null) {
       streamStopped(query, Verdict.OK);
-      table.ended(query, event(SfEvent.Kind.ENDED, id, "stopped", null));
+      table.ended(query, event(SfEvent.Kind.ENDED, id, "stopped"));
     } else {
       streamStopped(query, Advice.failed(now.instant(), failure, true));
-      table.ended(query, event(SfEvent.Kind.FAILED, id, failure, null));
+      table.ended(query, event(SfEvent.Kind.FAILED, id, failure));
       query.announcer.announce(query.failure);
     }
     if (query.spec.kind() == WriteSpec.Kind.SINK) {
-      announceEnd(query.newest, query.end.kind(), query.end.message(), null);
+      announceEnd(query.newest, query.end.kind(), query.end.message(), /* summary= */ null);
     } else {
       logWaitingRows(id, query.health.slots);
     }
@@ -490,6 +497,7 @@ public final class DriverState {
       table.ended(query, end);
     } else {
       query.stream.runningWrites.remove(write);
+      // A write whose tasks never began has NO_BATCH, the highest number, and gets the open batch.
       query.stream.lastWrites.ended(
           write.spec, Math.min(write.batch, query.stream.openBatch), write.failure);
       table.ended(write);
@@ -508,9 +516,9 @@ public final class DriverState {
     if (rows != 0) {
       message += "; " + rows + " rows to be delivered: " + bySlot;
     }
-    SfEvent end = event(kind, write.id(), message, summary);
+    SfEvent end = new SfEvent(kind, now.instant(), write.id(), null, null, message, null, summary);
     events.keep(end);
-    if (write.begun) {
+    if (write.begun) { // handlers hear of an end only if they have heard of the start
       output.fire(end);
     }
     return end;
@@ -527,12 +535,12 @@ public final class DriverState {
 
   /** Warns in the log and as an event. */
   public void warn(String writeId, String message) {
-    emit(event(SfEvent.Kind.WARNING, writeId, message, null));
+    emit(event(SfEvent.Kind.WARNING, writeId, message));
   }
 
-  private SfEvent event(
-      SfEvent.Kind kind, String id, String message, @Nullable WriteSummary summary) {
-    return new SfEvent(kind, now.instant(), id, null, null, message, null, summary);
+  /** An event of the driver itself, which names no executor, host, error or summary. */
+  private SfEvent event(SfEvent.Kind kind, String id, String message) {
+    return new SfEvent(kind, now.instant(), id, null, null, message, null, null);
   }
 
   void emit(SfEvent event) {
@@ -540,9 +548,7 @@ public final class DriverState {
     output.fire(event);
   }
 
-  /**
-   * The latest errors, warnings and changes of health, the newest first, with their queries' ids.
-   */
+  /** The latest errors, warnings and changes of health, the newest first. */
   public List<SfEvent> latestEvents() {
     return events.newestFirst();
   }

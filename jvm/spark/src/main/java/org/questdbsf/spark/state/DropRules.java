@@ -4,7 +4,9 @@ import java.util.List;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * Says when dropped rows fail {@code await_visible}. There are two cases:
+ * Decides when so many rows were dropped that {@code await_visible}, the user's wait for written
+ * rows, must throw. A run lasts from a query's start to its stop, and a destination is one target
+ * of the query, with its counts of rows. There are two cases:
  *
  * <ul>
  *   <li>{@link #ofRun}: over half of a run's rows were dropped, or over half of one table's rows.
@@ -13,8 +15,8 @@ import org.questdbsf.spark.report.Verdict;
  * </ul>
  *
  * <p>Two kinds of drops are forgiven. A stream's expired rows, which are older than the table's
- * TTL, stop counting once current rows follow. Dead letters for which the wait has thrown stop
- * counting once {@link #goodRowsFlow}.
+ * TTL, stop counting once current rows follow. Other dropped rows for which the wait has thrown
+ * stop counting once {@link #goodRowsFlow}.
  */
 final class DropRules {
   /** Fewer dropped rows at the end of a good run are no sign of a broken feed. */
@@ -25,7 +27,10 @@ final class DropRules {
   /** The destinations that have the latest rows of each table. */
   private final List<Destination> latest;
 
-  /** Takes the destinations that are in use. */
+  /**
+   * Picks the destinations to judge from those in use. One whose newest write has failed is left
+   * out, because the caller of that write has had its error.
+   */
   DropRules(QueryState query, List<Destination> inUse) {
     this.query = query;
     this.latest =
@@ -44,13 +49,14 @@ final class DropRules {
 
   /** The verdict on the totals of the run. */
   Verdict ofRun() {
-    if (counted(query.totals).isMost()) {
+    if (counted(query.totals).isMostlyDropped()) {
       return dropping(counted(query.totals), counted(query.totals).describe());
     }
     // One table of a foreachBatch may lose all its rows while the others outnumber them.
     for (Destination destination : latest) {
       DropTotals rows = counted(destination.totals);
-      if (!destination.newest.spec.isStaged() && rows.isMost()) {
+      // A write through a staging table is judged only as part of the totals above.
+      if (!destination.newest.spec.isStaged() && rows.isMostlyDropped()) {
         return dropping(rows, rows.describe() + query.forTable(destination));
       }
     }
@@ -65,10 +71,11 @@ final class DropRules {
   /** The verdict on a stream's latest rows. Rows that still wait may change the verdict. */
   Verdict ofLatestRows() {
     for (Destination destination : latest) {
+      // The streak is the latest stretch of rows in which most were dropped.
       DropTotals streak = destination.drops.streak();
       boolean moreExpiredThanKept = streak.expired() > Math.max(0, destination.totals.kept());
       boolean many = streak.dropped() >= MIN_STREAK || moreExpiredThanKept;
-      if (query.isStream() && streak.isMost() && many) {
+      if (query.isStream() && streak.isMostlyDropped() && many) {
         return dropping(
             streak,
             "%s of the latest %s rows%s"
@@ -84,7 +91,7 @@ final class DropRules {
   }
 
   private static boolean isEmptyOrKeepsRows(Destination destination) {
-    boolean keepsRows = destination.totals.kept() > 0 && !destination.drops.isMost();
+    boolean keepsRows = destination.totals.kept() > 0 && !destination.drops.isMostlyDropped();
     return destination.totals.rows() == 0 || keepsRows;
   }
 

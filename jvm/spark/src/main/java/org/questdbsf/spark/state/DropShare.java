@@ -4,13 +4,16 @@ import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfMetric;
 
 /**
- * The share of a destination's latest rows that were dropped. The latest rows are those of the last
- * report, but at least {@link #MIN_ROWS}. So the share follows a change of the feed at once, and
- * one bad row is no alarm.
+ * Estimates what share of the rows that a query has lately written to one target were dropped.
+ * Callers pass each executor's report to {@link #count}, and then call {@link #settle}. The latest
+ * rows are those of the last report, but at least {@link #MIN_ROWS}. So the share follows a change
+ * of the feed at once, and one bad row is no alarm.
  *
  * <p>Rows are dropped in two places, and each has an average of its own. A task drops a row at
- * once, so the tasks' share is exact. A lane may drop a row much later, and does not say which task
- * wrote that row. So the lanes' drops stay unjudged until their share is certain.
+ * once, so the tasks' share is exact. A lane, which buffers the tasks' rows and sends them in the
+ * background, may drop a row much later, and does not say which task wrote it. So the lanes' rows
+ * stay "unjudged", outside the average, until it is certain whether over half of them were dropped.
+ * An expired row is one that was dropped as too old for the table's TTL.
  */
 final class DropShare {
   private static final int MIN_ROWS = 20;
@@ -32,6 +35,7 @@ final class DropShare {
     void add(long dropped, long expired, long total) {
       if (total > 0) {
         seen += total;
+        // MIN_ROWS rows or more replace the share. Fewer rows move it in proportion.
         double weight = Math.min(1, (double) total / Math.min(seen, MIN_ROWS));
         share += weight * ((double) dropped / total - share);
         var rows = new DropTotals(total, dropped, expired);
@@ -59,11 +63,13 @@ final class DropShare {
   private long unjudgedDrops;
   private long unjudgedExpired;
 
-  /** The rows of adopted slots that are still being sent. */
+  /** The rows that earlier runs have left on disk, and that an executor is still sending. */
   long adopted;
 
   /** Takes what the counters have gained, and the rows that were taken over from earlier runs. */
   void count(MetricValues gain, long inherited) {
+    // Tasks have dropped the rows that they were offered and did not write. Lanes have dropped the
+    // rest of ROWS_DROPPED.
     long unwritten = gain.get(SfMetric.ROWS_OFFERED) - gain.get(SfMetric.ROWS_WRITTEN);
     offered += gain.get(SfMetric.ROWS_OFFERED);
     droppedByTasks += unwritten;
@@ -79,7 +85,13 @@ final class DropShare {
     unjudgedDrops -= gain.get(SfMetric.ROWS_DROPPED);
   }
 
-  /** Updates the share. Takes the committed rows that still wait. */
+  /**
+   * Moves the counted rows into the averages.
+   *
+   * @param waiting the rows of committed tasks that the server has not acknowledged
+   * @param adopterSends whether rows of earlier runs are still being sent
+   * @param tasksRun whether tasks are running, whose rows are not counted until they commit
+   */
   void settle(long waiting, boolean adopterSends, boolean tasksRun) {
     byTasks.add(droppedByTasks, expiredByTasks, offered);
     expiredByTasks = 0;
@@ -108,12 +120,15 @@ final class DropShare {
     }
   }
 
-  /** The latest rows, as far back as most were dropped. The rows of a catch-up are left out. */
+  /**
+   * The latest stretch of rows in which most were dropped. Expired rows are left out once a row was
+   * kept after them.
+   */
   DropTotals streak() {
     return byTasks.streak.plus(byLanes.streak);
   }
 
-  /** Shows whether the latest drops were for their age. */
+  /** The last report with drops, from the tasks or the lanes, whichever drop the larger share. */
   DropTotals lastDrops() {
     return byTasks.share >= byLanes.share ? byTasks.lastDrops : byLanes.lastDrops;
   }
@@ -124,7 +139,7 @@ final class DropShare {
     return Math.round(100 * (1 - keptShare));
   }
 
-  boolean isMost() {
+  boolean isMostlyDropped() {
     return percent() > 50;
   }
 }

@@ -33,17 +33,19 @@ record DropTotals(long rows, long dropped, long expired) {
     return rows - dropped;
   }
 
+  /** Returns these totals as if up to {@code count} of the {@link #bad} rows had never existed. */
   DropTotals withoutBad(long count) {
     long gone = Math.min(count, bad());
     return new DropTotals(rows - gone, dropped - gone, expired);
   }
 
+  /** Returns these totals as if the expired rows had never existed. */
   DropTotals withoutExpired() {
     return new DropTotals(kept() + bad(), bad(), 0);
   }
 
   /** Whether more than half of the rows were dropped. */
-  boolean isMost() {
+  boolean isMostlyDropped() {
     return rows > 0 && 2 * dropped > rows;
   }
 

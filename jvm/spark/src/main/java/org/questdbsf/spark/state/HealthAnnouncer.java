@@ -12,7 +12,23 @@ import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.status.SenderState;
 
-/** Tells the handlers and the log when the health of one query changes, and repeats nothing. */
+/**
+ * Sends a health event to the user's handlers, and a line to the log, when the health of one query
+ * changes. It remembers what it has announced, so that it repeats nothing.
+ *
+ * <p>Terms:
+ *
+ * <ul>
+ *   <li>A lane is a task's buffer of rows on an executor, with the thread that sends them to
+ *       QuestDB.
+ *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
+ *       acknowledges them. A slot is orphaned once Spark has removed its executor, and stranded if
+ *       only an operator can send it.
+ *   <li>A verdict is a health state with its cause and advice. {@code query.health} has several:
+ *       {@code lanes} covers connections and slots, {@code own} adds the query's other troubles,
+ *       and {@code verdict} adds the outages that only other queries have found.
+ * </ul>
+ */
 final class HealthAnnouncer {
   private static final int MAX_WARNED_SLOTS = 16;
 
@@ -22,7 +38,7 @@ final class HealthAnnouncer {
   /** The addresses whose current outage a write of this {@code foreachBatch} has announced. */
   private final Set<List<Endpoint>> announcedOutages = new HashSet<>();
 
-  /** The slots that were orphaned at the last {@link #announceSlots}, as {@code host:slot}. */
+  /** The slots that were orphaned at the last {@link #announceOrphans}, as {@code host:slot}. */
   private Set<String> announcedOrphans = Set.of();
 
   /** The announced trouble that is not a trouble of the lanes; null if there is none. */
@@ -44,12 +60,13 @@ final class HealthAnnouncer {
 
   /** Announces what the query's newest verdicts have changed. */
   void announceChanges() {
-    announceSlots();
+    announceOrphans();
+    warnOfStrandedSlots();
     announceVerdict();
     announceServers();
   }
 
-  private void announceSlots() {
+  private void announceOrphans() {
     Map<String, Long> orphans = WaitingSlot.byPlace(query.health.slots, WaitingSlot::isOrphaned);
     if (!announcedOrphans.containsAll(orphans.keySet())) {
       String text = query.health.orphans.health();
@@ -59,6 +76,10 @@ final class HealthAnnouncer {
       announce(query.health.verdict, ": the orphaned slots are drained; health is " + text);
     }
     announcedOrphans = orphans.keySet();
+  }
+
+  /** Warns once of each stranded slot, and again if the slot is stranded anew. */
+  private void warnOfStrandedSlots() {
     Set<String> warned = query.newest.destination.group.warnedSlots;
     warned.retainAll(query.health.stranded.stream().map(WaitingSlot::place).toList());
     for (WaitingSlot slot : query.health.stranded) {
@@ -68,13 +89,18 @@ final class HealthAnnouncer {
     }
   }
 
-  /** Makes the last event agree with the verdict. Lanes and failures have their own events. */
+  /**
+   * Announces the start or end of a trouble such as a suspended table or dropped rows. Troubles of
+   * lanes, and the query's failure, are announced by the code that records them.
+   */
   private void announceVerdict() {
     Verdict verdict = query.health.own;
     if (verdict.state() != Verdict.State.FAILED) {
       Verdict.State before = announcedTrouble;
       boolean troubleBeyondLanes = verdict.needsAttention() && !verdict.equals(query.health.lanes);
       announcedTrouble = troubleBeyondLanes ? verdict.state() : null;
+      // A later event, such as an executor's "ok", would look like the end of a trouble that lasts.
+      // So the trouble is announced again.
       boolean hiddenByLaterEvent = announcedTrouble != null && eventFollowedVerdict;
       if (announcedTrouble != before || hiddenByLaterEvent) {
         announce(verdict);
@@ -100,14 +126,15 @@ final class HealthAnnouncer {
   }
 
   private void announce(Verdict verdict, String logged) {
-    emitHealth(query.newest, null, verdict.state(), verdict.health(), logged);
+    emitHealth(query.newest, /* from= */ null, verdict.state(), verdict.health(), logged);
   }
 
   /**
-   * Returns whether to announce a health, and remembers an outage as announced. The writes of a
-   * {@code foreachBatch} announce an outage once.
+   * Records whether a write's address has an outage, and returns whether to announce this health.
+   * It returns false only for an outage that a write of the same {@code foreachBatch} has
+   * announced.
    */
-  boolean isNews(WriteState write, Health found) {
+  boolean recordHealth(WriteState write, Health found) {
     if (query.spec.kind() == WriteSpec.Kind.FOREACH_BATCH
         && found.kind() == SenderState.Kind.RECONNECTING) {
       return announcedOutages.add(write.login.endpoints());
@@ -120,7 +147,12 @@ final class HealthAnnouncer {
     announcedOutages.remove(write.login.endpoints());
   }
 
-  /** Announces the health of an executor, or of the driver's connection. */
+  /**
+   * Announces the health of an executor, or of the driver's connection.
+   *
+   * @param from null for the driver
+   * @param logged the log line after the query's id; null to log nothing
+   */
   void announceLanes(
       WriteState write, @Nullable ExecutorId from, Health found, @Nullable String logged) {
     emitHealth(write, from, Verdict.State.of(found.kind()), found.text(), logged);
@@ -132,6 +164,7 @@ final class HealthAnnouncer {
       Verdict.State state,
       String text,
       @Nullable String logged) {
+    // A twin is a hidden second record of a stream's write. The stream announces for both.
     if (query.isTwin) {
       return;
     }
@@ -149,7 +182,7 @@ final class HealthAnnouncer {
             from == null ? null : from.id(),
             from == null ? null : from.host(),
             text,
-            null,
-            null));
+            /* error= */ null,
+            /* write= */ null));
   }
 }

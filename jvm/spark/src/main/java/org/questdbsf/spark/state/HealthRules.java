@@ -13,7 +13,30 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.status.SenderState;
 
-/** Judges a query at one moment. No other class combines verdicts. */
+/**
+ * Computes the health of one query at one moment. The constructor derives the verdicts that users
+ * see, and the methods from {@link #ofWait} on say when {@code await_visible}, the user's wait for
+ * written rows, must fail. A new instance is made after each change of the query.
+ *
+ * <p>Terms:
+ *
+ * <ul>
+ *   <li>A verdict is a health state with its cause and advice. {@code a.or(b)} is the worse of two
+ *       verdicts.
+ *   <li>A lane is a task's buffer of rows on an executor, with the thread that sends them to
+ *       QuestDB. A destination is one query's use of the lanes that writes with equal settings
+ *       share. A batch write is superseded once a later one has taken over its lanes.
+ *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
+ *       acknowledges them. A slot is orphaned once Spark has removed its executor, and stranded if
+ *       only an operator can send it. The query's "own" slots are all but the stranded slots of
+ *       other writers.
+ *   <li>A survey is an executor's report of the slots in which it has found unsent rows. An adopter
+ *       is the background sender with which an executor drains slots that were left behind.
+ *   <li>The ledger is a record in a stream's checkpoint, by which the sink notices lost rows. Its
+ *       {@link Findings} include an alarm for such a loss, and the state of its audits, which
+ *       compare the ledger with the server.
+ * </ul>
+ */
 final class HealthRules {
   private static final Verdict RESTARTED = Verdict.unknown("until the restarted stream writes");
   private static final Verdict NOT_SURVEYED =
@@ -47,7 +70,7 @@ final class HealthRules {
   /** The verdict without what other writes have found. */
   final Verdict own;
 
-  /** What any write or watch has found of the servers that a stream has work for. */
+  /** What any query has found of the servers that a stream has work for. */
   final Verdict servers;
 
   /**
@@ -69,14 +92,15 @@ final class HealthRules {
         query.destinations.values().stream()
             .filter(destination -> isLive(destination, driver.slots))
             .toList();
-    // A new executor may meet this query before the stream that sends a slot.
+    // A new executor may report another stream's slot as stranded, if it has had no task of that
+    // stream yet. The filter leaves such a slot out.
     this.slots =
         driver.slots.of(live.stream().map(destination -> destination.group).toList()).stream()
             .filter(slot -> slot.isOwn() || !driver.table.anyStreamSends(slot.slot()))
-            .map(slot -> query.stream == null ? slot : query.stream.claim(slot))
+            .map(slot -> query.stream == null ? slot : query.stream.asOwnIfLeftByEarlierRun(slot))
             .toList();
     this.stranded = slots.stream().filter(slot -> !slot.isUndelivered()).toList();
-    this.surveyed = query.stream == null || query.stream.unsurveyed(driver.slots).isEmpty();
+    this.surveyed = query.stream == null || query.stream.updateSurveys(driver.slots);
     this.orphans = Advice.orphaned(slots, query.spec.options());
     this.lanes = worst(live.stream().map(this::ofConnections)).or(orphans);
     Verdict ofQuery = query.stream == null ? query.failure : ofStream(query.stream);
@@ -108,7 +132,7 @@ final class HealthRules {
       return false;
     }
     return !waiting.isEmpty()
-        || destination.drops.isMost()
+        || destination.drops.isMostlyDropped()
         || group.gauge(SfMetric.UNACKED_FRAMES, now) > 0;
   }
 
@@ -121,11 +145,15 @@ final class HealthRules {
         && destination.batch >= query.newest.destination.batch - 1;
   }
 
-  /** A run checks its server when it begins, which outdates earlier findings. */
+  /**
+   * What any query has found of a destination's server since this query began. Earlier findings are
+   * outdated, because a query checks its server when it begins.
+   */
   private Health knownOfServer(Destination destination) {
     return troubles.of(destination.newest.login, query.began, now);
   }
 
+  /** A server's known trouble, which concerns a stream only while it has rows to send there. */
   private Verdict ofServer(Destination destination, DriverState driver) {
     Health known = knownOfServer(destination);
     if (known.isOk() || query.stream == null) {
@@ -135,7 +163,9 @@ final class HealthRules {
         query.hasUnfinishedBatch()
             || driver.slots.of(List.of(destination.group)).stream()
                 .anyMatch(WaitingSlot::isUndelivered);
-    return hasWork ? Advice.of(known, "", destination.newest.spec, null) : Verdict.OK;
+    return hasWork
+        ? Advice.of(known, /* where= */ "", destination.newest.spec, /* waitsSince= */ null)
+        : Verdict.OK;
   }
 
   /** Whether a batch cannot end before a server answers. */
@@ -144,13 +174,21 @@ final class HealthRules {
         && Stream.of(lanes, own, servers).anyMatch(part -> part.state().isOfConnection());
   }
 
-  /** The driver's own attempts count before the first report, and while a batch is held back. */
+  /**
+   * The verdict on a destination's connections. A failed attempt of the driver comes first. Next is
+   * an outage at the write's start, until an executor reports. Otherwise the worst executor
+   * decides.
+   */
   private Verdict ofConnections(Destination destination) {
     if (!destination.healthOnDriver.isOk()) {
       return Advice.of(
           destination.healthOnDriver, " (driver)", destination.newest.spec, destination.heldSince);
     } else if (!destination.reported && !destination.healthAtStart.isOk()) {
-      return Advice.of(destination.healthAtStart, "", destination.newest.spec, null);
+      return Advice.of(
+          destination.healthAtStart,
+          /* where= */ "",
+          destination.newest.spec,
+          /* waitsSince= */ null);
     }
     return destination.links.keySet().stream()
         .filter(executor -> !destination.links.get(executor).health.isOk())
@@ -163,15 +201,17 @@ final class HealthRules {
 
   private Verdict ofExecutor(Destination destination, ExecutorId executor) {
     Health health = destination.links.get(executor).health;
-    // Only a lane gives up after its limit. An adopter has no limit.
-    boolean limited =
+    // An open lane gives up after the reconnect timeout, so the advice names that time. An adopter
+    // tries for ever.
+    boolean mayTimeOut =
         health.kind() == SenderState.Kind.RECONNECTING
             && !destination.group.openLanes(executor).isEmpty();
-    Instant waitsSince = limited ? health.since() : null;
+    Instant waitsSince = mayTimeOut ? health.since() : null;
+    // "Connection lost" says little. Prefer the cause of a failed attempt, if any query has one.
     if (health.isJustDisconnected()) {
       Health known = knownOfServer(destination);
       if (known.compareGravity(health) > 0) {
-        return Advice.of(known, "", destination.newest.spec, waitsSince);
+        return Advice.of(known, /* where= */ "", destination.newest.spec, waitsSince);
       }
     }
     return Advice.of(
@@ -184,13 +224,15 @@ final class HealthRules {
       return RESTARTED.or(found.alarm());
     }
     boolean sinkAwaitsSurvey = !surveyed && query.spec.kind() == WriteSpec.Kind.SINK;
+    // "Unfound" slots are named in the ledger, and no executor has looked for them yet.
     boolean searching = !found.unfound().isEmpty() || sinkAwaitsSurvey;
     boolean serverWasTried =
         query.newest.begun || found.audited() || query.newest.destination.hasAnswers();
     boolean untried = !serverWasTried && slots.stream().noneMatch(WaitingSlot::isUndelivered);
-    // A stop interrupts the writes of the open micro-batch, which is no failure.
-    Verdict caught =
-        stream.lastWrites.failureBefore(query.running ? Long.MAX_VALUE : stream.openBatch);
+    // A foreachBatch may catch a write's error and go on. After a stop, the open micro-batch is
+    // left out, because the stop itself interrupts its writes.
+    long firstIgnoredBatch = query.running ? Long.MAX_VALUE : stream.openBatch;
+    Verdict caught = stream.lastWrites.failureBefore(firstIgnoredBatch);
     return query
         .failure
         .or(caught)
@@ -221,19 +263,27 @@ final class HealthRules {
             .distinct()
             .toList();
     List<Destination> dropping =
-        live.stream().filter(destination -> destination.drops.isMost()).toList();
-    return lasting(Verdict.State.SUSPENDED, suspended, since -> Advice.suspended(since, tables))
-        .or(lasting(Verdict.State.DROPPING, dropping, since -> dropping(since, dropping.get(0))))
-        .or(lasting(Verdict.State.STRANDED, stranded, since -> Advice.stranded(since, stranded)));
+        live.stream().filter(destination -> destination.drops.isMostlyDropped()).toList();
+    Verdict ofSuspended =
+        trackTrouble(Verdict.State.SUSPENDED, suspended, since -> Advice.suspended(since, tables));
+    Verdict ofDropping =
+        trackTrouble(Verdict.State.DROPPING, dropping, since -> dropping(since, dropping.get(0)));
+    Verdict ofStranded =
+        trackTrouble(Verdict.State.STRANDED, stranded, since -> Advice.stranded(since, stranded));
+    return ofSuspended.or(ofDropping).or(ofStranded);
   }
 
-  /** Dates a trouble from when it first had causes, and forgets that date when none is left. */
-  private Verdict lasting(Verdict.State state, List<?> causes, Function<Instant, Verdict> words) {
+  /**
+   * Returns the verdict on a trouble, or OK if it has no causes. Records in the query when the
+   * trouble began, and removes that time when it ends.
+   */
+  private Verdict trackTrouble(
+      Verdict.State state, List<?> causes, Function<Instant, Verdict> verdictSince) {
     if (causes.isEmpty()) {
       query.troubleSince.remove(state);
       return Verdict.OK;
     }
-    return words.apply(query.troubleSince.computeIfAbsent(state, key -> now.instant()));
+    return verdictSince.apply(query.troubleSince.computeIfAbsent(state, key -> now.instant()));
   }
 
   private Verdict dropping(Instant since, Destination destination) {
@@ -244,7 +294,8 @@ final class HealthRules {
   }
 
   /**
-   * The verdict that a wait for rows shows. The caller of a failed batch write has had its error.
+   * The verdict that {@code await_visible} shows. It leaves out the failure of a batch write, which
+   * was already thrown to the write's caller.
    */
   Verdict ofWait() {
     if (query.isSuperseded()) {
@@ -254,7 +305,10 @@ final class HealthRules {
     return isFailedBatchWrite ? lanes : verdict;
   }
 
-  /** The trouble that no wait can end without an operator; OK if there is none. */
+  /**
+   * The trouble that fails {@code await_visible} at once, because waiting cannot cure it: a failed
+   * query or slot, lost or stranded rows, or too many drops. OK if there is none.
+   */
   Verdict hopeless() {
     Verdict shown = ofWait();
     boolean halted =
@@ -262,8 +316,8 @@ final class HealthRules {
             && live.stream()
                 .anyMatch(destination -> destination.group.gauge(SfMetric.FAILED_SLOTS, now) > 0);
     boolean failed = query.failure.needsAttention() && shown.state() == Verdict.State.FAILED;
-    boolean answersForHalt = halted && !query.isSuperseded();
-    if (failed || answersForHalt) {
+    boolean ownsHaltedSlot = halted && !query.isSuperseded();
+    if (failed || ownsHaltedSlot) {
       return shown;
     } else if (query.findings().alarm().state() == Verdict.State.LOST) {
       return query.findings().alarm();
@@ -274,8 +328,8 @@ final class HealthRules {
   }
 
   /**
-   * While tasks run, the totals may have their drops but not yet their rows, so the verdict from
-   * before those tasks stands.
+   * The verdict on all drops since the query began. The totals may have the drops of running tasks
+   * but not yet their rows, so the verdict from before those tasks stands until they commit.
    */
   Verdict runDropsAtLastCommit() {
     boolean tasksRun = live.stream().anyMatch(destination -> destination.tasksRun);

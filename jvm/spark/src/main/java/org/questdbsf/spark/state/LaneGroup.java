@@ -15,9 +15,17 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.SlotStatus;
 import org.questdbsf.spark.report.Snapshot;
 
-/** The lanes that writes with equal settings share, as each executor last reported them. */
+/**
+ * The driver's record of the lanes that writes with equal settings share: each executor's last
+ * report on them, and which queries use them.
+ *
+ * <p>A lane is a task's buffer of rows on an executor, with the thread that sends them to QuestDB.
+ * Lanes outlive a write, so several queries may use them in turn. Each such use is a {@link
+ * Destination}, called a user here.
+ */
 final class LaneGroup {
-  /** Only an open connection checks a table, so its findings expire. */
+
+  /** Gauges about tables expire after this time, since only an open connection refreshes them. */
   private static final long TABLE_GAUGE_TTL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   record LastReport(Snapshot snapshot, long atNanos) {}
@@ -28,7 +36,10 @@ final class LaneGroup {
   /** The newest report of each executor that still runs. */
   final Map<ExecutorId, LastReport> reports = new HashMap<>();
 
-  /** The stranded slots that have had their warning, as {@code host:slot}. */
+  /**
+   * The directories with rows that nothing sends, as {@code host:slot}, of which a warning has
+   * told.
+   */
   final Set<String> warnedSlots = new HashSet<>();
 
   /**
@@ -41,7 +52,10 @@ final class LaneGroup {
     this.key = key;
   }
 
-  /** Makes a destination the last user, which supersedes its caller's queries of the same kind. */
+  /**
+   * Makes a destination the last user. Earlier users of the same caller and kind (stream or batch
+   * write) are marked as superseded: the new user takes over their unsent rows.
+   */
   void usedBy(Destination destination) {
     QueryState query = destination.query;
     users.remove(destination);
@@ -56,7 +70,7 @@ final class LaneGroup {
   }
 
   /** Keeps a snapshot, and returns true, unless a newer snapshot has overtaken it. */
-  boolean accept(Snapshot snapshot, Moment now) {
+  boolean keepIfNewest(Snapshot snapshot, Moment now) {
     LastReport last = reports.get(snapshot.executor());
     if (last != null && snapshot.number() < last.snapshot.number()) {
       return false;
@@ -66,9 +80,17 @@ final class LaneGroup {
     return true;
   }
 
-  /** The users that still answer for the lanes. */
+  /** The users that are still responsible for the rows in the lanes. */
   List<Destination> owners() {
     return users.stream().filter(user -> user.query.running || !user.superseded).toList();
+  }
+
+  /** Drops the report and the health of an executor that Spark has removed. */
+  void forgetExecutor(String id) {
+    reports.keySet().removeIf(executor -> executor.id().equals(id));
+    for (Destination user : users) {
+      user.links.keySet().removeIf(executor -> executor.id().equals(id));
+    }
   }
 
   Health health(ExecutorId executor) {

@@ -18,7 +18,12 @@ final class LastWrites {
    */
   private final Map<List<String>, Outcome> byTable = new LinkedHashMap<>();
 
-  /** Takes OK for a success. A failure may be reported after the retry that has mended it. */
+  /**
+   * Records how a write has ended. The write that began last wins, because a failure may be
+   * reported after its successful retry.
+   *
+   * @param failure OK for a success
+   */
   void ended(WriteSpec write, long batch, Verdict failure) {
     byTable.values().removeIf(old -> old.batch < batch - 1);
     byTable.merge(

@@ -22,7 +22,10 @@ final class LatestEvents {
     this.table = table;
   }
 
-  /** Keeps an event, except a start or a normal end. A write's id gives way to its query's id. */
+  /**
+   * Keeps an event, except a start or a normal end. An event from a {@code foreachBatch} has the id
+   * of one write, and is kept with the stream's id, which users know.
+   */
   void keep(SfEvent event) {
     if (event.kind() == SfEvent.Kind.STARTED || event.kind() == SfEvent.Kind.ENDED) {
       return;

@@ -33,14 +33,28 @@ import org.questdbsf.spark.report.SlotStatus;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * A query at one moment. The counters, the progress, both tabs and the gauges only render this.
+ * A copy of one query's metrics and health at one moment, which other threads may read. Python's
+ * {@code counters}, a stream's progress, the Spark UI and the gauges are all rendered from it.
+ *
+ * <p>Terms:
+ *
+ * <ul>
+ *   <li>A lane is a task's buffer of rows on an executor, with the thread that sends them to
+ *       QuestDB. A destination is one query's use of the lanes that writes with equal settings
+ *       share.
+ *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
+ *       acknowledges them. It is orphaned once Spark has removed that executor.
+ *   <li>A verdict is a health state with its cause and advice.
+ * </ul>
  *
  * @param target the table, or the column that names the table
  * @param servers as {@code host:port}; absent for a write that was refused at its start
  * @param end absent until Spark has announced the end
  * @param isActive whether rows may still move, as they do from disk after the end
- * @param isCurrent whether the query is active, or has a trouble that is still open
+ * @param isCurrent whether the query is active, or has ended in a trouble that users should still
+ *     see
  * @param superseded whether a later write has taken over the lanes and their backlog
+ * @param visibility what {@code await_visible} needs to know to wait for the rows
  */
 public record QuerySnapshot(
     String id,
@@ -68,7 +82,11 @@ public record QuerySnapshot(
       Map<SfMetric, Long> metrics,
       List<SlotStatus> lanes) {}
 
-  /** Takes the counters of the query, or of one of its writes. */
+  /**
+   * Copies the state of a query.
+   *
+   * @param counters those of the whole query, or of one of its writes
+   */
   static QuerySnapshot of(QueryState query, MetricValues counters, DriverState driver) {
     HealthRules health = query.health;
     Visibility visibility = Visibility.of(query, driver.slots);
@@ -102,6 +120,7 @@ public record QuerySnapshot(
         write -> write.settings().config().endpoints().stream().map(Endpoint::toString), ",");
   }
 
+  /** Returns every metric: counters from {@code counters}, and all others from {@code gauge}. */
   static Map<SfMetric, Long> values(MetricValues counters, ToLongFunction<SfMetric> gauge) {
     Map<SfMetric, Long> values = new EnumMap<>(SfMetric.class);
     for (SfMetric metric : SfMetric.values()) {
@@ -128,16 +147,27 @@ public record QuerySnapshot(
     }
     MetricSum sum = sum(metric, destinations, group -> group.gauge(metric, now));
     if (metric == SfMetric.OLDEST_UNACKED_MILLIS) {
-      slots.stream()
-          .filter(WaitingSlot::isOrphaned)
-          .forEach(
-              slot -> sum.add("", TimeUnit.NANOSECONDS.toMillis(now.nanos() - slot.sinceNanos())));
-      destinations.stream()
-          .flatMap(destination -> Stream.of(destination.heldSince, destination.query.waitsSince))
-          .filter(Objects::nonNull)
-          .forEach(since -> sum.add("", Duration.between(since, now.instant()).toMillis()));
+      addUnreportedAges(sum, destinations, slots, now);
     }
     return sum.value();
+  }
+
+  /**
+   * Adds the waits that no executor reports: those of orphaned slots, and of batches that wait for
+   * a server. For this metric, {@code oldest} keeps the maximum and ignores the place.
+   */
+  private static void addUnreportedAges(
+      MetricSum oldest, List<Destination> destinations, List<WaitingSlot> slots, Moment now) {
+    String anyPlace = "";
+    for (WaitingSlot slot : slots) {
+      if (slot.isOrphaned()) {
+        oldest.add(anyPlace, TimeUnit.NANOSECONDS.toMillis(now.nanos() - slot.sinceNanos()));
+      }
+    }
+    destinations.stream()
+        .flatMap(destination -> Stream.of(destination.heldSince, destination.query.waitsSince))
+        .filter(Objects::nonNull)
+        .forEach(since -> oldest.add(anyPlace, Duration.between(since, now.instant()).toMillis()));
   }
 
   private static MetricSum sum(
@@ -146,6 +176,8 @@ public record QuerySnapshot(
     Set<LaneGroup> counted = new HashSet<>();
     for (Destination destination : destinations) {
       if (counted.add(destination.group)) {
+        // Groups with one sf_dir see the same slots. MetricSum counts those once for each
+        // directory.
         String sfDir = destination.newest.spec.options().text(SfOption.SF_DIR).orElse("");
         sum.add(sfDir, value.applyAsLong(destination.group));
       }
@@ -228,6 +260,7 @@ public record QuerySnapshot(
       own.put("health", executor.health.text()).put("removed", executor.removed);
       own.putArray("lanes").addAll(lanes(executor));
       executor.metrics.forEach((metric, value) -> own.put(metric.key(), value));
+      // The driver counts undelivered rows by slot, so an executor has no value of its own.
       own.remove(SfMetric.UNDELIVERED_ROWS.key());
     }
     ObjectNode bySlot = json.putObject("undelivered_rows_by_slot");

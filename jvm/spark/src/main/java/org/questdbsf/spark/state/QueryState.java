@@ -24,7 +24,27 @@ import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Verdict;
 
-/** A query as its user knows it: a batch write, or a run of a stream with all its writes. */
+/**
+ * The driver's mutable record of one query: a batch write, or one run of a stream (from start to
+ * stop) with all its writes. It sums the counters and dropped rows, and {@link #publish} recomputes
+ * and announces the health.
+ *
+ * <p>Terms:
+ *
+ * <ul>
+ *   <li>A lane is a task's buffer of rows on an executor, with the thread that sends them to
+ *       QuestDB. A destination is one query's use of the lanes that writes with equal settings
+ *       share.
+ *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
+ *       acknowledges them. An executor adopts a slot that was left behind, in order to send its
+ *       rows.
+ *   <li>A verdict is a health state with its cause and advice. The ledger is a record in a stream's
+ *       checkpoint, by which the sink notices lost rows.
+ *   <li>{@code await_visible} is the user's call that waits until written rows can be queried. It
+ *       raises an error if most rows were dropped. Those drops are later excused: they leave the
+ *       totals, so that they do not fail every later wait.
+ * </ul>
+ */
 public final class QueryState {
   private static final int MAX_NAMES = 5;
   private static final int MAX_ADOPTIONS = 16_384;
@@ -32,7 +52,7 @@ public final class QueryState {
   /** Beyond so many, destinations without recent writes or trouble are dropped. */
   private static final int MAX_IDLE_DESTINATIONS = 16;
 
-  /** Nothing restarts a batch write, so its trouble stays open only for so long. */
+  /** Nothing restarts a batch write, so its final trouble is shown only for so long. */
   private static final Duration BATCH_TROUBLE_TTL = Duration.ofHours(1);
 
   final Moment began;
@@ -59,7 +79,10 @@ public final class QueryState {
    */
   final Map<ExecutorId, MetricValues> byExecutor = new TreeMap<>();
 
-  /** Since when the query is suspended, dropping or stranded. An entry ends with its trouble. */
+  /**
+   * Since when the query has had a suspended table, mostly dropped rows, or slots that nothing
+   * sends. An entry ends with its trouble.
+   */
   final Map<Verdict.State, Instant> troubleSince = new EnumMap<>(Verdict.State.class);
 
   final WrittenTables tables = new WrittenTables();
@@ -106,7 +129,11 @@ public final class QueryState {
   /** Who has made this batch write. */
   Caller caller = Caller.APPLICATION;
 
-  /** Whether this batch write exists only for its session's wait, while a stream shows it. */
+  /**
+   * Whether this is a twin. A twin is a hidden second record of a write that a {@code foreachBatch}
+   * makes on another thread. It lets the session's {@code await_visible} wait for that write as for
+   * any batch write.
+   */
   boolean isTwin;
 
   /** The totals for which {@code await_visible} has raised, until they are excused. */
@@ -123,7 +150,9 @@ public final class QueryState {
   /** Since when an unfinished batch has waited for a server; null while no batch waits. */
   @Nullable Instant waitsSince;
 
-  /** The result of the last {@link #judge}, which follows each event that changes the query. */
+  /**
+   * The result of the last {@link #updateHealth}, which follows each event that changes the query.
+   */
   HealthRules health;
 
   private final DriverState driver;
@@ -141,6 +170,11 @@ public final class QueryState {
     this.name = name;
     this.stream = stream;
     this.announcer = new HealthAnnouncer(this, driver);
+  }
+
+  /** Creates the state of a batch write, or of any write that was refused at its start. */
+  static QueryState withoutStream(DriverState driver, WriteSpec spec) {
+    return new QueryState(driver, spec, /* name= */ null, /* stream= */ null);
   }
 
   boolean isStream() {
@@ -183,19 +217,41 @@ public final class QueryState {
     return stream == null ? Findings.NONE : stream.findings;
   }
 
+  /** Takes over the destinations of this stream's previous run. */
+  void takeOverFrom(QueryState previous) {
+    for (Destination destination : previous.destinations.values()) {
+      destination.runningWrites = 0;
+      inherit(destination);
+    }
+    // The waiting rows may be for tables that this run never writes to.
+    if (spec.kind() == WriteSpec.Kind.FOREACH_BATCH && previous.hasWaitingRows()) {
+      tables.addAll(previous.tables.copyAll());
+    }
+    previous.destinations.clear();
+  }
+
+  Destination getOrAddDestination(LaneGroup group) {
+    if (!destinations.containsKey(group.key)) {
+      inherit(new Destination(group, this));
+    }
+    return destinations.get(group.key);
+  }
+
   /** Takes over a destination, and the rows that earlier queries have left in its lanes. */
-  void inherit(Destination destination) {
+  private void inherit(Destination destination) {
     destinations.put(destination.group.key, destination);
     destination.query = this;
     destination.drops = new DropShare();
     destination.totals = DropTotals.NONE;
-    destination.raisedLetters = 0;
+    destination.badRowsAtLastThrow = 0;
     List<WaitingSlot> waiting = driver.slots.of(List.of(destination.group));
     countRows(destination, new MetricValues(), WaitingSlot.rows(waiting, WaitingSlot::isCommitted));
   }
 
   /**
-   * Counts adopted rows once for the query, and once for each destination that shares the adopter.
+   * Adds the rows of an adopted slot to the totals against which drops are measured. Reports repeat
+   * an adoption, so it counts once for the query and once for each destination. Rows that are known
+   * from a task's commit were counted before, and are skipped.
    */
   void adopt(Destination destination, SlotTable.Adoption adoption, long rows) {
     Set<String> counted = adoptions.computeIfAbsent(adoption, key -> new HashSet<>());
@@ -203,22 +259,28 @@ public final class QueryState {
       totals = totals.plus(new MetricValues(), rows);
     }
     String key = destination.group.key;
-    if (counted.add(key) && !driver.slots.isCommitted(adoption, Set.of(key))) {
+    boolean isNewToDestination = counted.add(key);
+    if (isNewToDestination && !driver.slots.isCommitted(adoption, Set.of(key))) {
       destination.drops.adopted += rows;
       destination.count(new MetricValues(), rows);
     }
   }
 
+  /**
+   * Adds an increase of a write's counters to all sums.
+   *
+   * @param executor null for what the driver itself has counted
+   */
   void count(WriteState write, @Nullable ExecutorId executor, MetricValues gain) {
     write.counters.add(gain);
     counters.add(gain);
-    if (!isTwin) {
+    if (!isTwin) { // the stream counts the same rows
       driver.counters.add(gain);
     }
     if (executor != null) {
       byExecutor.computeIfAbsent(executor, key -> new MetricValues()).add(gain);
     }
-    countRows(write.destination, gain, 0);
+    countRows(write.destination, gain, /* inherited= */ 0);
     if (gain.get(SfMetric.ROWS_DROPPED) > 0) {
       lastDropper = write.spec;
     }
@@ -237,7 +299,7 @@ public final class QueryState {
     raised = totals;
     destinations
         .values()
-        .forEach(destination -> destination.raisedLetters = destination.totals.bad());
+        .forEach(destination -> destination.badRowsAtLastThrow = destination.totals.bad());
   }
 
   /** Takes the drops for which {@code await_visible} has raised out of the totals. */
@@ -245,23 +307,23 @@ public final class QueryState {
     totals = totals.withoutBad(raised.bad()).withoutExpired();
     for (Destination destination : destinations.values()) {
       destination.totals =
-          destination.totals.withoutBad(destination.raisedLetters).withoutExpired();
-      destination.raisedLetters = 0;
+          destination.totals.withoutBad(destination.badRowsAtLastThrow).withoutExpired();
+      destination.badRowsAtLastThrow = 0;
     }
     raised = null;
     droppedBeforeTasks = Verdict.OK;
-    judge();
+    updateHealth();
   }
 
-  /** The caller of a failed write has had its error, so the write's dead letters fail no wait. */
+  /** Excuses the drops of a failed write, because its caller has already had an error. */
   void excuseDropsOf(WriteState failed) {
-    long letters = DropTotals.NONE.plus(failed.counters, 0).bad();
-    totals = totals.withoutBad(letters);
-    failed.destination.totals = failed.destination.totals.withoutBad(letters);
+    long badRows = DropTotals.NONE.plus(failed.counters, /* inherited= */ 0).bad();
+    totals = totals.withoutBad(badRows);
+    failed.destination.totals = failed.destination.totals.withoutBad(badRows);
     droppedBeforeTasks = Verdict.OK;
   }
 
-  /** Keeps the reason if an event is about dropped rows. Another log line names their file. */
+  /** If an event is about dropped rows, keeps its message from the error code on as the reason. */
   void noteDrop(SfEvent event) {
     boolean droppedFrame = event.error() != null && event.error().policy().equals("DROP");
     if (event.kind() == SfEvent.Kind.DEAD_LETTER || droppedFrame) {
@@ -273,7 +335,8 @@ public final class QueryState {
     }
   }
 
-  HealthRules judge() {
+  /** Recomputes {@link #health} and returns it. Announces nothing. */
+  HealthRules updateHealth() {
     health = new HealthRules(this, driver);
     return health;
   }
@@ -281,7 +344,7 @@ public final class QueryState {
   /** Recomputes the verdict, and tells the handlers, the ledger and Spark what has changed. */
   void publish() {
     destinations.values().forEach(this::settleDrops);
-    judge();
+    updateHealth();
     if (!health.batchWaits()) {
       waitsSince = null;
     } else if (waitsSince == null) {
@@ -298,12 +361,13 @@ public final class QueryState {
       announcer.announceChanges();
     }
     if (stream != null) {
-      stream.record(health.slots, health.surveyed);
+      stream.updateLedger(health.slots, health.surveyed);
       stream.display.accept(health.verdict);
     }
     releaseIdleDestinations();
   }
 
+  /** Updates the dropped share of a destination's latest rows. */
   private void settleDrops(Destination destination) {
     List<WaitingSlot> waiting = driver.slots.of(List.of(destination.group));
     long committedRows = WaitingSlot.rows(waiting, WaitingSlot::isCommitted);
@@ -328,7 +392,7 @@ public final class QueryState {
         && !stream.onDisk().contains(destination);
   }
 
-  /** Whether this is an ended batch write, and a later query answers for its lanes. */
+  /** Whether this is an ended batch write, and a later query has taken over its lanes. */
   boolean isSuperseded() {
     boolean isEndedBatchWrite = !running && stream == null;
     return isEndedBatchWrite && newest != null && newest.destination.superseded;
@@ -339,7 +403,9 @@ public final class QueryState {
         && health.slots.stream().anyMatch(WaitingSlot::isUndelivered);
   }
 
-  /** Whether rows may still move, or the query has ended in a trouble that is still open. */
+  /**
+   * Whether rows may still move, or the query has ended in a trouble that users should still see.
+   */
   boolean isCurrent() {
     Verdict verdict = health.verdict;
     if (running || hasWaitingRows()) {
@@ -351,7 +417,10 @@ public final class QueryState {
     return endedInTrouble && !replaced && !expired;
   }
 
-  /** Whether {@code await_visible} has yet to see this batch write. A staged write waits itself. */
+  /**
+   * Whether {@code await_visible} has yet to see the rows of this batch write. A write through a
+   * staging table needs no such wait, because it waits for its rows before it returns.
+   */
   boolean isUnconfirmed() {
     boolean isAcceptedBatchWrite = !isStream() && newest != null;
     if (!isAcceptedBatchWrite || confirmed || spec.isStaged()) {
@@ -360,14 +429,18 @@ public final class QueryState {
     return !failure.needsAttention() || hasWaitingRows();
   }
 
-  /** Forgets an address of the previous run that this run has {@linkplain Moves replaced}. */
+  /**
+   * If the stream has restarted with a {@linkplain Moves new address} for the same database, moves
+   * the tables of the old address to the new one.
+   */
   private void followMoves() {
     Map<Boolean, List<WriteState>> ofThisRun =
         destinations.values().stream()
             .map(destination -> destination.newest)
             .collect(Collectors.partitioningBy(write -> write.query == this));
     List<WriteState> current = ofThisRun.get(true);
-    for (WriteState earlier : ofThisRun.get(false)) {
+    List<WriteState> ofEarlierRuns = ofThisRun.get(false);
+    for (WriteState earlier : ofEarlierRuns) {
       List<Endpoint> address = earlier.login.endpoints();
       if (current.stream().noneMatch(write -> write.login.endpoints().equals(address))) {
         current.stream()
@@ -378,14 +451,19 @@ public final class QueryState {
     }
   }
 
-  /** A stream without input still answers for the tables of its earlier runs. */
-  List<WrittenTables.OnServer> writtenTables() {
+  /**
+   * Brings {@link #tables} up to date, and returns the tables that {@code await_visible} must ask
+   * about. They include those in the ledger, so a stream without new input still waits for the
+   * tables of its earlier runs.
+   */
+  List<WrittenTables.OnServer> refreshWrittenTables() {
     followMoves();
-    for (WrittenTables.OnServer server : tables.copy(null)) {
-      tables.add(server.login(), List.of(), findings().tables());
+    for (WrittenTables.OnServer server : tables.copyAll()) {
+      tables.add(server.login(), /* hosts= */ List.of(), findings().tables());
     }
+    // A batch write without rows needs no wait, unless a host has acknowledged rows of its lanes.
     boolean wrote = isStream() || counters.get(SfMetric.ROWS_WRITTEN) > 0;
-    return tables.copy(null).stream().filter(server -> wrote || !server.hosts().isEmpty()).toList();
+    return tables.copyAll().stream().filter(server -> wrote || !server.hosts().isEmpty()).toList();
   }
 
   String target() {

@@ -20,11 +20,26 @@ import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 
 /**
- * The queries, writes and lanes that a driver remembers.
+ * The driver's registry of queries and their writes. It looks them up for reports, displays and
+ * waits, and evicts old ones so that memory stays bounded.
  *
- * <p>Only history is evicted. A query stays while it runs, has waiting rows or has an open trouble.
- * A later query with the same name and target closes that trouble, so the table does not grow with
- * the number of writes.
+ * <p>A query is current, and stays, while it runs, has rows waiting on disk, or has ended in a
+ * trouble that users should still see. A later query with the same name and target closes that
+ * trouble. Ended queries that nothing needs are history, and only history is evicted for lack of
+ * room.
+ *
+ * <p>Terms:
+ *
+ * <ul>
+ *   <li>{@code await_visible} is the user's call that waits until written rows can be queried. A
+ *       batch write is unconfirmed until such a wait has seen its rows. A caller is the application
+ *       or a Spark Connect client.
+ *   <li>A lane is a task's buffer of rows on an executor, with the thread that sends them to
+ *       QuestDB. A destination is one query's use of the lanes that writes with equal settings
+ *       share. A batch write is superseded once a later one has taken over its lanes.
+ *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
+ *       acknowledges them. A write that "stores" commits once its rows are there.
+ * </ul>
  */
 public final class QueryTable {
   /**
@@ -35,12 +50,15 @@ public final class QueryTable {
   private static final int MAX_LISTED_HISTORY = 20;
   private static final int MAX_CALLERS = 4096;
 
-  /** The prefix of a refused write's key. Only the tab and the gauge show such a write. */
+  /**
+   * The prefix of a refused write's key. Only the Spark UI and the health gauge show such a write.
+   */
   static final String REFUSED = "refused ";
 
   /**
    * What {@code await_visible} has yet to see of batch writes.
    *
+   * @param table null for all tables
    * @param evicted the tables of writes that have left the history
    * @param evictions the number of such writes so far
    * @param isKnown whether any batch write went to the table
@@ -80,12 +98,14 @@ public final class QueryTable {
     this.driver = driver;
   }
 
+  /** Adds a query, and evicts the earlier run or refused start with the same key. */
   QueryState add(String key, QueryState query) {
     Stream.of(key, REFUSED + key).map(queries::get).filter(Objects::nonNull).forEach(this::evict);
     queries.put(key, query);
     return query;
   }
 
+  /** Marks the stopped queries with the same name and target as replaced by this one. */
   void closeTroublesBefore(QueryState later) {
     for (QueryState earlier : queries.values()) {
       if (!earlier.replaced && replaces(later, earlier)) {
@@ -104,10 +124,11 @@ public final class QueryTable {
         && earlier.target().equals(later.target());
   }
 
+  /** Records a query's end, and evicts the oldest history of its kind beyond the limit. */
   void ended(QueryState query, SfEvent end) {
     query.stop();
     query.end = end;
-    query.judge();
+    query.updateHealth();
     // A stream may have restarted before Spark announces its end.
     if (queries.containsValue(query)) {
       endedQueries.add(query);
@@ -121,7 +142,10 @@ public final class QueryTable {
     history.subList(0, Math.max(0, history.size() - MAX_HISTORY)).forEach(this::evict);
   }
 
-  /** Keeps an ended write of a stream while executors may report under its id. */
+  /**
+   * Records the end of a stream's write. Beyond the limit, forgets the oldest ended write under
+   * whose id no executor reports any more.
+   */
   void ended(WriteState write) {
     if (endedWrites.add(write) && endedWrites.size() > MAX_HISTORY) {
       for (WriteState old : endedWrites) {
@@ -135,6 +159,7 @@ public final class QueryTable {
     }
   }
 
+  /** Ends all queries, because this JVM has begun another Spark application. */
   void applicationChanged() {
     evictedTables.clear();
     queries.values().forEach(QueryState::stop);
@@ -157,14 +182,14 @@ public final class QueryTable {
 
     boolean failsWait =
         query.isUnconfirmed() && !query.replaced && query.health.hopeless().needsAttention();
-    return !query.isCurrent() && !namesReportsOfWaitingRows(query) && !failsWait;
+    return !query.isCurrent() && !isNeededForReports(query) && !failsWait;
   }
 
   /**
    * An executor reports on stored rows under the id of the last write that gave it a task. So a
    * superseded write must stay known while rows wait in its lanes.
    */
-  private static boolean namesReportsOfWaitingRows(QueryState query) {
+  private static boolean isNeededForReports(QueryState query) {
     if (!query.isSuperseded() || !query.spec.stores()) {
       return false;
     }
@@ -174,19 +199,23 @@ public final class QueryTable {
   }
 
   private void evict(QueryState query) {
+    // A later await_visible must still ask about the write's tables, so they are kept.
     if (query.isUnconfirmed() && isOfThisApplication(query)) {
       WrittenTables ofCaller =
           evictedTables.computeIfAbsent(query.caller, key -> new WrittenTables());
-      ofCaller.addAll(query.writtenTables());
+      ofCaller.addAll(query.refreshWrittenTables());
       evictions++;
-      if (query.spec.stores()) { // a wait for one table must find the rows in the shared lanes
+      if (query.spec.stores()) {
+        // The rows may still wait in lanes that the caller's later batch writes have taken over.
+        // Those writes get the tables too, so that a wait for one table covers their lanes.
         query.newest.destination.group.owners().stream()
             .filter(heir -> !heir.query.isStream() && heir.query.caller.equals(query.caller))
-            .forEach(heir -> heir.query.tables.addAll(query.writtenTables()));
+            .forEach(heir -> heir.query.tables.addAll(query.refreshWrittenTables()));
       }
     }
     queries.values().remove(query);
     endedQueries.remove(query);
+    // A restarted stream has no destinations left. Its write stays, for the next run to continue.
     if (query.newest != null && !query.destinations.isEmpty()) {
       writes.remove(query.newest.id(), query.newest);
     }
@@ -194,6 +223,7 @@ public final class QueryTable {
     driver.output.evicted(query);
   }
 
+  /** Removes a destination from its group of lanes, and forgets a group that nobody uses. */
   void release(Destination destination) {
     LaneGroup group = destination.group;
     if (group.users.remove(destination) && group.users.isEmpty()) {
@@ -203,6 +233,7 @@ public final class QueryTable {
     }
   }
 
+  /** Whether a running stream sends the rows that were left in this slot. */
   boolean anyStreamSends(String slot) {
     return queries.values().stream()
         .filter(query -> query.running && query.stream != null)
@@ -248,6 +279,7 @@ public final class QueryTable {
     Map<String, QueryState> listed = new LinkedHashMap<>();
     int room = withHistory ? MAX_LISTED_HISTORY : 0;
     for (QueryState query : newestFirst) {
+      // A twin is a second record of a write that is already listed with its stream.
       if (!isOfThisApplication(query) || query.isTwin) {
         continue;
       }
@@ -257,8 +289,8 @@ public final class QueryTable {
         }
         room--;
       }
-      // A refused restart has the id of the stream's last run, and hides that run unless rows may
-      // move.
+      // Two entries share an id only if a stream's restart was refused. The refusal is shown,
+      // unless the earlier run still runs or has waiting rows.
       listed.merge(
           query.spec.queryId(),
           query,
@@ -279,8 +311,10 @@ public final class QueryTable {
     if (metric.kind() == SfMetric.Kind.COUNTER) {
       return driver.counters.get(metric);
     }
-    listed(false).forEach(QueryState::publish);
-    List<QueryState> current = listed(false);
+    // Time alone can change health, and with it which queries are current. So refresh, then list.
+    listed(/* withHistory= */ false).forEach(QueryState::publish);
+    List<QueryState> current = listed(/* withHistory= */ false);
+    // These slots are named in a stream's checkpoint, and no executor has looked for them yet.
     List<SlotUse> unfound =
         current.stream().flatMap(query -> query.findings().unfound().stream()).toList();
     return QuerySnapshot.gauge(
@@ -312,7 +346,7 @@ public final class QueryTable {
 
   /** A caller's unconfirmed batch writes that began during the micro-batches of a stream. */
   public List<QueryState> unconfirmedDuring(String streamId, Caller caller) {
-    return unconfirmed(caller, null).queries.stream()
+    return unconfirmed(caller, /* table= */ null).queries.stream()
         .filter(query -> query.possibleStreams.contains(streamId))
         .toList();
   }
@@ -323,12 +357,12 @@ public final class QueryTable {
         .map(Map.Entry::getValue);
   }
 
-  /** {@code await_visible} has raised for the dropped rows of a query. */
+  /** {@code await_visible} has thrown for the dropped rows of a query. */
   public void dropsWereRaised(QueryState query) {
     query.dropsWereRaised();
   }
 
-  /** {@code await_visible} has raised because a login may not ask about its tables. */
+  /** {@code await_visible} has thrown because a login may not ask about its tables. */
   public void refusalWasRaised(List<QueryState> awaited, ConnectSettings refused) {
     for (QueryState query : awaited) {
       ConnectSettings login = query.newest.login;
@@ -359,6 +393,7 @@ public final class QueryTable {
   /** {@code await_visible} has seen the rows. */
   public void confirmed(Unconfirmed seen) {
     seen.queries.forEach(query -> query.confirmed = true);
+    // A write that was evicted during the wait may have rows that the wait has not covered.
     if (seen.evictions == evictions) {
       evictedTables(seen.caller).forEach(tables -> tables.remove(seen.table));
     }
@@ -369,7 +404,7 @@ public final class QueryTable {
       List<QueryState> some, List<WrittenTables.OnServer> further) {
     WrittenTables all = new WrittenTables();
     all.addAll(further);
-    some.forEach(query -> all.addAll(query.writtenTables()));
-    return all.copy(null);
+    some.forEach(query -> all.addAll(query.refreshWrittenTables()));
+    return all.copyAll();
   }
 }

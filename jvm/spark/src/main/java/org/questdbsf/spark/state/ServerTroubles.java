@@ -14,8 +14,11 @@ import org.questdbsf.runtime.LruMap;
 import org.questdbsf.spark.report.Health;
 
 /**
- * The servers that are away or refuse a login, whichever write or watch has found that out. Each
- * failed attempt renews a trouble, and an answer ends it. A refusal concerns only its own login.
+ * Remembers which servers cannot be reached or refuse a login, so that one query's finding can show
+ * in the health of others. Each failed attempt renews such a trouble, and an answer ends it.
+ *
+ * <p>A server has three kinds of key in one map: for a failed attempt to connect, for a refused
+ * login (which concerns only those credentials), and for a connection that was just lost.
  */
 final class ServerTroubles {
   private static final int MAX_TROUBLES = 256;
@@ -31,6 +34,7 @@ final class ServerTroubles {
   /** A write with a wrong proxy or certificate says nothing about writes with other settings. */
   private static List<Object> serverKey(ConnectSettings settings) {
     TlsSettings tls = settings.tlsSettings();
+    // Unlike List.of, Arrays.asList allows nulls.
     return Arrays.asList(
         Set.copyOf(settings.endpoints()),
         settings.tls(),
@@ -45,7 +49,10 @@ final class ServerTroubles {
     return List.of(serverKey(settings), settings.credentials());
   }
 
-  /** A lost connection has a key of its own, so that it replaces no failed attempt. */
+  /**
+   * Wraps the server key to make a distinct key. A lost connection must not overwrite a failed
+   * attempt, whose cause says more.
+   */
   private static List<Object> connectionKey(ConnectSettings settings) {
     return List.of(serverKey(settings));
   }
@@ -60,7 +67,7 @@ final class ServerTroubles {
   /**
    * Takes an attempt that has failed, or OK for an answer. Returns whether anything has changed.
    */
-  boolean attempted(ConnectSettings settings, Health found, Moment now) {
+  boolean recordAttempt(ConnectSettings settings, Health found, Moment now) {
     if (found.isOk()) {
       if (troubles.isEmpty()) {
         return false;
@@ -76,21 +83,21 @@ final class ServerTroubles {
 
   /**
    * The newest failed attempt with these settings after some moment, or else a connection that was
-   * lost since then. OK if neither is known.
+   * lost since then. OK if neither is known. Also forgets the expired troubles.
    */
   Health of(ConnectSettings settings, Moment after, Moment now) {
     if (troubles.isEmpty()) {
       return Health.OK;
     }
     troubles.values().removeIf(trouble -> now.nanos() - trouble.atNanos > TTL_NANOS);
+    Comparator<Trouble> failedAttemptsFirst =
+        Comparator.comparing(trouble -> trouble.health.isJustDisconnected());
     return Stream.of(
             troubles.get(loginKey(settings)),
             troubles.get(serverKey(settings)),
             troubles.get(connectionKey(settings)))
         .filter(trouble -> trouble != null && trouble.atNanos - after.nanos() >= 0)
-        .min(
-            Comparator.comparing((Trouble trouble) -> trouble.health.isJustDisconnected())
-                .thenComparingLong(trouble -> now.nanos() - trouble.atNanos))
+        .min(failedAttemptsFirst.thenComparingLong(trouble -> now.nanos() - trouble.atNanos))
         .map(Trouble::health)
         .orElse(Health.OK);
   }

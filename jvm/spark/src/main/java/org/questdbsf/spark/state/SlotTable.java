@@ -28,11 +28,23 @@ import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.spark.report.TaskReport;
 
 /**
- * The rows that wait in slots, for all queries: rows that tasks have committed, and rows that
- * surveys have found. Any executor's report can release rows, whichever write the report is about.
+ * The driver's account of the rows that wait on executors' disks, for all queries. Rows enter when
+ * a task commits or a survey finds them. They leave when any executor's report shows them as
+ * delivered.
  *
- * <p>A slot is orphaned when Spark removes its executor. Nobody reports on the slot then, so its
- * rows stay until an executor with the same disk shows the slot as drained.
+ * <p>Terms:
+ *
+ * <ul>
+ *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
+ *       acknowledges them. It is drained when all its rows are delivered.
+ *   <li>A lane writes tasks' rows to one slot and sends them. Writes with equal settings share a
+ *       group of lanes. Slots are reused, and each use has a higher number, its incarnation.
+ *   <li>A frame is a group of rows that is acknowledged as a whole. The FSN is its sequence number.
+ *   <li>A survey is an executor's report of the slots in which it has found unsent rows. An adopter
+ *       is the background sender with which an executor drains slots that were left behind.
+ *   <li>A slot is orphaned when Spark removes its executor. Nobody reports on the slot then, so its
+ *       rows stay until an executor with the same disk shows the slot as drained.
+ * </ul>
  */
 final class SlotTable {
   /**
@@ -44,9 +56,17 @@ final class SlotTable {
   /** No acknowledgement reaches this FSN, so such rows stay until their slot is drained. */
   private static final long UNKNOWN_FSN = Long.MAX_VALUE;
 
+  /** Lower than the FSN of any frame. */
+  private static final long NOTHING_ACKED = -1;
+
   record Place(String host, String slot) {}
 
-  /** A slot's rows since the slot was last empty, however many adopters send them in turn. */
+  /**
+   * Identifies a backlog that adopters send, so that its rows count once even if several adopters
+   * take turns.
+   *
+   * @param drainedBelow the incarnation at which the slot was last drained
+   */
   record Adoption(Place place, long drainedBelow) {}
 
   /** One opening of a slot. A later lane in the same slot has a higher incarnation. */
@@ -56,8 +76,8 @@ final class SlotTable {
   private record Commit(long fsn, long rows, long atNanos, long batch) {}
 
   /**
-   * One lane's unacknowledged commits. An outage adds a commit for each batch, so nothing scans the
-   * queue.
+   * One lane's unacknowledged commits. An outage adds a commit for each batch, so avoid scanning
+   * the queue.
    */
   private static final class Entry {
     /** The lowest FSN first. An entry leaves the table with its last commit. */
@@ -66,6 +86,8 @@ final class SlotTable {
     final LaneGroup group;
     final LaneKey key;
     final ExecutorId executor;
+
+    /** Identifies the executor's {@code sf_dir} across hosts; null if unknown. */
     @Nullable final String disk;
 
     /** Always the sum of the rows of {@link #commits}. */
@@ -94,7 +116,7 @@ final class SlotTable {
           oldest.batch,
           oldest.atNanos - extraAgeNanos,
           orphanedAt,
-          null);
+          /* stranding= */ null);
     }
   }
 
@@ -127,7 +149,7 @@ final class SlotTable {
     return new LaneKey(new Place(from.executor().host(), slot), incarnation);
   }
 
-  private List<Entry> at(Place place) {
+  private List<Entry> entriesAt(Place place) {
     return List.copyOf(byPlace.getOrDefault(place, List.of()));
   }
 
@@ -145,7 +167,7 @@ final class SlotTable {
 
   private void add(LaneGroup group, LaneKey key, Snapshot writer, Commit commit) {
     Entry entry =
-        at(key.place).stream().filter(known -> known.key.equals(key)).findAny().orElse(null);
+        entriesAt(key.place).stream().filter(known -> known.key.equals(key)).findAny().orElse(null);
     if (entry == null) {
       entry = new Entry(group, key, writer);
       byPlace.computeIfAbsent(key.place, place -> new ArrayList<>()).add(entry);
@@ -157,9 +179,9 @@ final class SlotTable {
   }
 
   /**
-   * The rows of each adoption that is still draining, or that this snapshot is the first to show.
+   * Records a snapshot's adoptions, and returns the rows of those that are new or not yet drained.
    */
-  Map<Adoption, Long> adoptions(Snapshot snapshot) {
+  Map<Adoption, Long> recordAdoptions(Snapshot snapshot) {
     Map<Adoption, Long> open = new HashMap<>();
     for (SlotStatus slot : snapshot.slots(SlotStatus.State.ADOPTED)) {
       LaneKey key = key(snapshot, slot.slot(), slot.incarnation());
@@ -174,12 +196,12 @@ final class SlotTable {
 
   /** Whether the adopted rows are known from commits of one of these groups. */
   boolean isCommitted(Adoption adoption, Set<String> groupKeys) {
-    return at(adoption.place).stream()
+    return entriesAt(adoption.place).stream()
         .anyMatch(entry -> groupKeys.contains(entry.group.key) && entry.view().isCommitted());
   }
 
   /** Releases the rows that a snapshot of any age shows as delivered. */
-  void release(Snapshot snapshot) {
+  void releaseDelivered(Snapshot snapshot) {
     for (SlotStatus slot : snapshot.slots()) {
       LaneKey key = key(snapshot, slot.slot(), slot.incarnation());
       if (slot.isLane()) {
@@ -189,7 +211,7 @@ final class SlotTable {
       } else {
         continue;
       }
-      at(key.place).forEach(this::trim);
+      entriesAt(key.place).forEach(this::trim);
       // A lane takes only an empty slot, so a later lane also proves that an orphan is drained.
       removeIf(
           orphans,
@@ -198,7 +220,10 @@ final class SlotTable {
     }
   }
 
-  /** A new pod may see the disk of an orphan from another host. */
+  /**
+   * Whether a reported slot is the entry's: the same directory on the same host. An orphan also
+   * matches by its disk, which a new pod may have mounted on another host.
+   */
   private static boolean isSameSlot(Entry entry, Snapshot from, SlotStatus slot) {
     boolean moved =
         entry.orphanedAt != null && entry.disk != null && entry.disk.equals(from.disk());
@@ -210,7 +235,7 @@ final class SlotTable {
   private void trim(Entry entry) {
     boolean drained =
         entry.key.incarnation < drainedBelow.getOrDefault(entry.key.place, Long.MIN_VALUE);
-    long acked = drained ? Long.MAX_VALUE : ackedFsns.getOrDefault(entry.key, -1L);
+    long acked = drained ? Long.MAX_VALUE : ackedFsns.getOrDefault(entry.key, NOTHING_ACKED);
     long before = entry.rows;
     while (!entry.commits.isEmpty() && entry.commits.peek().fsn <= acked) {
       entry.rows -= entry.commits.remove().rows;
@@ -228,20 +253,22 @@ final class SlotTable {
 
   private void remove(Entry entry) {
     byPlace.get(entry.key.place).remove(entry);
-    byPlace.remove(entry.key.place, List.of());
+    byPlace.remove(entry.key.place, List.of()); // only if the list is now empty
     byGroup.get(entry.group).remove(entry);
-    byGroup.remove(entry.group, Set.of());
+    byGroup.remove(entry.group, Set.of()); // likewise
     orphans.remove(entry);
     onChange.accept(entry.group);
   }
 
-  /** Removes committed rows whose slot no longer exists. The ledger's alarm stands for them. */
+  /**
+   * Removes committed rows whose slot no longer exists. The stream reports that loss separately.
+   */
   void removeVanished(LaneGroup group, Predicate<WaitingSlot> vanished) {
     removeIf(byGroup.getOrDefault(group, Set.of()), entry -> vanished.test(entry.view()));
   }
 
   /** Replaces an executor's survey. */
-  void surveyed(LaneGroup group, Snapshot snapshot) {
+  void recordSurvey(LaneGroup group, Snapshot snapshot) {
     surveys.computeIfAbsent(group, key -> new HashMap<>()).put(snapshot.executor(), snapshot);
   }
 
@@ -256,41 +283,61 @@ final class SlotTable {
     surveys.remove(group);
   }
 
-  /** Orphans an executor's lanes, and the slots that it was sending. Repeat after a late commit. */
+  /**
+   * Orphans a removed executor's slots, including those that it was to send as an adopter. Call
+   * this again if a commit of that executor arrives later.
+   */
   void orphan(LaneGroup group, String executorId, Moment now) {
     for (Snapshot survey : List.copyOf(surveys.getOrDefault(group, Map.of()).values())) {
       if (survey.executor().id().equals(executorId)) {
         surveys.get(group).remove(survey.executor());
-        for (SlotStatus slot : survey.slots(SlotStatus.State.WAITING)) {
-          if (!isCounted(group, survey, slot)) {
-            var found = new Commit(UNKNOWN_FSN, slot.rows(), now.nanos(), WaitingSlot.FOUND);
-            long incarnation = survey.number(); // an executor draws both from one counter
-            add(group, key(survey, slot.slot(), incarnation), survey, found);
-          }
-        }
+        keepFoundRows(group, survey, now);
       }
     }
     for (Entry entry : byGroup.getOrDefault(group, Set.of())) {
       if (entry.executor.id().equals(executorId) && orphans.add(entry)) {
         entry.orphanedAt = now.instant();
-        LaneGroup.LastReport last = group.reports.get(entry.executor);
-        if (last != null) { // a frame is older than its commit
-          long age =
-              TimeUnit.MILLISECONDS.toNanos(
-                  last.snapshot().metrics().get(SfMetric.OLDEST_UNACKED_MILLIS));
-          entry.extraAgeNanos = Math.max(0, entry.commits.element().atNanos - last.atNanos() + age);
-        }
+        keepAgeOfOldestFrame(group, entry);
       }
+    }
+  }
+
+  /** Turns the waiting slots of a survey into entries, so that their rows outlast the survey. */
+  private void keepFoundRows(LaneGroup group, Snapshot survey, Moment now) {
+    for (SlotStatus slot : survey.slots(SlotStatus.State.WAITING)) {
+      if (!isCounted(group, survey, slot)) {
+        var found = new Commit(UNKNOWN_FSN, slot.rows(), now.nanos(), WaitingSlot.FOUND);
+        // An executor draws the numbers of snapshots and incarnations from one counter.
+        long incarnation = survey.number();
+        add(group, key(survey, slot.slot(), incarnation), survey, found);
+      }
+    }
+  }
+
+  /**
+   * A frame is written before its task commits. The executor's last report says how long before.
+   */
+  private static void keepAgeOfOldestFrame(LaneGroup group, Entry entry) {
+    LaneGroup.LastReport last = group.reports.get(entry.executor);
+    if (last != null) {
+      long ageMillis = last.snapshot().metrics().get(SfMetric.OLDEST_UNACKED_MILLIS);
+      long writtenAtNanos = last.atNanos() - TimeUnit.MILLISECONDS.toNanos(ageMillis);
+      entry.extraAgeNanos = Math.max(0, entry.commits.element().atNanos - writtenAtNanos);
     }
   }
 
   /** Whether an entry of the group already has the rows that a survey has found in a slot. */
   private boolean isCounted(LaneGroup group, Snapshot survey, SlotStatus slot) {
-    return Stream.concat(at(key(survey, slot.slot(), 0).place).stream(), orphans.stream())
+    Place place = new Place(survey.executor().host(), slot.slot());
+    return Stream.concat(entriesAt(place).stream(), orphans.stream())
         .anyMatch(entry -> entry.group == group && isSameSlot(entry, survey, slot));
   }
 
-  /** The rows of some groups. A slot that several executors have found counts once. */
+  /**
+   * The slots with rows of some groups: the entries, and what only surveys have found. That
+   * includes stranded slots, which only an operator can send. A slot that several executors have
+   * found counts once, with the lowest number of rows.
+   */
   List<WaitingSlot> of(Collection<LaneGroup> groups) {
     List<WaitingSlot> slots = new ArrayList<>();
     Map<String, WaitingSlot> found = new TreeMap<>();

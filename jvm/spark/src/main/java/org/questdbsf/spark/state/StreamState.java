@@ -28,12 +28,30 @@ import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * What only a run of a stream has: reads that wait, surveys of {@code sf_dir}, and a ledger. The
- * ledger gets a report's receipts before the batches that the report shows as delivered, so no
- * batch counts as delivered before the ledger has its transactions.
+ * The part of the driver's state that only a stream has, for one run from start to stop. It tracks
+ * the open micro-batch and the rows that earlier runs have left on disk, and keeps the stream's
+ * ledger informed.
+ *
+ * <p>Terms:
+ *
+ * <ul>
+ *   <li>The ledger is a record in a stream's checkpoint, by which the sink notices lost rows.
+ *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
+ *       acknowledges them. Its name has the writer's {@code sender_id}.
+ *   <li>In a survey, the driver runs a job that asks the executors which slots they have on disk.
+ *   <li>A destination is one target of the stream's writes.
+ *   <li>A receipt names the host, table and transaction of rows that QuestDB has acknowledged.
+ * </ul>
+ *
+ * <p>The ledger gets a report's receipts before the batches that the report shows as delivered, so
+ * no batch counts as delivered before the ledger has its transactions.
  */
 final class StreamState {
-  /** After an eviction, the ledger gets a receipt twice, which changes nothing. */
+
+  /**
+   * Bounds {@link #newestReceipts}. After an eviction, the ledger may get a receipt twice, which is
+   * harmless.
+   */
   private static final int MAX_SOURCES = 4096;
 
   /**
@@ -41,20 +59,33 @@ final class StreamState {
    */
   private static final int MAX_SURVEYS = 16;
 
-  /** Each report repeats its executor's latest receipts. */
+  /**
+   * As the first undelivered batch, this keeps the ledger from advancing: no batch is before it.
+   */
+  private static final long NOTHING_DELIVERED = 0;
+
+  /**
+   * Where receipts come from. Reports repeat the latest receipts, so repeats are detected by
+   * source.
+   */
   private record Source(ExecutorId executor, Endpoint host, long tableId) {}
 
-  /** The search for the rows that earlier runs have left in one {@code sf_dir}. */
+  /** The progress of the survey of one {@code sf_dir} and {@code sender_id}. */
   private static final class Survey {
     Destination destination;
-    @Nullable Collection<String> hosts; // of the executors, once a look has ended
+
+    /**
+     * The hosts that must report; null until the survey's job has ended, and empty in local mode.
+     */
+    @Nullable Collection<String> hosts;
+
     boolean done;
   }
 
   /** The reads that wait for their server now, by reader. */
   final Map<String, ReadWait> reads = new HashMap<>();
 
-  /** Gets each verdict, and must not wait. */
+  /** Shows each new health verdict to the user. Must not block. */
   final Consumer<Verdict> display;
 
   /** What the ledger has last found. */
@@ -74,13 +105,15 @@ final class StreamState {
   /** The first micro-batch that Spark has not committed. The number never falls. */
   long openBatch;
 
+  /** Null if the stream keeps no ledger. */
   @Nullable private final LedgerInput ledger;
+
   private final Moment began;
 
   /** The time of each source's newest receipt, by the clock of its executor. */
   private final Map<Source, Long> newestReceipts = new LruMap<>(MAX_SOURCES);
 
-  /** By {@link WriteSpec#slotFamily}. */
+  /** By {@code sf_dir} and {@code sender_id}. */
   private final Map<List<String>, Survey> surveys = new LruMap<>(MAX_SURVEYS);
 
   /** The slots of the tasks that have committed last, by {@code host:slot}. */
@@ -109,7 +142,8 @@ final class StreamState {
     }
   }
 
-  void lookEnded(WriteSpec spec, Collection<String> hosts) {
+  /** Records on which hosts executors ran when the survey's job ended. */
+  void surveyJobEnded(WriteSpec spec, Collection<String> hosts) {
     Survey survey = surveys.get(spec.slotFamily());
     if (survey != null) {
       survey.hosts = hosts;
@@ -124,18 +158,15 @@ final class StreamState {
     }
   }
 
-  /** The destinations whose {@code sf_dir} has not yet been surveyed on each host. */
-  List<Destination> unsurveyed(SlotTable slots) {
+  /** Marks each survey as done for which all hosts have reported. Returns whether all are done. */
+  boolean updateSurveys(SlotTable slots) {
     for (Survey survey : surveys.values()) {
       if (!survey.done && survey.hosts != null) {
         Set<String> hosts = slots.surveyedHosts(survey.destination.group);
         survey.done = !hosts.isEmpty() && hosts.containsAll(survey.hosts);
       }
     }
-    return surveys.values().stream()
-        .filter(survey -> !survey.done)
-        .map(survey -> survey.destination)
-        .toList();
+    return surveys.values().stream().allMatch(survey -> survey.done);
   }
 
   /** The newest destination of each {@code sf_dir} and {@code sender_id}. */
@@ -144,31 +175,40 @@ final class StreamState {
   }
 
   /**
-   * Makes a slot of another sender_id the stream's own, if the ledger says that an earlier run used
-   * the slot and none of the stream's adopters will send the slot.
+   * Returns a slot of another {@code sender_id} marked as the stream's own, if the ledger says that
+   * an earlier run used it and no write of this run will send it. Its rows then count as this
+   * stream's unsent rows. Any other slot is returned unchanged.
    */
-  WaitingSlot claim(WaitingSlot slot) {
-    boolean claimed =
+  WaitingSlot asOwnIfLeftByEarlierRun(WaitingSlot slot) {
+    boolean leftByEarlierRun =
         !slot.isOwn()
             && findings.earlierSlots().stream().anyMatch(slot.use()::isSameOrMoved)
             && onDisk().stream().noneMatch(to -> to.newest.spec.sends(slot.slot()));
-    return claimed ? slot.asOwn() : slot;
+    return leftByEarlierRun ? slot.asOwn() : slot;
   }
 
-  /** Takes an executor's list of {@code sf_dir}. */
-  void listed(WriteState write, Snapshot snapshot, SlotTable slots) {
+  /**
+   * Takes an executor's report of all directories in {@code sf_dir}. A slot of an earlier run that
+   * is missing there has lost its rows: the ledger is told, and the rows no longer count as
+   * waiting.
+   */
+  void checkForVanishedSlots(WriteState write, Snapshot snapshot, SlotTable slots) {
     var seen = new SeenSlots(write.spec.options().get(SfOption.SF_DIR), snapshot);
     if (ledger != null) {
       ledger.looked(seen);
     }
-    slots.removeVanished(
-        write.destination.group,
-        slot ->
-            slot.sinceNanos() - began.nanos() < 0
-                && seen.misses(slot.use(), began.instant().toEpochMilli()));
+    slots.removeVanished(write.destination.group, slot -> hasVanished(slot, seen));
   }
 
-  /** Takes a batch that Spark has committed, perhaps not for the first time. */
+  private boolean hasVanished(WaitingSlot slot, SeenSlots seen) {
+    boolean isOfEarlierRun = slot.sinceNanos() - began.nanos() < 0;
+    return isOfEarlierRun && seen.misses(slot.use(), began.instant().toEpochMilli());
+  }
+
+  /**
+   * Records that Spark has committed a batch, and tells the ledger once where it and the next
+   * begin.
+   */
   void committed(BatchStart batch, BatchStart next) {
     if (ledger != null && batch.batch() > lastCommitted) {
       lastCommitted = batch.batch();
@@ -178,7 +218,10 @@ final class StreamState {
     openBatch = Math.max(openBatch, next.batch());
   }
 
-  /** The next batch may use the same slots, so the ledger keeps them although they are empty. */
+  /**
+   * Remembers the slots of a batch that commits once its rows are on disk. The next batch may use
+   * the same slots, so the ledger keeps them even when they are empty.
+   */
   void tasksCommitted(WriteState write, List<TaskReport> reports) {
     slotsOfBatch.clear();
     if (!write.spec.stores()) {
@@ -188,13 +231,14 @@ final class StreamState {
       String host = report.snapshot().executor().host();
       for (TaskReport.Part part : report.output().parts()) {
         slotsOfBatch.put(
-            host + ":" + part.slot(), new SlotUse(host, report.snapshot().disk(), part.slot(), 0));
+            host + ":" + part.slot(),
+            new SlotUse(host, report.snapshot().disk(), part.slot(), /* rows= */ 0));
       }
     }
   }
 
   /** Gives the ledger the new receipts of this run, and tells the ledger of suspended tables. */
-  void receipts(Snapshot snapshot, Moment now) {
+  void forwardReceipts(Snapshot snapshot, Moment now) {
     List<Receipt> oldestFirst = new ArrayList<>(snapshot.receipts());
     oldestFirst.sort((left, right) -> Long.signum(left.atNanos() - right.atNanos()));
     for (Receipt receipt : oldestFirst) {
@@ -203,12 +247,10 @@ final class StreamState {
       boolean isNew = newest == null || receipt.atNanos() - newest > 0;
       if (ledger != null && isNew) {
         newestReceipts.put(source, receipt.atNanos());
-        // The report's way here only makes this time later, so the two clocks need not agree.
-        long at =
-            now.instant().toEpochMilli()
-                - TimeUnit.NANOSECONDS.toMillis(snapshot.nanos() - receipt.atNanos());
-        if (at >= began.instant().toEpochMilli()) {
-          ledger.acknowledged(receipt, at);
+        long atMillis = driverMillisOf(receipt, snapshot, now);
+        boolean isOfThisRun = atMillis >= began.instant().toEpochMilli();
+        if (isOfThisRun) {
+          ledger.acknowledged(receipt, atMillis);
         }
       }
     }
@@ -217,23 +259,40 @@ final class StreamState {
     }
   }
 
+  /**
+   * Converts a receipt's time to the driver's clock. Its age is measured on the executor alone, so
+   * the two clocks need not agree. The result is late by the report's time in transit, which is
+   * safe because the ledger needs only an upper bound.
+   */
+  private static long driverMillisOf(Receipt receipt, Snapshot snapshot, Moment now) {
+    long ageMillis = TimeUnit.NANOSECONDS.toMillis(snapshot.nanos() - receipt.atNanos());
+    return now.instant().toEpochMilli() - ageMillis;
+  }
+
+  /** Has the ledger check for lost rows, because a connection was interrupted. */
   void reconnected() {
     if (ledger != null) {
       ledger.reconnected();
     }
   }
 
-  /** Tells the ledger how far the stream is delivered. */
-  void record(List<WaitingSlot> waiting, boolean surveyed) {
-    // A batch of 0 or less, as a found slot has, keeps the ledger from advancing.
-    long firstUndelivered = surveyed ? openBatch : 0;
+  /**
+   * Tells the ledger the first batch with undelivered rows and the slots in use, if either has
+   * changed.
+   *
+   * @param surveyed whether all surveys are done; until then, any batch may have rows on disk
+   */
+  void updateLedger(List<WaitingSlot> waiting, boolean surveyed) {
+    long firstUndelivered = surveyed ? openBatch : NOTHING_DELIVERED;
     Map<String, SlotUse> inUse = new TreeMap<>(slotsOfBatch);
     for (WaitingSlot slot : waiting) {
       if (slot.isOwn()) {
+        // A slot that is known only from a survey has batch -1, so no batch counts as delivered.
         firstUndelivered = Math.min(firstUndelivered, slot.batch());
         inUse.put(slot.place(), slot.use());
       } else if (findings.alarm().state() == Verdict.State.UNKNOWN) {
-        firstUndelivered = Math.min(firstUndelivered, 0); // the unread ledger may name this slot
+        // The ledger has not been read, so this slot may yet turn out to be an earlier run's.
+        firstUndelivered = Math.min(firstUndelivered, NOTHING_DELIVERED);
       }
     }
     if (ledger == null) {

@@ -11,16 +11,30 @@ import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * The part of a snapshot that says whether a query's rows have left the sink.
+ * Tells {@code await_visible}, the user's wait for written rows, whether QuestDB has acknowledged a
+ * query's rows. The wait fails on a {@link #failure}, and goes on while there is an {@link
+ * #obstacle}. Times are those of the driver's monotonic clock.
+ *
+ * <p>Terms:
+ *
+ * <ul>
+ *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
+ *       acknowledges them. The query's "own" slots are those whose rows it must wait for.
+ *   <li>A survey is an executor's report of the slots in which it has found unsent rows.
+ *   <li>The ledger is a record in a stream's checkpoint, by which the sink notices lost rows. It
+ *       names the slots of earlier runs.
+ *   <li>A verdict is a health state with its cause and advice. {@code a.or(b)} is the worse of two
+ *       verdicts.
+ * </ul>
  *
  * @param slots includes the slots that the ledger expects, and that no executor has found yet
  * @param surveyed whether the rows that earlier runs have left on the executors' disks are known
- * @param unknown why else the state cannot vouch for the rows
+ * @param unknown why the wait must go on even if no known slot has rows; null if it need not
  * @param lanes the verdict on connections and slots alone
  * @param verdict the verdict that the error of a wait shows
- * @param hopeless the trouble that no wait can end; OK if there is none
+ * @param hopeless the trouble that waiting cannot cure; OK if there is none
  * @param latestRows not OK if many of the latest rows were dropped
- * @param writing whether a write has not ended, and belongs to no micro-batch that still runs
+ * @param writing whether a batch write runs, or a stream's write has outlived its micro-batch
  */
 public record Visibility(
     List<WaitingSlot> slots,
@@ -68,7 +82,7 @@ public record Visibility(
   /** An empty executor id marks a slot that no executor has found. */
   private static WaitingSlot withoutExecutor(SlotUse slot) {
     ExecutorId nobody = new ExecutorId(slot.host(), "");
-    return WaitingSlot.found(nobody, slot.disk(), slot.slot(), slot.rows(), null);
+    return WaitingSlot.found(nobody, slot.disk(), slot.slot(), slot.rows(), /* stranding= */ null);
   }
 
   /** Picks a verdict from each query, and returns the worst. */
@@ -78,6 +92,7 @@ public record Visibility(
 
   /** What fails a wait for the rows that were committed by this time; OK if nothing does. */
   public Verdict failure(long nanos) {
+    // Rows that still wait may lower the dropped share, so it counts only once they are sent.
     return hasRowsBefore(nanos) ? hopeless : hopeless.or(latestRows);
   }
 
@@ -90,6 +105,7 @@ public record Visibility(
     if (rows > 0) {
       return Optional.of(rows + " rows wait on disk, for this process or the job's next run");
     }
+    // The ledger names slots that were empty at their last report, but may have got rows since.
     return Optional.of("the executors have not looked at sf_dir");
   }
 

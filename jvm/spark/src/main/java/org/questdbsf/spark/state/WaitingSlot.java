@@ -11,11 +11,15 @@ import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.SlotStatus;
 
 /**
- * Unacknowledged rows in a slot.
+ * The driver's view of one slot that has rows. A slot is a directory below {@code sf_dir} in which
+ * an executor keeps rows until QuestDB acknowledges them. A slot is orphaned once Spark has removed
+ * its executor, and stranded if only an operator can send it.
  *
+ * @param disk identifies the executor's {@code sf_dir} across hosts; null if unknown
+ * @param slot the path of the directory
  * @param batch the micro-batch of the oldest rows; {@link #FOUND} if the driver saw no commit
- * @param sinceNanos since when the oldest rows have waited
- * @param orphanedAt when Spark removed the executor
+ * @param sinceNanos since when the oldest rows have waited, by the driver's monotonic clock
+ * @param orphanedAt when Spark removed the executor; null unless the slot is orphaned
  * @param stranding why nothing sends the rows; null unless the slot is stranded
  */
 public record WaitingSlot(
@@ -27,16 +31,24 @@ public record WaitingSlot(
     long sinceNanos,
     @Nullable Instant orphanedAt,
     @Nullable SlotStatus.Stranding stranding) {
+
+  /**
+   * The batch of rows that were found on disk or named in a checkpoint, whose real batch is
+   * unknown.
+   */
   static final long FOUND = -1;
 
-  /** Rows that are known from a survey or a ledger, and not from a commit. */
+  /**
+   * Rows that are known from a scan of the disk or from a checkpoint, and not from a task's commit.
+   */
   static WaitingSlot found(
       ExecutorId executor,
       @Nullable String disk,
       String slot,
       long rows,
       @Nullable SlotStatus.Stranding stranding) {
-    return new WaitingSlot(executor, disk, slot, rows, FOUND, 0, null, stranding);
+    return new WaitingSlot(
+        executor, disk, slot, rows, FOUND, /* sinceNanos= */ 0, /* orphanedAt= */ null, stranding);
   }
 
   static long rows(List<WaitingSlot> slots, Predicate<WaitingSlot> counted) {
@@ -73,16 +85,21 @@ public record WaitingSlot(
     return stranding == null;
   }
 
-  /** Whether the query answers for the rows. */
+  /**
+   * Whether the query is responsible for the rows: always, except in another writer's stranded
+   * slot.
+   */
   boolean isOwn() {
     return stranding == null || stranding.own();
   }
 
+  /** Returns a copy for which {@link #isOwn} is true. Only for a stranded slot. */
   WaitingSlot asOwn() {
-    var own = new SlotStatus.Stranding(true, stranding.reason(), stranding.command());
+    var own = new SlotStatus.Stranding(/* own= */ true, stranding.reason(), stranding.command());
     return new WaitingSlot(executor, disk, slot, rows, batch, sinceNanos, orphanedAt, own);
   }
 
+  /** This slot as a stream's checkpoint records it. */
   SlotUse use() {
     return new SlotUse(executor.host(), disk, slot, rows);
   }

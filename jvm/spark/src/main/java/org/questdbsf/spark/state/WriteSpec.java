@@ -13,11 +13,17 @@ import org.questdbsf.spark.report.RunId;
 import org.questdbsf.spark.report.TaskReport;
 
 /**
- * Describes a run of the streaming sink, or one batch write.
+ * The unchanging description of one write, as the driver registers it: a run of the streaming sink
+ * from start to stop, or one batch write.
  *
+ * <p>A lane is a task's buffer of rows on an executor, with the thread that sends them to QuestDB.
+ * A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
+ * acknowledges them.
+ *
+ * @param run the id under which executors report on the write
  * @param queryId the id that users ask for; in {@code foreachBatch}, the stream's id
  * @param settings absent for a write that was refused at its start
- * @param lanes the way to the write's lanes, which the state hands out but never calls
+ * @param lanes fetches reports on the write's lanes; only code outside this package calls it
  */
 public record WriteSpec(
     RunId run,
@@ -29,14 +35,16 @@ public record WriteSpec(
   /** The micro-batch of a write outside any stream. */
   public static final long NO_BATCH = Long.MAX_VALUE;
 
-  /** The ways into the sink. */
+  /**
+   * How the user writes: by the streaming sink, within {@code foreachBatch}, or outside any stream.
+   */
   public enum Kind {
     SINK,
     FOREACH_BATCH,
     BATCH
   }
 
-  /** The way to a write's lanes. */
+  /** Fetches reports on a write's lanes. */
   @FunctionalInterface
   public interface Lanes {
     Lanes NONE = settings -> Optional.empty();
@@ -59,7 +67,7 @@ public record WriteSpec(
     return options.isSet(SfOption.SF_DIR);
   }
 
-  /** Identifies the slots that one survey covers. */
+  /** Identifies the write's slots, by {@code sf_dir} and {@code sender_id}. */
   public List<String> slotFamily() {
     return List.of(options.get(SfOption.SF_DIR), settings.senderId());
   }
@@ -69,6 +77,7 @@ public record WriteSpec(
     return List.of(options.text(SfOption.ADDR).orElse(""), Names.fold(options.target()));
   }
 
+  /** This write as a query of its own, under its own id instead of its stream's. */
   WriteSpec asBatchWrite() {
     return new WriteSpec(run, run.queryId(), Kind.BATCH, options, settings, lanes);
   }
@@ -78,6 +87,7 @@ public record WriteSpec(
     return options.commitOn().onDisk();
   }
 
+  /** Whether the rows go to a staging table first, from which they are copied to the target. */
   boolean isStaged() {
     return settings != null && settings.staged() != null;
   }
@@ -87,7 +97,9 @@ public record WriteSpec(
     return kind == Kind.SINK ? queryId : settings.identity();
   }
 
-  /** Whether the adopters of this write send the slot in this directory. */
+  /**
+   * Whether this write's executors send the rows that were left behind in the slot with this path.
+   */
   boolean sends(String slot) {
     Path path = Path.of(slot).normalize();
     boolean adopts = hasSlots() && !options.is(SfOption.DRAIN_ORPHANS, "off");

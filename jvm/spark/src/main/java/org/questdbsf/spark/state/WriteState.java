@@ -2,20 +2,32 @@ package org.questdbsf.spark.state;
 
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import javax.annotation.Nullable;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.spark.report.Verdict;
 
-/** One write of a query. Executors report under the write's id, so their counters arrive here. */
+/**
+ * The driver's record of one write: a batch write, or a run of the streaming sink from start to
+ * stop. Its main job is to turn the cumulative counters in executors' snapshots into increases,
+ * although snapshots may be lost, repeated or out of order.
+ *
+ * <p>A series is a sequence of one executor's snapshots whose counters add up from the same zero.
+ * An executor that has forgotten an idle write begins a new series, with a higher id, at zero.
+ */
 public final class WriteState {
-  /** An executor begins a series whenever it has forgotten a query. Only the latest still grow. */
+
+  /**
+   * How many series are kept for each executor. The oldest goes first, since it no longer grows.
+   */
   private static final int MAX_SERIES = 16;
 
   /** An executor's cumulative counters, as of the snapshot with this number. */
@@ -24,7 +36,9 @@ public final class WriteState {
   /** The query that made the write. After a restart, the destination belongs to a later query. */
   final QueryState query;
 
+  /** Where the rows go, with the health of the connections. */
   final Destination destination;
+
   final MetricValues counters = new MetricValues();
 
   /** Each executor's series by their ids, which grow. The runs of a sink share this map. */
@@ -41,10 +55,19 @@ public final class WriteState {
 
   Verdict failure = Verdict.OK;
 
-  /** This write as its session's wait sees it; see {@link DriverState#batchWriteBegan}. */
+  /**
+   * Null unless the write has a twin. A twin is a hidden second record of a write that a {@code
+   * foreachBatch} makes on another thread. It lets the session's {@code await_visible} wait for
+   * that write as for any batch write.
+   */
   @Nullable WriteState twin;
 
-  /** An executor continues the series of a stream's previous run until it gets a new task. */
+  /**
+   * Creates the record of a write that begins.
+   *
+   * @param previousRun the same sink's write before a restart, or null. Its series are kept,
+   *     because an executor continues them until it gets a task of the new run
+   */
   WriteState(
       WriteSpec spec, QueryState query, Destination destination, @Nullable WriteState previousRun) {
     this.spec = spec;
@@ -58,16 +81,27 @@ public final class WriteState {
     return spec.run().queryId();
   }
 
-  /** Notes tables and hosts that {@code await_visible} must ask about, also for the twin. */
-  void answerFor(Collection<Endpoint> hosts, Collection<String> tables) {
+  /**
+   * Notes tables and hosts that {@code await_visible}, the user's wait for written rows, must ask
+   * about.
+   */
+  void addTablesToAwait(Collection<Endpoint> hosts, Collection<String> tables) {
     destination.query.tables.add(login, hosts, tables);
     if (twin != null) {
-      twin.answerFor(hosts, tables);
+      twin.addTablesToAwait(hosts, tables);
     }
   }
 
-  /** Returns what a snapshot adds to the counters: nothing if it is repeated or overtaken. */
-  MetricValues gain(Snapshot snapshot) {
+  /** As {@link #addTablesToAwait}, for the table in the write's options, if they name one. */
+  void addOwnTableToAwait() {
+    addTablesToAwait(/* hosts= */ List.of(), spec.options().text(SfOption.TABLE).stream().toList());
+  }
+
+  /**
+   * Stores a snapshot as the newest of its series, and returns by how much the counters have risen.
+   * A repeated or outdated snapshot changes nothing, and gives no increase.
+   */
+  MetricValues advanceCounters(Snapshot snapshot) {
     var known = series.computeIfAbsent(snapshot.executor(), key -> new TreeMap<>());
     Series last = known.get(snapshot.series());
     boolean evicted = known.size() == MAX_SERIES && snapshot.series() < known.firstKey();
@@ -75,21 +109,22 @@ public final class WriteState {
     if (evicted || outdated) {
       return new MetricValues();
     }
-    MetricValues now = snapshot.metrics().counters();
-    known.put(snapshot.series(), new Series(now, snapshot.number()));
+    MetricValues current = snapshot.metrics().counters();
+    known.put(snapshot.series(), new Series(current, snapshot.number()));
     if (known.size() > MAX_SERIES) {
       known.pollFirstEntry();
     }
     if (last != null) {
-      return now.since(last.counters);
+      return current.since(last.counters);
     }
-    // An unknown series of another run counts only from this snapshot on.
+    // This is the first snapshot of its series. If it is of another run, its counts so far are not
+    // this write's, and only later increases count.
     boolean isOfThisRun = snapshot.run().equals(spec.run());
-    MetricValues baseline = isOfThisRun ? new MetricValues() : now;
-    return now.since(baseline);
+    MetricValues baseline = isOfThisRun ? new MetricValues() : current;
+    return current.since(baseline);
   }
 
-  void forget(String executorId) {
+  void forgetExecutor(String executorId) {
     series.keySet().removeIf(executor -> executor.id().equals(executorId));
   }
 

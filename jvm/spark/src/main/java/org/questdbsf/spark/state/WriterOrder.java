@@ -19,22 +19,40 @@ import org.questdbsf.spark.report.OrderView;
 import org.questdbsf.spark.report.OrderView.Entry;
 
 /**
- * The driver's view of one writer's undelivered batches on a cluster. This class decides which
- * slots are in reach, so that later rows wait for them.
+ * Helps the executors of a cluster to deliver one writer's batches in order. If an earlier batch
+ * reached QuestDB after a later one, its rows could replace newer rows with the same keys. So the
+ * driver collects here which slots still have rows of which batches, and executors hold later rows
+ * back according to its {@link #view}.
+ *
+ * <p>Terms:
+ *
+ * <ul>
+ *   <li>A writer is all writes with the same {@code sf_dir}, {@code sender_id} and target server.
+ *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
+ *       acknowledges them. A frame is a group of such rows.
+ *   <li>A {@link Stamp} is a batch's position in the order.
+ *   <li>A slot is in reach while its rows can be expected to be sent. Later rows wait for such a
+ *       slot. They overtake a slot that is out of reach, with a warning.
+ *   <li>The plugin is the optional {@code SfPlugin}, by which executors report each change at once.
+ *       Their reports are then "live".
+ * </ul>
  *
  * <p>With the plugin, a slot is in reach while its executor keeps reporting. A lost executor's
  * slots stay in reach for {@link PendingSlot#PATIENCE_MILLIS}, in which another executor may find
- * them on its disk. Without the plugin, news travels only with tasks, so waiting would slow a
- * healthy stream for good. Nothing waits then, and only slots that lag are shown, for a warning.
+ * them on its disk. Without the plugin, reports travel only with tasks, so waiting would slow a
+ * healthy stream for good. Nothing waits then, and the view has only slots that lag, for a warning.
  */
 final class WriterOrder {
   private static final long REACH_TIMEOUT_NANOS =
       TimeUnit.MILLISECONDS.toNanos(PendingSlot.PATIENCE_MILLIS);
 
-  /** A batch write does not make idle executors look, so it waits only for those with tasks. */
+  /**
+   * How long a batch write waits for a new host's report. The time is short, because only executors
+   * that get a task scan their disks, and an idle host would never report.
+   */
   private static final long TASKS_BEGIN_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  private static final int MAX_LOST = 64;
+  private static final int MAX_UNREPORTED = 64;
 
   /** An executor's newest report, when it came, and whether its frames were held up. */
   private record LastReport(OrderReport report, long at, boolean lags) {
@@ -72,7 +90,12 @@ final class WriterOrder {
   private final Map<String, LastReport> reports = new HashMap<>(); // by executor id
   private final List<UnreportedSlot> unreported = new ArrayList<>();
   private Map<String, String> hosts = new HashMap<>(); // at the last batch, by executor id
-  private Stamp unsettled; // a lost executor may have unreported frames of this batch
+
+  /**
+   * The batch of which executors may have frames that they have not reported; null if there is
+   * none.
+   */
+  private Stamp unsettled;
 
   /** Whether any executor has reported that it has the plugin. Never becomes false again. */
   private boolean hasPlugin;
@@ -93,38 +116,43 @@ final class WriterOrder {
    * Learns which executors there are. Rows wait for each new host until an executor has looked at
    * that host's disk.
    *
-   * @param looks whether each executor is about to be asked to look
+   * @param executors their hosts by executor id; if empty, the known executors are kept
+   * @param allWillScan whether each executor is about to be asked to scan its disk
    * @param unfound slots in which an earlier application has left rows
    */
-  void expect(Map<String, String> executors, boolean looks, Collection<SlotUse> unfound) {
+  void expect(Map<String, String> executors, boolean allWillScan, Collection<SlotUse> unfound) {
     Set.copyOf(hosts.keySet()).stream()
         .filter(id -> !executors.isEmpty() && !executors.containsKey(id))
         .forEach(this::lost);
     for (String host : Set.copyOf(executors.values())) {
       if (!hosts.containsValue(host)) {
-        long patience = looks ? REACH_TIMEOUT_NANOS : TASKS_BEGIN_NANOS;
-        await(entry(host, null, "the slots of " + host), patience, Origin.NEW_HOST);
+        long patience = allWillScan ? REACH_TIMEOUT_NANOS : TASKS_BEGIN_NANOS;
+        addUnreported(
+            placeholder(host, /* disk= */ null, "the slots of " + host), patience, Origin.NEW_HOST);
       }
     }
     List<Entry> left =
         unfound.stream()
-            .map(slot -> entry(slot.host(), slot.disk(), slot.host() + ":" + slot.slot()))
+            .map(slot -> placeholder(slot.host(), slot.disk(), slot.host() + ":" + slot.slot()))
             .toList();
     unreported.removeIf(
         missing -> missing.origin == Origin.EARLIER_APPLICATION && !left.contains(missing.entry));
-    left.forEach(slot -> await(slot, REACH_TIMEOUT_NANOS, Origin.EARLIER_APPLICATION));
+    left.forEach(slot -> addUnreported(slot, REACH_TIMEOUT_NANOS, Origin.EARLIER_APPLICATION));
     if (!executors.isEmpty()) {
       hosts = new HashMap<>(executors);
     }
   }
 
-  private static Entry entry(String host, String disk, String name) {
-    return new Entry(new ExecutorId(host, ""), disk, false, PendingSlot.unseen(name));
+  /** An entry for slots with unknown rows and no executor. All batches wait for it. */
+  private static Entry placeholder(String host, String disk, String name) {
+    return new Entry(new ExecutorId(host, ""), disk, /* tended= */ false, PendingSlot.unseen(name));
   }
 
-  private void await(Entry entry, long nanos, Origin origin) {
+  /** Makes later rows wait for an entry for so long, unless a report already covers its disk. */
+  private void addUnreported(Entry entry, long nanos, Origin origin) {
     if (unreported.stream().noneMatch(missing -> missing.entry.equals(entry))) {
-      unreported.add(new UnreportedSlot(entry, origin, 0, nanoTime.getAsLong() + nanos));
+      unreported.add(
+          new UnreportedSlot(entry, origin, /* loss= */ 0, nanoTime.getAsLong() + nanos));
       reports.values().forEach(last -> replaceUnreported(last.report));
     }
   }
@@ -139,11 +167,13 @@ final class WriterOrder {
     if (batch.equals(unsettled)) {
       unsettled = null;
     }
+    // Remove the entries that lost() has added for unreported frames of this batch.
     unreported.removeIf(missing -> missing.entry.slot().spans().equals(anyRows(batch)));
   }
 
+  /** Stands for rows of this batch in any table and with any timestamp. */
   private static List<Span> anyRows(Stamp batch) {
-    return List.of(Span.anyTime(batch, null));
+    return List.of(Span.anyTime(batch, /* table= */ null));
   }
 
   /** Takes a report; {@code lags} says whether the executor's frames were held up at that time. */
@@ -160,6 +190,9 @@ final class WriterOrder {
     }
   }
 
+  /**
+   * Removes the unreported slots on the reporter's disk, unless its scan is older than their loss.
+   */
   private void replaceUnreported(OrderReport report) {
     unreported.removeIf(
         missing ->
@@ -178,22 +211,28 @@ final class WriterOrder {
     String disk = last == null ? null : last.report.disk();
     List<Entry> entries = new ArrayList<>();
     if (last != null && last.showsSlots()) {
-      entries.addAll(entries(last.report, false));
+      entries.addAll(entries(last.report, /* running= */ false));
     }
     entries.removeIf(entry -> !entry.slot().hasRows());
+    // The executor may have written frames of the running batch after its last report.
     if (unsettled != null) {
       String name = "the slots of executor %s on %s".formatted(id, executor.host());
-      entries.add(
-          new Entry(
-              executor, disk, false, new PendingSlot(name, anyRows(unsettled), unsettled, null)));
+      var possibleRows =
+          new PendingSlot(name, anyRows(unsettled), unsettled, /* unreachable= */ null);
+      entries.add(new Entry(executor, disk, /* tended= */ false, possibleRows));
     }
     lastLoss = numbers.getAsLong();
     long until = nanoTime.getAsLong() + REACH_TIMEOUT_NANOS;
     entries.forEach(
         entry -> unreported.add(new UnreportedSlot(entry, Origin.LOST_EXECUTOR, lastLoss, until)));
-    unreported.subList(0, Math.max(0, unreported.size() - MAX_LOST)).clear();
+    // Beyond the limit, forget the oldest.
+    unreported.subList(0, Math.max(0, unreported.size() - MAX_UNREPORTED)).clear();
   }
 
+  /**
+   * Makes an entry named {@code host:slot} for each slot of a report. An entry is "tended" if its
+   * executor runs, and is sending the slot (which is then open) or is about to.
+   */
   private static List<Entry> entries(OrderReport report, boolean running) {
     List<Entry> entries = new ArrayList<>();
     for (List<PendingSlot> slots : List.of(report.open(), report.closed())) {
@@ -208,13 +247,17 @@ final class WriterOrder {
     return entries;
   }
 
+  /**
+   * Builds the list of undelivered slots that executors get. Each call draws a higher view number.
+   */
   OrderView view() {
     long now = nanoTime.getAsLong();
     List<Entry> slots = new ArrayList<>();
     for (LastReport last : reports.values()) {
       if (last.showsSlots()) {
         String why = whyOutOfReach(last, now);
-        entries(last.report, true).forEach(entry -> slots.add(unreachable(entry, why)));
+        entries(last.report, /* running= */ true)
+            .forEach(entry -> slots.add(unreachable(entry, why)));
       }
     }
     for (UnreportedSlot missing : unreported) {
@@ -239,6 +282,7 @@ final class WriterOrder {
     return now - last.at >= REACH_TIMEOUT_NANOS ? "its executor does not answer" : null;
   }
 
+  /** Returns a copy that is marked as out of reach, or the entry itself if {@code why} is null. */
   private static Entry unreachable(Entry entry, @Nullable String why) {
     if (why == null) {
       return entry;
@@ -247,6 +291,7 @@ final class WriterOrder {
     return new Entry(entry.executor(), entry.disk(), entry.tended(), slot.as(slot.slot(), why));
   }
 
+  /** Whether no rows are known or suspected to wait, so that this object may be forgotten. */
   boolean isEmpty() {
     return unsettled == null && view().slots().stream().noneMatch(entry -> entry.slot().hasRows());
   }

@@ -13,27 +13,36 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.spark.report.TaskReport;
 
-/** Gives each batch of a driver its stamp, and has a {@link WriterOrder} for each writer. */
+/**
+ * The driver's part in delivering batches in order. If an earlier batch reached QuestDB after a
+ * later one, its rows could replace newer rows with the same keys.
+ *
+ * <p>This class gives each batch a {@link Stamp}, its position in the order. It also passes
+ * executors' reports to one {@link WriterOrder} for each writer, which builds the view: the list of
+ * undelivered batches that later rows must wait for. A writer is all writes with the same {@code
+ * sf_dir}, {@code sender_id} and target server.
+ */
 public final class WriterOrders {
   /** Beyond so many writers, those without undelivered rows are forgotten. */
   private static final int MAX_IDLE = 256;
 
-  /** A healthy executor delivers a frame sooner than this. */
+  /** A healthy executor delivers buffered rows sooner than this. */
   private static final long LAG_MILLIS = 1000;
 
   private final Supplier<Moment> time;
 
   /** The least recently used writer comes first. */
-  private final Map<String, WriterOrder> writers = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<String, WriterOrder> writers =
+      new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
 
   /**
-   * Numbers the views and losses of all writers. Never reset, because executors compare the
-   * numbers.
+   * Numbers the views and the losses of executors, for all writers. Never reset, because executors
+   * compare the numbers.
    */
   private long numbers;
 
   /** The time of the last stamp in microseconds, which grows even if the clock is set back. */
-  private long lastBegan;
+  private long lastStampMicros;
 
   WriterOrders(Supplier<Moment> time) {
     this.time = time;
@@ -43,7 +52,7 @@ public final class WriterOrders {
     writers.clear();
   }
 
-  private WriterOrder of(String writer) {
+  private WriterOrder getOrCreate(String writer) {
     if (writers.size() > MAX_IDLE && !writers.containsKey(writer)) {
       writers.values().stream()
           .filter(WriterOrder::isEmpty)
@@ -54,34 +63,45 @@ public final class WriterOrders {
         writer, key -> new WriterOrder(() -> time.get().nanos(), () -> ++numbers));
   }
 
-  private WriterOrder of(LaneSettings settings) {
-    return of(settings.writer(settings.senderId()));
+  private WriterOrder getOrCreate(LaneSettings settings) {
+    return getOrCreate(settings.writer(settings.senderId()));
   }
 
-  /** See {@link WriterOrder#expect}. */
+  /**
+   * Tells a write's order which executors run (hosts by id), and where earlier runs have left rows.
+   */
   void expect(WriteState write, Map<String, String> executors) {
-    of(write.spec.settings())
+    getOrCreate(write.spec.settings())
         .expect(executors, write.query.isStream(), write.query.findings().unfound());
   }
 
-  /** Places a batch after all earlier batches. */
+  /**
+   * Places a batch after all earlier batches.
+   *
+   * @param driverBegan when the application began, in microseconds since the epoch
+   * @param isLocal whether Spark runs in one JVM, which knows all waiting rows and needs no view
+   */
   public BatchPlace place(WriteState write, long driverBegan, boolean isLocal) {
     LaneSettings settings = write.spec.settings();
     long now = TimeUnit.MILLISECONDS.toMicros(time.get().instant().toEpochMilli());
-    lastBegan = Math.max(lastBegan + Stamp.STEP_MICROS, now);
+    lastStampMicros = Math.max(lastStampMicros + Stamp.STEP_MICROS, now);
+    // A stamp has batch -1 for a write outside any stream.
     long batch = write.batch == WriteSpec.NO_BATCH ? -1 : write.batch;
-    Stamp stamp = new Stamp(driverBegan, lastBegan, batch);
+    Stamp stamp = new Stamp(driverBegan, lastStampMicros, batch);
     if (isLocal) {
-      return new BatchPlace(stamp, null);
+      return new BatchPlace(stamp, /* earlier= */ null);
     }
-    of(settings).begins(stamp);
-    return new BatchPlace(stamp, of(settings).view());
+    getOrCreate(settings).begins(stamp);
+    return new BatchPlace(stamp, getOrCreate(settings).view());
   }
 
-  /** See {@link WriterOrder#settled}. */
+  /**
+   * Records that a batch has committed without a failed task, so that all its rows are reported.
+   * Does nothing for a batch without a place, or in local mode.
+   */
   public void settled(LaneSettings settings, BatchPlace place) {
     if (place != null && place.earlier() != null) {
-      of(settings).settled(place.stamp());
+      getOrCreate(settings).settled(place.stamp());
     }
   }
 
@@ -91,14 +111,17 @@ public final class WriterOrders {
       boolean lags =
           !snapshot.health().isOk()
               || snapshot.metrics().get(SfMetric.OLDEST_UNACKED_MILLIS) >= LAG_MILLIS;
-      of(report.order().writer()).take(report.order(), lags);
+      getOrCreate(report.order().writer()).take(report.order(), lags);
     }
   }
 
-  /** Takes an executor's report through the plugin, and answers it. */
+  /**
+   * Takes a report that an executor has sent through the Spark plugin, and returns the current
+   * view.
+   */
   public OrderView exchange(OrderReport report) {
-    WriterOrder order = of(report.writer());
-    order.take(report, false);
+    WriterOrder order = getOrCreate(report.writer());
+    order.take(report, /* lags= */ false);
     return order.view();
   }
 

@@ -12,21 +12,28 @@ import org.questdbsf.net.Credentials;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.qwp.Names;
 
-/** The tables that {@code await_visible} must ask about, and the hosts that took their rows. */
+/**
+ * Collects which tables were written, by server address and login. {@code await_visible}, the
+ * user's wait for written rows, asks the servers about these tables.
+ */
 public final class WrittenTables {
   /** Beyond so many tables of a server, the wait covers all tables there. */
   private static final int MAX_TABLES = 10_000;
 
-  /** A job may get a new token for each write. The newest login then takes over from the oldest. */
+  /**
+   * Bounds the logins of one address, since a job may get a new token for each write. Beyond the
+   * limit, the oldest login's tables move to the newest.
+   */
   private static final int MAX_LOGINS = 64;
 
   /** Stands for all tables. No table has this name. */
   private static final String ALL = "*";
 
   /**
-   * The tables that one login has written behind one {@code addr}.
+   * The tables that one login has written behind one {@code addr} option, which may name several
+   * hosts.
    *
-   * @param hosts empty if no receipt has named a host
+   * @param hosts those of the address that have acknowledged rows; empty if none is known
    * @param tables in lower case
    */
   public record OnServer(ConnectSettings login, Set<Endpoint> hosts, Set<String> tables) {
@@ -41,6 +48,7 @@ public final class WrittenTables {
   private final Map<Key, OnServer> servers = new LinkedHashMap<>();
 
   void add(ConnectSettings login, Collection<Endpoint> hosts, Collection<String> tables) {
+    // A known entry keeps its hosts and tables, but gets the newest settings.
     OnServer server =
         servers.merge(
             new Key(login.endpoints(), login.credentials()),
@@ -63,12 +71,16 @@ public final class WrittenTables {
     others.forEach(other -> add(other.login, other.hosts, other.tables));
   }
 
-  /** Asks a database's new address about the tables that were written at the old address. */
+  /** Moves the tables of a database's old address to its new address. */
   void move(List<Endpoint> from, ConnectSettings to) {
     List<OnServer> moved =
         servers.values().stream().filter(server -> server.login.endpoints().equals(from)).toList();
     servers.values().removeAll(moved);
     moved.forEach(server -> add(to, server.hosts, server.tables));
+  }
+
+  List<OnServer> copyAll() {
+    return copy(/* table= */ null);
   }
 
   /** Copies the entries of one table, or of all tables if {@code table} is null. */
