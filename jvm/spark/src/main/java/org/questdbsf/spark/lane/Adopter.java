@@ -42,10 +42,18 @@ import org.questdbsf.target.SlotTarget;
 import org.slf4j.Logger;
 
 /**
- * Drains and tracks the slots that ended processes left in {@code sf_dir}. Keeps their errors until
- * a pool reports them to the driver. Thread-safe.
+ * Sends the rows that ended processes or closed senders have left on this executor's disk, and
+ * collects what the driver must learn about that. Thread-safe.
  *
- * <p>An adopter looks for orphans when its query starts, and then every 30 seconds.
+ * <p>A slot is a directory below {@code sf_dir} that holds one sender's log of unacknowledged rows.
+ * A slot without a sender is an orphan. To adopt it is to lock it, and to drain it is to send all
+ * its rows. The {@link DrainerPool} does both: it scans for orphans at the start and then every 30
+ * seconds, and calls this class back.
+ *
+ * <p>An adopter has no connection to the driver. It keeps its events, counters and slot statuses
+ * until a pool takes them for a report. "Pool" here means a {@link MeteredPool}, which has the
+ * senders (lanes) of a query's tasks. Several pools and runs may share one adopter. A run is one
+ * start of a stream, or one batch write; later runs have higher numbers.
  */
 final class Adopter implements DrainListener, AutoCloseable {
   private static final Logger LOG = EscapingLogger.of(Adopter.class);
@@ -60,7 +68,10 @@ final class Adopter implements DrainListener, AutoCloseable {
   private final FrameDeadLetters.OfAdopter deadLetters;
   private final DrainerPool drainers;
 
-  /** The latest adoptions and drains, the oldest first. Guarded by this adopter. */
+  /**
+   * The latest adoptions and drains, the oldest first. Each has an incarnation: a rising number by
+   * which the driver orders the statuses of one slot. Guarded by this adopter.
+   */
   private final ArrayDeque<SlotStatus> history = new ArrayDeque<>();
 
   /** Each event is made when a pool takes it, from the id of that pool's query. */
@@ -70,18 +81,18 @@ final class Adopter implements DrainListener, AutoCloseable {
    * The adopted slots whose rows were reported to the newest run. A retry must not count them
    * again.
    */
-  private final Set<String> counted = ConcurrentHashMap.newKeySet();
+  private final Set<String> adoptionReported = ConcurrentHashMap.newKeySet();
 
   /** Slots whose terminal error was already reported. */
-  private final Set<String> ended = ConcurrentHashMap.newKeySet();
+  private final Set<String> haltReported = ConcurrentHashMap.newKeySet();
 
   /** Slots whose last attempt has failed, and that will be tried again after a pause. */
-  private final Set<Path> retried = ConcurrentHashMap.newKeySet();
+  private final Set<Path> awaitingRetry = ConcurrentHashMap.newKeySet();
 
-  private final SuspendedTables suspended = new SuspendedTables(this::suspended);
+  private final SuspendedTables suspended = new SuspendedTables(this::reportSuspension);
   private final Receipts receipts = new Receipts();
 
-  /** What no pool has taken yet. Guarded by this adopter. */
+  /** The counts that no pool has taken yet. Guarded by this adopter. */
   private MetricValues counts = new MetricValues();
 
   /** The slots that the last scan found empty. Guarded by this adopter. */
@@ -90,7 +101,7 @@ final class Adopter implements DrainListener, AutoCloseable {
   @Nullable private volatile String disk;
 
   /** Identifies the pool that was used last. Only that pool counts this adopter's work. */
-  private volatile Object owner;
+  private volatile Object countingPool;
 
   /** The newest run that has used this adopter. */
   private volatile LaneSettings newest;
@@ -103,6 +114,8 @@ final class Adopter implements DrainListener, AutoCloseable {
   /**
    * Starts draining immediately.
    *
+   * @param first the run for which the adopter is created
+   * @param orders makes a slot's rows wait for those of earlier batches in other slots
    * @param onEvent called when an event was queued; must not block
    */
   Adopter(
@@ -126,10 +139,11 @@ final class Adopter implements DrainListener, AutoCloseable {
             .connections(connections)
             .orders(
                 slot -> {
-                  adopted(slot.name(), deadLetters.adopted(slot, config));
-                  return orders
-                      .of(first, SlotInfo.senderIdOf(slot.name()))
-                      .orderOf(slot, this::warn);
+                  // The drainers call this when they have opened a slot, before they send it.
+                  long rows = deadLetters.beginSlot(slot, config);
+                  recordAdoption(slot.name(), rows);
+                  OrderKeeper keeper = orders.of(first, SlotInfo.senderIdOf(slot.name()));
+                  return keeper.orderOf(slot, this::warn);
                 })
             .listener(this)
             .amendment(this::amend)
@@ -140,8 +154,8 @@ final class Adopter implements DrainListener, AutoCloseable {
             .start();
   }
 
-  private void adopted(String slot, long rows) {
-    if (counted.add(slot)) {
+  private void recordAdoption(String slot, long rows) {
+    if (adoptionReported.add(slot)) {
       remember(
           SlotStatus.adopted(sfDir.resolve(slot).toString(), Lane.nextIncarnation(engine), rows));
     }
@@ -156,19 +170,23 @@ final class Adopter implements DrainListener, AutoCloseable {
 
   @Override
   public synchronized void drained(String slot, long publishedFsn) {
-    deadLetters.released(slot);
-    retried.remove(sfDir.resolve(slot));
-    counted.remove(slot);
+    deadLetters.forgetSlot(slot);
+    awaitingRetry.remove(sfDir.resolve(slot));
+    adoptionReported.remove(slot);
     String directory = sfDir.resolve(slot).toString();
     long incarnation = Lane.nextIncarnation(engine);
     remember(SlotStatus.drained(directory, incarnation));
     count(SfMetric.DRAINERS_SUCCEEDED, 1);
   }
 
-  /** The last owner of an empty slot may have sent its rows without telling the driver. */
+  /**
+   * Reports empty slots as drained, because their last process may have sent the rows without
+   * telling the driver.
+   */
   @Override
   public void foundEmpty(List<String> slots, long beganMillis) {
     disk = DiskId.of(sfDir);
+    // Date the statuses at the scan's start, so that they do not cover a lane that opened later.
     long incarnation = Lane.firstIncarnationAt(beganMillis);
     synchronized (this) {
       empty =
@@ -179,7 +197,7 @@ final class Adopter implements DrainListener, AutoCloseable {
     }
   }
 
-  /** See {@link DiskId}, as of the last scan. */
+  /** Identifies the disk of {@code sf_dir}, as of the last scan; null if it is unknown. */
   @Nullable
   String disk() {
     return disk;
@@ -189,50 +207,59 @@ final class Adopter implements DrainListener, AutoCloseable {
     return new ErrorReceiver() {
       @Override
       public void onError(SenderError error) {
-        refused(slot, error, 0);
+        reportRefusal(slot, error, /* expiredRows= */ 0);
       }
 
       @Override
       public void onExpiredRows(SenderError error) {
-        refused(slot, error, error.rows());
+        reportRefusal(slot, error, error.rows());
       }
     };
   }
 
-  private void refused(String slot, SenderError error, int expiredRows) {
+  /**
+   * Logs and counts an error about a slot's rows, and queues its event.
+   *
+   * @param expiredRows how many of the rows were too old for their table's TTL
+   */
+  private void reportRefusal(String slot, SenderError error, int expiredRows) {
     try (var scope = new LogContext(null, error.table(), slot, error.category().name()).open()) {
       LOG.warn("Slot {}: {}", slot, error.describe());
     }
-    count(SfMetric.SERVER_ERRORS, error.status() >= 0 ? 1 : 0);
+    boolean fromServer = error.status() >= 0;
+    count(SfMetric.SERVER_ERRORS, fromServer ? 1 : 0);
     if (error.policy() == Policy.DROP) {
       countDropped(error, expiredRows);
     }
     if (error.policy() == Policy.HALT) {
-      ended.add(slot);
+      haltReported.add(slot);
     }
     String directory = sfDir.resolve(slot).toString();
     enqueue(queryId -> SfEvent.of(SfErrorEvent.of(error, directory, RowRange.UNKNOWN, queryId)));
   }
 
   /**
-   * A slot's terminal error is reported once: by the slot's sender, or here if no sender has
-   * reported the error.
+   * Records a failed attempt to drain a slot. Reports the error, unless {@link #reportRefusal} has
+   * already done so.
+   *
+   * @param givenUp true if the slot is left to an operator; false if it will be retried
    */
   @Override
   public void failed(String slot, SfException error, boolean givenUp) {
-    deadLetters.released(slot);
+    deadLetters.forgetSlot(slot);
     if (!givenUp) {
-      retried.add(sfDir.resolve(slot));
+      awaitingRetry.add(sfDir.resolve(slot));
     }
     count(SfMetric.DRAINERS_FAILED, givenUp ? 1 : 0);
-    if (ended.remove(slot)) {
+    boolean alreadyReported = haltReported.remove(slot);
+    if (alreadyReported) {
       return;
     }
     String directory = sfDir.resolve(slot).toString();
     enqueue(queryId -> SfEvent.of(SfErrorEvent.of(error, givenUp, directory, queryId)));
   }
 
-  private void suspended(String text) {
+  private void reportSuspension(String text) {
     Instant at = engine.clock().now();
     enqueue(queryId -> SfEvent.ofTable(at, queryId, text));
   }
@@ -282,7 +309,10 @@ final class Adopter implements DrainListener, AutoCloseable {
     return drainers.active() > 0;
   }
 
-  /** Whether this adopter is sending a slot, or will when the slot's turn has come. */
+  /**
+   * Whether this adopter is sending a slot, or will. It takes a free slot if {@code drain_orphans}
+   * covers the slot, and the slot was written for the same target database.
+   */
   boolean sends(SlotInfo slot) {
     if (slot.locked()) {
       return drainers.holds(slot.name());
@@ -293,8 +323,9 @@ final class Adopter implements DrainListener, AutoCloseable {
     return inScope && OrphanScanner.Orphan.of(slot, target).mismatch() == null;
   }
 
+  /** Whether the last attempt to send a slot has failed, and another will follow. */
   boolean hasFailed(SlotInfo slot) {
-    return retried.contains(slot.directory());
+    return awaitingRetry.contains(slot.directory());
   }
 
   /** Looks for orphans at once. */
@@ -302,9 +333,12 @@ final class Adopter implements DrainListener, AutoCloseable {
     drainers.scanNow();
   }
 
-  /** Looks for the slots of a replaced run, whose lanes and adopter have just closed. */
+  /**
+   * Begins a minute of frequent scans. Called when a stream has restarted with another address or
+   * login, and the lanes and the adopter of its old run have just closed and left their slots.
+   */
   void takeOver() {
-    handover = Wait.every(engine.clock(), 0).atMost(HANDOVER_MILLIS);
+    handover = Wait.every(engine.clock(), 0).atMost(HANDOVER_MILLIS); // only used as a deadline
     scanNow();
   }
 
@@ -319,19 +353,22 @@ final class Adopter implements DrainListener, AutoCloseable {
     }
   }
 
-  /** See {@link DrainerPool#isAtRest}. */
+  /** Whether no slot is being drained, and no scan is requested. */
   boolean isAtRest() {
     return drainers.isAtRest();
   }
 
-  /** See {@link DrainerPool#seesFrames}. */
+  /** Whether the last scan saw frames (groups of rows) that this adopter may have to send. */
   boolean seesFrames() {
     return drainers.seesFrames();
   }
 
-  /** Lets go of the last pool, and looks for frames that its lanes have left. */
+  /**
+   * Called when the last pool has closed. Forgets that pool, and scans for what its lanes have
+   * left.
+   */
   void leftAlone() {
-    owner = null;
+    countingPool = null;
     drainers.scanNow();
   }
 
@@ -343,19 +380,22 @@ final class Adopter implements DrainListener, AutoCloseable {
   /** Lets a new run's options apply to the slots, and retries the slots that have halted. */
   void usedBy(LaneSettings run) {
     LaneSettings before = newest;
-    // The same run counts as newer, because a stream's first batch brings a fuller plan.
+    // Accept the same run again: the settings of a stream's first batch have a fuller row plan.
     if (run.run() >= before.run()) {
       newest = run;
     }
     if (isRestart(run, before)) {
       // The slots then no longer count as failed, so the new run's rows wait for their retry.
-      retried.clear();
-      counted.clear();
+      awaitingRetry.clear();
+      adoptionReported.clear();
       drainers.retryNow();
     }
   }
 
-  /** A {@code foreachBatch} makes a batch write of every micro-batch, which is no restart. */
+  /**
+   * Whether a later run is a new start by the user. A batch write with unchanged settings is not,
+   * because {@code foreachBatch} makes one for every micro-batch.
+   */
   private static boolean isRestart(LaneSettings run, LaneSettings before) {
     if (run.run() <= before.run()) {
       return false;
@@ -385,14 +425,15 @@ final class Adopter implements DrainListener, AutoCloseable {
     return Names.fold(table).equals(Names.fold(stored.table()));
   }
 
+  /** Makes this pool the one that reports the adopter's counts, so that they count only once. */
   void assignTo(Object pool) {
-    owner = pool;
+    countingPool = pool;
     lastUse = Lane.nextIncarnation(engine);
   }
 
-  /** Hands the counts since the last call to the owner; any other pool gets none. */
+  /** Returns and resets the counts, if the {@link #countingPool} asks. Any other pool gets none. */
   synchronized MetricValues takeCounts(Object pool) {
-    if (!pool.equals(owner)) {
+    if (!pool.equals(countingPool)) {
       return new MetricValues();
     }
     MetricValues taken = counts.add(SfMetric.ERROR_NOTIFICATIONS_DROPPED, events.takeDropped());
@@ -405,7 +446,7 @@ final class Adopter implements DrainListener, AutoCloseable {
     return suspended;
   }
 
-  /** The receipts of adopted slots and lanes. */
+  /** The latest transactions that servers have acknowledged to adopted slots and lanes. */
   Receipts receipts() {
     return receipts;
   }
@@ -416,9 +457,9 @@ final class Adopter implements DrainListener, AutoCloseable {
   }
 
   /** Adds to the gauges and to the set of suspended tables. */
-  void gauge(Object pool, MetricValues gauges, Set<String> suspendedTables) {
+  void addGaugesTo(Object pool, MetricValues gauges, Set<String> suspendedTables) {
     suspendedTables.addAll(drainers.suspendedTables());
-    gauges.add(SfMetric.DRAINERS_ACTIVE, pool.equals(owner) ? drainers.active() : 0);
+    gauges.add(SfMetric.DRAINERS_ACTIVE, pool.equals(countingPool) ? drainers.active() : 0);
     gauges.add(SfMetric.FAILED_SLOTS, drainers.failedSlots());
     gauges.raise(SfMetric.OLDEST_UNACKED_MILLIS, drainers.oldestUnackedMillis());
   }

@@ -15,17 +15,21 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.Moves;
 
 /**
- * An executor's adopters, one for each configuration. Thread-safe.
+ * Shares an executor's adopters among its pools of senders, one adopter for each configuration, and
+ * decides when an adopter ends. A slot is a directory below {@code sf_dir} that holds one sender's
+ * log of unacknowledged rows. An adopter sends the rows that ended processes or closed senders have
+ * left in slots. Thread-safe.
  *
  * <p>An adopter outlives its pools, because another executor may leave a slot at any time. An
  * adopter without a pool or work ends in two cases:
  *
  * <ul>
  *   <li>A later adopter has the same configuration apart from secrets, and so finds the same slots.
- *   <li>Many other adopters have been used since, and no frames wait in the adopter's slots.
+ *   <li>Many other adopters have been used since, and no rows wait in the adopter's slots.
  * </ul>
  */
 final class Adopters implements OrderKeeper.Adoption {
+  /** The adopters of this many most recently used configurations are kept even while idle. */
   static final int MAX_KEPT = 64;
 
   private static final class Entry {
@@ -44,7 +48,10 @@ final class Adopters implements OrderKeeper.Adoption {
 
   private final Map<Map<ConnectKey, String>, Entry> all = new HashMap<>();
 
-  /** Returns the adopter of a new pool, until {@link #release}. */
+  /**
+   * Returns the adopter for a new pool, and starts one if needed. The pool must {@link #release}
+   * it.
+   */
   synchronized Adopter acquire(SenderConfig config, Supplier<Adopter> start) {
     Entry entry = all.computeIfAbsent(config.asMap(), key -> new Entry(start.get(), config));
     entry.pools++;
@@ -65,6 +72,7 @@ final class Adopters implements OrderKeeper.Adoption {
 
   /** Removes the adopters that are no longer needed. The caller closes them. */
   synchronized List<Adopter> takeUnneeded() {
+    // Read each lastUse once, because it may change during the sort.
     record Use(Entry entry, long at) {}
     List<Use> newestFirst =
         all.values().stream()
@@ -72,16 +80,17 @@ final class Adopters implements OrderKeeper.Adoption {
             .sorted(Comparator.comparingLong(Use::at).reversed())
             .toList();
     List<Adopter> unneeded = new ArrayList<>();
-    Set<Map<ConnectKey, String>> kinds = new HashSet<>();
+    Set<Map<ConnectKey, String>> configsSeen = new HashSet<>();
     for (Use use : newestFirst) {
       Entry entry = use.entry();
-      boolean replaced = !kinds.add(entry.withoutSecrets);
+      boolean replaced = configsSeen.contains(entry.withoutSecrets);
+      configsSeen.add(entry.withoutSecrets);
       // Ask isAtRest before seesFrames: a scan that ends in between may have found frames.
       boolean idle = entry.pools == 0 && entry.adopter.isAtRest();
       if (!idle) {
         continue;
       }
-      boolean surplus = !replaced && kinds.size() > MAX_KEPT && !entry.adopter.seesFrames();
+      boolean surplus = !replaced && configsSeen.size() > MAX_KEPT && !entry.adopter.seesFrames();
       if (replaced || surplus) {
         all.values().remove(entry);
         unneeded.add(entry.adopter);
@@ -100,6 +109,7 @@ final class Adopters implements OrderKeeper.Adoption {
     return all.values().stream().anyMatch(entry -> entry.adopter.hasFailed(slot));
   }
 
+  /** Whether every adopter that would send the slot has failed, and pauses before a retry. */
   @Override
   public synchronized boolean backsOff(SlotInfo slot) {
     return all.values().stream()
@@ -113,13 +123,14 @@ final class Adopters implements OrderKeeper.Adoption {
         .forEach(entry -> entry.adopter.scanNow());
   }
 
+  /** For each adopter, the settings of the newest run (start of a query) that has used it. */
   synchronized List<LaneSettings> runs() {
     return all.values().stream().map(entry -> entry.adopter.newest()).toList();
   }
 
   /**
-   * Removes the adopters without a pool whose last run the given run {@linkplain Moves replaces}.
-   * The caller closes them.
+   * Removes the adopters that have no pool, and still use the address or login that this stream had
+   * before its restart. The caller closes them.
    */
   synchronized List<Adopter> takeReplacedBy(LaneSettings run) {
     List<Entry> replaced =

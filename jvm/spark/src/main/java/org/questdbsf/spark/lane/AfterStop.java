@@ -6,42 +6,50 @@ import org.questdbsf.runtime.Threads;
 import org.questdbsf.spark.plan.LaneSettings;
 
 /**
- * Releases the slots of a local application that stops during an outage. The JVM outlives the
- * application, and its locks would keep an operator from draining the slots. The slots that nobody
- * drains are adopted when their server is back.
+ * Unlocks the slots of a local-mode Spark application that stops while QuestDB is down. A slot is a
+ * directory below {@code sf_dir} that holds one sender's log of unacknowledged rows.
+ *
+ * <p>The JVM outlives the application, and its file locks would keep an operator from sending those
+ * rows with {@code questdb-sf slots drain}. So this class closes all senders. When a server is
+ * back, it restarts the adopter: the background sender of whatever is still in the slots.
  */
 public final class AfterStop {
   private static final long PROBE_MILLIS = 2_000;
 
   private AfterStop() {}
 
-  /** Call this when the application stops. The call first waits as an executor does at its exit. */
+  /**
+   * Call this when the application stops. First waits up to {@code drain_on_stop_millis} for the
+   * rows to be sent. Releases the slots only if rows remain and none of their servers answers.
+   */
   public static void releaseSlots(LanePools pools) throws InterruptedException {
     if (pools.waitingInSlots().isEmpty()) {
       return;
     }
     pools.drainAtExit();
     List<LaneSettings> waiting = pools.waitingInSlots();
+    if (waiting.isEmpty()) {
+      return;
+    }
     for (LaneSettings run : waiting) {
-      if (answers(run)) {
+      boolean serverIsUp = probeServer(run);
+      if (serverIsUp) {
+        // closeLanes() closes the senders of all queries, and would cut off this one's delivery.
         return;
       }
     }
-    if (!waiting.isEmpty()) {
-      List<LaneSettings> adopting = pools.adopting();
-      pools.closeLanes();
-      adopting.forEach(run -> adoptLater(pools, run));
-    }
+    List<LaneSettings> runsWithAdopter = pools.adopting();
+    pools.closeLanes();
+    runsWithAdopter.forEach(run -> adoptLater(pools, run));
   }
 
+  /** Starts a thread that restarts a query's adopter once the query's server answers. */
   private static void adoptLater(LanePools pools, LaneSettings run) {
     Runnable watch =
         () -> {
           try {
-            do {
-              pools.clock().sleep(PROBE_MILLIS);
-            } while (!answers(run));
-            pools.of(run);
+            awaitServer(pools, run);
+            pools.startAdopter(run);
           } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
           }
@@ -49,7 +57,16 @@ public final class AfterStop {
     Threads.daemon("questdb-sf-after-stop", watch).start();
   }
 
-  private static boolean answers(LaneSettings run) throws InterruptedException {
+  private static void awaitServer(LanePools pools, LaneSettings run) throws InterruptedException {
+    boolean serverIsUp = false;
+    while (!serverIsUp) {
+      pools.clock().sleep(PROBE_MILLIS);
+      serverIsUp = probeServer(run);
+    }
+  }
+
+  /** Contacts the query's server, and returns whether it has answered. Blocks. */
+  private static boolean probeServer(LaneSettings run) throws InterruptedException {
     return ServerProbe.outage(run.config().connectSettings().within(PROBE_MILLIS)).isEmpty();
   }
 }

@@ -10,19 +10,23 @@ import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
 
-/** The budgets of connections that the driver has last sent to this executor. Thread-safe. */
+/**
+ * Keeps this executor's limits on connections to QuestDB up to date. A {@link ConnectionBudget} is
+ * the application's {@code max_connections} together with the number of executors that share them.
+ * That number can change, so the driver sends a budget with each task. Thread-safe.
+ */
 final class ConnectionBudgets {
   /** By the servers and the {@code max_connections} of a write. No entry is ever removed. */
   private final Map<Object, AtomicReference<ConnectionBudget>> all = new ConcurrentHashMap<>();
 
-  /** The budget of the lanes and adopted slots with these settings, including later updates. */
+  /** Supplies the latest budget to the senders with these settings. */
   Supplier<ConnectionBudget> of(LaneSettings settings) {
     return current(settings)::get;
   }
 
   /**
-   * Takes a task's budget. The budget's number of executors also holds for queries that are at
-   * rest.
+   * Stores the budget that came with a task. Also copies its number of executors into all other
+   * budgets, so that queries which run no tasks now learn it too.
    */
   void update(LaneSettings settings, ConnectionBudget budget) {
     current(settings).set(budget);
@@ -31,7 +35,9 @@ final class ConnectionBudgets {
     }
   }
 
-  /** Takes a budget for slots that are adopted before any task has come. */
+  /**
+   * Stores a budget unless one is known. Used to send rows left on disk before any task has come.
+   */
   void estimate(LaneSettings settings, ConnectionBudget budget) {
     all.putIfAbsent(key(settings), new AtomicReference<>(budget));
   }
@@ -39,7 +45,8 @@ final class ConnectionBudgets {
   private AtomicReference<ConnectionBudget> current(LaneSettings settings) {
     int most = configuredLimit(settings).orElse(ConnectionBudget.DEFAULT);
     return all.computeIfAbsent(
-        key(settings), key -> new AtomicReference<>(new ConnectionBudget(most, 1)));
+        key(settings),
+        key -> new AtomicReference<>(new ConnectionBudget(most, /* executors= */ 1)));
   }
 
   private static Object key(LaneSettings settings) {

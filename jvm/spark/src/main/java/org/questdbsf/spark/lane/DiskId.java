@@ -14,7 +14,10 @@ import org.questdbsf.slot.dir.SlotDirectory;
 final class DiskId {
   private DiskId() {}
 
-  /** The inode and time of the directory's marker, which is written once. */
+  /**
+   * Returns the inode and modification time of the marker file, which is written once when {@code
+   * sf_dir} is set up. Null if they cannot be read.
+   */
   @Nullable
   static String of(Path sfDir) {
     try {

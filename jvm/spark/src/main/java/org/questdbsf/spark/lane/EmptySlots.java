@@ -13,19 +13,25 @@ import org.questdbsf.slot.dir.SlotDirectory;
 import org.slf4j.Logger;
 
 /**
- * Removes the empty slots that are named after a query, since each new checkpoint has new names. An
- * empty slot is how an adopter learns that a removed executor had sent its rows, so the slot stays
- * until the driver knows that, or for a day. Both methods may block on the disk.
+ * Deletes empty slots that would otherwise pile up. A slot is a directory below {@code sf_dir} that
+ * holds one sender's log of unacknowledged rows. By default its name contains the query's id, so
+ * each new checkpoint brings new slots. Only slots with such names are deleted.
+ *
+ * <p>An empty slot is also the evidence that a removed executor had sent all its rows. So the slot
+ * stays until the driver knows that, or for a day. Both methods may block on the disk.
  */
 final class EmptySlots {
   private static final Logger LOG = EscapingLogger.of(EmptySlots.class);
+
+  /** Matches {@code spark-QUERY_UUID-NUMBER}. */
   private static final Pattern OF_QUERY =
       Pattern.compile("spark-\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}-[0-9]+");
+
   private static final Duration STALE = Duration.ofDays(1);
 
   private EmptySlots() {}
 
-  /** Removes a slot whose last progress has reached the driver. */
+  /** Deletes a slot if it is empty and named after a query. The driver must no longer need it. */
   static void remove(Path slot, EngineContext engine) {
     String name = slot.getFileName().toString();
     if (OF_QUERY.matcher(name).matches()) {
@@ -34,8 +40,8 @@ final class EmptySlots {
   }
 
   /**
-   * Removes the slots that other queries have left. The query's own slots stay, because their
-   * absence would look as if {@code sf_dir} had been emptied.
+   * Deletes the empty slots of other queries that have not changed for a day. The query's own slots
+   * stay, because their absence would look as if {@code sf_dir} had been wiped.
    */
   static void removeStale(Path sfDir, String senderId, EngineContext engine) {
     Instant limit = engine.clock().now().minus(STALE);

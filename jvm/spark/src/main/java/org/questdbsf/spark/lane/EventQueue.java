@@ -3,7 +3,10 @@ package org.questdbsf.spark.lane;
 import java.util.ArrayDeque;
 import java.util.List;
 
-/** Events that wait for a report. If there are too many, the oldest are dropped. Thread-safe. */
+/**
+ * Holds events, such as errors and warnings, until the executor's next report takes them to the
+ * driver. If there are too many, the oldest are dropped. Thread-safe.
+ */
 final class EventQueue<T> {
   private static final int CAPACITY = 256;
 

@@ -6,8 +6,12 @@ import java.util.Optional;
 import org.questdbsf.spark.report.RowRange;
 
 /**
- * Maps a lane's frames to task rows, so that an error about a frame can name its rows. Written by
- * the lane's borrower, read by the thread that reports an error. Thread-safe.
+ * Remembers which rows of which task are in each frame of one sender, so that an error about a
+ * frame can name its rows. A frame is a group of encoded rows that is sent and acknowledged as a
+ * whole; its sequence number is its FSN.
+ *
+ * <p>The task calls {@link #begin} and {@link #end} around publishing rows, which appends them to
+ * the sender's log as frames. The thread that reports an error calls {@link #find}. Thread-safe.
  */
 final class FrameRows {
   /** Entries kept even if acknowledged, because an error about them may still be pending. */

@@ -14,9 +14,12 @@ import org.questdbsf.runtime.Threads;
 import org.slf4j.Logger;
 
 /**
- * The background threads of {@link LanePools}. The timer thread runs periodic work and never
- * blocks. Opening a slot (which task threads must not do) and closing a lane may block on a disk or
- * a server. Each such job gets its own worker thread, so no lane waits for another.
+ * The background threads that maintain an executor's senders (lanes). One timer thread runs
+ * periodic work and never blocks. Work that may block on a disk or a server, such as opening or
+ * closing a lane, gets a worker thread of its own, so that no lane waits for another.
+ *
+ * <p>Tasks also hand their work on a lane's files to these workers, because Spark interrupts task
+ * threads, and an interrupt closes the file in use.
  */
 final class Housekeeper implements AutoCloseable {
   private static final Logger LOG = EscapingLogger.of(Housekeeper.class);
@@ -38,12 +41,13 @@ final class Housekeeper implements AutoCloseable {
 
   /** Runs non-blocking work periodically until {@link #close}. Logs failures. */
   void every(long millis, Runnable work) {
-    timer.scheduleWithFixedDelay(() -> guarded(work), millis, millis, TimeUnit.MILLISECONDS);
+    timer.scheduleWithFixedDelay(
+        () -> runLoggingFailure(work), millis, millis, TimeUnit.MILLISECONDS);
   }
 
   /** Runs non-blocking work once on the timer thread. Logs a failure. */
   void soon(Runnable work) {
-    timer.execute(() -> guarded(work));
+    timer.execute(() -> runLoggingFailure(work));
   }
 
   /** Runs blocking work as soon as a thread is available. Logs a failure. */
@@ -51,9 +55,10 @@ final class Housekeeper implements AutoCloseable {
     runAsync(workers, work);
   }
 
+  /** Retries until a thread starts. The JVM throws OutOfMemoryError if it cannot create one. */
   void runAsync(Executor threads, Runnable work) {
     try {
-      threads.execute(() -> guarded(work));
+      threads.execute(() -> runLoggingFailure(work));
     } catch (RejectedExecutionException | OutOfMemoryError e) {
       LOG.warn("Cannot start a lane worker thread; retrying in {} ms", RETRY_MILLIS, e);
       timer.schedule(() -> runAsync(threads, work), RETRY_MILLIS, TimeUnit.MILLISECONDS);
@@ -74,7 +79,7 @@ final class Housekeeper implements AutoCloseable {
     return result;
   }
 
-  private static void guarded(Runnable work) {
+  private static void runLoggingFailure(Runnable work) {
     try {
       work.run();
     } catch (RuntimeException | Error e) { // rethrowing would stop the periodic work

@@ -23,9 +23,17 @@ import org.questdbsf.status.SenderState;
 import org.slf4j.Logger;
 
 /**
- * One sender with its ring, lent to one task at a time. A lane outlives tasks, so the next task
- * reuses the connection, the blocks and the dictionary. Only the borrower uses a lane, but {@link
- * #report}, {@link #addTo} and the state may be read by any thread.
+ * One {@link Sender} with its log of unacknowledged rows, which a pool lends to one Spark task at a
+ * time. A lane outlives tasks, so the next task reuses the connection, the row buffers (blocks) and
+ * the symbol dictionary.
+ *
+ * <p>The log is in memory or in a slot, a directory below {@code sf_dir}. Rows are published
+ * (appended) to it as frames. A frame is a group of encoded rows that is sent and acknowledged as a
+ * whole; its sequence number is its FSN. What a closed lane leaves in its slot is sent later by a
+ * background sender, the adopter.
+ *
+ * <p>Only the borrower uses a lane, but any thread may call {@link #report} and {@link #addTo}, and
+ * read the state.
  */
 public final class Lane {
   private static final Logger LOG = EscapingLogger.of(Lane.class);
@@ -57,13 +65,18 @@ public final class Lane {
 
   private final LaneTables tables;
 
-  /** Returns an incarnation above that of every earlier lane, in any process on this host. */
+  /**
+   * Returns a new incarnation: a number that rises with each call. It is based on the wall clock,
+   * so it is also above those of earlier processes on this host. It orders lanes, and also reports.
+   */
   static long nextIncarnation(EngineContext engine) {
     long floor = firstIncarnationAt(engine.clock().epochMillis());
     return INCARNATIONS.in(engine).updateAndGet(last -> Math.max(last + 1, floor));
   }
 
-  /** Only lanes that were opened before this time have a lower incarnation. */
+  /**
+   * The lowest incarnation given out from this time on. The low 16 bits count within a millisecond.
+   */
   static long firstIncarnationAt(long epochMillis) {
     return epochMillis << 16;
   }
@@ -74,8 +87,10 @@ public final class Lane {
   /**
    * Creates a lane.
    *
+   * @param check verifies each table on the server before its frames are sent
    * @param diskSlot the slot that the sender appends to, or null in memory
-   * @param order null if the order of its batches does not matter
+   * @param order holds frames back for earlier batches in other slots; null if order does not
+   *     matter
    * @param frameRows to be filled by the borrowers
    */
   Lane(
@@ -121,7 +136,9 @@ public final class Lane {
     }
   }
 
-  /** The place of the lane's newest frames in its writer's order, if the lane keeps an order. */
+  /**
+   * Identifies the batch of the lane's newest frames; empty if the lane keeps no order of batches.
+   */
   public Optional<Stamp> stamp() {
     return Optional.ofNullable(order).map(SlotOrder::stamp);
   }
@@ -130,11 +147,15 @@ public final class Lane {
   public void clearBlocks() {
     tables.endTask();
     if (order != null) {
-      order.changed(); // no commit tells the driver of a failed task's frames
+      // Trigger a report of the slot's frames: a failed task sends the driver no commit message.
+      order.changed();
     }
   }
 
-  /** Lets the next frames rely on the driver's lookup while that is fresh. */
+  /**
+   * Passes on what the driver has seen of the tables, which saves the lane a lookup while it is
+   * fresh.
+   */
   public void take(@Nullable TableDigests digests) {
     check.take(digests);
   }
@@ -155,7 +176,7 @@ public final class Lane {
         }
       }
     } finally {
-      end(); // release the lock and the budget even if the error cannot be written
+      end(); // release the slot's lock and space even if the error cannot be written
     }
   }
 
@@ -174,7 +195,7 @@ public final class Lane {
     }
   }
 
-  /** The sender's terminal error. */
+  /** The error that has stopped the sender for good; null if there is none. */
   @Nullable
   SfException terminal() {
     try {
@@ -199,8 +220,9 @@ public final class Lane {
   }
 
   /**
-   * Whether the lane can serve no more tasks: too many symbols or tables, uncast times, or a failed
-   * disk.
+   * Whether the lane should serve no more tasks. That is so if its symbol dictionary is full, if
+   * its send thread must convert times that the tasks of a new lane could convert themselves, if it
+   * has too many tables, or if it has failed.
    */
   boolean mustRetire() {
     return sender.mustRetire()
@@ -214,7 +236,7 @@ public final class Lane {
     return sender.ackedFsn() >= sender.publishedFsn();
   }
 
-  void idleFrom(long nanos) {
+  void markIdleSince(long nanos) {
     idleSince = nanos;
   }
 
@@ -222,11 +244,13 @@ public final class Lane {
     return now - idleSince;
   }
 
+  /** The lane's connection state and progress, for the driver. */
   SlotStatus report() {
     long acked = sender.ackedFsn(); // read first, so that acked <= published
     SlotStatus.State connection =
         switch (sender.state().kind()) {
           case RECONNECTING, FAILED -> SlotStatus.State.DISCONNECTED;
+          // A sender that waits for its turn has no connection by choice, which is no outage.
           default -> sender.waitsForTurn() ? SlotStatus.State.IDLE : SlotStatus.State.CONNECTED;
         };
     return SlotStatus.ofLane(slot, connection, incarnation, sender.publishedFsn(), acked);
@@ -256,8 +280,8 @@ public final class Lane {
     totals.add(SfMetric.ERROR_NOTIFICATIONS_DROPPED, counts.errorNotificationsDropped());
   }
 
-  /** Merges in this lane's gauges and its suspended tables. */
-  void gauge(MetricValues gauges, Set<String> suspendedTables) {
+  /** Merges in this lane's suspended tables and gauges: amounts by sum, and times by maximum. */
+  void addGaugesTo(MetricValues gauges, Set<String> suspendedTables) {
     suspendedTables.addAll(check.suspendedTables());
     SenderCounters counts = sender.counters();
     gauges.add(SfMetric.INVISIBLE_ROWS, check.known().invisibleRows());

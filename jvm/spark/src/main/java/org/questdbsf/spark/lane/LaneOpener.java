@@ -42,7 +42,16 @@ import org.questdbsf.status.DeliveryState;
 import org.questdbsf.status.SenderState.Kind;
 import org.slf4j.Logger;
 
-/** Opens lanes of one pool: a ring in memory, or the first slot that is free and empty. */
+/**
+ * Opens new lanes for one pool, and waits if there is no space for them. A lane is a sender with
+ * its log of unacknowledged rows, which one task uses at a time. The log is in memory or in a slot,
+ * a directory below {@code sf_dir}. A lane on disk takes the first slot that is free and empty.
+ * Several tasks may open lanes at once.
+ *
+ * <p>The budget is the number of bytes that the logs may hold together ({@code
+ * sf_max_total_bytes}). Other pools may share it. A pool may serve several runs. A run is one start
+ * of a stream, or one batch write; later runs have higher numbers.
+ */
 final class LaneOpener {
   private static final Logger LOG = EscapingLogger.of(LaneOpener.class);
 
@@ -52,9 +61,10 @@ final class LaneOpener {
   private static final long WARN_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final PerContext<AtomicLong> LAST_WARNING =
       PerContext.with(engine -> new AtomicLong(engine.clock().nanoTime() - WARN_NANOS));
-  private static final PerContext<AtomicInteger> IN_MEMORY = PerContext.of(AtomicInteger::new);
+  private static final PerContext<AtomicInteger> MEMORY_LANE_NUMBERS =
+      PerContext.of(AtomicInteger::new);
 
-  /** The task was interrupted; the open continues. */
+  /** The task was interrupted while a worker thread opened its lane. The worker carries on. */
   static final class AbandonedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -87,7 +97,13 @@ final class LaneOpener {
       Predicate<SlotInfo> anyAdopterSends,
       OrderKeepers orders) {}
 
-  /** What follows the lanes of one pool. */
+  /**
+   * The callbacks and records that all lanes of one pool share.
+   *
+   * @param suspended records the tables that the server has suspended
+   * @param receipts records the transactions that the server has acknowledged
+   * @param orders registers a new slot, so that its rows wait for earlier batches in other slots
+   */
   record Listeners(
       ErrorListener errors,
       SuspendedTables suspended,
@@ -101,9 +117,11 @@ final class LaneOpener {
   private final SegmentBudget budget;
   private final Listeners listeners;
   private final EngineContext engine;
+
+  /** Times an outage for all lanes of the pool together. */
   private final OutageClock outages = new OutageClock();
 
-  /** The newest run whose driver's wait has been counted. Guarded by this opener. */
+  /** The newest run that {@link #driverWaited} has counted. Guarded by this opener. */
   private long waitedRun;
 
   /** The number of the newest run that has borrowed a lane. The number never falls. */
@@ -143,7 +161,10 @@ final class LaneOpener {
     }
   }
 
-  /** Lets a run's lanes continue the outage that its driver has waited for. Once for each run. */
+  /**
+   * Counts the time that the driver has already waited for a server as part of the lanes' outage.
+   * Only the first call of each run counts.
+   */
   synchronized void driverWaited(long run, long millis) {
     if (run > waitedRun) {
       waitedRun = run;
@@ -151,7 +172,7 @@ final class LaneOpener {
     }
   }
 
-  /** See {@link DiskId}, as of the last opened slot. */
+  /** Identifies the disk of {@code sf_dir}, as of the last opened slot; null if it is unknown. */
   @Nullable
   String disk() {
     return disk;
@@ -170,7 +191,8 @@ final class LaneOpener {
    * @throws SfException SLOT_*, DISK_FAILED, SECRET_UNRESOLVED
    */
   Lane open(BiConsumer<Lane, Throwable> late) throws InterruptedException {
-    if (!secretsResolved) { // later, a file may be missing for a moment while it is rotated
+    // Check only until the first success: later, a secret's file may be missing during a rotation.
+    if (!secretsResolved) {
       settings.requireSecrets();
       secretsResolved = true;
     }
@@ -192,13 +214,11 @@ final class LaneOpener {
         return config.sfDir().isPresent() ? openOnWorker(late) : openInLogContext();
       } catch (SfException e) {
         if (e.code() == ErrorCode.DISK_FULL) {
-          waitingForDisk.putIfAbsent(
-              Thread.currentThread(),
-              new DeliveryState(
-                  Kind.BACKPRESSURE, engine.clock().now(), e.detail(), CauseKind.OTHER, null, 0));
+          waitingForDisk.putIfAbsent(Thread.currentThread(), diskFullState(e));
           warn(e);
           engine.clock().sleep(POLL_MILLIS);
         } else if (e.code() == ErrorCode.BACKPRESSURE_TIMEOUT) {
+          // The budget has no room for the first segment of the new log.
           boolean madeRoom = shared.idleLanes().closeOne(budget);
           if (!madeRoom) {
             warn(e);
@@ -211,6 +231,17 @@ final class LaneOpener {
     }
   }
 
+  private DeliveryState diskFullState(SfException e) {
+    return new DeliveryState(
+        Kind.BACKPRESSURE,
+        engine.clock().now(),
+        e.detail(),
+        CauseKind.OTHER,
+        /* host= */ null,
+        /* attempts= */ 0);
+  }
+
+  /** Logs at most one warning in five seconds, over all pools. */
   private void warn(SfException e) {
     AtomicLong lastWarning = LAST_WARNING.in(engine);
     long last = lastWarning.get();
@@ -229,11 +260,11 @@ final class LaneOpener {
       opening.whenComplete(late);
       throw new AbandonedException(e);
     } catch (ExecutionException e) {
-      throw reason(e.getCause());
+      throw asSfException(e.getCause());
     }
   }
 
-  private static SfException reason(Throwable failure) {
+  private static SfException asSfException(Throwable failure) {
     Throwable cause = failure;
     while (cause.getCause() != null && !(cause instanceof SfException)) {
       cause = cause.getCause();
@@ -254,16 +285,23 @@ final class LaneOpener {
     }
   }
 
-  private Lane openLane() throws InterruptedException {
+  /** Makes the check that verifies each table on the server before a lane sends its rows. */
+  private TableCheck newTableCheck() {
     SqlOverHttp sql = new SqlOverHttp(config.connectSettings(), engine);
     TableCheck check = new TableCheck(sql, listeners.suspended(), () -> runBegan);
     check.recordIn(listeners.receipts());
-    ErrorListener errors = listeners.errors();
+
     check.begin(newestRun);
+    // Direct lookups to the healthiest server. This sends nothing yet.
     check.known().ask(sql.server().byHealth(config.endpoints()).get(0));
     if (settings.plan().table() != null) {
       check.require(settings.table(settings.plan().table()));
     }
+    return check;
+  }
+
+  private Lane openLane() throws InterruptedException {
+    TableCheck check = newTableCheck();
     FrameRows frameRows = new FrameRows();
     SenderBuilder builder =
         Sender.builder(config).context(engine).admission(check).budget(budget).outages(outages);
@@ -273,10 +311,28 @@ final class LaneOpener {
       builder.deadLetters(sink);
     }
     if (config.sfDir().isEmpty()) {
-      String name = "lane-" + IN_MEMORY.in(engine).incrementAndGet();
-      builder.name(name).errorHandler(error -> errors.onError(error, name, rows(frameRows, error)));
-      return new Lane(builder.build(), check, null, null, frameRows, Lane.nextIncarnation(engine));
+      return openInMemory(builder, check, frameRows);
     }
+    return openInSlot(builder, check, frameRows);
+  }
+
+  private Lane openInMemory(SenderBuilder builder, TableCheck check, FrameRows frameRows)
+      throws InterruptedException {
+    ErrorListener errors = listeners.errors();
+    String name = "lane-" + MEMORY_LANE_NUMBERS.in(engine).incrementAndGet();
+    builder.name(name).errorHandler(error -> errors.onError(error, name, rows(frameRows, error)));
+    return new Lane(
+        builder.build(),
+        check,
+        /* diskSlot= */ null,
+        /* order= */ null,
+        frameRows,
+        Lane.nextIncarnation(engine));
+  }
+
+  private Lane openInSlot(SenderBuilder builder, TableCheck check, FrameRows frameRows)
+      throws InterruptedException {
+    ErrorListener errors = listeners.errors();
     Path sfDir = config.sfDir().orElseThrow();
     String prefix = settings.options().slotPrefix(config.senderId());
     Slot slot = FreeSlot.open(sfDir, prefix, config.ringSettings(), budget, engine);

@@ -18,12 +18,19 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.log.SegmentBudget;
 
 /**
- * The lanes of one executor JVM for one set of settings. A task borrows a lane exclusively. If
- * {@code max_lanes} are in use, the task waits interruptibly. Thread-safe.
+ * Lends lanes to the tasks of one executor that have the same settings, and closes lanes that are
+ * idle or have failed. If {@code max_lanes} are in use, a task waits interruptibly. Thread-safe.
+ *
+ * <p>A lane is a sender with its log of unacknowledged rows, which one task uses at a time. The log
+ * is in memory or in a slot, a directory below {@code sf_dir}. It holds the rows in groups called
+ * frames, and is drained when the server has acknowledged them all.
+ *
+ * <p>With a slot, a task commits as soon as its rows are on disk. So a lane may still be sending,
+ * and may fail, after its task has ended. The pool then throws that error at the next borrower.
  */
 final class LanePool {
-  private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
-  private static final long UNUSED_NANOS = TimeUnit.HOURS.toNanos(1);
+  private static final long LANE_IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long POOL_UNUSED_NANOS = TimeUnit.HOURS.toNanos(1);
 
   private final boolean onDisk;
   private final int maxLanes;
@@ -38,7 +45,7 @@ final class LanePool {
   private final ReentrantLock lock = new ReentrantLock();
 
   private final Condition laneFree = lock.newCondition();
-  private final Condition settled = lock.newCondition(); // a lane has opened or closed
+  private final Condition laneOpenedOrClosed = lock.newCondition();
 
   /** The lane that was returned last is lent first, so that spare lanes stay idle and close. */
   private final ArrayDeque<Lane> idle = new ArrayDeque<>();
@@ -65,7 +72,8 @@ final class LanePool {
   /**
    * Creates an empty pool.
    *
-   * @param hasAdopter whether an adopter sends what closed lanes leave in their slots
+   * @param hasAdopter whether a background sender, the adopter, sends what closed lanes leave in
+   *     their slots
    */
   LanePool(
       LaneOpener.Shared shared,
@@ -106,7 +114,7 @@ final class LanePool {
         }
         Lane lane = idle.pollLast();
         if (lane == null && lent.size() + opening < maxLanes) {
-          break;
+          break; // open a new lane, outside the lock
         }
         if (lane == null) {
           laneFree.await();
@@ -121,36 +129,44 @@ final class LanePool {
     } finally {
       lock.unlock();
     }
-    return openLane();
+    return openAndLend();
   }
 
-  private Lane openLane() throws InterruptedException {
+  /** Opens a lane for the calling task. On every path, {@link #openingEnded} runs exactly once. */
+  private Lane openAndLend() throws InterruptedException {
     boolean accountedFor = false;
     try {
-      Lane lane = opener.open((late, failure) -> openingEnded(late, true));
+      Lane lane = opener.open((late, failure) -> openingEnded(late, /* asIdle= */ true));
       accountedFor = true;
-      openingEnded(lane, false);
+      openingEnded(lane, /* asIdle= */ false);
       return lane;
     } catch (LaneOpener.AbandonedException e) {
+      // The task was interrupted. The opening goes on, and ends in the callback above.
       accountedFor = true;
       throw (InterruptedException) e.getCause();
     } finally {
       if (!accountedFor) {
-        openingEnded(null, false);
+        openingEnded(/* lane= */ null, /* asIdle= */ false);
       }
     }
   }
 
-  /** A lane that opens after its task was interrupted is idle, and goes to the next task. */
+  /**
+   * Records the end of an attempt to open a lane.
+   *
+   * @param lane null if the attempt has failed
+   * @param asIdle true if the task was interrupted meanwhile, so that the lane goes to the next
+   *     task
+   */
   private void openingEnded(@Nullable Lane lane, boolean asIdle) {
     lock.lock();
     try {
       opening--;
-      settled.signalAll();
+      laneOpenedOrClosed.signalAll();
       if (lane == null) {
         laneFree.signal();
       } else if (asIdle) {
-        lane.idleFrom(clock.nanoTime());
+        lane.markIdleSince(clock.nanoTime());
         idle.addLast(lane);
         laneFree.signal();
       } else {
@@ -168,7 +184,7 @@ final class LanePool {
       if (!lent.remove(lane)) {
         return;
       }
-      lane.idleFrom(clock.nanoTime());
+      lane.markIdleSince(clock.nanoTime());
       if (lane.failed()) {
         closeFailed(lane);
       } else if (lane.mustRetire()) {
@@ -208,7 +224,7 @@ final class LanePool {
     try {
       closing.remove(lane);
       history.closed(lane);
-      settled.signalAll();
+      laneOpenedOrClosed.signalAll();
     } finally {
       lock.unlock();
     }
@@ -221,15 +237,21 @@ final class LanePool {
       history.failedOnDisk(lane);
       String message =
           "%s The rows of an earlier task stay in slot %s; inspect it with questdb-sf slots show."
-              .formatted(error.detail().replaceFirst("[^.]$", "$0."), lane.slot());
+              .formatted(withFullStop(error.detail()), lane.slot());
       unreportedFailures.addLast(new SfException(error.code(), message, error));
     }
     closeAsync(
         lane,
         () -> {
           lane.closeFailed();
-          slots.scan(); // before the lane leaves, so that health is not ok in between
+          // Let the watch find the slot's error while the lane still counts as closing.
+          // Otherwise the query's health would be "ok" for a moment.
+          slots.scan();
         });
+  }
+
+  private static String withFullStop(String sentence) {
+    return sentence.replaceFirst("[^.]$", "$0.");
   }
 
   /** Closes a lane on a worker thread. The caller holds the lock and takes the lane out of use. */
@@ -250,10 +272,12 @@ final class LanePool {
     long now = clock.nanoTime();
     lock.lock();
     try {
-      evict(idle, lane -> lane.idleNanos(now) >= IDLE_NANOS);
+      evict(idle, lane -> lane.idleNanos(now) >= LANE_IDLE_NANOS);
       evict(retired, lane -> true);
+      // Keep retired lanes from piling up: close the oldest even with unsent frames. The adopter
+      // sends their slots, a few at a time.
       while (hasAdopter && retired.size() > maxLanes) {
-        Lane oldest = retired.iterator().next(); // the adopter sends the rest, a few at a time
+        Lane oldest = retired.iterator().next();
         retired.remove(oldest);
         closeAsync(oldest, oldest::end);
       }
@@ -277,7 +301,7 @@ final class LanePool {
 
   /** How long ago a pool without lanes was last used; 0 while the pool has lanes. */
   long unusedNanos() {
-    return inspect((open, leaving) -> empty() ? clock.nanoTime() - lastUsed : 0);
+    return inspect((open, leaving) -> isEmpty() ? clock.nanoTime() - lastUsed : 0);
   }
 
   /**
@@ -285,7 +309,8 @@ final class LanePool {
    * the last task could not report.
    *
    * @param inUse whether something other than a task needs the pool now
-   * @param early whether to wait only as long as a lane does, unless a failure is unreported
+   * @param early whether to close after ten seconds instead of an hour, unless a failure is
+   *     unreported
    * @return whether the pool is closed and has no lanes
    */
   boolean closeIfUnused(boolean inUse, boolean early) {
@@ -294,11 +319,11 @@ final class LanePool {
       if (inUse) {
         lastUsed = clock.nanoTime();
       }
-      long limit = early && unreportedFailures.isEmpty() ? IDLE_NANOS : UNUSED_NANOS;
+      long limit = early && unreportedFailures.isEmpty() ? LANE_IDLE_NANOS : POOL_UNUSED_NANOS;
       if (!closed && unusedNanos() > limit) {
         closed = true;
       }
-      return closed && empty();
+      return closed && isEmpty();
     } finally {
       lock.unlock();
     }
@@ -309,7 +334,7 @@ final class LanePool {
     lock.lock();
     try {
       closed = true;
-      for (Lane lane : open()) {
+      for (Lane lane : openLanes()) {
         closeAsync(lane, lane.failed() ? lane::closeFailed : lane.sender()::discard);
       }
       idle.clear();
@@ -339,8 +364,8 @@ final class LanePool {
     lock.lock();
     try {
       beginClose();
-      while (!empty()) {
-        settled.awaitUninterruptibly();
+      while (!isEmpty()) {
+        laneOpenedOrClosed.awaitUninterruptibly();
         beginClose(); // a lane may have opened meanwhile
       }
     } finally {
@@ -348,12 +373,13 @@ final class LanePool {
     }
   }
 
-  private boolean empty() {
-    return open().isEmpty() && closing.isEmpty() && opening == 0;
+  private boolean isEmpty() {
+    return openLanes().isEmpty() && closing.isEmpty() && opening == 0;
   }
 
   /**
-   * Closes one idle, drained lane if the pool uses this budget. Returns whether a lane was closed.
+   * Frees space in a budget, the limit on bytes that the logs of several pools share. If this pool
+   * uses the budget, closes one idle, drained lane and waits for that. Returns whether it did.
    */
   boolean closeIdle(SegmentBudget budget) throws InterruptedException {
     if (!opener.uses(budget)) {
@@ -366,7 +392,7 @@ final class LanePool {
           idle.remove(lane);
           closeAsync(lane, lane::end);
           while (closing.contains(lane)) {
-            settled.await();
+            laneOpenedOrClosed.await();
           }
           return true;
         }
@@ -387,13 +413,13 @@ final class LanePool {
   <T> T inspect(BiFunction<List<Lane>, List<Lane>, T> read) {
     lock.lock();
     try {
-      return read.apply(open(), List.copyOf(closing));
+      return read.apply(openLanes(), List.copyOf(closing));
     } finally {
       lock.unlock();
     }
   }
 
-  private List<Lane> open() {
+  private List<Lane> openLanes() {
     List<Lane> lanes = new ArrayList<>(idle);
     lanes.addAll(lent);
     lanes.addAll(retired);

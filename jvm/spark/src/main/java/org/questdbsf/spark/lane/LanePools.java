@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
@@ -38,12 +39,18 @@ import org.questdbsf.spark.report.TaskReport;
 import org.slf4j.Logger;
 
 /**
- * The lane pools of an executor, keyed by settings, and what they share: budgets, adopters, threads
- * and the {@link Reporter}. Spark keeps no object from one task to the next, so tasks use {@link
- * #shared}. Thread-safe.
+ * The root of the sink's state on an executor: creates a pool of lanes for each set of write
+ * settings, holds what the pools share, and closes what is no longer used. Spark keeps no object
+ * from one task to the next, so tasks use {@link #shared}. Thread-safe.
  *
- * <p>Writes with equal options and schema share a pool, and so its gauges. Lanes share a budget if
- * they have the same servers and the same {@code sf_dir}.
+ * <p>A lane is a sender with its log of unacknowledged rows, which one task uses at a time. The log
+ * is in memory or in a slot, a directory below {@code sf_dir}. An adopter sends the rows that ended
+ * processes or closed senders have left in slots. A run is one start of a stream, or one batch
+ * write; later runs have higher numbers. To publish is to send the driver a report without waiting
+ * for a task to commit.
+ *
+ * <p>Writes with equal options and schema share a pool, and so its gauges. Lanes with the same
+ * servers and {@code sf_dir} share a {@link SegmentBudget}, which limits the bytes in their logs.
  */
 public final class LanePools implements AutoCloseable {
   private static final Logger LOG = EscapingLogger.of(LanePools.class);
@@ -53,12 +60,13 @@ public final class LanePools implements AutoCloseable {
   private static final long DRAIN_STEP_MILLIS = 20;
   private static final long SCAN_TIMEOUT_MILLIS = 2000;
 
-  /**
-   * Without the list of slots the driver raises an alarm, so a busy host gets more time to list.
-   */
+  /** Generous, because the driver raises an alarm if it gets no list of a busy host's slots. */
   private static final long LIST_TIMEOUT_MILLIS = 15_000;
 
-  /** Maximum pools without lanes. Older pools close if they have nothing to report. */
+  /**
+   * How many resting pools (pools without lanes) are kept. Older ones close early, if they have
+   * nothing to report.
+   */
   static final int MAX_RESTING = 8;
 
   /** Above this limit, pools close even with something to report. */
@@ -121,14 +129,13 @@ public final class LanePools implements AutoCloseable {
       return;
     }
     Path dir = Path.of(options.get(SfOption.SF_DIR));
+    Callable<Void> prepare =
+        () -> {
+          SlotDirectory.prepare(dir, engine.disk(), engine.warnOnce());
+          return null;
+        };
     try {
-      housekeeper
-          .call(
-              () -> {
-                SlotDirectory.prepare(dir, engine.disk(), engine.warnOnce());
-                return null;
-              })
-          .get();
+      housekeeper.call(prepare).get();
     } catch (ExecutionException e) {
       if (e.getCause() instanceof SfException refused) {
         if (refused.code() == ErrorCode.DISK_FULL) {
@@ -151,24 +158,30 @@ public final class LanePools implements AutoCloseable {
     connections.estimate(settings, budget);
   }
 
-  /** Takes the undelivered batches of other executors, as a task has brought them. */
+  /**
+   * Records which batches other executors have not delivered yet, so that later rows here wait for
+   * them. The driver sends this view with a task.
+   */
   public void follow(LaneSettings settings, OrderView earlier) {
-    of(settings).order().take(earlier);
+    of(settings).order().updateView(earlier);
   }
 
-  /** Lets a task's outage begin when the driver's wait for the server did. */
+  /**
+   * Counts the time that the driver has already waited for a server as part of the lanes' outage.
+   */
   public void driverWaited(LaneSettings settings, long millis) {
     of(settings).driverWaited(settings, millis);
   }
 
   /**
-   * Looks at a run's {@code sf_dir} without a task, and begins to send what the run may send. If
-   * the rows of large slots take long to count, the report has no survey yet.
+   * Tells the driver what is in a run's {@code sf_dir}, without writing rows, and has the adopter
+   * send what it may. The report lists the slot directories, and counts the rows that wait in them.
+   * Either part may be missing if it takes too long.
    */
   public TaskReport look(LaneSettings settings) throws InterruptedException {
     RunId run = MeteredPool.run(settings);
     MeteredPool pool = reporter.poolOf(run).orElseGet(() -> of(settings));
-    pool.lookedAtBy(settings);
+    pool.adoptFor(settings);
     List<SlotStatus> listed = null;
     try {
       listed = housekeeper.call(pool.slots()::list).get(LIST_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
@@ -181,7 +194,9 @@ public final class LanePools implements AutoCloseable {
     return reporter.report(run, pool, TaskReport.Output.NONE, listed);
   }
 
-  /** Builds a run's report now; empty if the run has neither had a task here, nor looked. */
+  /**
+   * Builds a run's report now; empty if the run has had neither a task nor a {@link #look} here.
+   */
   public Optional<TaskReport> report(LaneSettings settings) {
     return Optional.ofNullable(pools.get(settings.identity()))
         .or(() -> reporter.poolOf(MeteredPool.run(settings)))
@@ -192,6 +207,11 @@ public final class LanePools implements AutoCloseable {
   MeteredPool of(LaneSettings settings) {
     deadLetters.usedBy(settings);
     return pools.computeIfAbsent(settings.identity(), key -> create(settings));
+  }
+
+  /** Starts a run's adopter again after {@link #closeLanes}. */
+  void startAdopter(LaneSettings run) {
+    of(run); // a new pool starts its adopter
   }
 
   /** Returns a pool to use instead of a closed pool. */
@@ -208,7 +228,8 @@ public final class LanePools implements AutoCloseable {
   }
 
   private MeteredPool create(LaneSettings settings) {
-    // Start with the first pool: a JVM that only asks for the reporter may be shutting down.
+    // Start the timers and the hook here, not in the constructor: that may run during the JVM's
+    // shutdown, when only the reporter is needed and no hook can be added.
     if (started.compareAndSet(false, true)) {
       housekeeper.every(EVICT_MILLIS, this::evict);
       housekeeper.every(PUBLISH_MILLIS, reporter::publishAll);
@@ -222,7 +243,7 @@ public final class LanePools implements AutoCloseable {
       Path sfDir = config.sfDir().orElseThrow();
       housekeeper.runAsync(() -> EmptySlots.removeStale(sfDir, settings.senderId(), engine));
     }
-    Adopter adopter = options.isSet(SfOption.SF_DIR) ? adopter(settings, lanes) : null;
+    Adopter adopter = options.isSet(SfOption.SF_DIR) ? acquireAdopter(settings, lanes) : null;
     LOG.info("At most {} lanes to {}: {}", lanes, options.target(), config);
     var shared =
         new LaneOpener.Shared(
@@ -233,7 +254,7 @@ public final class LanePools implements AutoCloseable {
             connections,
             adopters::sends,
             orders);
-    Consumer<MeteredPool> publish = pool -> reporter.publish(pool.user(), pool);
+    Consumer<MeteredPool> publish = pool -> reporter.publish(pool.lastRun(), pool);
     var pool = new MeteredPool(shared, settings, config, budget, adopter, publish);
     reporter.add(pool);
     return pool;
@@ -253,7 +274,8 @@ public final class LanePools implements AutoCloseable {
     }
   }
 
-  private Adopter adopter(LaneSettings settings, int lanes) {
+  /** Finds or starts the adopter for a new pool; null with {@code drain_orphans=off}. */
+  private Adopter acquireAdopter(LaneSettings settings, int lanes) {
     if (settings.options().is(SfOption.DRAIN_ORPHANS, "off")) {
       return null;
     }
@@ -281,20 +303,26 @@ public final class LanePools implements AutoCloseable {
     return false;
   }
 
-  /** Lets go of what has been idle for long enough. Never waits. */
+  /**
+   * The upkeep that runs every second: closes idle lanes, pools and adopters, and triggers the
+   * periodic checks of slots. Never waits.
+   */
   void evict() {
     List<Resting> resting = new ArrayList<>();
     pools.forEach(
         (key, pool) -> {
           pool.lanes().evict();
           if (pool.history().failedSlots() > 0) {
+            // Stop counting the failed slots whose .failed file an operator has removed.
             housekeeper.runAsync(pool.history()::checkMarks);
           }
           resting.add(new Resting(key, pool, pool.lanes().unusedNanos()));
         });
     resting.sort(Comparator.comparingLong(Resting::nanos));
     closeUnused(resting);
-    pools.values().stream().filter(pool -> pool.adopter() != null).forEach(this::followMove);
+    pools.values().stream()
+        .filter(pool -> pool.adopter() != null)
+        .forEach(this::takeOverFromOldAddress);
     SlotWatch.scanSoon(pools.values().stream().map(MeteredPool::slots).toList(), housekeeper);
     List<Adopter> unneeded = adopters.takeUnneeded();
     if (!unneeded.isEmpty()) {
@@ -305,20 +333,24 @@ public final class LanePools implements AutoCloseable {
   }
 
   /**
-   * Frees the slots of the runs that a pool's run {@linkplain Moves replaces}, for the pool's
-   * adopter. While the old address works, the old runs keep their slots, because frames in flight
-   * would be sent twice.
+   * Handles a stream that has restarted with another address or login for the same database. The
+   * pools and adopters of its old runs would keep their slots locked and retry the old address, so
+   * they are closed, and the successor's adopter sends the slots.
+   *
+   * <p>The old pools stay open while their address works, because rows in flight would be sent
+   * twice.
    */
-  private void followMove(MeteredPool successor) {
+  private void takeOverFromOldAddress(MeteredPool successor) {
     successor.adopter().continueTakeOver();
-    LaneSettings run = successor.lastUser();
+    LaneSettings run = successor.lastSettings();
     List<MeteredPool> earlier =
-        pools.values().stream().filter(pool -> Moves.replaces(run, pool.lastUser())).toList();
+        pools.values().stream().filter(pool -> Moves.replaces(run, pool.lastSettings())).toList();
     List<MeteredPool> closing = new ArrayList<>();
     if (earlier.stream().anyMatch(MeteredPool::isReconnecting)) {
       for (MeteredPool pool : earlier) {
         boolean closed = pool.lanes().beginCloseUnlessLent();
-        if (closed && pools.values().remove(pool)) {
+        boolean removed = closed && pools.values().remove(pool);
+        if (removed) {
           adopters.release(pool.adopter());
           closing.add(pool);
         }
@@ -334,12 +366,13 @@ public final class LanePools implements AutoCloseable {
     replaced.forEach(Adopter::close);
     for (MeteredPool pool : closing) {
       pool.lanes().awaitClosed();
-      reporter.publish(pool.user(), pool);
+      reporter.publish(pool.lastRun(), pool);
       reporter.remove(pool);
     }
     successor.takeOver();
   }
 
+  /** Closes the pools that have rested too long or are too many, and deletes their empty slots. */
   private void closeUnused(List<Resting> newestFirst) {
     boolean canPublish = reporter.isConnected();
     List<Path> slots = new ArrayList<>();
@@ -350,9 +383,11 @@ public final class LanePools implements AutoCloseable {
         rank++;
       }
       int limit = pool.isQuiet(canPublish) ? MAX_RESTING : MAX_RESTING_WITH_NEWS;
-      if (pool.closeIfUnused(rank > limit)) {
-        reporter.publish(pool.user(), pool);
+      boolean closed = pool.closeIfUnused(/* early= */ rank > limit);
+      if (closed) {
+        reporter.publish(pool.lastRun(), pool);
         forget(resting.key(), pool);
+        // An empty slot proves that its rows were sent, so delete it only if the driver was told.
         if (canPublish && pool.options().commitOn().onDisk()) {
           pool.progress().forEach(lane -> slots.add(Path.of(lane.slot())));
         }
@@ -365,7 +400,8 @@ public final class LanePools implements AutoCloseable {
   }
 
   /**
-   * Waits for adopted slots, and the lanes that are not lent. Unsent frames stay in their slots.
+   * Waits up to {@code drain_on_stop_millis} until the adopters, and the lanes that no task is
+   * using, have sent their rows. Unsent rows stay in their slots.
    */
   void drainAtExit() {
     long stoppedAt = clock().nanoTime();
@@ -378,7 +414,10 @@ public final class LanePools implements AutoCloseable {
     }
   }
 
-  /** The runs whose rows wait, if an adopter would find all those rows; otherwise none. */
+  /**
+   * The runs that still have rows to send. Empty if any of them keeps its rows in memory or has no
+   * adopter, since nobody would send those rows after {@link #closeLanes}.
+   */
   List<LaneSettings> waitingInSlots() {
     List<MeteredPool> waiting = pools.values().stream().filter(MeteredPool::isSending).toList();
     boolean allAdoptable =
@@ -390,12 +429,12 @@ public final class LanePools implements AutoCloseable {
     return waiting.stream().map(pool -> pool.adopter().newest()).toList();
   }
 
-  /** For each adopter, the run that would start that adopter again. */
+  /** For each adopter, the settings with which {@link #startAdopter} starts it again. */
   List<LaneSettings> adopting() {
     return adopters.runs();
   }
 
-  /** Whether a pool has frames to send and is within its own {@code drain_on_stop_millis}. */
+  /** Whether a pool has rows to send and is within its own {@code drain_on_stop_millis}. */
   boolean isDraining(long stoppedAtNanos) {
     long millis = TimeUnit.NANOSECONDS.toMillis(clock().nanoTime() - stoppedAtNanos);
     return pools.values().stream()
@@ -405,7 +444,7 @@ public final class LanePools implements AutoCloseable {
 
   /**
    * Closes every pool and adopter without draining, and returns when their connections and slot
-   * locks are released. Frames in slots stay there. Later tasks get new pools.
+   * locks are released. Rows in slots stay there. Later tasks get new pools.
    */
   public synchronized void closeLanes() {
     // Adopters first, or they would take over the slots of the lanes.
@@ -417,7 +456,7 @@ public final class LanePools implements AutoCloseable {
     open.forEach(
         (key, pool) -> {
           pool.lanes().awaitClosed();
-          reporter.publish(pool.user(), pool);
+          reporter.publish(pool.lastRun(), pool);
           forget(key, pool);
         });
   }

@@ -37,14 +37,25 @@ import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.status.SenderState;
 
 /**
- * Holds a lane's blocks, one for each table, in the column types that the table was last seen to
- * have. A bad row is therefore refused in its own task, and the send loop need not convert the
- * frames. Only the lane's borrower uses this class. A table is forgotten between tasks, once it is
- * idle.
+ * Decides how the tasks of one lane encode their rows for each table. A lane is a sender with its
+ * log of unacknowledged rows, which one task uses at a time. Only that task uses this class.
  *
- * <p>A task waits for a table that the driver has not seen, unless the task stores its rows during
- * an outage. Then the send loop casts the times of those rows, and of all later frames of that
- * table in this lane, because a frame does not say whether it is cast.
+ * <p>For each table it keeps a <em>binding</em>: a row encoder tied to a row buffer (a block). The
+ * encoder follows a <em>plan</em>, which gives each column the type that the table was last seen to
+ * have. So a bad row is refused in its own task. Otherwise the sender's background thread, the
+ * <em>send loop</em>, would have to convert or refuse the frames (groups of encoded rows) later.
+ *
+ * <p>A table may have <em>recorded types</em>: the Spark types, such as DATE, from which its
+ * columns were created. Times must be <em>cast</em> to them exactly once. Normally the task does
+ * that, after waiting for a lookup of the table if needed. A task that stores its rows on disk does
+ * not wait during an outage, and leaves the cast to the send loop. The loop must then cast all
+ * later frames of that table in this lane too, because a frame does not say whether it is cast.
+ *
+ * <p>A row is <em>old</em> if its time is more than about an hour ago. It may then belong to a
+ * read-only partition, where the server would silently discard it. Listing partitions is costly, so
+ * a binding that lacks the list refuses the first old row, and only then is the server asked.
+ *
+ * <p>A <em>folded</em> name is a table's name in lower case.
  */
 final class LaneTables {
 
@@ -66,7 +77,10 @@ final class LaneTables {
       TableState state,
       ReadOnlyPartitions readOnly,
       boolean oldRowsUnchecked) {
-    /** A table that was not seen again counts as unchanged. */
+    /**
+     * Whether the table is unchanged. Null means that there is no new information, and so no
+     * change.
+     */
     boolean agreesWith(@Nullable TableState seen) {
       return seen == null || seen.equals(state);
     }
@@ -89,7 +103,7 @@ final class LaneTables {
   private final Sender sender;
   private final TableCheck check;
 
-  /** By the table's name as the rows spell it. Each run begins without bindings. */
+  /** By the table's name as the rows spell it. Cleared for each run (start of a query). */
   private final Map<String, Bound> bound = new HashMap<>();
 
   private final Map<RowPlan, RowEncoder> encoders = new HashMap<>();
@@ -105,10 +119,19 @@ final class LaneTables {
 
   private final Clock clock = EngineContext.shared().clock();
   private final Map<String, Long> recheckedAt = new HashMap<>();
-  private boolean isNamedByRows; // a table that the options name is in use for good
-  private boolean backfills; // this run has had old rows, so its next table will probably have some
+
+  /** Whether each row names its table. Only then are idle tables forgotten. */
+  private boolean usesTableColumn;
+
+  /**
+   * Once set, the first lookup of a table also lists its partitions, as they are probably needed.
+   */
+  private boolean runHasOldRows;
+
   private boolean leavesCastsToLoop;
-  private boolean unrecorded; // the slot lacks some declared columns
+
+  /** Whether the declared tables or columns have changed since {@link #saveSpecs}. */
+  private boolean hasUnsavedSpecs;
 
   LaneTables(Sender sender, TableCheck check) {
     this.sender = sender;
@@ -116,28 +139,31 @@ final class LaneTables {
   }
 
   /**
-   * Returns a table's binding. If the binding is new, the caller must publish the rows of the
-   * previous binding.
+   * Returns a table's binding, and makes a new one if the table has changed. May wait for the
+   * server. If the binding is new, the caller must publish the rows in the previous binding's
+   * block.
    *
    * @param fault why a row was refused; then the server is asked if the table has changed
    * @throws SfException NAME_INVALID; TABLE_MISMATCH if the table takes none of the rows
    */
   RowEncoder.Binding binding(String table, LaneSettings task, @Nullable RowFault fault)
       throws InterruptedException {
-    if (check.begin(task.run())) {
+    boolean isNewRun = check.begin(task.run());
+    if (isNewRun) {
       bound.clear();
       recheckedAt.clear();
-      backfills = false;
+      runHasOldRows = false;
     }
-    isNamedByRows = task.plan().table() == null;
+    usesTableColumn = task.plan().table() == null;
     Bound last = bound.get(table);
-    TableBlock block = last == null ? sender.newBlock(table) : null; // refuses a bad name first
+    // Make a new table's block now, so that a bad name throws before the table is marked as in use.
+    TableBlock block = last == null ? sender.newBlock(table) : null;
     check.known().touch(table);
     if (fault != null) {
       return bindingAfter(fault, table, task, last);
     }
-    TableState seen = see(table, task);
-    // A task that could not ask about old partitions has left them to the send loop. This one asks.
+    TableState seen = knownOrLookedUp(table, task);
+    // Do not reuse a binding that lets old rows pass unchecked: this task may get the partitions.
     boolean isCurrent = last != null && !last.oldRowsUnchecked && last.agreesWith(seen);
     if (isCurrent) {
       return last.binding;
@@ -145,15 +171,25 @@ final class LaneTables {
     return rebind(table, task, seen, Refusal.NONE, block);
   }
 
+  private static boolean isIncomplete(ReadOnlyPartitions partitions) {
+    return partitions.unknownBefore() > 0;
+  }
+
+  /** Whether the driver saw the table when the query started. */
+  private static boolean driverSawTable(LaneSettings task) {
+    return task.times() != null;
+  }
+
   /** Returns the last binding, unless the refused row may fit a new binding. */
   private RowEncoder.Binding bindingAfter(
       RowFault fault, String table, LaneSettings task, Bound last) throws InterruptedException {
     DesignatedRange range = last.binding.range();
-    boolean forOldRows = range != null && check.known().isOld(range.takeRefusedMicros());
+    // The range of accepted timestamps remembers, until it is taken, a time refused for its age.
+    boolean forOldRows = range != null && isOld(range.takeRefusedMicros());
     if (forOldRows) {
-      backfills = true;
+      runHasOldRows = true;
     }
-    boolean partitionsUnknown = forOldRows && last.readOnly.unknownBefore() > 0;
+    boolean partitionsUnknown = forOldRows && isIncomplete(last.readOnly);
     TableState seen = recheck(table, task, forOldRows, partitionsUnknown);
     // Until a table is known, its times keep their nanoseconds, and the send loop checks them.
     boolean lostPrecision = seen == null && fault.getCause() instanceof LostPrecision;
@@ -180,10 +216,11 @@ final class LaneTables {
     Bound last = bound.get(table);
     TableState seen = requireCompatible(table, task, found, refusal.forOldRows);
     RowPlan plan = nextPlan(table, task, seen, last, refusal.tooFineColumn);
-    LaneSettings.Times times = task.times() == null ? LaneSettings.Times.ALL : task.times();
+    LaneSettings.Times times = driverSawTable(task) ? task.times() : LaneSettings.Times.ALL;
     ReadOnlyPartitions readOnly = seen == null ? times.readOnly() : seen.readOnly();
-    boolean oldRowsUnchecked = refusal.forOldRows && readOnly.unknownBefore() > 0;
+    boolean oldRowsUnchecked = refusal.forOldRows && isIncomplete(readOnly);
     if (oldRowsUnchecked) {
+      // The server has not listed the partitions. Accept old rows, and leave them to the send loop.
       readOnly = readOnly.asFarAsKnown();
     }
     RowEncoder.Binding binding;
@@ -218,7 +255,11 @@ final class LaneTables {
     return current;
   }
 
-  /** A table that was not seen keeps its last plan, with nanoseconds where a time may need them. */
+  /**
+   * The plan for a new binding. If the table was not seen, its precision is unknown. The last plan
+   * is then kept, with nanoseconds for the column that needed them, or for all times if the options
+   * allow cutting digits off later.
+   */
   private RowPlan nextPlan(
       String table,
       LaneSettings task,
@@ -226,10 +267,12 @@ final class LaneTables {
       @Nullable Bound last,
       @Nullable String tooFineColumn) {
     if (seen != null) {
-      return plan(Names.fold(table), task, seen);
+      return fitPlanAndAssignCasts(Names.fold(table), task, seen);
     }
     RowPlan plan =
-        last != null ? last.binding.encoder().plan() : plan(Names.fold(table), task, null);
+        last != null
+            ? last.binding.encoder().plan()
+            : fitPlanAndAssignCasts(Names.fold(table), task, /* seen= */ null);
     boolean cuts = SenderSettings.rules(task.options()).cutsTimes();
     return plan.withNanos(column -> cuts || column.equals(tooFineColumn));
   }
@@ -242,10 +285,15 @@ final class LaneTables {
   }
 
   /**
-   * Fits the task's plan to a table, and notes who casts the times. Takes null for an unseen table.
+   * Fits the task's plan to a table's types, and records whether tasks or the send loop cast its
+   * times.
+   *
+   * @param name the folded name
+   * @param seen null if the table was not seen
    */
-  private RowPlan plan(String name, LaneSettings task, TableState seen) {
+  private RowPlan fitPlanAndAssignCasts(String name, LaneSettings task, TableState seen) {
     boolean lacksRecordedTypes = task.recorded().isUnknown(task.plan(), task.options());
+    // Once tasks cast a table's times they must go on, if need be by the table's last known state.
     TableState state = seen == null && lacksRecordedTypes ? castByTasks.get(name) : seen;
     if (state == null) {
       if (lacksRecordedTypes) {
@@ -256,10 +304,11 @@ final class LaneTables {
     RowPlan plain = task.plan().fittedTo(state.table());
     if (state.table() == null
         || !task.recorded().mustLookUp(plain, task.options(), state.table())) {
-      return plain;
+      return plain; // no recorded type can change the plan
     }
     RowPlan cast = task.recorded().applyTo(plain, task.options(), state.table(), state.recorded());
     if (cast.hasCasts() && castByLoop.contains(name)) {
+      // The send loop already casts this table's frames, and must not get times that are cast.
       leavesCastsToLoop = true;
       return plain;
     } else if (cast.hasCasts()) {
@@ -269,7 +318,8 @@ final class LaneTables {
   }
 
   /**
-   * Whether a new lane would do better, because its tasks could cast and so refuse their own rows.
+   * Whether the send loop casts times that tasks could cast by now. The lane should then be
+   * replaced, so that a bad time is refused in its own task again.
    */
   boolean leavesCastsToLoop() {
     return leavesCastsToLoop;
@@ -280,10 +330,10 @@ final class LaneTables {
    * dropped as dead letters, and a designated timestamp that the driver could not find by its name.
    */
   private static List<String> problems(String table, LaneSettings task, TableState seen) {
-    boolean timeless =
-        task.times() == null && task.plan().table() != null && task.plan().designated() == null;
+    boolean timestampUnresolved =
+        !driverSawTable(task) && task.plan().table() != null && task.plan().designated() == null;
     boolean hasTable = seen != null && seen.table() != null;
-    if (!hasTable || task.options().dropsUnfitRows() || timeless) {
+    if (!hasTable || task.options().dropsUnfitRows() || timestampUnresolved) {
       return List.of();
     }
     RowPlan plan = task.plan().fittedTo(seen.table());
@@ -293,25 +343,26 @@ final class LaneTables {
   }
 
   /**
-   * The table's state. Null if the driver's answer holds, or in an outage that the task does not
-   * wait for.
+   * Returns the table's cached state, or looks it up. Null if the driver's plan needs no lookup, or
+   * if {@link #lookUp} gets no answer.
    */
-  private TableState see(String table, LaneSettings task) throws InterruptedException {
-    boolean planned =
-        task.times() != null
+  private TableState knownOrLookedUp(String table, LaneSettings task) throws InterruptedException {
+    boolean driverPlanSuffices =
+        driverSawTable(task)
             && !task.plan().hasGuesses()
             && !task.recorded().isUnknown(task.plan(), task.options());
     TableState known = check.known().get(table);
     if (known == null) {
-      return planned ? null : lookUp(table, task, /* again= */ false, backfills);
+      return driverPlanSuffices ? null : lookUp(table, task, /* again= */ false, runHasOldRows);
     }
     boolean lacksRecordedTypes =
         known.recorded() == null && task.options().on(SfOption.RECORD_TYPES);
-    return lacksRecordedTypes ? lookUp(table, task, /* again= */ false, backfills) : known;
+    return lacksRecordedTypes ? lookUp(table, task, /* again= */ false, runHasOldRows) : known;
   }
 
   /**
-   * Asks about a table that has refused a row.
+   * Looks a table up again after a row was refused. Null if there is no answer, or if the last
+   * recheck was too recent.
    *
    * @param forOldRows whether the row was refused for its age
    * @param partitionsUnknown whether the server has not yet been asked about partitions of that age
@@ -338,8 +389,11 @@ final class LaneTables {
   }
 
   /**
-   * Waits for the table unless the task stores its rows. Meanwhile the send loop looks for a
-   * server, and reports the outage.
+   * Looks a table up. A task that stores its rows on disk tries briefly, and gets null without an
+   * answer. Any other task retries, while the send loop looks for a server and reports the outage.
+   *
+   * @param again whether to ask even if the table's state is known
+   * @param forOldRows whether the read-only partitions are needed too
    */
   private TableState lookUp(String table, LaneSettings task, boolean again, boolean forOldRows)
       throws InterruptedException {
@@ -348,13 +402,13 @@ final class LaneTables {
     try {
       while (true) {
         try {
-          return check
-              .known()
-              .forRows(task.table(table), again, forOldRows, !task.options().commitOn().onDisk());
+          boolean patient = !task.options().commitOn().onDisk();
+          return check.known().forRows(task.table(table), again, forOldRows, patient);
         } catch (SqlFailure e) {
           if (e.isStatementError()) {
             return null; // the send loop refuses a table that cannot be read
           }
+          // Tell the send loop why this task is waiting, until endWait().
           check.awaited(
               "table '%s' cannot be looked up: %s%s".formatted(table, e.describe(), e.doubt()),
               e.causeKind());
@@ -366,6 +420,10 @@ final class LaneTables {
     }
   }
 
+  /**
+   * Pauses until the sender is no longer reconnecting. Throws if the time was up before this pause,
+   * so a connection that returns during the pause gets one more lookup.
+   */
   private void awaitConnection(String table, long budgetMillis, Wait wait, SqlFailure failure)
       throws InterruptedException {
     boolean late = wait.isOver();
@@ -398,7 +456,10 @@ final class LaneTables {
         .bind(block, range);
   }
 
-  /** Tells the send loop what the frames will hold. */
+  /**
+   * Tells the send loop which columns the table's frames may hold, including those of earlier
+   * plans.
+   */
   private void declare(TableSpec spec, RowPlan plan) {
     String name = Names.fold(spec.table());
     Set<TableSpec.Column> columns = new LinkedHashSet<>(spec.columns());
@@ -412,31 +473,31 @@ final class LaneTables {
     }
     TableSpec whole = spec.with(List.copyOf(columns), spec.designatedType());
     check.require(whole);
-    // The slot was opened with the spec of a table that the options name.
+    // If the options name the table, its initial spec was saved when the lane opened.
     Set<TableSpec.Column> before = plan.table() == null ? null : Set.copyOf(spec.columns());
     boolean columnsChanged = !columns.equals(declared.getOrDefault(name, before));
     if (columnsChanged || !spec.uncastZones().isEmpty()) {
-      unrecorded = true;
+      hasUnsavedSpecs = true;
     }
     declared.put(name, columns);
   }
 
   /**
-   * Tells a later adopter of the slot what the frames will hold. Call this before publishing a
-   * block. The slot's file is written whole, so all tables bound since the last frame share one
-   * write.
+   * Saves the declared tables and columns beside a log on disk, for a later process that may have
+   * to send its frames. Call this before publishing a block. The file is written whole, so all
+   * tables bound since the last frame share one write.
    */
-  void record() {
-    if (unrecorded) {
+  void saveSpecs() {
+    if (hasUnsavedSpecs) {
       sender.requireTables(check.required());
-      unrecorded = false;
+      hasUnsavedSpecs = false;
     }
   }
 
   /** Discards unpublished rows at the end of a task, and forgets idle tables. */
   void endTask() {
     bound.values().forEach(table -> table.binding.block().clear());
-    Set<String> idle = isNamedByRows ? Set.copyOf(check.known().forgetIdle()) : Set.of();
+    Set<String> idle = usesTableColumn ? Set.copyOf(check.known().forgetIdle()) : Set.of();
     if (idle.isEmpty()) {
       return;
     }
@@ -446,7 +507,7 @@ final class LaneTables {
     Set<RowEncoder> inUse =
         bound.values().stream().map(table -> table.binding.encoder()).collect(Collectors.toSet());
     encoders.values().retainAll(inUse);
-    unrecorded = true;
+    hasUnsavedSpecs = true;
   }
 
   boolean isOld(long micros) {

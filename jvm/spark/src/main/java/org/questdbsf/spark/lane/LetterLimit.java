@@ -20,20 +20,28 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.TaskRef;
 
 /**
- * Applies {@code max_dead_letter_rows} to one attempt of a task. The task counts the rows that it
- * cannot encode, and the send loop counts those that it drops from the task's frames. Thread-safe.
+ * Applies {@code max_dead_letter_rows} to one attempt of a task. A dead letter is a row that is
+ * saved to a file because it cannot be written. Thread-safe.
  *
- * <p>The limit counts rows. A hard limit fails the task at once. A stream's default is a soft
- * limit, because the backlog of an outage can have any size. A soft limit fails a task only if most
- * messages of both the task and its batch are bad too. A message counts by the share of its rows
- * that are bad, so neither one huge message nor a few bad rows in each end a stream.
+ * <p>Two kinds of rows count. The task <em>refuses</em> rows that it cannot encode. The sender's
+ * background thread, the send loop, <em>drops</em> rows from the frames (groups of encoded rows)
+ * that the task has stored, possibly after the task has ended. A <em>message</em> is one input row;
+ * with {@code json_column} it may yield many table rows.
  *
- * <p>A running task cannot judge: its bad messages may come first, and a shuffle may bring all bad
- * messages of the batch to one task. So the driver judges when the batch ends. Stored rows that are
- * dropped later are judged by the part of their batch that this executor has written.
+ * <p>The limit counts rows. A limit is normally hard: exceeding it fails the task at once. A
+ * stream's default is a soft limit, because the backlog of an outage can have any size. A soft
+ * limit fails a task only if most messages of both the task and its batch are bad too. A message
+ * counts by the share of its rows that are bad, so neither one huge message nor a few bad rows in
+ * each end a stream.
+ *
+ * <p>A running task cannot apply a soft limit: its bad messages may come first, and a shuffle may
+ * bring all bad messages of the batch to one task. So the driver judges when the batch ends. Stored
+ * rows that are dropped later are judged by the part of their batch that this executor has written.
  */
 public final class LetterLimit {
-  /** An entry lasts while its task or one of its frames does. */
+  /**
+   * The limit of each task. Keys are weak: an entry lasts while the task or its frames refer to it.
+   */
   private static final PerContext<Map<TaskRef, LetterLimit>> OF_TASKS =
       PerContext.of(() -> Collections.synchronizedMap(new WeakHashMap<>()));
 
@@ -43,6 +51,8 @@ public final class LetterLimit {
   /**
    * A task's counts under a soft limit. Without {@code json_column}, each row is a message.
    *
+   * @param bad the number of bad messages, where a partly bad message counts as a fraction
+   * @param exceeded whether more rows are bad than the limit allows
    * @param code of the last error; null if there is none
    */
   public record Tally(
@@ -56,6 +66,7 @@ public final class LetterLimit {
     }
 
     private static boolean isMostlyBad(List<Tally> batch) {
+      // Positive if the bad messages are more than half of all messages.
       return batch.stream().mapToDouble(task -> 2 * task.bad - task.messages).sum() > 0;
     }
   }
@@ -64,7 +75,10 @@ public final class LetterLimit {
   private final boolean soft;
   private final String attempt;
 
-  /** How many tasks' rows this task writes after a shuffle. Each source has the whole limit. */
+  /**
+   * The number of sources: upstream tasks whose rows a shuffle has brought to this task. Each
+   * source may have as many bad rows as the limit allows.
+   */
   private long sources = 1;
 
   private long refusedRows; // by the task
@@ -93,7 +107,10 @@ public final class LetterLimit {
     this.attempt = task.attempt();
   }
 
-  /** The limit of a task. The first caller must pass the reference that the task's frames keep. */
+  /**
+   * Returns a task's limit, creating it on first use. The first caller's {@code task} becomes the
+   * weak key, so it must be the same object that is kept with the task's frames.
+   */
   public static LetterLimit of(LaneSettings settings, TaskRef task) {
     return OF_TASKS
         .in(EngineContext.shared())
@@ -122,7 +139,7 @@ public final class LetterLimit {
   }
 
   /** Counts a message with rows that the task refuses, and throws above a hard limit. */
-  synchronized void refuse(int source, int badRows, int allRows, SfException reason) {
+  synchronized void countRefusal(int source, int badRows, int allRows, SfException reason) {
     refusedRows += badRows;
     refusedMessages += (double) badRows / allRows;
     long refusedOfSource = refusedBySource.merge(source, (long) badRows, Long::sum);
@@ -137,7 +154,8 @@ public final class LetterLimit {
   }
 
   /** Counts rows that the send loop is about to drop, and throws if the loop must halt instead. */
-  void drop(TaskRef task, SenderError error, Consumer<String> warnings) throws DeadLetterSink.Full {
+  void countDrop(TaskRef task, SenderError error, Consumer<String> warnings)
+      throws DeadLetterSink.Full {
     boolean wasExceeded;
     synchronized (this) {
       wasExceeded = isExceeded();
@@ -152,17 +170,22 @@ public final class LetterLimit {
     if (!soft) {
       throw new DeadLetterSink.Full(tooMany(limit, "task"));
     }
+    applySoftLimit(task);
+    if (!wasExceeded) { // warn only when the limit is first exceeded
+      warnings.accept(warning(limit, error.message()));
+    }
+  }
+
+  /** Throws if the batch's tasks here have ended, and both they and this task are mostly bad. */
+  private void applySoftLimit(TaskRef task) throws DeadLetterSink.Full {
     List<LetterLimit> batch = batchOf(task);
     boolean batchHasEnded = batch.stream().allMatch(LetterLimit::hasEnded);
     if (batchHasEnded && tally().failsAmong(batch.stream().map(LetterLimit::tally).toList())) {
       throw new DeadLetterSink.Full(tooMany(limit, "task") + ", and they are most of its rows");
     }
-    if (!wasExceeded) {
-      warnings.accept(warning(limit, error.message()));
-    }
   }
 
-  /** Takes back a {@link #drop} whose letter was not saved, because the retry counts again. */
+  /** Takes back a {@link #countDrop} whose letter was not saved, because the retry counts again. */
   synchronized void undoDrop(SenderError error) {
     droppedRows -= error.rows();
   }
@@ -195,7 +218,9 @@ public final class LetterLimit {
     return new Tally(attempt, messages, badMessages(), isExceeded(), code, lastError);
   }
 
-  /** A frame does not tell its rows' messages, so dropped rows count by the average message. */
+  /**
+   * The messages of dropped rows are unknown, so their number is estimated from the task's average.
+   */
   private double badMessages() {
     double messagesPerRow = rows > messages ? (double) messages / rows : 1;
     return refusedMessages + droppedRows * messagesPerRow;
@@ -213,7 +238,10 @@ public final class LetterLimit {
         .formatted(limit, lastError);
   }
 
-  /** Halted slots keep this text in {@code .last_error}, where {@link #exceededIn} reads it. */
+  /**
+   * The error text for an exceeded limit. Keep its wording: a halted sender stores it on disk in
+   * {@code .last_error}, and {@link #exceededIn} parses it later.
+   */
   public static String tooMany(long limit, String owner) {
     return "more than max_dead_letter_rows=%s rows of this %s cannot be written"
         .formatted(limit, owner);

@@ -29,8 +29,16 @@ import org.questdbsf.status.SenderState;
 import org.questdbsf.target.SlotTarget;
 
 /**
- * A {@link LanePool} with everything that is reported about it: counters, gauges, health and
- * events, its adopter's included. Thread-safe.
+ * Sets up a {@link LanePool}, and gathers all that the driver is told about it and its adopter:
+ * counters, gauges, health and events. Thread-safe.
+ *
+ * <p>A lane is a sender with its log of unacknowledged rows, which one task uses at a time. The log
+ * is in memory or in a slot, a directory below {@code sf_dir}. An adopter sends the rows that ended
+ * processes or closed senders have left in slots. A slot is halted if an error has stopped its
+ * delivery, and stranded if it has rows that no query here will send.
+ *
+ * <p>A run is one start of a stream, or one batch write; later runs have higher numbers. Successive
+ * runs with the same settings share a pool, and its reports go to the run that used it last.
  */
 final class MeteredPool {
   private static final long FIRST_ATTEMPT_TIMEOUT_SECONDS = 5;
@@ -44,14 +52,17 @@ final class MeteredPool {
   private final PoolHistory history = new PoolHistory();
   private final SlotWatch slots;
   private final Receipts receipts;
-  @Nullable private final OrderKeeper order; // only with sf_dir
+
+  /** Makes rows on disk wait for those of earlier batches; null without {@code sf_dir}. */
+  @Nullable private final OrderKeeper order;
+
   private final EventQueue<SfEvent> events = new EventQueue<>();
 
   /** The part of the totals that reports have given to some run. Guarded by the reporter. */
   private final MetricValues assigned = new MetricValues();
 
-  private volatile RunId user;
-  private volatile LaneSettings lastUser;
+  private volatile RunId lastRun;
+  private volatile LaneSettings lastSettings;
 
   /**
    * Creates an empty pool.
@@ -70,25 +81,27 @@ final class MeteredPool {
     this.settings = settings;
     this.adopter = adopter;
     usedBy(settings);
+    // forUser() replaces the name of a staging table with that of the user's table.
     LaneOpener.ErrorListener errors =
         (error, slot, rows) -> {
           events.add(
-              SfEvent.of(SfErrorEvent.of(settings.forUser(error), slot, rows, user.queryId())));
+              SfEvent.of(SfErrorEvent.of(settings.forUser(error), slot, rows, lastRun.queryId())));
           publish.accept(this);
         };
-    Consumer<String> notices = // on the thread of a send loop, which must not wait
+    // A lane's sending thread calls this and must not wait, so the timer thread publishes.
+    Consumer<String> suspensionNotices =
         text -> {
           events.add(
               SfEvent.ofTable(
-                  shared.engine().clock().now(), user.queryId(), settings.forUser(text)));
+                  shared.engine().clock().now(), lastRun.queryId(), settings.forUser(text)));
           shared.housekeeper().soon(() -> publish.accept(this));
         };
     SuspendedTables suspended =
-        adopter == null ? new SuspendedTables(notices) : adopter.suspended();
+        adopter == null ? new SuspendedTables(suspensionNotices) : adopter.suspended();
     this.receipts = adopter == null ? new Receipts() : adopter.receipts();
     Consumer<String> warnings =
         text -> {
-          events.add(SfEvent.ofWarning(clock.now(), user.queryId(), text));
+          events.add(SfEvent.ofWarning(clock.now(), lastRun.queryId(), text));
           shared.housekeeper().soon(() -> publish.accept(this));
         };
     boolean hasSlots = settings.options().isSet(SfOption.SF_DIR);
@@ -109,9 +122,9 @@ final class MeteredPool {
     return new RunId(settings.queryId(), settings.run());
   }
 
-  /** Borrows a lane for a task with these settings; see {@link LanePool#borrow}. */
+  /** Borrows a lane for a task, waiting if all are in use. Returns null if the pool has closed. */
   Lane borrow(LaneSettings task) throws InterruptedException {
-    guard.check();
+    guard.check(); // refuses updates by key while older rows wait on disk
     opener.usedBy(task.run());
     if (adopter != null) {
       adopter.usedBy(task);
@@ -127,8 +140,8 @@ final class MeteredPool {
   }
 
   /** Gives the pool to a run that has no task yet, and has the adopter look for its slots. */
-  void lookedAtBy(LaneSettings run) {
-    if (run.run() >= user.number()) {
+  void adoptFor(LaneSettings run) {
+    if (run.run() >= lastRun.number()) {
       usedBy(run);
     }
     if (adopter != null) {
@@ -137,27 +150,29 @@ final class MeteredPool {
     }
   }
 
-  /** See {@link LaneOpener#driverWaited}. */
+  /**
+   * Counts the time that the driver has already waited for a server as part of the lanes' outage.
+   */
   void driverWaited(LaneSettings run, long millis) {
     opener.driverWaited(run.run(), millis);
   }
 
   private void usedBy(LaneSettings run) {
-    lastUser = run;
-    user = run(run);
+    lastSettings = run;
+    lastRun = run(run);
     if (adopter != null) {
       adopter.assignTo(this);
     }
   }
 
   /** The run that used the pool last, which gets the reports between commits. */
-  RunId user() {
-    return user;
+  RunId lastRun() {
+    return lastRun;
   }
 
-  /** The settings of the {@link #user}. */
-  LaneSettings lastUser() {
-    return lastUser;
+  /** The settings of the {@link #lastRun}. */
+  LaneSettings lastSettings() {
+    return lastSettings;
   }
 
   /** Whether a lane or an adopted slot finds no server. */
@@ -182,6 +197,7 @@ final class MeteredPool {
     return slots;
   }
 
+  /** The latest transactions that servers have acknowledged. */
   List<Receipts.Receipt> receipts() {
     return receipts.latest();
   }
@@ -194,7 +210,10 @@ final class MeteredPool {
     return events;
   }
 
-  /** Returns the counts that no run has yet: batch writes and restarts share a pool. */
+  /**
+   * Returns how much the counters have grown since the last call, so that only one run gets each
+   * count.
+   */
   MetricValues takeUnassigned() {
     MetricValues growth = totals().since(assigned);
     assigned.add(growth);
@@ -205,33 +224,36 @@ final class MeteredPool {
   List<SfEvent> takeEvents() {
     List<SfEvent> taken = new ArrayList<>(events.take());
     if (adopter != null) {
-      taken.addAll(adopter.takeEvents(user.queryId()));
+      taken.addAll(adopter.takeEvents(lastRun.queryId()));
     }
     return taken;
   }
 
-  /** The counters of all lanes so far. */
+  /**
+   * The counters of all lanes so far. First moves the adopter's new counts into the pool's history.
+   */
   MetricValues totals() {
     MetricValues more = adopter == null ? new MetricValues() : adopter.takeCounts(this);
     more.add(SfMetric.ERROR_NOTIFICATIONS_DROPPED, events.takeDropped());
     return lanes.inspect(
         (open, closing) -> {
-          MetricValues totals = history.countersWith(more);
+          MetricValues totals = history.addAndGetCounters(more);
           open.forEach(lane -> lane.addTo(totals));
           closing.forEach(lane -> lane.addTo(totals));
           return totals;
         });
   }
 
+  /** The current gauges. {@code add} sums values, and {@code raise} keeps the maximum. */
   MetricValues gauges() {
     MetricValues gauges = new MetricValues();
     Set<String> tables = new HashSet<>(); // count a table once, however many lanes see it
-    openLanes().forEach(lane -> lane.gauge(gauges, tables));
+    openLanes().forEach(lane -> lane.addGaugesTo(gauges, tables));
     if (adopter != null) {
-      adopter.gauge(this, gauges, tables);
+      adopter.addGaugesTo(this, gauges, tables);
     }
     gauges.add(SfMetric.SUSPENDED_TABLES, tables.size());
-    List<SlotStatus> survey = slots.survey();
+    List<SlotStatus> survey = slots.survey(); // null before the first scan of sf_dir
     long stranded =
         survey == null ? 0 : survey.stream().filter(slot -> slot.stranding() != null).count();
     gauges.add(SfMetric.STRANDED_SLOTS, stranded);
@@ -247,14 +269,7 @@ final class MeteredPool {
 
   /** The states of the lanes that have tried to connect, and of the halted and adopted slots. */
   List<Health> health() {
-    List<Lane> reporting =
-        lanes.inspect(
-            (open, closing) -> {
-              // Include failed lanes that are closing: the scan may not have seen their .failed
-              // files yet.
-              closing.stream().filter(Lane::failed).filter(lane -> onDisk()).forEach(open::add);
-              return open;
-            });
+    List<Lane> reporting = lanes.inspect(this::lanesForHealth);
     List<Health> states = new ArrayList<>(List.of(slots.health()));
     opener.waitingForDisk().forEach(state -> states.add(Health.of(state, state.cause())));
     for (Lane lane : reporting) {
@@ -271,6 +286,20 @@ final class MeteredPool {
           .forEach(state -> states.add(Health.of(state, state.cause())));
     }
     return states;
+  }
+
+  /**
+   * Includes failed lanes that are closing: the scan of the disk may not have seen their errors
+   * yet.
+   */
+  private List<Lane> lanesForHealth(List<Lane> open, List<Lane> closing) {
+    List<Lane> reporting = new ArrayList<>(open);
+    for (Lane lane : closing) {
+      if (lane.failed() && onDisk()) {
+        reporting.add(lane);
+      }
+    }
+    return reporting;
   }
 
   /** A new lane is RECONNECTING while it first connects, which is no sign of an outage. */
@@ -295,7 +324,7 @@ final class MeteredPool {
         });
   }
 
-  /** See {@link DiskId}. */
+  /** Identifies the disk of {@code sf_dir} across hosts; null if it is unknown. */
   @Nullable
   String disk() {
     if (opener.disk() == null && adopter != null) {
@@ -331,7 +360,7 @@ final class MeteredPool {
     return adopter == null || !adopter.seesFrames();
   }
 
-  /** Whether frames are unacknowledged in an adopted slot, or in a lane that is not lent. */
+  /** Whether rows are unacknowledged in an adopted slot, or in a lane that is not lent. */
   boolean isSending() {
     if (!lanes.drained()) {
       return true;

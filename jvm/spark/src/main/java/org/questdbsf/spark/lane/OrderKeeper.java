@@ -27,18 +27,38 @@ import org.questdbsf.spark.report.OrderView;
 import org.slf4j.Logger;
 
 /**
- * Keeps one writer's {@link BatchOrder} on an executor informed: of the slots on this disk that are
- * not open here, and of the slots on other executors. The driver cannot call an executor, so with
- * the plugin each executor reports its changes, and asks again while a frame waits. A keeper has a
- * thread only while there is such work. Thread-safe.
+ * Helps to deliver batches in order, so that a late row of an earlier batch cannot overwrite a
+ * newer row with the same keys. Thread-safe.
+ *
+ * <p>A slot is a directory below {@code sf_dir} that holds one sender's log of unacknowledged rows.
+ * It holds them in groups called frames. {@link BatchOrder} makes a frame wait while another slot
+ * has conflicting frames of an earlier batch, but by itself it only knows the slots that are open
+ * in this process. This class tells it about the others, in two ways:
+ *
+ * <ul>
+ *   <li>A <em>scan</em> reads the slots on this disk that are not open here.
+ *   <li>An <em>exchange</em> sends the driver a report of this executor's slots, and gets back the
+ *       driver's <em>view</em> of the slots of all executors. The driver cannot call an executor,
+ *       so the exchange is repeated while a frame waits. It needs the Spark plugin; without that,
+ *       views only arrive with tasks.
+ * </ul>
+ *
+ * <p>Both run on a worker thread that exists only while there are requests. An executor has one
+ * keeper for each writer: the writes with the same {@code sf_dir}, {@code sender_id} and target
+ * database.
  */
 final class OrderKeeper implements BatchOrder.Listener {
   private static final Logger LOG = EscapingLogger.of(OrderKeeper.class);
-  private static final long SCAN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long MIN_SCAN_GAP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long STALE_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long MAX_PAUSE_MILLIS = 100;
+  private static final long MIN_PAUSE_MILLIS = 1;
+  private static final long NEVER_SCANNED = -1;
 
-  /** The adopters of this process. */
+  /**
+   * The adopters of this process. An adopter sends the rows that ended processes or closed senders
+   * have left in slots.
+   */
   interface Adoption {
     /** Whether an adopter is sending a slot, or will. */
     boolean sends(SlotInfo slot);
@@ -68,24 +88,30 @@ final class OrderKeeper implements BatchOrder.Listener {
   private final Path sfDir;
   private final ExecutorId here = ExecutorId.here();
   private final BatchOrder order;
-  private final ClosedSlots closed;
+  private final ClosedSlots closedSlots;
 
   /** The slots that the adopters were asked to scan for, until each slot is opened. */
   private final Set<String> announced = ConcurrentHashMap.newKeySet();
 
-  private final Object views = new Object();
+  private final Object viewLock = new Object();
 
   /** The driver's newest view. The view's number never falls. */
-  @GuardedBy("views")
-  private OrderView view = new OrderView(-1, 0, false, List.of());
+  @GuardedBy("viewLock")
+  private OrderView view =
+      new OrderView(/* number= */ -1, /* losses= */ 0, /* waits= */ false, List.of());
 
-  /** The latest loss of an executor that was known before the last scan; -1 before any scan. */
-  private volatile long lossesAtScan = -1;
+  /**
+   * The view's {@code losses}, which rises with each lost executor, when the last scan began. It
+   * tells the driver whether that scan could have seen the slots that a lost executor left here.
+   */
+  private volatile long lossesAtScan = NEVER_SCANNED;
 
   private volatile long scannedAt;
+
+  /** Identifies the disk of {@code sf_dir} across hosts; null while it is unknown. */
   private volatile String disk;
 
-  // This monitor is never held during a call of the order.
+  // Never call BatchOrder while holding "this": it calls this listener with its own lock held.
   @GuardedBy("this")
   private boolean working; // at most one thread runs work()
 
@@ -111,19 +137,22 @@ final class OrderKeeper implements BatchOrder.Listener {
     this.relay = relay;
     this.writer = settings.writer(senderId);
     this.sfDir = Path.of(settings.options().get(SfOption.SF_DIR)).toAbsolutePath().normalize();
-    long driver = TaskSlots.driverBegan();
-    this.order = new BatchOrder(driver, this);
-    var target = SlotTargets.of(SenderSettings.ofAdopter(settings, 1), List.of());
-    this.closed = new ClosedSlots(sfDir, senderId, target, driver, this::senderOf, engine);
-    this.scannedAt = engine.clock().nanoTime() - SCAN_NANOS;
+    long driverStartMicros = TaskSlots.driverBegan();
+    this.order = new BatchOrder(driverStartMicros, this);
+    var target = SlotTargets.of(SenderSettings.ofAdopter(settings, /* lanes= */ 1), List.of());
+    this.closedSlots =
+        new ClosedSlots(sfDir, senderId, target, driverStartMicros, this::senderOf, engine);
+    this.scannedAt = engine.clock().nanoTime() - MIN_SCAN_GAP_NANOS;
     if (relay.isOpen()) {
+      // This placeholder makes frames wait until the driver's first view replaces it.
       order.foundElsewhere(List.of(PendingSlot.unseen("other executors")));
     }
   }
 
-  /** Gives an open slot its place. */
+  /** Registers a slot that was just opened, and returns what tells its sender when to wait. */
   SlotOrder orderOf(Slot slot, Consumer<String> warnings) throws InterruptedException {
     announced.remove(slot.name());
+    // Warnings go to the driver. An executor in a separate process also logs them itself.
     Consumer<String> log = TaskSlots.isLocal() ? text -> {} : text -> LOG.warn("{}", text);
     return OrderFile.orderOf(slot, order, engine.disk(), log.andThen(warnings));
   }
@@ -131,12 +160,12 @@ final class OrderKeeper implements BatchOrder.Listener {
   /** Call this before a task's rows: another process may have left a slot since the last scan. */
   void taskBegins() {
     if (engine.clock().nanoTime() - scannedAt >= STALE_NANOS) {
-      scanFirst();
+      holdFramesUntilRescan();
     }
   }
 
-  /** Makes the order forget what is on the disk, and asks for a scan at once. */
-  private void scanFirst() {
+  /** Discards the last scan's result, which makes frames wait, and asks for a new scan at once. */
+  private void holdFramesUntilRescan() {
     order.forgetDisk();
     synchronized (this) {
       hurried = true;
@@ -145,21 +174,37 @@ final class OrderKeeper implements BatchOrder.Listener {
     }
   }
 
-  /** Says who will send a slot that is not open here, and tells the adopters of a new slot. */
+  /**
+   * Tells a scan who will send a slot that is not open here, and alerts the adopters to a new slot.
+   * Later frames do not wait for a slot that NOBODY sends. If the sender is UNKNOWN or UNREPORTED,
+   * they wait only while the slot makes progress.
+   */
   private ClosedSlots.Sender senderOf(SlotInfo slot) {
     boolean adopts = !slot.failed() && adoption.sends(slot);
     if (!adopts && !slot.locked()) {
       return ClosedSlots.Sender.NOBODY;
     }
     if (!adopts && relay.isOpen()) {
-      // Somebody else holds the lock, and the driver knows whether that is one of its executors.
-      boolean heldByExecutor = view().tends(here.host(), disk, slot.directory().toString());
-      return heldByExecutor ? ClosedSlots.Sender.REPORTED : ClosedSlots.Sender.UNREPORTED;
+      return lockHolderOf(slot);
     }
     notifyAdopters(slot);
+    return senderJudgedLocally(slot, adopts);
+  }
+
+  /** Tells from the driver's view whether a running executor holds the slot and reports on it. */
+  private ClosedSlots.Sender lockHolderOf(SlotInfo slot) {
+    boolean heldByExecutor = view().tends(here.host(), disk, slot.directory().toString());
+    return heldByExecutor ? ClosedSlots.Sender.REPORTED : ClosedSlots.Sender.UNREPORTED;
+  }
+
+  /**
+   * Judges a slot that this process adopts, or whose lock holder the driver cannot be asked for.
+   */
+  private ClosedSlots.Sender senderJudgedLocally(SlotInfo slot, boolean adopts) {
     boolean hasError = !slot.locked() && SlotDirectory.hasError(slot.directory(), engine.disk());
     if (hasError && adoption.backsOff(slot)) {
-      // The pause is longer than later rows would wait, and their job may stop meanwhile.
+      // Let later rows go ahead now. They would give up waiting before the adopter retries, and
+      // their job may stop meanwhile.
       return ClosedSlots.Sender.NOBODY;
     }
     boolean halted = hasError || adoption.hasFailed(slot);
@@ -176,11 +221,13 @@ final class OrderKeeper implements BatchOrder.Listener {
     }
   }
 
+  /** Called when the order needs fresh information on the slots that are not open here. */
   @Override
   public void needsReports() {
     requestScanAndExchange();
   }
 
+  /** Called when an open slot has gained or delivered frames. */
   @Override
   public void changed() {
     if (relay.isOpen()) {
@@ -188,13 +235,20 @@ final class OrderKeeper implements BatchOrder.Listener {
     }
   }
 
-  /** Call this every second: the driver takes a silent executor for lost. */
+  /**
+   * Call this every second. Keeps reporting while rows are undelivered, because the driver treats a
+   * silent executor as lost.
+   */
   void tick() {
     if (!order.onDisk().isEmpty()) {
       requestScanAndExchange();
-    } else if (relay.isOpen() && order.pending(false).stream().anyMatch(PendingSlot::hasRows)) {
+    } else if (relay.isOpen() && openSlotsHaveRows()) {
       requestExchange();
     }
+  }
+
+  private boolean openSlotsHaveRows() {
+    return order.pending(/* forGood= */ false).stream().anyMatch(PendingSlot::hasRows);
   }
 
   private synchronized void requestScanAndExchange() {
@@ -211,17 +265,19 @@ final class OrderKeeper implements BatchOrder.Listener {
     }
   }
 
+  /** The worker thread's loop. Each round scans if that is due, exchanges, and pauses. */
   private void work() {
-    long pause = 1;
+    long pause = MIN_PAUSE_MILLIS;
     try {
-      while (takeRound()) {
-        if (takeScan()) {
+      while (consumeRoundRequest()) {
+        if (consumeDueScanRequest()) {
           scan();
         }
-        // While frames wait for each other, each batch takes a report and an answer.
+        // While frames wait across executors, each batch needs an exchange before the next can go.
+        // So poll quickly while there is progress, and back off otherwise.
         boolean progressed = exchange();
-        pause = progressed ? 1 : Math.min(2 * pause, MAX_PAUSE_MILLIS);
-        rest(isUrgent() ? pause : MAX_PAUSE_MILLIS);
+        pause = progressed ? MIN_PAUSE_MILLIS : Math.min(2 * pause, MAX_PAUSE_MILLIS);
+        pauseUnlessHurried(anyFrameWaits() ? pause : MAX_PAUSE_MILLIS);
       }
     } catch (InterruptedException | RuntimeException e) {
       LOG.warn("Cannot follow the slots of {}; trying again.", sfDir, e);
@@ -232,14 +288,16 @@ final class OrderKeeper implements BatchOrder.Listener {
   }
 
   /** Takes the request for another round. Without a request, the worker must end. */
-  private synchronized boolean takeRound() {
+  private synchronized boolean consumeRoundRequest() {
     working = wantsScan || wantsExchange;
     wantsExchange = false;
     return working;
   }
 
-  private synchronized boolean takeScan() {
-    boolean due = wantsScan && (hurried || engine.clock().nanoTime() - scannedAt >= SCAN_NANOS);
+  /** Returns whether a requested scan may run now, and if so clears the request. */
+  private synchronized boolean consumeDueScanRequest() {
+    boolean due =
+        wantsScan && (hurried || engine.clock().nanoTime() - scannedAt >= MIN_SCAN_GAP_NANOS);
     if (due) {
       wantsScan = false;
     }
@@ -248,25 +306,25 @@ final class OrderKeeper implements BatchOrder.Listener {
   }
 
   @SuppressWarnings("WaitNotInLoop") // an early end does no harm
-  private synchronized void rest(long millis) throws InterruptedException {
+  private synchronized void pauseUnlessHurried(long millis) throws InterruptedException {
     if (!hurried) {
       wait(millis);
     }
   }
 
-  private boolean isUrgent() {
+  private boolean anyFrameWaits() {
     return order.isWaiting() || view().waits();
   }
 
   private OrderView view() {
-    synchronized (views) {
+    synchronized (viewLock) {
       return view;
     }
   }
 
   private void scan() {
     long losses = view().losses();
-    closed.reportTo(order);
+    closedSlots.reportTo(order);
     if (disk == null) {
       disk = DiskId.of(sfDir);
     }
@@ -274,7 +332,9 @@ final class OrderKeeper implements BatchOrder.Listener {
     scannedAt = engine.clock().nanoTime();
   }
 
-  /** Returns whether the other executors have made progress. */
+  /**
+   * Reports to the driver and waits for its view. Returns whether the view's slots have changed.
+   */
   private boolean exchange() {
     if (!relay.isOpen()) {
       return false;
@@ -282,7 +342,7 @@ final class OrderKeeper implements BatchOrder.Listener {
     try {
       List<OrderView.Entry> before = view().slots();
       OrderView answer = relay.exchange(report());
-      take(answer);
+      updateView(answer);
       return !answer.slots().equals(before);
     } catch (Exception e) { // the plugin declares nothing narrower
       LOG.debug("The driver does not answer; a frame that waits asks again.", e);
@@ -291,15 +351,15 @@ final class OrderKeeper implements BatchOrder.Listener {
   }
 
   /** Takes the driver's view, unless a later view has come. */
-  void take(OrderView next) {
-    synchronized (views) {
+  void updateView(OrderView next) {
+    synchronized (viewLock) {
       if (next.number() < view.number()) {
         return;
       }
-      boolean hasLost = next.losses() != view.losses();
+      boolean executorWasLost = next.losses() != view.losses();
       view = next;
-      if (hasLost) {
-        scanFirst(); // that executor may have left its slots here
+      if (executorWasLost) {
+        holdFramesUntilRescan(); // that executor may have left its slots here
       }
       order.foundElsewhere(next.seenFrom(here, disk));
     }
@@ -311,7 +371,7 @@ final class OrderKeeper implements BatchOrder.Listener {
    * wait for a slot with several batches stay on the disk for the next run.
    */
   void relayClosed() {
-    synchronized (views) {
+    synchronized (viewLock) {
       order.foundElsewhere(view.seenFrom(here, disk).stream().map(OrderKeeper::afterStop).toList());
     }
   }
@@ -319,26 +379,33 @@ final class OrderKeeper implements BatchOrder.Listener {
   private static PendingSlot afterStop(PendingSlot slot) {
     boolean hasOneBatch =
         slot.spans().stream().allMatch(span -> span.stamp().isOfSameBatch(slot.last()));
-    return hasOneBatch ? slot.as(slot.slot(), "the application has stopped") : slot;
+    if (!hasOneBatch) {
+      return slot;
+    }
+    // A copy that is marked as unreachable: later frames go ahead of it, with a warning.
+    return slot.as(slot.slot(), /* whyUnreachable= */ "the application has stopped");
   }
 
+  /** Describes the undelivered batches on this executor and its disk, for the driver. */
   OrderReport report() {
     boolean live = relay.isOpen();
-    long losses = lossesAtScan; // first, so that the slots are at least as new
+    long losses = lossesAtScan; // read before the slots, so it never claims too recent a scan
     boolean hasScanned = losses >= 0;
     if (disk == null && hasScanned) {
       disk = DiskId.of(sfDir);
     }
     synchronized (order) {
+      long reportNumber = Lane.nextIncarnation(engine); // rises with each call
+      // With forGood, a frame counts as pending until its acknowledgement is safely on disk.
       return new OrderReport(
           writer,
           here,
           disk,
-          Lane.nextIncarnation(engine),
+          reportNumber,
           losses,
           live,
           order.isWaiting(),
-          order.pending(live),
+          order.pending(/* forGood= */ live),
           order.onDisk());
     }
   }

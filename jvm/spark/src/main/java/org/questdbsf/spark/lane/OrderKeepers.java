@@ -13,8 +13,13 @@ import org.questdbsf.spark.report.OrderView;
 import org.questdbsf.spark.report.Parcel;
 
 /**
- * An executor's {@link OrderKeeper} for each writer. A keeper lives while a pool or an open slot
- * uses it. Thread-safe.
+ * Holds an executor's {@link OrderKeeper}s, and connects them to the driver. A keeper makes the
+ * rows of a later batch wait for undelivered rows of earlier batches, which could otherwise
+ * overwrite them. Thread-safe.
+ *
+ * <p>There is one keeper for each writer: the writes with the same {@code sf_dir}, {@code
+ * sender_id} and target database. Keepers are held weakly, so each lives only while a pool of
+ * senders or an open log on disk uses it.
  */
 public final class OrderKeepers {
   /** Sends a report to the driver, and waits for the driver's view in a {@link Parcel}. */
@@ -48,7 +53,9 @@ public final class OrderKeepers {
     this.adoption = adoption;
   }
 
-  /** Keeps the order across executors from now on. */
+  /**
+   * Lets the keepers ask the driver about other executors from now on, through the Spark plugin.
+   */
   public void connect(Driver plugin) {
     driver = plugin;
   }
@@ -68,7 +75,7 @@ public final class OrderKeepers {
     if (keeper == null) {
       keeper = new OrderKeeper(engine, housekeeper, adoption, relay, settings, senderId);
       keepers.put(settings.writer(senderId), new WeakReference<>(keeper));
-      keeper.needsReports();
+      keeper.needsReports(); // starts its first scan of the disk and exchange with the driver
     }
     return keeper;
   }

@@ -15,7 +15,14 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.SlotStatus;
 import org.questdbsf.spark.report.TaskReport;
 
-/** Keeps the counters, last progress and failed slots of a pool's closed lanes. Thread-safe. */
+/**
+ * Keeps what a pool must still report about its lanes after they have closed: their counters, their
+ * last progress, and how many of their slots have failed. Thread-safe.
+ *
+ * <p>A lane is a sender with its log of unacknowledged rows, which one task uses at a time. The log
+ * is in memory or in a slot, a directory below {@code sf_dir}. A slot that needs an operator is
+ * marked with a {@code .failed} file, and counts as failed until that mark is removed.
+ */
 final class PoolHistory {
   private static final int MAX_CLOSED = 256;
 
@@ -62,8 +69,8 @@ final class PoolHistory {
     output.addTo(counters);
   }
 
-  /** Adds counts that belong to no lane of the pool, and returns all counters. */
-  synchronized MetricValues countersWith(MetricValues more) {
+  /** Adds {@code more} to the stored counters for good, and returns a copy of the new totals. */
+  synchronized MetricValues addAndGetCounters(MetricValues more) {
     long waited = TimeUnit.NANOSECONDS.toMillis(ackWaitNanos);
     return counters.add(more).copy().add(SfMetric.ACK_WAIT_MILLIS, waited);
   }
@@ -83,7 +90,7 @@ final class PoolHistory {
       return; // a stuck disk must not take one more thread at each call
     }
     try {
-      marks().stream().filter(mark -> Files.notExists(mark)).forEach(this::cleared);
+      marks().stream().filter(mark -> Files.notExists(mark)).forEach(this::forgetMark);
     } finally {
       checkingMarks.set(false);
     }
@@ -93,7 +100,7 @@ final class PoolHistory {
     return List.copyOf(marks);
   }
 
-  private synchronized void cleared(Path mark) {
+  private synchronized void forgetMark(Path mark) {
     marks.remove(mark);
   }
 }

@@ -32,10 +32,17 @@ import org.questdbsf.spark.report.TaskReport;
 import org.slf4j.Logger;
 
 /**
- * Builds an executor's reports, one {@link Snapshot} over all pools of a query: a stream that
- * restarts with other settings gets a new pool while the old pool may still be sending. Tasks carry
- * reports in their commit messages; between commits they go through a {@link Channel}, if a channel
- * is connected. Thread-safe.
+ * Builds the reports by which the driver learns an executor's metrics, health, events and unsent
+ * rows. Tasks carry reports in their commit messages. Between commits, reports are published
+ * through a {@link Channel}, if one is connected. Thread-safe.
+ *
+ * <p>The data comes from pools of lanes. A lane is a sender with its log of unacknowledged rows,
+ * which one task uses at a time. The log is in memory or in a slot, a directory below {@code
+ * sf_dir}. An adopter sends the rows that ended processes or closed senders have left in slots.
+ *
+ * <p>A run is one start of a stream, or one batch write; later runs have higher numbers. A report
+ * has one {@link Snapshot} over all pools of a query, because a stream that restarts with other
+ * settings gets a new pool while the old pool may still be sending.
  *
  * <p>A query is reported on while it has a pool. {@link LanePools} decides when an idle pool
  * closes.
@@ -59,7 +66,13 @@ public final class Reporter {
   /** The cumulative counters of one run on this executor. */
   private static final class Series {
     final RunId run;
+
+    /**
+     * Differs each time that counting starts from zero, so that the driver can tell the series
+     * apart.
+     */
     final long id;
+
     final MetricValues counters = new MetricValues();
     long lastUsed;
 
@@ -115,7 +128,7 @@ public final class Reporter {
   synchronized void evict() {
     long now = engine.clock().nanoTime();
     Set<String> used =
-        pools.stream().map(pool -> pool.user().queryId()).collect(Collectors.toSet());
+        pools.stream().map(pool -> pool.lastRun().queryId()).collect(Collectors.toSet());
     byQuery
         .values()
         .removeIf(
@@ -136,50 +149,67 @@ public final class Reporter {
    * @param own the run's pool, even if another batch write has used it since
    */
   TaskReport report(RunId run, MeteredPool own, TaskReport.Output output) {
-    return report(run, own, output, null);
+    return report(run, own, output, /* listed= */ null);
   }
 
+  /**
+   * As above, with a listing of {@code sf_dir}.
+   *
+   * @param listed all slot directories, with or without rows; null if they were not listed
+   */
   synchronized TaskReport report(
       RunId run, MeteredPool own, TaskReport.Output output, @Nullable List<SlotStatus> listed) {
     output.addTo(past);
-    Set<MeteredPool> sources = poolsOf(run);
+    Set<MeteredPool> sources = poolsOfQuery(run);
     sources.add(own);
-    Series series = series(run);
-    // The slots come first, so that the counters and the receipts cover all that has left a slot.
+    Series series = touchSeries(run);
+    // Read the slots first. Rows that have left a slot are then sure to be in the counters and in
+    // the receipts (the acknowledged transactions), which are read later.
     List<SlotStatus> survey = surveyOf(own, sources);
-    List<SlotStatus> lanes = each(sources, MeteredPool::progress);
-    // An adopter's counters must not be ahead of its slots either, so a change repeats the reading.
+    List<SlotStatus> lanes = collect(sources, MeteredPool::progress);
+    // An adopter's counters must not be newer than its slots' statuses either. So read both again
+    // if the statuses have changed meanwhile. takeUnassigned() returns each count only once.
     List<SlotStatus> adopted;
     MetricValues gauges;
     do {
-      adopted = each(sources, MeteredPool::adopted);
+      adopted = collect(sources, MeteredPool::adopted);
       gauges = gauges(sources);
       sources.forEach(pool -> series.counters.add(pool.takeUnassigned()));
-    } while (!adopted.equals(each(sources, MeteredPool::adopted)));
+    } while (!adopted.equals(collect(sources, MeteredPool::adopted)));
+    // This number rises even across JVMs, whose executor ids may repeat.
+    long snapshotNumber = Lane.nextIncarnation(engine);
+    boolean hasSurvey = survey != null;
+    boolean hasListing = listed != null;
     Snapshot snapshot =
         new Snapshot(
             ExecutorId.here(),
             series.run,
             series.id,
-            Lane.nextIncarnation(engine), // also grows across JVMs, whose executor ids may repeat
+            snapshotNumber,
             gauges.add(series.counters),
-            worst(each(sources, MeteredPool::health)),
+            worst(collect(sources, MeteredPool::health)),
             own.disk(),
             Stream.of(lanes, adopted, survey, listed)
                 .filter(Objects::nonNull)
                 .flatMap(List::stream)
                 .distinct()
                 .toList(),
-            survey != null,
-            listed != null,
-            each(sources, MeteredPool::receipts).stream().distinct().toList(),
+            hasSurvey,
+            hasListing,
+            collect(sources, MeteredPool::receipts).stream().distinct().toList(),
             engine.clock().nanoTime());
+    // On a cluster, other executors must learn which batches are undelivered here, to wait for
+    // them.
     boolean sharesOrder = own.order() != null && !TaskSlots.isLocal();
     OrderReport order = sharesOrder ? own.order().report() : null;
-    return new TaskReport(output, snapshot, each(sources, MeteredPool::takeEvents), order);
+    return new TaskReport(output, snapshot, collect(sources, MeteredPool::takeEvents), order);
   }
 
-  /** A stream's first micro-batch may open a second pool, whose own survey is yet to come. */
+  /**
+   * The survey of {@code sf_dir}: the slots outside lanes in which the last scan found rows. Null
+   * before any scan. Falls back on another pool with the same directory, because a stream's first
+   * micro-batch may open a second pool that has not scanned yet.
+   */
   private static List<SlotStatus> surveyOf(MeteredPool own, Set<MeteredPool> all) {
     Optional<String> sfDir = own.options().text(SfOption.SF_DIR);
     return Stream.concat(Stream.of(own), all.stream())
@@ -192,17 +222,22 @@ public final class Reporter {
 
   /** The newest pool that a run has used, if any. */
   synchronized Optional<MeteredPool> poolOf(RunId run) {
-    return pools.stream().filter(pool -> pool.user().equals(run)).reduce((older, newer) -> newer);
+    return pools.stream()
+        .filter(pool -> pool.lastRun().equals(run))
+        .reduce((older, newer) -> newer);
   }
 
-  private synchronized Set<MeteredPool> poolsOf(RunId run) {
+  private synchronized Set<MeteredPool> poolsOfQuery(RunId run) {
     return pools.stream()
-        .filter(pool -> pool.user().queryId().equals(run.queryId()))
+        .filter(pool -> pool.lastRun().queryId().equals(run.queryId()))
         .collect(Collectors.toCollection(LinkedHashSet::new));
   }
 
-  /** The series of the query's newest run. */
-  private synchronized Series series(RunId run) {
+  /**
+   * Returns the series of the query's newest run, and marks it as used. A newer run starts a new
+   * one.
+   */
+  private synchronized Series touchSeries(RunId run) {
     Series series = byQuery.get(run.queryId());
     if (series == null || series.run.number() < run.number()) {
       series = new Series(run, Lane.nextIncarnation(engine));
@@ -212,10 +247,14 @@ public final class Reporter {
     return series;
   }
 
-  private static <T> List<T> each(Set<MeteredPool> pools, Function<MeteredPool, List<T>> read) {
+  private static <T> List<T> collect(Set<MeteredPool> pools, Function<MeteredPool, List<T>> read) {
     return pools.stream().flatMap(pool -> read.apply(pool).stream()).toList();
   }
 
+  /**
+   * Combines the pools' gauges. Pools with one {@code sf_dir} see the same slots, which count only
+   * once.
+   */
   private static MetricValues gauges(Set<MeteredPool> pools) {
     Map<MeteredPool, MetricValues> byPool = new HashMap<>();
     pools.forEach(pool -> byPool.put(pool, pool.gauges()));
@@ -238,9 +277,9 @@ public final class Reporter {
   void publishAll() {
     Map<String, MeteredPool> onePerQuery = new LinkedHashMap<>();
     synchronized (this) {
-      pools.forEach(pool -> onePerQuery.put(pool.user().queryId(), pool));
+      pools.forEach(pool -> onePerQuery.put(pool.lastRun().queryId(), pool));
     }
-    onePerQuery.values().forEach(pool -> publish(pool.user(), pool));
+    onePerQuery.values().forEach(pool -> publish(pool.lastRun(), pool));
   }
 
   /** As {@link #publishAll}, for one run. The events of a lost report go into the next report. */
@@ -249,9 +288,9 @@ public final class Reporter {
     if (to == null || to.application() != SparkEnv.get()) {
       return; // everything waits for the next commit
     }
-    Series series = series(run);
+    Series series = touchSeries(run);
     TaskReport report = report(run, own, TaskReport.Output.NONE);
-    boolean idle = each(poolsOf(run), MeteredPool::openLanes).isEmpty();
+    boolean idle = collect(poolsOfQuery(run), MeteredPool::openLanes).isEmpty();
     if (idle && report.events().isEmpty() && report.snapshot().repeats(series.published)) {
       return;
     }

@@ -35,18 +35,28 @@ import org.questdbsf.spark.report.TaskRef;
 import org.slf4j.Logger;
 
 /**
- * Writes a task's unencodable rows as self-contained JSON lines: time, table, column, code, reason,
- * query, batch, partition, row number, the columns holding the designated timestamp and the table
- * name, what a replay needs to check the values, and the row. The file gets its final name when the
- * task commits. Not thread-safe.
+ * Saves the rows that one task cannot encode to a file in {@code dead_letter_dir}, from which the
+ * user can replay them (write them again) later. The file gets its final name when the task
+ * commits. Not thread-safe.
  *
- * <p>Rows are counted from 1, and {@code batch} is -1 in a batch write. A replay checks values by
- * the keys {@code types}, {@code rules}, {@code ntz_zone} and {@code session_zone}; without these
- * keys, a replay goes by the value and the table's column. With {@code json_column}, the key {@code
- * json} holds that column's name, the session's zone, and each field's path, type and format. If a
- * part of the message was stored, {@code count} there is the number of the message's rows, and
- * {@code positions} lists the rows that were not stored. If an object was split, {@code
- * keys_digest} stands for the keys of the stored rows.
+ * <p>Each row becomes one self-contained line of JSON, with these keys:
+ *
+ * <ul>
+ *   <li>The error: {@code at}, {@code table}, {@code column}, {@code code} and {@code reason}.
+ *   <li>The origin: {@code query_id}, {@code batch} (-1 in a batch write), {@code partition} and
+ *       {@code row_number} (from 1).
+ *   <li>The columns that hold the designated timestamp and the table's name: {@code timestamp} and
+ *       {@code table_column}.
+ *   <li>How a replay checks the values: {@code types}, {@code rules}, {@code ntz_zone} and {@code
+ *       session_zone}. Without these, it goes by the value and the table's column.
+ *   <li>The values and their hash: {@code row} and {@code row_hash}.
+ * </ul>
+ *
+ * <p>With {@code json_column}, an input row is a JSON message that may yield several table rows.
+ * The key {@code json} then holds that column's name, the session's zone, and each field's path,
+ * type and format. If only some rows were stored, {@code count} there is the number of the
+ * message's rows, and {@code positions} lists those that were not stored. If a JSON object was
+ * split into rows, {@code keys_digest} is a digest of the keys of the stored rows.
  */
 public final class RowDeadLetters {
   private static final Logger LOG = EscapingLogger.of(RowDeadLetters.class);
@@ -92,13 +102,19 @@ public final class RowDeadLetters {
     this.limit = LetterLimit.of(settings, task);
   }
 
-  /** Makes {@link #add} take rows of the frame, and save their JSON messages as they came. */
+  /**
+   * For {@code json_column}: makes {@link #add} take the DataFrame's input rows, and save their
+   * JSON messages unchanged. Returns this writer.
+   */
   public RowDeadLetters keeping(MessageLetters letters) {
     this.messages = letters;
     return this;
   }
 
-  /** Identifies an attempt of a task, with the name for its rows and frames in dead letters. */
+  /**
+   * Identifies an attempt of a task. The attempt's name becomes part of its dead letters' file
+   * names.
+   */
   public static TaskRef task(LaneSettings settings, long epoch, int partition, long taskId) {
     DeadLetterDir dir = settings.letters();
     String attempt = dir == null ? null : dir.origin().attempt(epoch, partition, taskId);
@@ -108,7 +124,7 @@ public final class RowDeadLetters {
   /**
    * Writes a row to the file.
    *
-   * @param limitedAs the partition against whose limit the row counts
+   * @param limitedAs the partition against whose {@code max_dead_letter_rows} the row counts
    * @param part given if some rows of the message are stored
    * @throws SfException with the row's error, if the row would exceed a hard {@link LetterLimit};
    *     DISK_FAILED
@@ -121,7 +137,7 @@ public final class RowDeadLetters {
       SfException reason) {
     int badRows = part == null ? 1 : part.positions().size();
     int allRows = part == null ? 1 : part.count();
-    limit.refuse(limitedAs, badRows, allRows, reason);
+    limit.countRefusal(limitedAs, badRows, allRows, reason);
     byte[] line = line(row, number, part, reason).getBytes(StandardCharsets.UTF_8);
     try {
       if (file == null) {
@@ -144,7 +160,10 @@ public final class RowDeadLetters {
     return "rows-" + attempt + ".jsonl";
   }
 
-  /** Deletes the file of an attempt that has committed. Never throws: a copy loses nothing. */
+  /**
+   * Deletes the file of an attempt that has committed. A failure is only logged, because a leftover
+   * file loses no data.
+   */
   public static void delete(DeadLetterDir dir, String attempt) {
     try {
       DeadLetterFile.delete(dir, fileName(attempt));
@@ -159,8 +178,8 @@ public final class RowDeadLetters {
   }
 
   /**
-   * Raises a task's limit by {@code max_dead_letter_rows}, because its frames hold the rows of one
-   * more task.
+   * Raises a task's limit by {@code max_dead_letter_rows}, because a shuffle has brought it the
+   * rows of one more upstream task.
    */
   public static void renewLimit(LaneSettings settings, TaskRef task) {
     LetterLimit.of(settings, task).nextSource();
@@ -200,6 +219,7 @@ public final class RowDeadLetters {
     }
     String hashed = values + (part == null ? "" : part.positions().toString());
     String head = Json.text(line.put("row_hash", RowHash.of(table, hashed)));
+    // The values are JSON text already, so splice them in before the closing brace.
     String unclosedHead = head.substring(0, head.length() - 1);
     return unclosedHead + ",\"row\":" + values + "}\n";
   }
@@ -209,7 +229,7 @@ public final class RowDeadLetters {
     SparkType type = SparkType.of(field.dataType());
     ColumnType target = targets.get(field.name());
     if (target == null) {
-      return "SKIPPED";
+      return "SKIPPED"; // the field is not written to any column
     }
     if (type.fitsJson() && target.type() == QwpType.VARCHAR) {
       return "JSON";
@@ -243,7 +263,7 @@ public final class RowDeadLetters {
   }
 
   /**
-   * Forces the file and renames it to its final name.
+   * Flushes the file to storage and renames it to its final name.
    *
    * @throws SfException DISK_FAILED
    */
@@ -274,7 +294,10 @@ public final class RowDeadLetters {
     }
   }
 
-  /** As {@link LaneSettings#forUser(SfException)}, but a row's fault keeps its table and column. */
+  /**
+   * Rewords an error to name the user's table instead of the temporary staging table that some
+   * writes go through. A {@link RowFault} stays one, with its column.
+   */
   public static SfException forUser(LaneSettings settings, SfException e) {
     if (settings.staged() == null || !(e instanceof RowFault fault)) {
       return settings.forUser(e);

@@ -5,7 +5,12 @@ import org.questdbsf.admission.TableSpec;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.target.SlotTarget;
 
-/** The content of the {@code .target} file in the sink's slots. */
+/**
+ * Builds the content of a slot's {@code .target} file, with the Spark sink named as its writer. A
+ * slot is a directory below {@code sf_dir} that holds one sender's log of unacknowledged rows. The
+ * file records the servers and tables that the rows are for, so that a later process sends them to
+ * the right place.
+ */
 final class SlotTargets {
   private SlotTargets() {}
 

@@ -36,10 +36,23 @@ import org.questdbsf.target.SlotTarget;
 import org.slf4j.Logger;
 
 /**
- * Accounts for the rows in a query's {@code sf_dir} that no lane holds. Each slot with such rows is
- * being sent by the query's adopter or waits for it, has halted with an error, is another adopter's
- * to send, or is stranded. The watch reads the disk, so any process may have left a slot, and any
- * process may drain it. Thread-safe.
+ * Scans a query's {@code sf_dir} for unsent rows that no task's sender (lane) holds, so that the
+ * query's status can show them. It only reads the disk, so it also notices what other processes
+ * leave or send. Thread-safe.
+ *
+ * <p>A slot is a directory below {@code sf_dir} that holds one sender's log of unacknowledged rows.
+ * An adopter sends the rows that ended processes or closed senders have left in slots. A slot with
+ * rows is in one of these states:
+ *
+ * <ul>
+ *   <li>Waiting: this query's adopter is sending it, or will.
+ *   <li>Halted: an error, which is stored in the slot, has stopped its delivery.
+ *   <li>Left to others: somebody else has locked it, or another query's adopter will send it.
+ *   <li>Stranded: nobody will send it. It is reported with a shell command that does.
+ * </ul>
+ *
+ * <p>A scan has two results: the <em>survey</em>, which lists the slots with rows except those left
+ * to others, and the health, which names a halted slot.
  */
 final class SlotWatch {
   private static final Logger LOG = EscapingLogger.of(SlotWatch.class);
@@ -67,7 +80,7 @@ final class SlotWatch {
   private SlotTarget target; // made on first use, because it looks up this host's name
 
   @GuardedBy("scanning")
-  private long surveyedAt;
+  private long scannedAt;
 
   SlotWatch(
       EngineContext engine,
@@ -92,7 +105,7 @@ final class SlotWatch {
     return health;
   }
 
-  /** As of the last scan. Never waits. */
+  /** The slots in which the last scan found rows; null before the first scan. Never waits. */
   @Nullable
   List<SlotStatus> survey() {
     return survey;
@@ -108,7 +121,10 @@ final class SlotWatch {
   static void scanSoon(List<SlotWatch> all, Housekeeper housekeeper) {
     if (all.stream().anyMatch(SlotWatch::mayScan)) {
       housekeeper.runAsync(
-          () -> all.stream().filter(SlotWatch::mayScan).forEach(watch -> watch.scan(false)));
+          () ->
+              all.stream()
+                  .filter(SlotWatch::mayScan)
+                  .forEach(watch -> watch.scan(/* always= */ false)));
     }
   }
 
@@ -118,24 +134,28 @@ final class SlotWatch {
 
   /** Scans now. May block on the disk. */
   void scan() {
-    scan(true);
+    scan(/* always= */ true);
   }
 
   private void scan(boolean always) {
     scanning.lock();
     try {
       if (sfDir != null && (always || isDue())) {
-        surveyedAt = engine.clock().nanoTime();
-        survey(SlotDirectory.list(sfDir, engine.disk()));
+        scannedAt = engine.clock().nanoTime();
+        updateSurveyAndHealth(SlotDirectory.list(sfDir, engine.disk()));
       }
     } catch (IOException | SfException e) {
-      // A slot was emptied meanwhile, or lanes and adopter report the disk.
+      // Either a slot was emptied during the scan, or the disk has a fault, which the lanes and the
+      // adopter report themselves.
       LOG.debug("The last survey of {} stays.", sfDir, e);
     } finally {
       scanning.unlock();
     }
   }
 
+  /**
+   * Whether to scan now: always while there are rows or errors, and otherwise every ten seconds.
+   */
   @GuardedBy("scanning")
   private boolean isDue() throws IOException {
     boolean wasQuiet = survey != null && survey.isEmpty() && health.isOk();
@@ -143,7 +163,7 @@ final class SlotWatch {
       return true;
     }
     boolean adopterDrains = adopter != null && adopter.isDraining();
-    if (adopterDrains || engine.clock().nanoTime() - surveyedAt >= QUIET_NANOS) {
+    if (adopterDrains || engine.clock().nanoTime() - scannedAt >= QUIET_NANOS) {
       return true;
     }
     return SlotDirectory.names(sfDir, engine.disk()).stream()
@@ -151,49 +171,53 @@ final class SlotWatch {
   }
 
   @GuardedBy("scanning")
-  private void survey(List<SlotInfo> slots) throws IOException {
-    Map<String, WaitingRows> counted = new HashMap<>();
+  private void updateSurveyAndHealth(List<SlotInfo> slots) throws IOException {
+    Map<String, WaitingRows> nextCounters = new HashMap<>();
     List<SlotStatus> found = new ArrayList<>();
     List<String> halted = new ArrayList<>();
     for (SlotInfo slot : slots) {
       if (!slot.hasSegments() || slot.quarantined()) {
-        continue;
+        continue; // it has no files with rows, or was set aside
       }
-      boolean halts = isInScope(slot) && SlotDirectory.hasError(slot.directory(), engine.disk());
-      if (halts) {
+      boolean isHalted = isInScope(slot) && SlotDirectory.hasError(slot.directory(), engine.disk());
+      if (isHalted) {
         String text = SlotDirectory.error(slot.directory(), engine.disk());
         halted.add(describe(slot.directory().toString(), text.isEmpty() ? NO_CAUSE : text));
       }
       boolean sends = adopter != null && adopter.sends(slot);
-      if (!sends && isLeftToOthers(slot, halts)) {
+      if (!sends && isLeftToOthers(slot, isHalted)) {
         continue;
       }
-      long rows = count(slot, counted);
+      long rows = count(slot, nextCounters);
       if (rows > 0) {
-        boolean waitsForThisQuery = sends || (halts && orphan(slot).mismatch() == null);
+        // A halted slot for this query's own target is not stranded: the health reports it.
+        boolean waitsForThisQuery = sends || (isHalted && compareTarget(slot).mismatch() == null);
         SlotStatus.Stranding stranding = waitsForThisQuery ? null : stranding(slot);
         found.add(SlotStatus.found(slot.directory().toString(), rows, stranding));
       }
     }
-    counters = counted;
-    health = halted.isEmpty() ? Health.OK : halted(halted);
+    counters = nextCounters;
+    health = halted.isEmpty() ? Health.OK : haltedHealth(halted);
     survey = found;
   }
 
   /** Whether the holder of a slot's lock, or another query's adopter, accounts for the slot. */
-  private boolean isLeftToOthers(SlotInfo slot, boolean halts) {
+  private boolean isLeftToOthers(SlotInfo slot, boolean isHalted) {
     if (slot.locked()) {
       return true;
     }
-    return !halts && anyAdopterSends.test(slot);
+    return !isHalted && anyAdopterSends.test(slot);
   }
 
-  /** A slot that cannot be read counts as one row, so that nobody takes the slot for empty. */
+  /**
+   * Counts a slot's rows, and keeps its counter in {@code nextCounters}. A slot whose files have
+   * vanished has none. An unreadable slot counts as one row, so that nobody takes it for empty.
+   */
   @GuardedBy("scanning")
-  private long count(SlotInfo slot, Map<String, WaitingRows> counted) {
+  private long count(SlotInfo slot, Map<String, WaitingRows> nextCounters) {
     WaitingRows counter =
         counters.getOrDefault(slot.name(), new WaitingRows(slot.directory(), engine.disk()));
-    counted.put(slot.name(), counter);
+    nextCounters.put(slot.name(), counter);
     try {
       return counter.count();
     } catch (IOException e) {
@@ -202,31 +226,37 @@ final class SlotWatch {
     }
   }
 
-  private Health halted(List<String> causes) {
+  private Health haltedHealth(List<String> causes) {
     Instant since = health.isOk() ? engine.clock().now() : health.since();
     String more = causes.size() == 1 ? "" : " (" + causes.size() + " slots are halted)";
-    return new Health(SenderState.Kind.FAILED, since, causes.get(0) + more, null, 0);
+    return new Health(
+        SenderState.Kind.FAILED, since, causes.get(0) + more, /* host= */ null, /* attempts= */ 0);
   }
 
   static String describe(String slot, String cause) {
     return "slot " + slot + " is halted: " + cause;
   }
 
+  /** Whether this query is responsible for the slot. */
   private boolean isInScope(SlotInfo slot) {
     return settings.options().is(SfOption.DRAIN_ORPHANS, "all") || slot.isOf(settings.senderId());
   }
 
+  /**
+   * Compares the target (the database and login) that a slot was written for with this query's. The
+   * result's {@code mismatch()} describes the difference, and is null if there is none.
+   */
   @GuardedBy("scanning")
-  private Orphan orphan(SlotInfo slot) {
+  private Orphan compareTarget(SlotInfo slot) {
     if (target == null) {
-      target = SlotTargets.of(SenderSettings.ofAdopter(settings, 1), List.of());
+      target = SlotTargets.of(SenderSettings.ofAdopter(settings, /* lanes= */ 1), List.of());
     }
     return Orphan.of(slot, target);
   }
 
   @GuardedBy("scanning")
   private SlotStatus.Stranding stranding(SlotInfo slot) {
-    Orphan orphan = orphan(slot);
+    Orphan orphan = compareTarget(slot);
     String reason;
     if (orphan.mismatch() != null) {
       reason = orphan.mismatch();
@@ -235,20 +265,21 @@ final class SlotWatch {
     } else {
       reason = "it has another sender_id, of an earlier checkpoint or of another job";
     }
-    return new SlotStatus.Stranding(slot.isOf(settings.senderId()), reason, command(slot, orphan));
+    return new SlotStatus.Stranding(
+        slot.isOf(settings.senderId()), reason, drainCommand(slot, orphan));
   }
 
   /**
    * The command sends a slot to the server that the slot was written for, which need not be the
    * query's.
    */
-  private String command(SlotInfo slot, Orphan orphan) {
+  private String drainCommand(SlotInfo slot, Orphan orphan) {
     SenderConfig own = settings.config();
-    boolean ours = orphan.mismatch() == null;
+    boolean sameTarget = orphan.mismatch() == null;
     String addr =
         orphan
             .target()
-            .map(stored -> addr(ours ? own.endpoints() : stored.hosts()))
+            .map(stored -> addr(sameTarget ? own.endpoints() : stored.hosts()))
             .orElse("HOST:PORT");
     String id =
         orphan
@@ -257,13 +288,12 @@ final class SlotWatch {
             .map(name -> "target_id=" + name + ";")
             .orElse("");
     String user = orphan.target().map(SlotTarget::user).orElse("");
-    String scheme = ours && own.tls() ? "wss" : "ws";
-    String connectString = "%s::addr=%s;%s%s".formatted(scheme, addr, id, loginKeys(user));
-    return "QDB_CLIENT_CONF=%s questdb-sf slots drain %s%s"
-        .formatted(
-            ShellWord.of(connectString),
-            orphan.target().isPresent() ? "" : "--any-target ",
-            ShellWord.of(slot.directory().toString()));
+    String scheme = sameTarget && own.tls() ? "wss" : "ws";
+    String connectString = scheme + "::addr=" + addr + ";" + id + loginKeys(user);
+    String environment = "QDB_CLIENT_CONF=" + ShellWord.of(connectString);
+    String flags = orphan.target().isPresent() ? "" : "--any-target ";
+    String directory = ShellWord.of(slot.directory().toString());
+    return environment + " questdb-sf slots drain " + flags + directory;
   }
 
   /** The keys of a connect string for a slot's user, with a placeholder for the secret. */
@@ -279,7 +309,10 @@ final class SlotWatch {
     return hosts.stream().map(Endpoint::toString).collect(Collectors.joining(","));
   }
 
-  /** Lists all slots, unless {@code sf_dir} cannot be read. May block on the disk. */
+  /**
+   * Lists all slot directories, even empty ones, with their creation times (0 if unknown). Counts
+   * no rows. Null if {@code sf_dir} cannot be read. May block on the disk.
+   */
   @Nullable
   List<SlotStatus> list() {
     List<SlotStatus> listed = new ArrayList<>();
@@ -290,8 +323,8 @@ final class SlotWatch {
       for (String name : SlotDirectory.names(sfDir, engine.disk())) {
         Path slot = sfDir.resolve(name);
         Path lock = slot.resolve(SlotLock.FILE); // this file is made once, and never written
-        long at = Files.exists(lock) ? Files.getLastModifiedTime(lock).toMillis() : 0;
-        listed.add(SlotStatus.listed(slot.toString(), at));
+        long createdMillis = Files.exists(lock) ? Files.getLastModifiedTime(lock).toMillis() : 0;
+        listed.add(SlotStatus.listed(slot.toString(), createdMillis));
       }
       return listed;
     } catch (IOException | SfException e) {

@@ -9,8 +9,12 @@ import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.TaskReport;
 
 /**
- * A task's use of its pool: one lane at a time, and the task's reports. If the pool has closed when
- * the task borrows, the task moves to a new pool. Not thread-safe, except for {@link #release}.
+ * One Spark task's access to the executor's pool of lanes: borrows and returns a lane, and sends
+ * the task's counts and events to the driver. A lane is a sender with its log of unacknowledged
+ * rows, which one task uses at a time.
+ *
+ * <p>An idle pool may close at any time; the task then moves to a new pool. Not thread-safe, except
+ * for {@link #release}.
  */
 public final class TaskLanes {
   private record Loan(LanePool pool, Lane lane) {}
@@ -40,7 +44,7 @@ public final class TaskLanes {
    */
   public Lane borrow() throws InterruptedException {
     Lane lane = pool.borrow(settings);
-    while (lane == null) {
+    while (lane == null) { // the pool has closed
       pool = pools.replace(pool, settings);
       lane = pool.borrow(settings);
     }
@@ -49,8 +53,8 @@ public final class TaskLanes {
   }
 
   /**
-   * Returns the lane, if the task has one. Uncommitted frames in memory are dropped with their
-   * lane; Spark's retry sends them again.
+   * Gives the lane back, if the task has one. If the task has not committed and the log is in
+   * memory, the lane is closed and its rows are dropped; Spark's retry sends them again.
    */
   public void release(boolean committed) {
     Loan ended = loan.getAndSet(null);

@@ -27,8 +27,17 @@ import org.questdbsf.spark.report.RowRange;
 import org.questdbsf.spark.report.TaskRef;
 
 /**
- * Writes one task's rows to its lane: encodes them, publishes them when they fill a frame and
- * records which rows each frame holds. Not thread-safe.
+ * Writes one Spark task's rows to its lane. A lane is a sender with its log of unacknowledged rows,
+ * which one task uses at a time. Not thread-safe.
+ *
+ * <p>Rows are encoded into one buffer for each table, a <em>block</em>. A <em>binding</em> ties the
+ * block to an encoder for the table's current column types. A full block is <em>published</em>:
+ * appended to the log as frames, which the sender delivers in the background. A frame is a group of
+ * encoded rows that is sent and acknowledged as a whole; its sequence number is its FSN. This class
+ * records which rows each frame holds, so that errors can name them.
+ *
+ * <p>The lane keeps the values of SYMBOL columns in a <em>dictionary</em> of limited size. When
+ * that is full, the task should switch lanes; see {@link #wantsNewLane}.
  */
 public final class TaskRows {
   /** The maximum number of rows between checks of a block's size. */
@@ -47,7 +56,7 @@ public final class TaskRows {
   /** The position of {@code table_column} in a row; negative if the options name the table. */
   private final int tableOrdinal;
 
-  private final int frameRows;
+  private final int maxRowsPerFrame;
   private final long frameBytes;
   private final TaskRef task;
   private final Clock clock;
@@ -63,7 +72,7 @@ public final class TaskRows {
 
   private TableBuffer lastBuffer; // received the last row
 
-  @Nullable private LongSupplier rowNumbers; // of a staged write
+  @Nullable private LongSupplier rowNumbers; // see numberWith
 
   /** The size of the lane's dictionary at the last check of a block. */
   private long symbolBytes;
@@ -91,7 +100,9 @@ public final class TaskRows {
     long firstRow;
     long lastRow;
     long bufferedBytes;
-    boolean old; // whether a row was so old that its partition had to be checked
+
+    /** Whether a row was older than about an hour, so that its partition might be read-only. */
+    boolean hasOldRows;
 
     TableBuffer(RowEncoder.Binding binding) {
       use(binding);
@@ -116,18 +127,22 @@ public final class TaskRows {
     this.task = task;
 
     this.tableOrdinal = settings.plan().tableOrdinal();
-    this.frameRows = sender.frameRows();
+    this.maxRowsPerFrame = sender.frameRows();
     this.frameBytes = settings.options().number(SfOption.FRAME_BYTES).orElseThrow();
     this.firstFsn = sender.publishedFsn() + 1;
     if (tableOrdinal < 0) {
       this.onlyBuffer =
-          new TableBuffer(lane.tables().binding(settings.plan().table(), settings, null));
+          new TableBuffer(
+              lane.tables().binding(settings.plan().table(), settings, /* fault= */ null));
     } else {
       this.onlyBuffer = null;
     }
   }
 
-  /** Sets the source of a staging table's hidden column. */
+  /**
+   * Sets the source of row numbers for a write that goes through a temporary staging table, which
+   * stores them in an extra column. Such a write has only one table.
+   */
   public void numberWith(LongSupplier numbers) {
     rowNumbers = numbers;
     onlyBuffer.binding.encoder().numberWith(numbers);
@@ -142,7 +157,10 @@ public final class TaskRows {
     return lastBuffer.binding;
   }
 
-  /** See {@link LaneTables#keys}. */
+  /**
+   * The deduplication keys of the last row's table; empty if there is no row or the table was not
+   * seen.
+   */
   public Optional<List<String>> keysOfLastTable() {
     return lastBuffer == null ? Optional.empty() : lane.tables().keys(lastBuffer.block.table());
   }
@@ -155,7 +173,7 @@ public final class TaskRows {
    * @throws SfException of any other type if the lane or an earlier row has failed
    */
   public void append(InternalRow row, long number) throws InterruptedException {
-    TableBuffer buffer = onlyBuffer != null ? onlyBuffer : byTable(row);
+    TableBuffer buffer = onlyBuffer != null ? onlyBuffer : bufferFor(row);
     fill(row, buffer);
     try {
       sender.checkRow(buffer.block);
@@ -165,27 +183,32 @@ public final class TaskRows {
       if (e.code() != ErrorCode.FRAME_TOO_LARGE) {
         throw e;
       }
-      throw new RowFault(e.code(), buffer.block.table(), null, e.detail(), e);
+      throw new RowFault(e.code(), buffer.block.table(), /* column= */ null, e.detail(), e);
     }
     long bytes = buffer.block.rowBytes();
     buffer.block.endRow();
     buffer.bufferedBytes += bytes;
     bufferedBytes += bytes;
-    added(buffer, number, 1);
+    countAdded(buffer, number, /* count= */ 1);
   }
 
-  /** The most rows that {@link #appendRun} takes now: those before a frame could be due. */
+  /**
+   * How many rows {@link #appendRun} may take before the next check for a full frame. 0 with {@code
+   * table_column}, where rows must be added one by one.
+   */
   public int runLimit() {
     if (onlyBuffer == null) {
       return 0;
     }
     return (int)
-        Math.min(frameRows - unpublishedRows, onlyBuffer.nextCheckRow - onlyBuffer.block.rows());
+        Math.min(
+            maxRowsPerFrame - unpublishedRows, onlyBuffer.nextCheckRow - onlyBuffer.block.rows());
   }
 
   /**
-   * Adds the leading rows of a run, as far as they need no decision. Call {@link #publishDue}
-   * afterwards, and {@link #append} for the remaining rows.
+   * The fast path: adds a run of consecutive rows at once. Stops before the first row that may be
+   * refused, changed or too large. Call {@link #publishDue} afterwards, and {@link #append} for the
+   * remaining rows.
    *
    * @param number the first row's number in its task
    * @return the number of rows added
@@ -193,13 +216,13 @@ public final class TaskRows {
   public int appendRun(RowRun run, long number) {
     int count = onlyBuffer.binding.encoder().fillRun(run, onlyBuffer.binding, sender.frameBytes());
     if (count > 0) {
-      added(onlyBuffer, number, count);
+      countAdded(onlyBuffer, number, count);
     }
     return count;
   }
 
-  private void added(TableBuffer buffer, long number, int count) {
-    if (buffer.block.rows() == count) {
+  private void countAdded(TableBuffer buffer, long number, int count) {
+    if (buffer.block.rows() == count) { // the block was empty before
       buffer.firstRow = number;
     }
     buffer.lastRow = number + count - 1;
@@ -207,7 +230,10 @@ public final class TaskRows {
     lastBuffer = buffer;
   }
 
-  /** A row is refused only by the table as it is now, not as it was when the task began. */
+  /**
+   * Encodes a row into its block. If the row is refused, the table may have changed since it was
+   * last seen. If that yields a new binding, publishes the old block and tries the row again.
+   */
   @SuppressWarnings("ReferenceEquality") // a binding is replaced only if the types have changed
   private void fill(InternalRow row, TableBuffer buffer) throws InterruptedException {
     try {
@@ -232,7 +258,7 @@ public final class TaskRows {
    */
   public void publishDue() throws InterruptedException {
     boolean large = onlyBuffer == null && bufferedBytes >= Math.max(frameBytes, MAX_BUFFERED_BYTES);
-    if (unpublishedRows >= frameRows || large) {
+    if (unpublishedRows >= maxRowsPerFrame || large) {
       publishAll();
     } else if (lastBuffer.block.rows() >= lastBuffer.nextCheckRow) {
       publishIfFull(lastBuffer, lastBuffer.block.rows());
@@ -241,31 +267,36 @@ public final class TaskRows {
 
   /** Publishes a full block; otherwise estimates when to check again. */
   private void publishIfFull(TableBuffer buffer, int rows) throws InterruptedException {
-    long symbolsNow = dictionaryBytes();
-    long newSymbols = symbolsNow - symbolBytes;
-    symbolBytes = symbolsNow;
-    if (sender.mustRetire()) {
+    long symbolBytesNow = dictionaryBytes();
+    long newSymbolBytes = symbolBytesNow - symbolBytes;
+    symbolBytes = symbolBytesNow;
+    if (sender.mustRetire()) { // the dictionary is full
       publishAll();
       return;
     }
-    long more = Math.min(MAX_UNCHECKED_ROWS, sender.rowsToSpare(buffer.block));
-    if (more == 0) {
+    long rowsUntilCheck = Math.min(MAX_UNCHECKED_ROWS, sender.rowsToSpare(buffer.block));
+    if (rowsUntilCheck == 0) {
       publish(buffer);
       return;
     }
-    long symbolsPerRow = newSymbols / Math.max(1, rows - buffer.lastCheckRow);
-    if (symbolsPerRow > 0) {
-      more = Math.min(more, MAX_UNCHECKED_SYMBOL_BYTES / symbolsPerRow);
+    long symbolBytesPerRow = newSymbolBytes / Math.max(1, rows - buffer.lastCheckRow);
+    if (symbolBytesPerRow > 0) {
+      rowsUntilCheck = Math.min(rowsUntilCheck, MAX_UNCHECKED_SYMBOL_BYTES / symbolBytesPerRow);
     }
     buffer.lastCheckRow = rows;
-    buffer.nextCheckRow = (int) (rows + Math.max(1, more));
+    buffer.nextCheckRow = (int) (rows + Math.max(1, rowsUntilCheck));
   }
 
-  private TableBuffer byTable(InternalRow row) throws InterruptedException {
+  /**
+   * Returns the buffer of the table that a row names in {@code table_column}, creating it on first
+   * use.
+   */
+  private TableBuffer bufferFor(InternalRow row) throws InterruptedException {
     if (row.isNullAt(tableOrdinal)) {
       String column = settings.options().get(SfOption.TABLE_COLUMN);
       String text = "column '%s' (table_column) is null; it must name a table".formatted(column);
-      throw new RowFault(ErrorCode.VALUE_INVALID, null, column, text, null);
+      throw new RowFault(
+          ErrorCode.VALUE_INVALID, /* table= */ null, column, text, /* cause= */ null);
     }
     UTF8String name = row.getUTF8String(tableOrdinal);
     TableBuffer known = byTable.get(name);
@@ -281,12 +312,15 @@ public final class TaskRows {
               .formatted(Lane.MAX_TASK_TABLES, Lane.MAX_CONNECTION_TABLES));
     }
     UTF8String copy = UTF8String.fromBytes(name.getBytes());
-    TableBuffer fresh = new TableBuffer(lane.tables().binding(table, settings, null));
+    TableBuffer fresh = new TableBuffer(lane.tables().binding(table, settings, /* fault= */ null));
     byTable.put(copy, fresh);
     return fresh;
   }
 
-  /** Refuses a bad name here: once the lane requires the table, the name would stop every row. */
+  /**
+   * Decodes and validates a table's name. Here a bad name fails only its row; once registered with
+   * the lane, it would stop all rows.
+   */
   private String tableName(byte[] utf8) {
     String table = new String(utf8, StandardCharsets.UTF_8);
     try {
@@ -299,7 +333,11 @@ public final class TaskRows {
     } catch (SfException e) {
       String column = settings.options().get(SfOption.TABLE_COLUMN);
       throw new RowFault(
-          e.code(), null, column, "column '" + column + "' (table_column): " + e.detail(), e);
+          e.code(),
+          /* table= */ null,
+          column,
+          "column '" + column + "' (table_column): " + e.detail(),
+          e);
     }
   }
 
@@ -313,6 +351,7 @@ public final class TaskRows {
     if (onlyBuffer != null) {
       publish(onlyBuffer);
     } else {
+      // Announce all blocks first, so that the sender looks their tables up in one request.
       byTable.values().forEach(buffer -> sender.expect(buffer.block));
       for (TableBuffer buffer : byTable.values()) {
         publish(buffer);
@@ -331,8 +370,9 @@ public final class TaskRows {
       settings.staged().checkSize(publishedBytes + bytes);
     }
     RowRange named = new RowRange(task, buffer.block.table(), buffer.firstRow, buffer.lastRow);
-    lane.tables().record();
-    buffer.old = buffer.old || lane.tables().isOld(buffer.block.oldestMicros(0, rows));
+    lane.tables().saveSpecs(); // a later process needs the columns to send a log on disk
+    buffer.hasOldRows =
+        buffer.hasOldRows || lane.tables().isOld(buffer.block.oldestMicros(0, rows));
     lane.frameRows().begin(sender.publishedFsn() + 1, named, sender.ackedFsn());
     try {
       lastFsn = sender.publish(buffer.block);
@@ -383,7 +423,9 @@ public final class TaskRows {
         onlyBuffer != null ? Stream.of(onlyBuffer) : byTable.values().stream();
     return buffers.collect(
         Collectors.toMap(
-            buffer -> Names.fold(buffer.block.table()), buffer -> buffer.old, Boolean::logicalOr));
+            buffer -> Names.fold(buffer.block.table()),
+            buffer -> buffer.hasOldRows,
+            Boolean::logicalOr));
   }
 
   /** The last frame of this task's rows, −1 if nothing was published. */

@@ -16,8 +16,9 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.target.SlotTarget;
 
 /**
- * Refuses updates by key while a slot holds rows for the same target: an older value could arrive
- * late and replace a newer value. Thread-safe.
+ * Refuses a write that updates rows by key while unsent rows for the same target database are on
+ * this executor's disk: an older value could arrive late and replace a newer value. Such rows are
+ * in slots, the directories below {@code sf_dir} in which senders keep their logs. Thread-safe.
  */
 final class UpdateModeGuard {
   private final LaneSettings settings;
@@ -66,6 +67,7 @@ final class UpdateModeGuard {
                     + " out of sf_dir, then restart the query.")
                 .formatted(slot.directory(), slot.problem().get()));
       }
+      // Segments are the files that hold rows. A quarantined slot was set aside, and is not sent.
       if (slot.hasSegments() && !slot.quarantined() && isFor(own, slot)) {
         throw OptionRules.conflict(
             ("outputMode(\"update\") or version_column: slot %s holds rows for the same target that"
@@ -78,6 +80,7 @@ final class UpdateModeGuard {
     passed = true;
   }
 
+  /** Whether the slot's {@code .target} file names the same target as this write. */
   private static boolean isFor(SlotTarget own, SlotInfo slot) {
     if (slot.target().isEmpty()) {
       return false;

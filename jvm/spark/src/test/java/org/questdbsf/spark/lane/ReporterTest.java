@@ -148,7 +148,7 @@ class ReporterTest {
     PoolHistory history = new PoolHistory();
     IntStream.range(0, 300).forEach(n -> history.closed(lane));
     assertEquals(256, history.closedLanes().size());
-    assertEquals(300, history.countersWith(new MetricValues()).get(FRAMES));
+    assertEquals(300, history.addAndGetCounters(new MetricValues()).get(FRAMES));
   }
 
   @Test
