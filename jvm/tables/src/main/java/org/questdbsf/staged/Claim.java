@@ -20,16 +20,25 @@ import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.staged.server.Views;
 
 /**
- * What a write is about to do to its table. A claim is stored as a small table, which keeps other
- * writes out of the claimed times. If the write dies, the last row of that table tells the next
- * write how to finish. Release 0.4.0 stores and reads only the first column.
+ * A lock record that says which time ranges of a target table a staged write is about to change,
+ * and how. A staged write collects its rows in a staging table, and then moves them to the target.
  *
- * @param identity the identity of the target table
+ * <p>The claim is stored on the server as a small table, whose last row is the current version.
+ * Other writes read it, and wait if it {@link #excludes} their own. If the write dies, the next
+ * write takes the claim over by renaming that table, and learns from it how to finish the work.
+ *
+ * <p>The table has three columns: a text with most fields, {@code alone} and {@code begun}. Release
+ * 0.4.0 of this connector stores and reads only the text, so its layout must not change.
+ *
+ * @param identity tells the target from other tables that have had its name
  * @param removes whether the write removes old rows; false for an append
- * @param before how many rows the table had in these times
- * @param views the materialized views that may get a full refresh
+ * @param times the claimed ranges of the designated timestamp
+ * @param before how many rows the target had in these times; for a replacement, 0 until {@link
+ *     #asBegun}
+ * @param rows which rows of the staging table are to be inserted
+ * @param views the materialized views that may get a full refresh after the change
  * @param alone whether the claim also keeps out writes that replace other times
- * @param begun whether the write may have left these times without some of their rows
+ * @param begun whether the replacement may have started, so that the target may lack rows
  */
 record Claim(
     String identity,
@@ -41,30 +50,53 @@ record Claim(
     boolean alone,
     boolean begun) {
   private static final String FORMAT = "1";
+  private static final int FIELD_COUNT = 10;
 
   static Claim toReplace(TableDescription table, TimeRanges times, NewRows rows, boolean alone) {
-    return new Claim(table.identity(), true, times, 0, rows, List.of(), alone, false);
+    return new Claim(
+        table.identity(),
+        /* removes= */ true,
+        times,
+        /* before= */ 0,
+        rows,
+        /* views= */ List.of(),
+        alone,
+        /* begun= */ false);
   }
 
   static Claim toAppend(TableDescription table, TimeRanges times, long before, NewRows rows) {
-    return new Claim(table.identity(), false, times, before, rows, List.of(), false, false);
+    return new Claim(
+        table.identity(),
+        /* removes= */ false,
+        times,
+        before,
+        rows,
+        /* views= */ List.of(),
+        /* alone= */ false,
+        /* begun= */ false);
   }
 
-  /** This claim just before the write removes {@code old} rows. */
-  Claim begun(long old, List<String> stale) {
-    return new Claim(identity, removes, times, old, rows, stale, alone, true);
+  /** Returns the version to store just before the write removes the old rows. */
+  Claim asBegun(long oldRowCount, List<String> viewsToRefresh) {
+    return new Claim(
+        identity, removes, times, oldRowCount, rows, viewsToRefresh, alone, /* begun= */ true);
   }
 
-  /** This claim just before a swap, which leaves no gap but invalidates the views. */
-  Claim invalidating(List<String> stale) {
-    return new Claim(identity, removes, times, before, rows, stale, alone, begun);
+  /**
+   * Returns the version to store just before the staging table is renamed to replace the target.
+   * That never leaves a partly filled table, so {@code begun} stays as it is, but it invalidates
+   * the views.
+   */
+  Claim invalidating(List<String> viewsToRefresh) {
+    return new Claim(identity, removes, times, before, rows, viewsToRefresh, alone, begun);
   }
 
+  /** Creates the claim's table under this name. */
   void store(StagingSql db, String name) throws SqlFailure, InterruptedException {
     db.create(name, "CREATE TABLE %s AS (%s)".formatted(identifier(name), row()));
   }
 
-  /** Fails if another write has taken the claim over. */
+  /** Appends this version to the claim's table. Fails if another write has renamed that table. */
   void update(StagingSql db, String name) throws SqlFailure, InterruptedException {
     db.repeatable("INSERT INTO %s %s".formatted(identifier(name), row()));
   }
@@ -123,26 +155,26 @@ record Claim(
     }
   }
 
+  /** The reverse of {@link #row}, which gives the order of the fields. */
   private static Claim parse(List<Object> row, String staging) {
     String[] fields = String.valueOf(row.get(0)).split("/", -1);
-    if (fields.length != 10 || !fields[0].equals(FORMAT)) {
+    if (fields.length != FIELD_COUNT || !fields[0].equals(FORMAT)) {
       throw new IllegalArgumentException("not format " + FORMAT);
     }
-    NewRows rows =
-        new NewRows(
-            staging,
-            list(fields[5], Long::valueOf),
-            Boolean.parseBoolean(fields[6]),
-            Long.parseLong(fields[7]),
-            list(fields[8], Instant::parse));
-    boolean removes = Boolean.parseBoolean(fields[2]);
     String identity = fields[1];
+    boolean removes = Boolean.parseBoolean(fields[2]);
     TimeRanges times = new TimeRanges(list(fields[3], Instant::parse));
     long before = Long.parseLong(fields[4]);
+    List<Long> attempts = list(fields[5], Long::valueOf);
+    boolean restamped = Boolean.parseBoolean(fields[6]);
+    long count = Long.parseLong(fields[7]);
+    List<Instant> cuts = list(fields[8], Instant::parse);
+    NewRows rows = new NewRows(staging, attempts, restamped, count, cuts);
     List<String> views = list(fields[9], view -> view);
+    // A claim of 0.4.0 lacks the last two columns, so its removal must be assumed to have begun.
     boolean alone = false;
     boolean begun = removes;
-    if (row.size() > 1) { // a claim of 0.4.0 lacks these columns
+    if (row.size() > 1) {
       alone = (Boolean) row.get(1);
       begun = (Boolean) row.get(2);
     }

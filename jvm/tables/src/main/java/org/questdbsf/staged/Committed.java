@@ -3,11 +3,15 @@ package org.questdbsf.staged;
 import java.util.List;
 
 /**
- * What the committed tasks of a staged write have sent.
+ * What the successful Spark tasks of a write have sent to its staging table, where the rows wait
+ * until they are moved to the user's table. The driver checks the staging table against these
+ * totals.
  *
  * @param tasks Spark's ids of the task attempts that were committed
- * @param mayDrop whether some of the rows may have become dead letters after they were counted
- * @param repeated whether a task or a frame may have been repeated, so that rows may still arrive
+ * @param mayDrop whether the options let bad rows be set aside as dead letters, so that fewer than
+ *     {@code rows} may arrive
+ * @param repeated whether a task was retried or a batch of rows was resent, so that duplicates may
+ *     be staged or still arrive
  */
 public record Committed(
     List<Long> tasks, long rows, long bytes, boolean mayDrop, boolean repeated) {}

@@ -17,12 +17,16 @@ import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Spark's dynamic partition overwrite, which replaces only the days that get new rows. This record
- * finds those times, and words the warning about them.
+ * finds those ranges of the designated timestamp. It also words a warning for users who may not
+ * know which column defines the days.
+ *
+ * @param table the table to overwrite
+ * @param mode the time zone in which days begin, and who chose the timestamp column
  */
 record DynamicMode(StagingSql db, TableDescription table, Replaced.Touched mode) {
   /**
-   * Whether the table's only time is the hidden timestamp. Such a table is one partition to Spark,
-   * and has no days that a user could mean.
+   * Whether the table's only time column is the hidden one that the connector adds and the server
+   * fills. Such a table is one partition to Spark, and has no days that a user could mean.
    */
   static boolean isTimeless(TableDescription table) {
     return HiddenTime.hides(table.designated()) && timeColumns(table) == 1;
@@ -35,24 +39,27 @@ record DynamicMode(StagingSql db, TableDescription table, Replaced.Touched mode)
   }
 
   /**
-   * The days of the zone that have new rows, or its hours if the partitions are hours. Partitions
-   * of minutes are taken as they are.
+   * Returns the times to replace: the local days that have new rows. In a table that is partitioned
+   * by hour these are local hours, and with other partitions below a day, the partitions
+   * themselves.
    *
    * @param from the new rows, as a FROM clause
    */
   TimeRanges times(String from) throws SqlFailure, InterruptedException {
     Partitions partitions = new Partitions(db, table);
     PartitionUnit grain = partitions.grain();
-    Function<Instant, TimeRanges> around =
+    Function<Instant, TimeRanges> periodOf =
         switch (grain) {
           case DAY -> this::dayOf;
           case HOUR -> this::hourOf;
           default -> partitions::around;
         };
+    // A span has the first and the last new row of one day, hour or shorter partition in UTC. It
+    // may straddle two local periods, so both of its ends are mapped.
     return TimeRanges.union(
         db.spans(table, from, grain).stream()
             .flatMap(span -> Stream.of(span.first(), span.last()))
-            .map(around)
+            .map(periodOf)
             .distinct()
             .toList());
   }
@@ -70,9 +77,10 @@ record DynamicMode(StagingSql db, TableDescription table, Replaced.Touched mode)
   }
 
   /**
-   * A warning that names the column by which the overwrite went, if nobody chose that column.
+   * After the overwrite, returns a warning if the user never chose the column that defined the
+   * days. There is none if no old row was kept and another column would have made no difference.
    *
-   * @param removed how many rows these times had
+   * @param removed how many rows the replaced times had
    */
   Optional<String> warning(TimeRanges times, long removed) throws SqlFailure, InterruptedException {
     if (wasColumnChosen()) {
@@ -92,6 +100,7 @@ record DynamicMode(StagingSql db, TableDescription table, Replaced.Touched mode)
             .formatted(table.name(), column, removed, times, Math.max(kept, 0), column));
   }
 
+  /** Whether a user chose the timestamp column, in this statement or when creating the table. */
   private boolean wasColumnChosen() throws SqlFailure, InterruptedException {
     if (mode.column() == Replaced.Column.OF_TABLE) {
       return !RecordedTypes.isTimeGuessed(db.sql(), db.host(), table);

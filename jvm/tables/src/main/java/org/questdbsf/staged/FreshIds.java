@@ -3,22 +3,25 @@ package org.questdbsf.staged;
 import java.util.UUID;
 
 /**
- * The UUIDs that the tasks of one write put in place of the nulls of a key column.
+ * Recognizes in SQL the "fresh" ids: the UUIDs that the tasks of one write generated for rows whose
+ * key column was null. An upsert can then restore the nulls, so that the new rows match old rows
+ * without an id.
  *
- * @param highHalf the random upper half that all fresh ids share, which tells them from the ids
+ * @param highHalf the random upper 64 bits that all fresh ids share, which tell them from the ids
  *     that came with the rows
  */
 record FreshIds(String column, long highHalf) {
+  /** The length of the upper half in the text of a UUID: 16 digits and two hyphens. */
   private static final int HIGH_HALF_CHARS = 18;
 
-  /** Like {@link NewRows#value}, but with null in place of each fresh id. */
+  /** Returns the SQL for a column of the staging table, with null in place of each fresh id. */
   String original(String name) {
     String value = NewRows.value(name);
     if (!name.equalsIgnoreCase(column)) {
       return value;
     }
     String prefix = new UUID(highHalf, 0).toString().substring(0, HIGH_HALF_CHARS);
-    return "CASE WHEN cast(%s AS string) LIKE '%s%%' THEN NULL ELSE %1$s END"
-        .formatted(value, prefix);
+    return "CASE WHEN cast(%s AS string) LIKE '%s%%' THEN NULL ELSE %s END"
+        .formatted(value, prefix, value);
   }
 }

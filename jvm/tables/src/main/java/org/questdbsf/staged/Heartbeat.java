@@ -15,8 +15,10 @@ import org.questdbsf.staged.server.StagingSql;
 import org.slf4j.Logger;
 
 /**
- * Shows other drivers that a write is alive, by empty transactions in its staging table. A server
- * has no locks that end with their client.
+ * Shows other Spark drivers that a write is alive, because QuestDB has no locks that end with their
+ * client. A background thread regularly "beats": it logs an empty transaction in the write's
+ * staging table, the temporary table for its new rows. If that table's log stops growing, another
+ * write may take over the lock and drop the table.
  */
 final class Heartbeat {
   /** A write counts as dead once another write has seen no beat for this long. */
@@ -40,7 +42,7 @@ final class Heartbeat {
     stopped.countDown();
   }
 
-  /** Beats once, and returns the server's time just before that. */
+  /** Beats once, and returns the server's time just before that, in microseconds. */
   static long beat(StagingSql db, String staging) throws SqlFailure, InterruptedException {
     List<List<Object>> own =
         db.rows(
@@ -52,10 +54,12 @@ final class Heartbeat {
           "this write was silent for so long that another has dropped its table '%s'. Unless that was its retry, run it again."
               .formatted(staging));
     }
+    long serverMicros = (Long) own.get(0).get(0);
+    Object maxUncommittedRows = own.get(0).get(1);
     // Setting a parameter to its present value changes nothing, but logs a transaction.
     db.repeatable(
-        statement("ALTER TABLE %s SET PARAM maxUncommittedRows = ", staging) + own.get(0).get(1));
-    return (Long) own.get(0).get(0);
+        statement("ALTER TABLE %s SET PARAM maxUncommittedRows = ", staging) + maxUncommittedRows);
+    return serverMicros;
   }
 
   private static void run(StagingSql db, String staging, CountDownLatch stopped) {

@@ -10,23 +10,43 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 
-/** Finds out whether an upsert of the new rows would leave none of the old ones. */
+/**
+ * Finds out whether the keys of an overwrite's new rows cover those of the old rows. If so, one
+ * upsert replaces all old rows atomically, and no partition has to be dropped. Keys are the table's
+ * deduplication keys.
+ *
+ * <p>To bound the server's memory, keys are compared in slices: consecutive time ranges with about
+ * {@link #SLICE_ROWS} new rows each. The timestamp is part of every key, so equal keys are in the
+ * same slice.
+ *
+ * @param table the table with the old rows
+ * @param staging the temporary table with the new rows
+ */
 record KeyCover(StagingSql db, TableDescription table, TableDescription staging, NewRows rows) {
   /** A server holds the keys of so many rows in memory at once. */
   static final long SLICE_ROWS = 250_000;
 
-  /** Rows with one time cannot be cut. Beyond this many, the old rows are removed instead. */
+  /**
+   * Rows with equal timestamps stay in one slice, however many. A slice above this size is not
+   * compared.
+   */
   private static final long MAX_SLICE_ROWS = 1_000_000;
+
+  /** Stands for a count that is too costly, or that the server has refused. */
+  static final long UNCOUNTED = -1;
 
   /**
    * Whether each old row of these times has a unique key, and a new row has the same key. Old rows
    * can share a key if the table got its keys after its rows.
    *
    * @param old how many rows the table has in these times
-   * @param values as for {@link RowCopy#send}
+   * @param values maps a column's name to the SQL of the value that the upsert would store
+   * @return false also if the keys cannot be compared
    */
   boolean holds(TimeRanges times, long old, UnaryOperator<String> values)
       throws SqlFailure, InterruptedException {
+    // The upsert must be one transaction. "Restamped" rows were resent and got a second timestamp
+    // from the server, so their copies may lie in different slices.
     boolean needsSeveralTransactions = !rows.cuts().isEmpty();
     if (rows.count() < old || needsSeveralTransactions || rows.restamped()) {
       return false;
@@ -52,21 +72,24 @@ record KeyCover(StagingSql db, TableDescription table, TableDescription staging,
     return true;
   }
 
-  /** Whether new rows with different keys still have different keys with these values. */
+  /**
+   * Whether new rows with different keys still differ when stored as {@code values}, so that the
+   * upsert merges none of them.
+   */
   boolean keepsApart(TimeRanges times, UnaryOperator<String> values)
       throws SqlFailure, InterruptedException {
     for (TimeRanges slice : db.slices(staging, times, rows.count(), SLICE_ROWS)) {
       long staged = countKeys(slice);
-      if (staged < 0 || countKeys(slice, values) != staged) {
+      if (staged == UNCOUNTED || countKeys(slice, values) != staged) {
         return false;
       }
     }
     return true;
   }
 
-  /** How many different keys the new rows of a slice have; -1 if they are too many to count. */
+  /** How many different keys the new rows of a slice have, or {@link #UNCOUNTED}. */
   long countKeys(TimeRanges slice) throws SqlFailure, InterruptedException {
-    return isTooLarge(slice) ? -1 : countKeys(slice, NewRows::value);
+    return isTooLarge(slice) ? UNCOUNTED : countKeys(slice, NewRows::value);
   }
 
   private long countKeys(TimeRanges slice, UnaryOperator<String> values)
@@ -82,7 +105,10 @@ record KeyCover(StagingSql db, TableDescription table, TableDescription staging,
     return rows.count() > MAX_SLICE_ROWS && db.count(staging, slice) > MAX_SLICE_ROWS;
   }
 
-  /** Counts rows. Returns -1 if the server refuses the query, as when memory is short. */
+  /**
+   * Counts rows. Returns {@link #UNCOUNTED} if the server refuses the query, as when memory is
+   * short.
+   */
   private long count(String from) throws SqlFailure, InterruptedException {
     try {
       return db.count(from);
@@ -90,7 +116,7 @@ record KeyCover(StagingSql db, TableDescription table, TableDescription staging,
       if (e.serverMessage() == null || e.isTableMissing()) {
         throw e;
       }
-      return -1;
+      return UNCOUNTED;
     }
   }
 }

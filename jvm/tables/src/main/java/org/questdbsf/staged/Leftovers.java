@@ -18,9 +18,25 @@ import org.questdbsf.staged.server.Views;
 import org.slf4j.Logger;
 
 /**
- * The tables that other staged writes to the same table have made. The tables of a dead write are
- * dropped only when their rows are in the target, have been replaced, or were never complete. One
- * thread at a time.
+ * Recovers and cleans up after other staged writes to the same target table. A staged write
+ * collects its rows in a temporary staging table and then moves them to the target, so a crash
+ * leaves tables behind, and perhaps a target that lacks rows.
+ *
+ * <ul>
+ *   <li>A write's <i>claim</i> is a small table that locks the time ranges which the write changes,
+ *       and describes the change.
+ *   <li>A live write has a <i>heartbeat</i>: it regularly logs an empty transaction in its staging
+ *       table. A write is <i>dead</i> once that log has not grown for {@link
+ *       Heartbeat#SILENCE_MILLIS}.
+ *   <li>To <i>take over</i> is to rename a dead write's claim, which locks that write out, and then
+ *       to finish its work.
+ *   <li>A claim is <i>kept</i> after a takeover if the user may still need the staged rows. A kept
+ *       claim locks nothing.
+ * </ul>
+ *
+ * <p>The tables of a dead write are dropped only when their rows are in the target, have been
+ * replaced, or were never complete. Each write is identified by its {@link StagingTables}, the
+ * names of its tables. One thread at a time.
  */
 final class Leftovers {
   private static final Logger LOG = EscapingLogger.of(Leftovers.class);
@@ -33,7 +49,7 @@ final class Leftovers {
   private final StagingSql db;
   private final StagingTables own;
 
-  /** For each other write, the look from which its silence is measured. */
+  /** For each other write, the observation from which its silence is measured. */
   private final Map<StagingTables, Seen> seen = new LinkedHashMap<>();
 
   /** The claims of dead writes whose rows are kept. */
@@ -53,9 +69,9 @@ final class Leftovers {
   /**
    * Finishes what dead writes have begun to do to the table, and returns the claims of live writes.
    */
-  List<Claim> recover() throws SqlFailure, InterruptedException {
+  List<Claim> recoverAndListLiveClaims() throws SqlFailure, InterruptedException {
     while (true) {
-      Optional<List<Claim>> live = pass();
+      Optional<List<Claim>> live = recoveryPass();
       if (live.isPresent()) {
         return live.get();
       }
@@ -66,23 +82,24 @@ final class Leftovers {
    * Looks once at each other write, and returns the live claims. Empty if the pass must be
    * repeated: the tables have changed meanwhile, or another write is finishing a dead write.
    */
-  private Optional<List<Claim>> pass() throws SqlFailure, InterruptedException {
-    Set<String> tables = list();
+  private Optional<List<Claim>> recoveryPass() throws SqlFailure, InterruptedException {
+    Set<String> tables = listOthersTables();
     foundAny |= !tables.isEmpty();
     List<Claim> live = new ArrayList<>();
     for (StagingTables other : StagingTables.owners(own.table(), tables)) {
       if (!seen.containsKey(other)) {
-        seen.put(other, look(other));
+        seen.put(other, observe(other));
       }
-      String held = other.claimIn(tables).orElse(null);
-      if (held != null) {
-        if (isDead(other, held)) {
-          takeOver(other, held);
+      String claimTable = other.claimIn(tables).orElse(null);
+      if (claimTable != null) {
+        boolean isDead = watchForDeath(other, claimTable);
+        if (isDead) {
+          takeOver(other, claimTable);
           return Optional.empty();
         }
-        seen.put(other, look(other));
+        seen.put(other, observe(other));
         Optional<Claim> claim = Claim.load(db, other.claimTable(), other.staging());
-        if (claim.isEmpty()) {
+        if (claim.isEmpty()) { // released, not yet filled, or renamed by a takeover
           return Optional.empty();
         }
         live.add(claim.get());
@@ -93,24 +110,25 @@ final class Leftovers {
     return Optional.of(live);
   }
 
-  private Set<String> list() throws SqlFailure, InterruptedException {
+  private Set<String> listOthersTables() throws SqlFailure, InterruptedException {
     Set<String> tables = StagingTables.list(db.sql(), db.host(), own.table()).keySet();
     tables.removeIf(name -> name.equalsIgnoreCase(own.table()) || name.startsWith(own.staging()));
     return tables;
   }
 
-  private Seen look(StagingTables other) throws SqlFailure, InterruptedException {
+  private Seen observe(StagingTables other) throws SqlFailure, InterruptedException {
     return new Seen(db.millis(), db.logged(other.staging()));
   }
 
   /**
-   * Watches another write until its heartbeat shows, the given table is gone, or the silence has
-   * lasted too long. An outage silences every write, so the watch lasts at least two beats.
+   * Blocks until it is clear whether another write is dead. Returns false as soon as its heartbeat
+   * shows or the given table is gone, and true once the silence has lasted too long. An outage
+   * silences every write, so a write always gets the time of two more beats.
    */
-  private boolean isDead(StagingTables other, String table)
+  private boolean watchForDeath(StagingTables other, String table)
       throws SqlFailure, InterruptedException {
     Seen first = seen.get(other);
-    long left =
+    long millisLeft =
         Math.max(
             Heartbeat.SILENCE_MILLIS - (db.millis() - first.millis), 2 * Heartbeat.BEAT_MILLIS);
     while (true) {
@@ -120,8 +138,8 @@ final class Leftovers {
         return false;
       }
       // A slow answer counts as one poll at most, so a stalled server makes no write look dead.
-      left -= StagingSql.POLL_MILLIS + Math.min(db.millis() - asked, StagingSql.POLL_MILLIS);
-      if (left <= 0) {
+      millisLeft -= StagingSql.POLL_MILLIS + Math.min(db.millis() - asked, StagingSql.POLL_MILLIS);
+      if (millisLeft <= 0) {
         return true;
       }
       db.clock().sleep(StagingSql.POLL_MILLIS);
@@ -139,7 +157,7 @@ final class Leftovers {
   }
 
   /** Renames a claim's table. Of several writes that try this, only one write gets true. */
-  private boolean rename(String claim, String to) throws SqlFailure, InterruptedException {
+  private boolean tryRename(String claim, String to) throws SqlFailure, InterruptedException {
     try {
       db.rows(StagingTables.rename(claim, to));
       return true;
@@ -153,18 +171,23 @@ final class Leftovers {
   }
 
   /** Takes the claim from a dead write, finishes that write, and then drops or keeps the claim. */
-  private void takeOver(StagingTables other, String held) throws SqlFailure, InterruptedException {
-    String taken = other.takenFrom(held);
+  private void takeOver(StagingTables other, String claimTable)
+      throws SqlFailure, InterruptedException {
+    String taken = other.nextClaimName(claimTable);
     // Running inserts read the claim's table, which cannot be renamed meanwhile.
     db.awaitInsertsFrom(other.staging());
-    if (!rename(held, taken)) {
+    boolean wonTakeover = tryRename(claimTable, taken);
+    if (!wonTakeover) {
       return;
     }
     boolean hasWoken = db.logged(other.staging()) != seen.get(other).logged;
+    // Beat on the dead write's behalf, so that no third write takes the claim from this one.
     Heartbeat heartbeat = new Heartbeat();
     heartbeat.start(db, other.staging());
     try {
-      if (hasWoken) { // the woken write may have a deadline that has not passed
+      if (hasWoken) {
+        // The write had only stalled. Its new beat allows it to drop partitions until a deadline,
+        // which passes within this time.
         db.clock().sleep(Heartbeat.SILENCE_MILLIS);
       }
       db.awaitInsertsFrom(other.staging());
@@ -173,12 +196,14 @@ final class Leftovers {
       if (removes) {
         finish(other, claim, taken);
       }
+      // A replacement that never began, or had no new rows, owes the target nothing. An append's
+      // claim is always kept, because its outcome is unknown; see requireNotRepeated.
       boolean tableLacksNoRow = removes && (!claim.begun() || claim.rows().count() == 0);
       if (tableLacksNoRow) {
         db.drop(taken);
         dead.add(other);
       } else {
-        rename(taken, other.kept());
+        tryRename(taken, other.kept());
       }
     } finally {
       heartbeat.stop();
@@ -196,32 +221,43 @@ final class Leftovers {
       return;
     }
     if (claim.begun()) {
-      // After a server's crash, both tables may still be replaying their logs; see LogFloors.
+      // After a server's crash, both tables may still be replaying their logs. findAtFloor
+      // describes a table only once it has all transactions that this write has seen applied.
       db.awaitApplied(other.staging());
       db.awaitApplied(table.name());
       table = db.findAtFloor(table.name()).orElse(table);
     }
     boolean isSameTable = claim.identity().equals(table.identity());
     if (claim.begun() && isSameTable && canFill(table, claim.rows())) {
-      RowCopy copy = new RowCopy(db, claim.rows(), table, taken);
-      long present = db.count(table, claim.times());
-      boolean removalMayHaveRun = present == 0 || present != claim.before();
-      if (removalMayHaveRun) {
-        fill(copy, claim.times());
-      }
-      boolean isRefilled =
-          present == 0
-              && db.awaitApplied(table.name())
-              && copy.hasArrived(claim.times(), db.count(table, claim.times()));
-      if (isRefilled) {
-        db.discard(other.backup());
-        db.discard(other.staging());
-      }
+      refill(other, claim, table, taken);
     }
+    // Refresh the materialized views, as the dead write would have. The target is another table if
+    // that write got as far as renaming its staging table into place.
     boolean changed = claim.begun() || !isSameTable;
     if (changed || !claim.views().isEmpty()) {
       new Views(db, table.name(), text -> LOG.warn("{}", text))
           .revive(claim.views(), changed ? claim.times() : TimeRanges.none(), claim.change());
+    }
+  }
+
+  /** Copies the missing rows, and drops the dead write's rows if all are known to have arrived. */
+  private void refill(StagingTables other, Claim claim, TableDescription table, String taken)
+      throws SqlFailure, InterruptedException {
+    RowCopy copy = new RowCopy(db, claim.rows(), table, taken);
+    long present = db.count(table, claim.times());
+    boolean removalMayHaveRun = present == 0 || present != claim.before();
+    if (removalMayHaveRun) {
+      fill(copy, claim.times());
+    }
+    if (present != 0) {
+      return; // a count could not tell the new rows from those that were there
+    }
+    boolean isApplied = db.awaitApplied(table.name());
+    boolean isRefilled =
+        isApplied && copy.hasArrived(claim.times(), db.count(table, claim.times()));
+    if (isRefilled) {
+      db.discard(other.backup());
+      db.discard(other.staging());
     }
   }
 
@@ -264,8 +300,13 @@ final class Leftovers {
     }
   }
 
-  /** Refuses an append if a dead append looks the same, and may have been committed. */
-  void requireFirst(Claim append, TableDescription table, boolean serverTime)
+  /**
+   * Refuses an append that may be the rerun of a dead append, if that one may have been committed
+   * and the rows would be doubled. If the rerun is harmless, drops the dead append's tables.
+   *
+   * @param serverTime whether the server assigns the timestamps, which then differ in a rerun
+   */
+  void requireNotRepeated(Claim append, TableDescription table, boolean serverTime)
       throws SqlFailure, InterruptedException {
     for (StagingTables other : List.copyOf(kept.keySet())) {
       Claim claim = kept.get(other);
@@ -304,7 +345,7 @@ final class Leftovers {
     if (!foundAny) {
       return Set.of();
     }
-    Set<String> tables = list();
+    Set<String> tables = listOthersTables();
     Set<String> running = new HashSet<>();
     for (StagingTables other : seen.keySet()) {
       if (kept.containsKey(other)) {
@@ -317,31 +358,45 @@ final class Leftovers {
       if (hasClaim) {
         continue;
       }
-      for (String name : List.of(other.old(), other.backup(), other.copy(), other.staging())) {
-        if (!tables.contains(name) || !isObsolete(name, replaced)) {
-          continue;
-        }
-        if (dead.contains(other) || isDead(other, name)) {
-          LOG.warn(
-              "Dropping table '{}', which a dead write to table '{}' has left.", name, own.table());
-          db.discard(name);
-        } else {
-          running.add(name);
-        }
-      }
+      running.addAll(sweepUnclaimed(other, tables, replaced));
     }
-    Set<String> left = list();
+    Set<String> left = listOthersTables();
     left.removeAll(running);
     return left;
   }
 
   /**
-   * Whether nobody needs the rows of a leftover table. A table without the hidden column may once
-   * have had the target's name, and so may hold rows of other writers.
+   * Drops the obsolete tables of a write that has no claim, if it is dead. Returns the tables that
+   * were spared because it is running.
+   */
+  private Set<String> sweepUnclaimed(StagingTables other, Set<String> tables, TimeRanges replaced)
+      throws SqlFailure, InterruptedException {
+    Set<String> running = new HashSet<>();
+    for (String name : List.of(other.old(), other.backup(), other.copy(), other.staging())) {
+      if (!tables.contains(name) || !isObsolete(name, replaced)) {
+        continue;
+      }
+      boolean isDead = dead.contains(other) || watchForDeath(other, name);
+      if (isDead) {
+        LOG.warn(
+            "Dropping table '{}', which a dead write to table '{}' has left.", name, own.table());
+        db.discard(name);
+      } else {
+        running.add(name);
+      }
+    }
+    return running;
+  }
+
+  /**
+   * Whether nobody needs the rows of a leftover table. A staging table loses its column {@link
+   * Numbering#COLUMN} before it gets the target's name, so a table with that column has only staged
+   * rows. Any other table may hold rows of other writers, or detached partitions that a drop would
+   * delete.
    */
   private boolean isObsolete(String name, TimeRanges replaced)
       throws SqlFailure, InterruptedException {
-    db.awaitApplied(name); // a crash may have brought the hidden column back
+    db.awaitApplied(name); // after a crash, a dropped column may show until the log is replayed
     TableDescription table = db.findAtFloor(name).orElse(null);
     if (table == null) {
       return false;

@@ -12,33 +12,41 @@ import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 
 /**
- * The rows of a staging table that are to reach the target: each row of a committed task, once.
+ * Selects the rows that a write must copy from its temporary staging table to the user's table:
+ * each row of a committed Spark task, once. The staging table may also hold rows of failed task
+ * attempts, and rows that were resent. The column {@link Numbering#COLUMN}, which holds each row's
+ * attempt and number, tells them apart.
  *
- * @param attempts the task attempts whose rows count; empty if all rows count
- * @param restamped whether resent rows may have got another time from the server, and so are there
- *     twice
- * @param count the number of rows, before the table's keys merge rows of different tasks
- * @param cuts the times at which the rows are cut into transactions
+ * @param staging the name of the staging table
+ * @param attempts the task attempts whose rows are selected; empty to select those of all attempts
+ * @param restamped whether a resent row may be staged twice, because the server gave each copy its
+ *     own timestamp
+ * @param count the number of selected rows, before deduplication merges rows of different tasks
+ * @param cuts the timestamps at which a large copy is split into transactions; empty for one
+ *     transaction
  */
 record NewRows(
     String staging, List<Long> attempts, boolean restamped, long count, List<Instant> cuts) {
   static NewRows none(String staging) {
-    return new NewRows(staging, List.of(), false, 0, List.of());
+    return new NewRows(staging, List.of(), /* restamped= */ false, /* count= */ 0, List.of());
   }
 
-  /** These rows within some times, for a FROM clause. */
+  /**
+   * Returns the SQL after FROM that selects these rows within some times. The alias of the staging
+   * table is {@code s}.
+   */
   String from(TableDescription table, TimeRanges times) {
     String committed = "";
     if (!attempts.isEmpty()) {
       String list = attempts.stream().map(String::valueOf).collect(Collectors.joining(","));
       committed = " AND %s IN (%s)".formatted(Numbering.ATTEMPT, list);
     }
-    String once = "";
+    String latestCopyOnly = "";
     if (restamped) {
       String time = table.designated().orElseThrow();
-      once = statement(" LATEST ON %s PARTITION BY %s", time, Numbering.COLUMN);
+      latestCopyOnly = statement(" LATEST ON %s PARTITION BY %s", time, Numbering.COLUMN);
     }
-    return statement("%s s WHERE ", staging) + times.sql(table) + committed + once;
+    return statement("%s s WHERE ", staging) + times.sql(table) + committed + latestCopyOnly;
   }
 
   /** A column of {@link #from}, in SQL. */
@@ -46,14 +54,14 @@ record NewRows(
     return "s." + identifier(column);
   }
 
-  /** The times of each transaction. */
+  /** Splits these times at the cuts, into one part for each transaction. */
   List<TimeRanges> parts(TimeRanges times) {
     return count == 0 ? List.of() : times.cutAt(cuts);
   }
 
   /**
-   * Whether the staging table still has all these rows. True under a TTL, where a count cannot
-   * tell.
+   * Whether the staging table still has all these rows. Always true if the table has a TTL, because
+   * a count cannot tell expired rows from lost ones.
    */
   boolean areStaged(StagingSql db, TableDescription table) throws SqlFailure, InterruptedException {
     return table.ttl().isPresent() || db.count(from(table, TimeRanges.all())) >= count;

@@ -1,14 +1,22 @@
 package org.questdbsf.staged;
 
+import java.util.Collection;
+import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.QwpLimits;
 
 /**
- * What tasks put into the hidden column of a staging table. The upper half of a value is the task's
- * attempt, so that only committed attempts count. The lower half is the row's number. The column is
- * a deduplication key, so that a resent row replaces itself.
+ * How Spark tasks number the rows that they send to a staging table, so that retries cause no
+ * duplicates. A staging table holds a write's rows until all are there. The numbers go to an extra
+ * LONG column, {@link #COLUMN}, which never reaches the user's table.
  *
- * <p>The key costs the server most where millions of rows have the same time. A table of 2,048
- * columns has no room for the column, so there a surplus of rows fails the write.
+ * <p>The upper 32 bits are the task attempt, so that rows of failed attempts can be left out. The
+ * lower 32 bits are the row's number. The column is a deduplication key, so that a resent row
+ * replaces itself. That key costs the server most where millions of rows have the same timestamp.
  */
 public enum Numbering {
   /** The lower half counts the attempt's rows. */
@@ -18,7 +26,10 @@ public enum Numbering {
    * row of each key stays.
    */
   ATTEMPTS,
-  /** The table has no room for the column. */
+  /**
+   * Rows are not numbered, because the column does not fit into the table, as with 2,048 columns.
+   * Duplicates cannot be left out then, so a surplus of rows fails the write.
+   */
   NONE;
 
   public static final String COLUMN = "_staged_row";
@@ -26,7 +37,10 @@ public enum Numbering {
   /** The attempt of a row, in SQL. */
   static final String ATTEMPT = COLUMN + " / " + (1L << Integer.SIZE);
 
-  /** The column's values for the task attempt with this id of Spark's. */
+  /**
+   * Returns a supplier of the column's value for each successive row of the Spark task attempt with
+   * this id.
+   */
   public LongSupplier of(long taskId) {
     long first = attempt(taskId) << Integer.SIZE;
     if (this != ROWS) {
@@ -36,7 +50,19 @@ public enum Numbering {
     return () -> next[0]++;
   }
 
+  /** Cuts Spark's id to 31 bits, so that the column's values are never negative. */
   static long attempt(long taskId) {
     return taskId & Integer.MAX_VALUE;
+  }
+
+  /**
+   * Whether {@link #COLUMN} can be added beside the table's columns and those that the rows bring.
+   */
+  static boolean fits(TableDescription table, Collection<String> rowColumns) {
+    Set<String> all =
+        Stream.concat(table.columns().keySet().stream(), rowColumns.stream())
+            .map(Names::fold)
+            .collect(Collectors.toSet());
+    return all.size() < QwpLimits.MAX_COLUMNS && !all.contains(COLUMN);
   }
 }

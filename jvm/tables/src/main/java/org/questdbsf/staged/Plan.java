@@ -2,11 +2,16 @@ package org.questdbsf.staged;
 
 import java.util.Set;
 
-/** The ways to commit a staged write. {@link Remains} says what each step of them leaves behind. */
+/**
+ * The ways to commit a staged write, which has collected its new rows in a temporary staging table
+ * and must now move them to the user's table. {@link #of} chooses the way, and {@link StagedWrite}
+ * carries it out. The "replaced times" are the ranges of the designated timestamp whose old rows
+ * must go.
+ */
 enum Plan {
   /** There is no row to add, and none to remove. */
   NOTHING,
-  /** The staging table takes the free name. */
+  /** The table does not exist, so the staging table is renamed to become it. */
   RENAME,
   /** Another writer has created the table, and this write ends with a warning. */
   GIVE_WAY,
@@ -22,7 +27,7 @@ enum Plan {
   FILL,
   /** The partitions are removed, and the new rows, if any, are inserted. */
   REMOVE_AND_INSERT,
-  /** As {@link #REMOVE_AND_INSERT}, for all rows, which are copied first. */
+  /** As {@link #REMOVE_AND_INSERT}, for all rows, which are first copied to a backup table. */
   BACK_UP_AND_REPLACE,
   /** The staging table takes the place of the table. No row is copied, but the old table ends. */
   SWAP;
@@ -51,7 +56,10 @@ enum Plan {
     HAS_OLD_ROWS,
     /** The table upserts, and the new rows have all keys of the old ones. */
     KEYS_COVER,
-    /** The staging table has the table's definition, and nothing belongs to the table alone. */
+    /**
+     * The staging table has the table's definition, and the table has nothing that would end with
+     * it, such as grants or live views.
+     */
     SWAP_LOSES_NOTHING,
     /** The table that was to be created exists by now. */
     NAME_TAKEN,

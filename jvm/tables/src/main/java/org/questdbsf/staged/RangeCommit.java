@@ -17,34 +17,55 @@ import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.staged.server.Views;
 
 /**
- * Changes the rows of a table within some times, under the write's {@link RangeLock}. If the new
- * rows have all keys of the old rows, one upsert replaces the old rows, and nothing is removed.
- * Otherwise the commit drops partitions and then inserts, in separate transactions. An instance
- * serves one write.
+ * Commits a staged write by changing the target table in place. The write's new rows are in a
+ * temporary staging table by now. "Times" are ranges of the designated timestamp, and "keys" are
+ * deduplication keys. An instance serves one write, in one of three ways:
+ *
+ * <ul>
+ *   <li>{@link #append} only adds rows.
+ *   <li>{@link #upsert} replaces the old rows in one transaction, if the new rows have all their
+ *       keys.
+ *   <li>{@link #replaceTimes}, {@link #replaceAllAfterBackup} and {@link #delete} drop partitions,
+ *       and then insert any new rows in separate transactions.
+ * </ul>
+ *
+ * <p>The last two ways need {@link #lockTimes} first. The lock is a claim: a record on the server
+ * that keeps other staged writes out, and tells them how to finish if this write dies. Ordinary
+ * writers ignore the lock. So the commit "watches" the times where it could destroy their rows
+ * unintentionally: it checks the table's write-ahead log for their transactions, and reports {@link
+ * Interference}.
  */
 final class RangeCommit {
   private final StagingSql db;
   private final TargetTable target;
   private final StagingTables names;
   private final RangeLock lock;
-  private final ReadRows read;
+  private final ReadRows read; // what the job has read from the target itself
   private final Views views;
-  private final Consumer<String> notes;
-  private final Remains remains;
+  private final Consumer<String> notes; // takes warnings for the user
+  private final Remains remains; // which temporary tables the cleanup must keep after a failure
 
-  /** Null until {@link #begin} or {@link #append} has taken the lock. */
+  /** Null until {@link #lockTimes} or {@link #append} has taken the lock. */
   private Claim claim;
 
-  /** How many rows the claimed times had once the lock was held; 0 for an append under keys. */
-  private long before;
+  /**
+   * How many rows the claimed times had once the lock was held; 0 for an append to a table with
+   * keys.
+   */
+  private long oldRowCount;
 
   /** The transactions of other writers since the last check; null if no time is watched. */
   private LogWindow window;
 
   /** The length of the table's log just before this write changes the rows. */
-  private long logged;
+  private long transactionsBefore;
 
-  /** From a column's name to the SQL of its upserted value; see {@link #keysCover}. */
+  /**
+   * How many rows the partitions had at the last {@link #checkBeforeDrop}; 0 if no time is watched.
+   */
+  private long rowsToDrop;
+
+  /** From a column's name to the SQL of its upserted value; see {@link #prepareUpsert}. */
   private UnaryOperator<String> upserted = NewRows::value;
 
   RangeCommit(
@@ -66,20 +87,22 @@ final class RangeCommit {
     this.notes = notes;
   }
 
+  /** Whether the replacement may have begun, so that the target may lack rows. */
   private boolean isUnfinished() {
     return remains.kind() == Remains.Kind.KEEP_TABLES_AND_CLAIM;
   }
 
-  /** Waits for the turn to replace these times. */
-  void begin(TimeRanges times, NewRows rows) throws SqlFailure, InterruptedException {
+  /** Waits for the lock on these times, and counts their old rows. */
+  void lockTimes(TimeRanges times, NewRows rows) throws SqlFailure, InterruptedException {
     TableDescription table = target.table();
     boolean alone = mustRunAlone(times);
     claim = lock.take(() -> Claim.toReplace(table, times, rows, alone));
-    before = db.count(table, times);
+    oldRowCount = db.count(table, times);
   }
 
   /**
-   * A write that checks views or watches the log must run alone. Another write's briefly empty
+   * Whether the lock must also keep out writes that replace other times. That is so if this write
+   * compares materialized views with the table, or watches the log. Another write's briefly empty
    * partitions would look like rows that only a view still has, and that write's transactions would
    * look like a conflict.
    */
@@ -96,29 +119,33 @@ final class RangeCommit {
   }
 
   /** How many rows the times had when the lock was taken. */
-  long before() {
-    return before;
+  long oldRowCount() {
+    return oldRowCount;
   }
 
   /**
-   * See {@link Plan.Fact#KEYS_COVER}. Fresh ids match no old row. So where the partitions cannot be
-   * dropped, the upsert puts the nulls back, unless that would merge rows. The claim need not
-   * record this choice, because no later write finishes an upsert.
+   * Returns whether one upsert would replace every old row, and sets {@link #upserted} for it.
    *
-   * @param fresh null if the tasks gave no ids
+   * <p>Ids that the tasks generated for null keys match no old row. If the partitions cannot be
+   * dropped either, because they hold rows of other times, the upsert restores the nulls, unless
+   * that would merge rows. The claim need not record this choice, because no later write finishes
+   * an upsert.
+   *
+   * @param fresh recognizes the generated ids; null if there are none
    */
-  boolean keysCover(Staging staging, FreshIds fresh) throws SqlFailure, InterruptedException {
-    if (before == 0 || !target.upserts()) {
+  boolean prepareUpsert(Staging staging, FreshIds fresh) throws SqlFailure, InterruptedException {
+    if (oldRowCount == 0 || !target.upserts()) {
       return false;
     }
     TimeRanges times = claim.times();
     KeyCover cover = new KeyCover(db, target.table(), staging.described(), claim.rows());
-    boolean covers = cover.holds(times, before, upserted);
+    boolean covers = cover.holds(times, oldRowCount, upserted);
     boolean needsNullsBack = !covers && fresh != null && target.partitions().holdOthers(times);
     if (needsNullsBack) {
       upserted = fresh::original;
-      covers = cover.holds(times, before, upserted) && cover.keepsApart(times, upserted);
+      covers = cover.holds(times, oldRowCount, upserted) && cover.keepsApart(times, upserted);
     }
+    // The server would silently discard rows that are upserted into read-only partitions.
     return covers && !target.partitions().readOnly().overlaps(staging.span());
   }
 
@@ -138,22 +165,25 @@ final class RangeCommit {
       if (window == null) {
         interference = Interference.HARMLESS;
       } else if (ranOnce) {
-        interference = window.afterUpsert(times, before, rows.count());
+        interference = window.afterUpsert(times, oldRowCount, rows.count());
       } else {
         interference = Interference.UNPROVEN;
       }
-      copy.requireLogged(logged);
-      verify(copy, ranOnce ? 1 : 2);
-      if (!rows.areStaged(db, table)) { // the old rows would make up the table's count
+      copy.requireLogged(transactionsBefore);
+      int ownTransactions = ranOnce ? 1 : 2;
+      verify(copy, ownTransactions);
+      // If staged rows were lost, old rows stand in their place, and the target's count looks
+      // right.
+      if (!rows.areStaged(db, table)) {
         throw new SfException(ErrorCode.TABLE_MISMATCH, Staging.LOST);
       }
     } catch (SqlFailure e) {
-      throw unverified(StagingSql.code(e), e.describe(), e);
+      throw failUpsert(StagingSql.code(e), e.describe(), e);
     } catch (SfException e) {
-      throw unverified(e.code(), e.detail(), e);
+      throw failUpsert(e.code(), e.detail(), e);
     }
     views.after(rebuildable);
-    report(interference, read.within(times));
+    failOrWarnOf(interference, read.within(times));
   }
 
   /**
@@ -173,14 +203,15 @@ final class RangeCommit {
       copy.send(claim.times(), upserted);
       return false;
     } catch (SqlFailure e) {
-      throw unverified(StagingSql.code(e), e.describe(), e);
+      throw failUpsert(StagingSql.code(e), e.describe(), e);
     } catch (SfException e) {
-      throw unverified(e.code(), e.detail(), e);
+      throw failUpsert(e.code(), e.detail(), e);
     }
   }
 
-  private SfException unverified(ErrorCode code, String why, Exception cause) {
-    remains.now(Remains.Kind.KEEP_TABLES);
+  /** Makes the cleanup keep the staged rows, and returns the error for an unconfirmed upsert. */
+  private SfException failUpsert(ErrorCode code, String why, Exception cause) {
+    remains.set(Remains.Kind.KEEP_TABLES);
     return new SfException(
         code,
         "the upsert of the rows %s of table '%s' is not confirmed: %s. No row was removed. Look at these rows, and run the write again if they are the old ones. Table '%s' keeps the new ones."
@@ -194,18 +225,18 @@ final class RangeCommit {
    */
   private void watch(TimeRanges watched) throws SqlFailure, InterruptedException {
     if (watched.isEmpty()) {
-      logged = db.logged(target.name());
+      transactionsBefore = db.logged(target.name());
       return;
     }
-    window = new LogWindow(db, target.table(), read.began());
-    logged = window.opened();
+    window = new LogWindow(db, target.table(), read.countsBeforeRead());
+    transactionsBefore = window.opened();
     read.requireSame(claim.times());
   }
 
   /**
    * Puts the staged rows in place of the claimed times' rows.
    *
-   * @param zone as for {@link Partitions#holding}
+   * @param zone the time zone of a dynamic overwrite's days, for error messages; otherwise null
    */
   void replaceTimes(Staging staging, ZoneId zone) throws SqlFailure, InterruptedException {
     replace(staging, zone, /* savesHistory= */ false, /* backup= */ false);
@@ -225,14 +256,14 @@ final class RangeCommit {
    * Drops the partitions that hold the old rows, and inserts the new ones.
    *
    * @param staging null if there are no new rows
-   * @param zone as for {@link Partitions#holding}
-   * @param savesHistory whether to save the rows that the views lose
+   * @param zone the time zone of a dynamic overwrite's days, for error messages; otherwise null
+   * @param savesHistory whether to copy the rows that materialized views lose to a table first
    * @param backup whether the old rows were copied to {@link StagingTables#backup}
    */
   private void replace(Staging staging, ZoneId zone, boolean savesHistory, boolean backup)
       throws SqlFailure, InterruptedException {
     TimeRanges times = claim.times();
-    boolean hasOldRows = before > 0;
+    boolean hasOldRows = oldRowCount > 0;
     TimeRanges partitions =
         hasOldRows ? target.partitions().holding(times, zone) : TimeRanges.none();
     if (staging != null) {
@@ -242,58 +273,68 @@ final class RangeCommit {
     }
     target.requireRunning();
     List<String> rebuildable = prepareViews(staging, savesHistory);
-    claim = claim.begun(before, rebuildable);
+    claim = claim.asBegun(oldRowCount, rebuildable);
     TableDescription table = staging == null ? target.table() : staging.widenTarget();
+    // A server that may have storage policies may be QuestDB Enterprise, which has grants.
     if (staging != null && hasOldRows && db.release().mayHavePolicies()) {
       // A login that may not insert must fail before the old rows are gone.
       db.atFloors(statement("INSERT INTO %1$s SELECT * FROM %1$s WHERE false", table.name()));
     }
+    // Whole partitions are dropped, which may reach beyond the claimed times. Those parts are empty
+    // now, and must stay so.
     TimeRanges beyond = partitions.and(times.not());
     TimeRanges watched = read.within(times).or(beyond);
     Removal removal = new Removal(db, table, partitions, remains);
-    Remains.Kind settled = remains.kind();
+    Remains.Kind remainsOnSuccess = remains.kind();
     Interference interference = Interference.HARMLESS;
     try {
       if (hasOldRows) {
         interference = remove(removal, partitions, watched);
       } else {
-        logged = db.logged(table.name());
+        transactionsBefore = db.logged(table.name());
         lock.announce(claim);
       }
-      remains.now(Remains.Kind.KEEP_TABLES_AND_CLAIM);
-      RowCopy copy = new RowCopy(db, claim.rows(), table, names.claimTable());
-      for (TimeRanges part : claim.rows().parts(times)) {
-        copy.fill(part);
-      }
-      int inserts = claim.rows().parts(times).size();
-      int removals = hasOldRows ? 1 : 0;
-      verify(copy, inserts + removals);
+      remains.set(Remains.Kind.KEEP_TABLES_AND_CLAIM);
+      insertAndVerify(table);
     } catch (SqlFailure e) {
       if (!isUnfinished() || lock.wasLost()) {
-        throw e;
+        throw e; // the caller reports an unchanged table, or the lost lock
       }
       throw new SfException(StagingSql.code(e), failure(e.describe(), backup), e);
     } catch (SfException e) {
       if (lock.wasLost()) {
-        throw lock.lost(e);
+        throw lock.lostError(e);
       }
       if (isUnfinished()) {
         throw new SfException(e.code(), failure(e.detail(), backup), e);
       }
       throw e;
     }
-    remains.now(settled);
+    remains.set(remainsOnSuccess);
     views.after(rebuildable);
     if (hasOldRows) {
-      views.warnOfLive();
+      views.warnOfLive(); // QuestDB's live views, as opposed to materialized ones
     }
-    report(interference, watched);
+    failOrWarnOf(interference, watched);
   }
 
-  /** Judges the views before a replacement, and returns the views that may get a full refresh. */
+  private void insertAndVerify(TableDescription table) throws SqlFailure, InterruptedException {
+    RowCopy copy = new RowCopy(db, claim.rows(), table, names.claimTable());
+    for (TimeRanges part : claim.rows().parts(claim.times())) {
+      copy.fill(part);
+    }
+    int inserts = claim.rows().parts(claim.times()).size();
+    int removals = oldRowCount > 0 ? 1 : 0;
+    verify(copy, inserts + removals);
+  }
+
+  /**
+   * Inspects the materialized views before a replacement. Returns those that are rebuildable, which
+   * means that a full refresh afterwards would erase nothing that only the view has.
+   */
   private List<String> prepareViews(Staging staging, boolean savesHistory)
       throws SqlFailure, InterruptedException {
-    if (before == 0) {
+    if (oldRowCount == 0) {
       TimeRanges added = staging == null ? claim.times() : staging.span();
       return views.before(Views.Change.ADDS, added);
     }
@@ -304,29 +345,35 @@ final class RangeCommit {
   /** Drops the partitions, and tells whether rows of other writers may have gone with them. */
   private Interference remove(Removal removal, TimeRanges partitions, TimeRanges watched)
       throws SqlFailure, InterruptedException {
+    removal.run(wasLate -> checkBeforeDrop(partitions, watched, wasLate));
+    Interference interference =
+        window == null ? Interference.HARMLESS : window.afterRemoval(watched, rowsToDrop);
+    removal.confirm(transactionsBefore, oldRowCount);
+    return interference;
+  }
+
+  /**
+   * Runs before each try to drop the partitions, and throws if another writer has changed the
+   * watched times. Returns the server's time until which the lock surely holds; a later drop has no
+   * effect.
+   */
+  private long checkBeforeDrop(TimeRanges partitions, TimeRanges watched, boolean wasLate)
+      throws SqlFailure, InterruptedException {
     TableDescription table = target.table();
     TimeRanges beyond = partitions.and(claim.times().not());
-    long[] dropped = {0}; // the rows of the partitions at the latest check
-    removal.run(
-        wasLate -> {
-          watch(watched);
-          long rows = db.count(table, watched);
-          if (db.count(table, beyond) > 0) {
-            throw intruded(beyond);
-          }
-          dropped[0] = watched.isEmpty() ? 0 : db.count(table, partitions);
-          long deadline = lock.deadline(claim, wasLate);
-          // The last look waits for no new transaction, or a long log would use up the deadline.
-          boolean hasChanged = !watched.isEmpty() && countVisibleNow(table, watched) != rows;
-          if (hasChanged) {
-            throw beyond.isEmpty() ? target.unchanged(ReadRows.WRITTEN) : intruded(watched);
-          }
-          return deadline;
-        });
-    Interference interference =
-        window == null ? Interference.HARMLESS : window.afterRemoval(watched, dropped[0]);
-    removal.confirm(logged, before);
-    return interference;
+    watch(watched);
+    long watchedRows = db.count(table, watched);
+    if (db.count(table, beyond) > 0) {
+      throw intruded(beyond);
+    }
+    rowsToDrop = watched.isEmpty() ? 0 : db.count(table, partitions);
+    long deadline = lock.announceRemoval(claim, wasLate);
+    // This count does not wait for the log to be applied, which could use up the deadline.
+    boolean hasChanged = !watched.isEmpty() && countVisibleNow(table, watched) != watchedRows;
+    if (hasChanged) {
+      throw beyond.isEmpty() ? target.unchanged(ReadRows.WRITTEN) : intruded(watched);
+    }
+    return deadline;
   }
 
   private SfException intruded(TimeRanges times) {
@@ -353,14 +400,15 @@ final class RangeCommit {
    * Throws unless the new rows are in the table. A surplus of rows is accepted only if another
    * writer has had a transaction.
    *
-   * @param own how many transactions this write may have made since the last check
+   * @param ownTransactions how many transactions this write may have made since the last check
    */
-  private void verify(RowCopy copy, int own) throws SqlFailure, InterruptedException {
+  private void verify(RowCopy copy, int ownTransactions) throws SqlFailure, InterruptedException {
     TableDescription table = copy.into();
     long sent = claim.rows().count();
     long found = db.count(table, claim.times());
     copy.confirm(claim.times(), found);
-    boolean hasUnexplainedRows = found > sent && db.logged(table.name()) - logged <= own;
+    boolean hasUnexplainedRows =
+        found > sent && db.logged(table.name()) - transactionsBefore <= ownTransactions;
     if (hasUnexplainedRows || wasRecreated(table)) {
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
@@ -373,7 +421,7 @@ final class RangeCommit {
     return !db.require(table.name()).identity().equals(table.identity());
   }
 
-  private void report(Interference interference, TimeRanges watched) {
+  private void failOrWarnOf(Interference interference, TimeRanges watched) {
     if (interference == Interference.CONFLICT) {
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
@@ -391,8 +439,10 @@ final class RangeCommit {
   }
 
   /**
-   * Adds rows.
+   * Takes the lock and adds the staged rows.
    *
+   * @param leftovers knows the appends of dead writes, which this one must not repeat
+   * @param serverTime whether the server has assigned the timestamps
    * @param atomic false to cut many rows into several transactions
    */
   void append(
@@ -401,17 +451,29 @@ final class RangeCommit {
     TableDescription found = target.table();
     TimeRanges times = staging.span();
     claim = lock.take(() -> Claim.toAppend(found, times, db.count(found, times), rows));
-    leftovers.requireFirst(claim, found, serverTime);
+    leftovers.requireNotRepeated(claim, found, serverTime);
     staging.requireUnexpired(rows, TimeRanges.none());
     staging.requireWritable(rows, TimeRanges.none());
     TableDescription table = staging.widenTarget();
     List<TimeRanges> parts = atomic ? List.of(TimeRanges.all()) : rows.parts(TimeRanges.all());
     RowCopy copy = new RowCopy(db, rows, table, names.claimTable());
     staging.requireWhole(rows);
-    logged = db.logged(table.name());
+    transactionsBefore = db.logged(table.name());
     // The rows are counted again under the lock. With keys, new rows may replace old rows and
     // the count need not grow, so the baseline is 0.
-    before = table.dedupKeys().isEmpty() ? countVisibleNow(table, claim.times()) : 0;
+    oldRowCount = table.dedupKeys().isEmpty() ? countVisibleNow(table, claim.times()) : 0;
+    sendAppend(copy, parts);
+    confirmAppend(copy);
+  }
+
+  /**
+   * Inserts each part in its own transaction. A failure that surely came before any insert is
+   * passed on. Any other keeps the staged rows, and is reported as an unknown outcome.
+   */
+  private void sendAppend(RowCopy copy, List<TimeRanges> parts)
+      throws SqlFailure, InterruptedException {
+    TableDescription table = copy.into();
+    NewRows rows = copy.rows();
     int done = 0;
     try {
       for (; done < parts.size(); done++) {
@@ -425,7 +487,7 @@ final class RangeCommit {
         throw refused;
       }
       StagingSql.keepInterrupt(e);
-      remains.now(Remains.Kind.KEEP_TABLES_AND_CLAIM);
+      remains.set(Remains.Kind.KEEP_TABLES_AND_CLAIM);
       if (parts.size() > 1) {
         throw new SfException(
             ErrorCode.OUTCOME_UNKNOWN,
@@ -442,7 +504,6 @@ final class RangeCommit {
               .formatted(table.name(), e.getMessage(), rows.count(), names.staging()),
           e);
     }
-    confirmAppend(copy);
   }
 
   /**
@@ -451,13 +512,14 @@ final class RangeCommit {
    */
   private void confirmAppend(RowCopy copy) {
     try {
-      copy.requireLogged(logged);
-      if (db.awaitApplied(target.name())) {
-        copy.confirm(claim.times(), countVisibleNow(copy.into(), claim.times()) - before);
+      copy.requireLogged(transactionsBefore);
+      boolean isApplied = db.awaitApplied(target.name());
+      if (isApplied) {
+        copy.confirm(claim.times(), countVisibleNow(copy.into(), claim.times()) - oldRowCount);
       }
     } catch (SqlFailure | InterruptedException | SfException e) {
       StagingSql.keepInterrupt(e);
-      remains.now(Remains.Kind.KEEP_TABLES_AND_CLAIM);
+      remains.set(Remains.Kind.KEEP_TABLES_AND_CLAIM);
       throw new SfException(
           ErrorCode.OUTCOME_UNKNOWN,
           "the append of %s rows to table '%s' is not confirmed (%s). Compare the table with table '%s', which keeps the rows, and drop that one."

@@ -10,19 +10,26 @@ import org.questdbsf.runtime.Wait;
 import org.questdbsf.staged.server.StagingSql;
 
 /**
- * A write's hold on some times of its table, which other writes respect while the holder's {@link
- * Heartbeat} goes on. A write that takes the holder for dead renames the holder's {@link Claim}.
+ * A lock on time ranges of a table, which keeps overwrites, DELETEs and atomic appends of different
+ * processes apart. The holder stores a {@link Claim}, a small table on the server that names the
+ * ranges, and shows that it is alive by a {@link Heartbeat}. A rival is a live write whose claim
+ * conflicts with this one. {@link StagedWrite#close} releases the lock by dropping the claim.
  *
- * <p>The holder may only have stalled, so the server must refuse whatever the holder sends after
- * that. An insert reads the claim's table, and fails if that table is gone. A DROP PARTITION can
- * read no table, so it has a {@link #deadline} instead, which passes before anybody may take over.
- * One thread at a time.
+ * <p>Claims conflict if their times overlap, unless both are appends. Two writes that replace
+ * different times also take turns if either reads what it replaces or has a bound inside a
+ * partition, or if the table has materialized views.
  *
- * <p>Two writes to the same times take turns. So do two writes to different times if either reads
- * what it replaces, if a bound cuts a partition, or if the table has materialized views.
+ * <p>If the heartbeat stops, another write takes over by renaming the claim's table. The holder may
+ * only have stalled, so the server must refuse whatever the holder sends after that. An insert
+ * reads the claim's table, and fails if that table is gone. A DROP PARTITION can read no table, so
+ * it gets a deadline from {@link #announceRemoval} instead, which passes before anybody may take
+ * over.
  *
- * <p>A DELETE that may create no table has no claim, and so has only the deadline. A table without
- * a WAL or without partitions is truncated, which takes no deadline.
+ * <p>Two cases have less protection. A DELETE that cannot create tables stores no claim, and so has
+ * only the deadline. A table without a write-ahead log or without partitions is truncated, which
+ * takes no deadline.
+ *
+ * <p>One thread at a time.
  */
 final class RangeLock {
   private static final long MAX_PAUSE_MILLIS = 1_000;
@@ -58,7 +65,9 @@ final class RangeLock {
 
   /**
    * Waits for the lock. Each write stores its claim before looking for rivals, so of two rivals at
-   * least one gives way.
+   * least one gives way: it drops its claim, waits, and tries again.
+   *
+   * @param wanted builds the claim anew for each try, because a claim may hold a row count
    */
   Claim take(SqlOverHttp.Statements<Claim> wanted) throws SqlFailure, InterruptedException {
     Wait wait = db.poll();
@@ -67,31 +76,41 @@ final class RangeLock {
       if (storesClaim) {
         claim.store(db, names.claimTable());
       }
-      List<Claim> rivals = rivals();
+      List<Claim> rivals = findRivals();
       if (rivals.isEmpty()) {
         held = storesClaim;
-        target.requireSame();
+        target.requireSame(); // the table may have been altered meanwhile
         return claim;
       }
       if (storesClaim) {
         db.drop(names.claimTable());
       }
-      while (!rivals.isEmpty()) {
-        boolean wantSameTimes =
-            rivals.stream().anyMatch(rival -> rival.times().overlaps(claim.times()));
-        if (!wantSameTimes) {
-          wait.extend(); // a queue of writes to other times is no fault
-        } else if (wait.isOver()) {
-          throw target.unchanged("another write is still replacing its rows " + claim.times());
-        }
-        db.clock().sleep(ThreadLocalRandom.current().nextLong(MAX_PAUSE_MILLIS));
-        rivals = rivals();
-      }
+      awaitRivals(rivals, wait);
     }
   }
 
-  private List<Claim> rivals() throws SqlFailure, InterruptedException {
-    return leftovers.recover().stream().filter(claim::excludes).toList();
+  /**
+   * Polls until no rival is left. The pauses are random, so that two waiting writes do not collide
+   * again.
+   */
+  private void awaitRivals(List<Claim> found, Wait wait) throws SqlFailure, InterruptedException {
+    List<Claim> rivals = found;
+    while (!rivals.isEmpty()) {
+      boolean wantSameTimes =
+          rivals.stream().anyMatch(rival -> rival.times().overlaps(claim.times()));
+      if (!wantSameTimes) {
+        wait.extend(); // only waiting for the same times counts towards the timeout
+      } else if (wait.isOver()) {
+        throw target.unchanged("another write is still replacing its rows " + claim.times());
+      }
+      db.clock().sleep(ThreadLocalRandom.current().nextLong(MAX_PAUSE_MILLIS));
+      rivals = findRivals();
+    }
+  }
+
+  /** Returns the conflicting claims of live writes, after finishing the work of dead ones. */
+  private List<Claim> findRivals() throws SqlFailure, InterruptedException {
+    return leftovers.recoverAndListLiveClaims().stream().filter(claim::excludes).toList();
   }
 
   /** Tells the next write what is about to be done, in case this write dies. */
@@ -103,11 +122,13 @@ final class RangeLock {
   }
 
   /**
-   * Announces a removal, and returns the server's time before which the removal is safe. The holder
-   * beats and then touches the claim. A write that takes over renames the claim and then looks for
-   * a beat. So at least one of the two writes notices its rival.
+   * Stores the claim for a DROP PARTITION, and returns the server's time, in microseconds, before
+   * which that statement is safe. The holder beats and then updates the claim. A write that takes
+   * over renames the claim and then looks for a beat. So at least one of the two notices the other.
+   *
+   * @param wasLate whether an earlier try of the statement has missed its deadline
    */
-  long deadline(Claim removal, boolean wasLate) throws SqlFailure, InterruptedException {
+  long announceRemoval(Claim removal, boolean wasLate) throws SqlFailure, InterruptedException {
     if (wasLate && !storesClaim) {
       throw new SfException(
           ErrorCode.CONNECT_FAILED, "the removal came too late, and others may have written since");
@@ -127,7 +148,7 @@ final class RangeLock {
   }
 
   /** The error of a write that {@link #wasLost}. */
-  SfException lost(Exception cause) {
+  SfException lostError(Exception cause) {
     return new SfException(
         ErrorCode.TABLE_MISMATCH,
         ("this write to table '%s' was silent for more than %s seconds, so another has taken over,"

@@ -12,12 +12,19 @@ import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 
 /**
- * The rows that a write has read from its own table. The write must not replace rows that another
- * writer has changed since, which would undo that change. One thread at a time.
+ * Detects lost updates in an overwrite that reads its own target table. If another writer changes
+ * rows after they were read, replacing them would undo that change.
+ *
+ * <p>{@link #remember} notes the position of the table's write-ahead log before the read and,
+ * unless the whole table is replaced, checksums of the rows. {@link #requireSame} passes if the log
+ * has no write since, or if the checksums still match. "Times" are ranges of the designated
+ * timestamp. One thread at a time.
  */
 final class ReadRows {
   /**
-   * The dynamic mode does not know its times yet, so it remembers only so many of the newest rows.
+   * Spark's dynamic overwrite ({@link Replaced.Touched}) replaces the days that get new rows, which
+   * are unknown before the job runs. So it checksums the newest rows that it reads, up to about
+   * this many.
    */
   private static final long MAX_CHECKSUMMED_ROWS = 10_000_000;
 
@@ -32,8 +39,11 @@ final class ReadRows {
   /** The times that the write reads and may replace. */
   private TimeRanges read = TimeRanges.none();
 
-  /** The table's counts before the read; null while no such time is read. */
-  private LogWindow.Counts began;
+  /**
+   * The table's counts of rows and transactions before the read; null while {@link #read} is empty.
+   * Its {@code minTransaction} is the last transaction that they surely include.
+   */
+  private LogWindow.Counts countsBeforeRead;
 
   /** The checksums of the rows that are read; null where any transaction counts as a change. */
   private Checksums checksums;
@@ -44,15 +54,21 @@ final class ReadRows {
     this.table = target.table();
   }
 
-  /** See {@link StagedWrite#readsTable}. */
+  /**
+   * Notes the state of the rows. Call this before the job reads them.
+   *
+   * @param times the times that the job may read
+   * @param earlier for reads that have run already, as of a cached DataFrame: the identity of the
+   *     table that was read, and how many transactions it had then
+   */
   void remember(Replaced replaced, TimeRanges times, Map<String, Long> earlier)
       throws SqlFailure, InterruptedException {
     read = replaced instanceof Replaced.Times given ? times.and(given.ranges()) : times;
     if (read.isEmpty()) {
       return;
     }
-    began = LogWindow.Counts.of(db, table);
-    Map<String, Long> current = Map.of(table.identity(), began.minTransaction());
+    countsBeforeRead = LogWindow.Counts.of(db, table);
+    Map<String, Long> current = Map.of(table.identity(), countsBeforeRead.minTransaction());
     boolean earlierReadsAreCurrent = current.entrySet().containsAll(earlier.entrySet());
     if (!earlierReadsAreCurrent) {
       throw target.unchanged(
@@ -62,8 +78,9 @@ final class ReadRows {
     }
     if (replaced instanceof Replaced.Touched touched) {
       long surplus = db.count(table, read) - MAX_CHECKSUMMED_ROWS;
+      // Skip the oldest rows beyond the limit. Null means no lower bound.
       Instant from = surplus > 0 ? db.timeOfRow(table, read, surplus).orElse(null) : null;
-      PartitionUnit unit = target.partitions().grain();
+      PartitionUnit unit = target.partitions().grain(); // the period of each checksum
       if (unit == PartitionUnit.DAY && !touched.days().normalized().equals(ZoneOffset.UTC)) {
         unit = PartitionUnit.HOUR; // a day in the user's zone cuts through two days of UTC
       }
@@ -71,7 +88,8 @@ final class ReadRows {
     } else if (replaced instanceof Replaced.Times) {
       checksums = Checksums.of(db, table, read, PartitionUnit.DAY);
     }
-    // An earlier read is older than the checksums, so nothing may have come between them.
+    // If a write came while the checksums were taken, they may not describe what the earlier reads
+    // saw.
     if (!earlier.isEmpty() && wasWritten(table.name())) {
       checksums = null;
     }
@@ -83,19 +101,21 @@ final class ReadRows {
   }
 
   /** The table's counts before the first read; null if nothing was read. */
-  LogWindow.Counts began() {
-    return began;
+  LogWindow.Counts countsBeforeRead() {
+    return countsBeforeRead;
   }
 
   /**
    * Whether the table, which may have another name by now, has got a transaction since the read.
    */
   boolean wasWritten(String name) throws SqlFailure, InterruptedException {
-    if (began == null || db.logged(name) == began.minTransaction()) {
+    if (countsBeforeRead == null || db.logged(name) == countsBeforeRead.minTransaction()) {
       return false;
     }
-    boolean logShowsWrites = db.count(StagingSql.writes(name, began.minTransaction())) > 0;
-    return logShowsWrites || !db.logReaches(name, began.minTransaction());
+    boolean logShowsWrites =
+        db.count(StagingSql.writes(name, countsBeforeRead.minTransaction())) > 0;
+    // The server deletes old parts of the log. If one is missing, a write must be assumed.
+    return logShowsWrites || !db.logReaches(name, countsBeforeRead.minTransaction());
   }
 
   /** Throws unless what was read of these times is known to be unchanged. */

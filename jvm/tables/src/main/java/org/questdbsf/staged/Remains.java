@@ -1,31 +1,36 @@
 package org.questdbsf.staged;
 
 /**
- * What a staged write must leave on the server if the write ends now. Each step records that here
- * before sending anything, and {@link StagedWrite#close} drops the rest. One thread at a time.
+ * Holds what must remain on the server if a staged write ends now. Such a write has temporary
+ * tables: a staging table with its new rows, perhaps a copy or a backup, and a claim, which locks
+ * the time ranges and describes the change.
+ *
+ * <p>The steps of the write update this value as they go, and {@link StagedWrite#close} drops what
+ * need not remain. One thread at a time.
  */
 final class Remains {
   /** What becomes of the write's own tables. */
   enum Kind {
     /** The write has made no tables, or is closed already. */
     NO_CLEANUP,
-    /** The table is unchanged, or has all the new rows, so the write's own tables go. */
+    /** The user's table is unchanged, or has all the new rows, so the write's own tables go. */
     DROP_ALL,
     /**
-     * The table may lack rows. The new rows stay, with the claim that tells a later write how to
-     * finish.
+     * The user's table may lack rows. The new rows stay, with the claim that tells a later write
+     * how to finish.
      */
     KEEP_TABLES_AND_CLAIM,
     /**
-     * A swap is under way, or an upsert is not confirmed. The tables stay without a claim, and
-     * their names tell a later write how far a swap came.
+     * The staging table is being renamed to replace the user's table, or an upsert is not
+     * confirmed. Only the claim is dropped. The names of the other tables tell a later write how
+     * far the renames came.
      */
     KEEP_TABLES
   }
 
   private Kind kind = Kind.NO_CLEANUP;
 
-  void now(Kind next) {
+  void set(Kind next) {
     kind = next;
   }
 

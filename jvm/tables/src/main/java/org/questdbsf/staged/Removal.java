@@ -13,13 +13,19 @@ import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 
 /**
- * Drops partitions with a statement that has no effect after a deadline. A server takes {@code
- * now()} from the moment at which the statement was logged, however late the statement is applied.
+ * Removes the old rows of an overwrite or a DELETE by dropping their partitions. Call {@link #run},
+ * and then {@link #confirm}.
+ *
+ * <p>If this write stalls, another write may take over its lock and insert rows, which a delayed
+ * DROP PARTITION would destroy. So the statement compares {@code now()} with a deadline, and has no
+ * effect after it. The server takes {@code now()} from the moment at which the statement enters the
+ * table's write-ahead log (WAL), however late it is applied. A try that was late is repeated with a
+ * new deadline.
  */
 public final class Removal {
   /**
-   * From a heartbeat to the deadline. Must be shorter than the silence after which another write
-   * takes over.
+   * The time from the write's last heartbeat to the deadline. Must be shorter than the silence
+   * after which another write takes over the lock.
    */
   static final long LEASE_MICROS = TimeUnit.MILLISECONDS.toMicros(Heartbeat.SILENCE_MILLIS - 2_000);
 
@@ -29,7 +35,8 @@ public final class Removal {
   /** Runs before each try. */
   interface Check {
     /**
-     * Throws unless the partitions may go, and returns the server's time up to which that holds.
+     * Throws unless the partitions may go, and returns the server's time, in microseconds, up to
+     * which that holds.
      *
      * @param wasLate whether an earlier try has missed its deadline
      */
@@ -39,12 +46,17 @@ public final class Removal {
   private final StagingSql db;
   private final TableDescription table;
   private final TimeRanges partitions;
+
+  /**
+   * Tells the write's cleanup whether to keep the new rows and the lock record (the claim), from
+   * which a later write can finish.
+   */
   private final Remains remains;
 
   /** Whether to send TRUNCATE, which has no deadline. True only if all rows are to go. */
   private boolean truncates;
 
-  /** Rows from before the removal; null if the table has no log, and so is changed at once. */
+  /** A sample of the oldest rows from before the removal; null if the table has no WAL. */
   private RowSample oldest;
 
   Removal(StagingSql db, TableDescription table, TimeRanges partitions, Remains remains) {
@@ -52,14 +64,14 @@ public final class Removal {
     this.remains = remains;
     this.table = table;
     this.partitions = partitions;
-    this.truncates = isWhole() && !takesDeadline();
+    this.truncates = removesAllRows() && !takesDeadline();
   }
 
   private boolean takesDeadline() {
     return table.walEnabled() && table.isPartitioned();
   }
 
-  private boolean isWhole() {
+  private boolean removesAllRows() {
     return partitions.equals(TimeRanges.all());
   }
 
@@ -67,34 +79,54 @@ public final class Removal {
   void run(Check check) throws SqlFailure, InterruptedException {
     oldest = table.walEnabled() ? RowSample.of(db, table, partitions) : null;
     int lateTries = 0;
-    Remains.Kind before = remains.kind();
+    Remains.Kind remainsIfUntouched = remains.kind();
     Wait wait = db.poll();
     while (lateTries < MAX_LATE_TRIES) {
-      long deadline = check.deadline(lateTries > 0);
-      remains.now(Remains.Kind.KEEP_TABLES_AND_CLAIM);
+      boolean wasLate = lateTries > 0;
+      long deadline = check.deadline(wasLate);
+      // Once the statement is sent, the old rows may be gone, so a failure must keep the new ones.
+      remains.set(Remains.Kind.KEEP_TABLES_AND_CLAIM);
       try {
-        db.sendOnce(statementUntil(deadline));
-        boolean wasInTime = truncates || db.nowMicros() < deadline;
-        if (wasInTime || isEmpty()) {
+        boolean removed = tryRemove(deadline);
+        if (removed) {
           return;
         }
+        lateTries++;
       } catch (SqlFailure e) {
-        if (!e.mayHaveRun()) {
-          remains.now(lateTries > 0 ? Remains.Kind.KEEP_TABLES_AND_CLAIM : before);
-          pauseOrThrow(e, wait);
-          continue;
-        }
-        if (endsEmpty(deadline)) {
-          return;
-        } else if (truncates) {
-          throw e;
+        if (e.mayHaveRun()) {
+          boolean removed = resolveLostAnswer(e, deadline);
+          if (removed) {
+            return;
+          }
+          lateTries++;
+        } else {
+          // A refusal does not count as a late try, and the table is taken to be as before this
+          // try.
+          remains.set(wasLate ? Remains.Kind.KEEP_TABLES_AND_CLAIM : remainsIfUntouched);
+          prepareRetryOrThrow(e, wait);
         }
       }
-      lateTries++;
     }
     throw new SfException(
         ErrorCode.CONNECT_FAILED,
         "the server did not take the removal in time, in %s tries".formatted(MAX_LATE_TRIES));
+  }
+
+  /** Sends the statement once, and returns whether it is known to have met the deadline. */
+  private boolean tryRemove(long deadline) throws SqlFailure, InterruptedException {
+    db.sendOnce(statementUntil(deadline));
+    boolean wasInTime = truncates || db.nowMicros() < deadline;
+    return wasInTime || isEmpty(); // perhaps only the answer was late
+  }
+
+  /** Returns whether a statement whose answer was lost has removed the rows. */
+  private boolean resolveLostAnswer(SqlFailure lost, long deadline)
+      throws SqlFailure, InterruptedException {
+    boolean removed = awaitEmptyUntil(deadline);
+    if (!removed && truncates) {
+      throw lost; // a TRUNCATE has no deadline, so it could still run after a retry
+    }
+    return removed;
   }
 
   private String statementUntil(long deadline) {
@@ -112,16 +144,20 @@ public final class Removal {
    * of the value tells its unit.
    */
   public static String dropUntil(TableDescription table, TimeRanges partitions, long deadline) {
+    String now = "cast(now() AS long)";
+    String beforeDeadlineInNanos = now + " < " + (1000 * deadline);
+    String beforeDeadlineInMicros = now + " < " + deadline;
+    String nowIsInNanos = now + " > " + (100 * deadline);
     String inTime =
-        "%1$s < %4$s AND (%1$s < %2$s OR %1$s > %3$s)"
-            .formatted("cast(now() AS long)", deadline, 100 * deadline, 1000 * deadline);
+        "%s AND (%s OR %s)".formatted(beforeDeadlineInNanos, beforeDeadlineInMicros, nowIsInNanos);
     return statement("ALTER TABLE %s DROP PARTITION WHERE ", table.name())
         + "%s AND %s".formatted(partitions.sql(table), inTime);
   }
 
   /** Prepares the next try after the server has refused to run the statement, or gives up. */
-  private void pauseOrThrow(SqlFailure e, Wait wait) throws SqlFailure, InterruptedException {
-    boolean canTruncateInstead = isWhole() && !truncates;
+  private void prepareRetryOrThrow(SqlFailure e, Wait wait)
+      throws SqlFailure, InterruptedException {
+    boolean canTruncateInstead = removesAllRows() && !truncates;
     if (e.isDenied() && canTruncateInstead) {
       truncates = true; // TRUNCATE needs a different grant, which the login may have
     } else if (e.isPermanent() || wait.isOver()) {
@@ -134,7 +170,7 @@ public final class Removal {
    * Whether the partitions are empty by the deadline. Until then, a statement whose answer was lost
    * may still be on its way.
    */
-  private boolean endsEmpty(long deadline) throws SqlFailure, InterruptedException {
+  private boolean awaitEmptyUntil(long deadline) throws SqlFailure, InterruptedException {
     for (Wait wait = db.poll(); ; wait.pause()) {
       boolean over = db.nowMicros() >= deadline;
       boolean empty = isEmpty();
@@ -149,10 +185,10 @@ public final class Removal {
   }
 
   /**
-   * Waits for the removal. Rows that are there afterwards must have come afterwards: another writer
-   * must have had a transaction, and old rows must be gone.
+   * Waits until the removal is applied, and throws if it had no effect. Rows in the partitions are
+   * accepted only if another writer has had a transaction, and old rows are seen to be gone.
    *
-   * @param logged the length of the table's log before the last try
+   * @param logged how many transactions the table's WAL had before the last try
    * @param before how many rows the partitions had
    */
   void confirm(long logged, long before) throws SqlFailure, InterruptedException {
@@ -161,6 +197,8 @@ public final class Removal {
       if (left == 0) {
         return;
       }
+      // The removal itself is one transaction. Without a WAL both numbers are -1, so othersWrote is
+      // false, and the null sample is not used.
       boolean othersWrote = db.logged(table.name()) > logged + 1;
       boolean leftRowsAreNew = othersWrote && (left < before || oldest.isGone(db));
       if (leftRowsAreNew) {

@@ -3,17 +3,19 @@ package org.questdbsf.staged;
 import java.time.ZoneId;
 import org.questdbsf.staged.server.TimeRanges;
 
-/** The old rows that a staged write removes. */
+/** Which old rows of a table an overwrite, a DELETE or an atomic append removes. */
 public sealed interface Replaced {
   /** All rows of the table. */
   record All() implements Replaced {}
 
-  /** The rows of these times. */
+  /** The rows whose designated timestamp is in these ranges. */
   record Times(TimeRanges ranges) implements Replaced {}
 
   /**
-   * The rows of each day in this zone that gets new rows, or of each such partition if partitions
-   * are shorter. See {@code DynamicMode}.
+   * Spark's dynamic partition overwrite: the rows of each day that gets new rows. If the table's
+   * partitions are shorter than a day, their length is used instead.
+   *
+   * @param days the time zone in which days begin
    */
   record Touched(ZoneId days, Column column) implements Replaced {
     public Touched in(ZoneId zone) {
@@ -21,13 +23,16 @@ public sealed interface Replaced {
     }
   }
 
-  /** Who has chosen the column by which the dynamic mode goes. */
+  /**
+   * Who chose the timestamp column that defines the days of {@link Touched}. The write may warn if
+   * no user did.
+   */
   enum Column {
     /** The statement names the column. */
     NAMED,
-    /** Whoever created the table, which may have been the catalog. */
+    /** Whoever created the table, which is a user, or the connector's catalog by a guess. */
     OF_TABLE,
-    /** Nobody: the statement defines the table, and names no time. */
+    /** Nobody: the statement defines the table, and names no timestamp column. */
     UNNAMED
   }
 

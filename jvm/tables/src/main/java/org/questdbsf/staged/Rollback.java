@@ -14,7 +14,9 @@ import org.questdbsf.staged.server.TimeRanges;
 import org.slf4j.Logger;
 
 /**
- * Drops the table that a failed statement has created empty, unless another job has written to it.
+ * Cleans up after a statement, such as CREATE TABLE AS SELECT, that created its table and then
+ * failed. The table is dropped if it is still empty. Otherwise it stays, with a warning, because
+ * its rows may be those of another job.
  */
 public final class Rollback {
   private static final Logger LOG = EscapingLogger.of(Rollback.class);
@@ -33,7 +35,9 @@ public final class Rollback {
     this.name = created.name();
   }
 
-  /** Never throws, which would hide why the statement failed. */
+  /**
+   * Logs a failure instead of throwing, because an exception would hide why the statement failed.
+   */
   public void run() {
     try {
       boolean isSameTable =
@@ -55,18 +59,19 @@ public final class Rollback {
   }
 
   private boolean dropIfEmpty(StagingSql db) throws SqlFailure, InterruptedException {
-    long counted = db.logged(name);
+    long transactionsBefore = db.logged(name);
     if (db.count(created, TimeRanges.all()) > 0) {
       return false;
     }
-    // No row can arrive under the new name, so none is lost between this check and the drop.
+    // A row may arrive after the count. No writer knows the new name, so after the rename the log
+    // shows every such row, and none can be lost in the drop.
     rename("failed_" + UUID.randomUUID().toString().replace("-", ""));
-    if (db.logged(name) > counted + 1) { // the rename itself is one transaction
+    if (db.logged(name) > transactionsBefore + 1) { // the rename itself is one transaction
       rename(created.name());
       return false;
     }
     server.execute(statement("DROP TABLE %s", name));
-    RecordedTypes.forget(server, created);
+    RecordedTypes.forget(server, created); // the Spark types that were stored for its columns
     return true;
   }
 

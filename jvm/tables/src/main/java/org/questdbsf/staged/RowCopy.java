@@ -18,10 +18,12 @@ import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 
 /**
- * Copies staged rows into a table, and checks that the rows have arrived. A server's OK does not
- * say how many rows were copied.
+ * Copies a write's new rows from its temporary staging table into another table by INSERT ...
+ * SELECT, and checks that they have arrived. A server's OK does not say how many rows were copied.
+ * "Times" are ranges of the designated timestamp, and "keys" are deduplication keys.
  *
- * @param claim the table without which a copy must fail, or null; see {@link RangeLock}
+ * @param claim the name of the table that represents the write's lock, or null if the copy needs no
+ *     lock. Another write takes the lock over by renaming that table.
  */
 record RowCopy(StagingSql db, NewRows rows, TableDescription into, String claim) {
   /**
@@ -31,15 +33,16 @@ record RowCopy(StagingSql db, NewRows rows, TableDescription into, String claim)
    */
   void send(TimeRanges times, UnaryOperator<String> values)
       throws SqlFailure, InterruptedException {
-    db.atFloors(
-        "INSERT ATOMIC INTO %s (%s) SELECT %s FROM %s%s(SELECT * FROM %s) s"
-            .formatted(
-                identifier(into.name()),
-                columns(Sql::identifier),
-                columns(values),
-                db.floors().guard(rows.staging()),
-                claim == null ? "" : statement("(SELECT 1 FROM %s LIMIT 1) c CROSS JOIN ", claim),
-                rows.from(into, times)));
+    // Two joins with one row each make the server refuse an unsafe insert. The first fails while
+    // the staging table replays its log after a crash, and the second once the lock is lost.
+    String replayCheck = db.floors().guard(rows.staging());
+    String lockCheck =
+        claim == null ? "" : statement("(SELECT 1 FROM %s LIMIT 1) c CROSS JOIN ", claim);
+    String source = replayCheck + lockCheck + "(SELECT * FROM " + rows.from(into, times) + ") s";
+    String insert =
+        "INSERT ATOMIC INTO %s (%s) SELECT %s FROM %s"
+            .formatted(identifier(into.name()), columns(Sql::identifier), columns(values), source);
+    db.atFloors(insert); // waits for such a replay, and never repeats an insert that may have run
   }
 
   private String columns(UnaryOperator<String> asSql) {
@@ -47,8 +50,8 @@ record RowCopy(StagingSql db, NewRows rows, TableDescription into, String claim)
   }
 
   /**
-   * Copies one part into times that are empty. So if the answer is lost, a count tells whether the
-   * copy has run.
+   * Copies the rows of times in which the table has no rows yet. If the answer is lost, a count can
+   * therefore tell whether the copy has run.
    */
   void fill(TimeRanges part) throws SqlFailure, InterruptedException {
     try {
@@ -59,13 +62,16 @@ record RowCopy(StagingSql db, NewRows rows, TableDescription into, String claim)
       }
       db.awaitInsertsFrom(rows.staging());
       long found = db.count(into, part);
-      if (found == 0 || found != staged(part, into.dedupKeys())) {
+      if (found == 0 || found != countStaged(part, into.dedupKeys())) {
         throw e;
       }
     }
   }
 
-  /** Throws unless the table's log has grown. A count cannot show rows that replace other rows. */
+  /**
+   * Throws unless the table's write-ahead log has more transactions than {@code before}. A row
+   * count cannot show an insert whose rows replace other rows.
+   */
   void requireLogged(long before) throws SqlFailure, InterruptedException {
     if (into.walEnabled() && db.logged(into.name()) <= before) {
       throw new SfException(
@@ -96,9 +102,11 @@ record RowCopy(StagingSql db, NewRows rows, TableDescription into, String claim)
     TimeRanges expired = expired();
     TimeRanges live = times.and(expired.not());
     long present = expired.overlaps(times) ? db.count(into, live) : found;
+    // fewestRows counts in the staging table, so it is right only if that table has lost no row.
     return present >= fewestRows(live) && rows.areStaged(db, into);
   }
 
+  /** The times whose partitions the table's TTL removes. */
   private TimeRanges expired() throws SqlFailure, InterruptedException {
     if (into.ttl().isEmpty()) {
       return TimeRanges.none();
@@ -110,10 +118,11 @@ record RowCopy(StagingSql db, NewRows rows, TableDescription into, String claim)
   /** The fewest rows that the copy leaves in these times. */
   private long fewestRows(TimeRanges times) throws SqlFailure, InterruptedException {
     if (into.dedupKeys().isEmpty()) {
-      return staged(times, List.of());
+      return countStaged(times, List.of());
     }
     TableDescription staging = db.require(rows.staging());
-    // The copies of a restamped row may lie in different slices.
+    // Keys are counted in slices of time, to bound the server's memory. But a "restamped" row was
+    // resent and got a second timestamp from the server, so two slices could both count it.
     List<TimeRanges> slices =
         rows.restamped()
             ? List.of(times)
@@ -122,8 +131,8 @@ record RowCopy(StagingSql db, NewRows rows, TableDescription into, String claim)
     long fewest = 0;
     for (TimeRanges slice : slices) {
       long distinct = keys.countKeys(slice);
-      if (distinct < 0) { // too many keys to count, but each distinct time keeps a row
-        distinct = staged(slice, List.of(into.designated().orElseThrow()));
+      if (distinct == KeyCover.UNCOUNTED) { // at least one row stays for each timestamp
+        distinct = countStaged(slice, List.of(into.designated().orElseThrow()));
       }
       fewest += distinct;
     }
@@ -133,7 +142,8 @@ record RowCopy(StagingSql db, NewRows rows, TableDescription into, String claim)
   /**
    * Counts the distinct keys among the staged rows of some times. Without keys, counts the rows.
    */
-  private long staged(TimeRanges times, List<String> keys) throws SqlFailure, InterruptedException {
+  private long countStaged(TimeRanges times, List<String> keys)
+      throws SqlFailure, InterruptedException {
     String from = rows.from(into, times);
     String list = keys.stream().map(NewRows::value).collect(Collectors.joining(","));
     return db.count(keys.isEmpty() ? from : "(SELECT DISTINCT %s FROM %s)".formatted(list, from));

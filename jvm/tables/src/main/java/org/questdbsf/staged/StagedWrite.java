@@ -1,7 +1,5 @@
 package org.questdbsf.staged;
 
-import static org.questdbsf.staged.server.StagingSql.statement;
-
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -12,8 +10,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
@@ -24,8 +20,6 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.Retry;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.qwp.Names;
-import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
@@ -33,22 +27,26 @@ import org.questdbsf.staged.server.Views;
 import org.slf4j.Logger;
 
 /**
- * A write whose rows go to a staging table, and reach their table once, when all are there. The
- * steps are {@link #prepare}, {@link #numbering}, {@link #open}, {@link #commit} and always {@link
- * #close}. Blocking and interruptible; one thread at a time.
+ * Runs an overwrite, an atomic append or a table's creation on Spark's driver. The tasks write to a
+ * temporary staging table, whose rows reach the user's table, the target, only when all are there.
+ * The steps are {@link #prepare}, {@link #numbering}, {@link #open}, {@link #commit} and always
+ * {@link #close}. A DELETE needs only {@link #prepare} and {@link #delete}.
  *
- * <p>Steps throw {@link SfException}, whose message says where the rows are.
+ * <p>"Times" are ranges of the designated timestamp. A write locks its times by a claim, a small
+ * table on the server, and shows by a heartbeat that it is alive. If it dies, the next write
+ * finishes its work. A swap commits by renaming the staging table to replace the target.
+ *
+ * <p>Steps throw {@link SfException}, whose message says where the rows are. Blocking and
+ * interruptible; one thread at a time.
  */
 public final class StagedWrite {
   private static final Logger LOG = EscapingLogger.of(StagedWrite.class);
-  private static final int DROP_ATTEMPTS = 10;
-  private static final long DROP_PAUSE_MILLIS = 1500;
 
   private final SqlOverHttp sql;
   private final List<Endpoint> hosts;
   private final long timeoutMillis;
 
-  private final Remains remains = new Remains();
+  private final Remains remains = new Remains(); // which temporary tables close() must keep
   private final Heartbeat heartbeat = new Heartbeat();
   private final List<String> notes = new ArrayList<>();
   private StagingTables names;
@@ -56,22 +54,22 @@ public final class StagedWrite {
 
   // Null until prepare() has chosen the host.
   private StagingSql db;
-  private Leftovers leftovers;
+  private Leftovers leftovers; // the temporary tables of other writes to the target
 
   // Null until prepare(). Only useTarget() sets these, so all refer to the same table.
   private TargetTable target;
-  private ReadRows read;
+  private ReadRows read; // what the job reads from the target itself
   private Views views;
   private RangeLock lock;
-  private RangeCommit range;
+  private RangeCommit range; // changes the target in place
 
   private Consumer<String> warnings = text -> LOG.warn("{}", text);
-  private TableCreation.Rival rival; // null unless the write creates its table
+  private TableCreation.Rival rival; // what a creation does if its name is taken; else null
   private Plan.Aim aim; // follows from `replaced`, unless the write defines the table
   private Plan plan; // null until the commit
   private Replaced replaced;
   private Numbering numbering = Numbering.NONE;
-  private FreshIds freshIds; // null unless the tasks give ids
+  private FreshIds freshIds; // null unless the tasks generate UUIDs for null keys
   private boolean isLikeTarget; // an overwrite's staging table has the target's definition
   private boolean refused; // some host has answered prepare() with an error
   private boolean serverTime; // the rows get their timestamps from the server
@@ -97,11 +95,11 @@ public final class StagedWrite {
     this.sql = new SqlOverHttp(servers, context).with(Retry.within(timeoutMillis));
     this.hosts = servers.endpoints();
     this.timeoutMillis = timeoutMillis;
-    aimAt(replaced);
+    setReplaced(replaced);
     this.names = StagingTables.fresh(table);
   }
 
-  private void aimAt(Replaced rows) {
+  private void setReplaced(Replaced rows) {
     replaced = rows;
     aim = Plan.Aim.of(rows);
   }
@@ -168,26 +166,34 @@ public final class StagedWrite {
     }
   }
 
+  /** Prepares the write on one host, which it then keeps. A ConnectFailure moves on to the next. */
   private Endpoint prepareOn(Endpoint host) throws ConnectFailure, InterruptedException {
     try {
-      TableOverwrite.recover(sql.with(Retry.NEVER), host, table()); // another host may be up
+      // Repair a swap that stopped halfway. Do not retry, because another host may be up.
+      TableOverwrite.recover(sql.with(Retry.NEVER), host, table());
       db = new StagingSql(sql, host, timeoutMillis);
       if (hosts.size() > 1) { // passes over replicas, which refuse to create a table
         db.create(staging(), names.createBare());
         db.drop(staging());
       }
       leftovers = new Leftovers(db, names);
-      leftovers.recover();
+      leftovers.recoverAndListLiveClaims(); // live writes matter only once the lock is taken
       useTarget(creates() ? TargetTable.absent(db, table()) : TargetTable.existing(db, table()));
+      // A dynamic overwrite (Touched) replaces the days that get new rows. A table without a
+      // visible time column has no days, so all its rows are replaced.
       if (replaced instanceof Replaced.Touched && DynamicMode.isTimeless(target.table())) {
-        aimAt(new Replaced.All());
+        setReplaced(new Replaced.All());
       }
       checkEarly();
       return host;
     } catch (SqlFailure e) {
-      refused |= e.httpStatus() != 0;
+      refused |= wasAnswered(e);
       throw e.on(host);
     }
+  }
+
+  private static boolean wasAnswered(SqlFailure e) {
+    return e.httpStatus() != 0;
   }
 
   private void useTarget(TargetTable found) {
@@ -199,10 +205,11 @@ public final class StagedWrite {
     range = new RangeCommit(db, target, names, lock, read, views, remains, this::note);
   }
 
-  /** Without keys, bounds that cut other rows can be refused before any task runs. */
+  /** Refuses, before any task runs, a write that would destroy rows which it does not replace. */
   private void checkEarly() throws SqlFailure, InterruptedException {
     if (replaced instanceof Replaced.Times times && !target.upserts()) {
-      target.partitions().holding(times.ranges(), null);
+      // Without an upsert, whole partitions are dropped. This throws if they hold other rows too.
+      target.partitions().holding(times.ranges(), /* zone= */ null);
     } else if (aim == Plan.Aim.REPLACE_ALL) {
       TableOverwrite.requireNoneDetached(db, table());
     }
@@ -243,7 +250,8 @@ public final class StagedWrite {
   /**
    * Creates the staging table of a write that replaces the table's definition with all its rows.
    *
-   * @param statement null if only the recorded types change
+   * @param statement the CREATE TABLE for the staging table; null to copy the target's definition,
+   *     if only the columns' Spark types change
    */
   public void create(String statement) throws InterruptedException {
     if (!creates()) {
@@ -254,12 +262,12 @@ public final class StagedWrite {
 
   private void createStaging(String statement) throws InterruptedException {
     if (staging == null) {
-      remains.now(Remains.Kind.DROP_ALL);
+      remains.set(Remains.Kind.DROP_ALL);
       try {
         staging = new Staging(db, target, names, statement);
         isLikeTarget = aim == Plan.Aim.REPLACE_ALL && target.isLike(staging());
       } catch (SqlFailure e) {
-        throw notStaged(e.httpStatus() != 0, e.getMessage());
+        throw notStaged(wasAnswered(e), e.getMessage());
       }
       heartbeat.start(db, staging());
       LOG.info(
@@ -268,7 +276,8 @@ public final class StagedWrite {
   }
 
   /**
-   * Says what tasks must add to their rows.
+   * Chooses, and keeps for {@link #open}, how tasks number their rows so that the commit can leave
+   * out the duplicates of retries.
    *
    * @param columns the columns of the rows, without the designated timestamp
    * @param timedByServer whether the rows lack that timestamp
@@ -281,13 +290,8 @@ public final class StagedWrite {
           "a dynamic overwrite of table '%s' needs rows with their own times, and these get the server's. Set timestamp, or create the table with PARTITIONED BY (days(ts)). To replace all rows, set partitionOverwriteMode=static."
               .formatted(table()));
     }
-    Set<String> all =
-        Stream.concat(table.columns().keySet().stream(), columns.stream())
-            .map(Names::fold)
-            .collect(Collectors.toSet());
     serverTime = timedByServer;
-    boolean hasRoom = all.size() < QwpLimits.MAX_COLUMNS && !all.contains(Numbering.COLUMN);
-    if (hasRoom) {
+    if (Numbering.fits(table, columns)) {
       boolean keysTellRowsApart = !table.dedupKeys().isEmpty() && !serverTime;
       numbering = keysTellRowsApart ? Numbering.ATTEMPTS : Numbering.ROWS;
     }
@@ -299,7 +303,10 @@ public final class StagedWrite {
     return definition().dedupKeys();
   }
 
-  /** Notes that tasks fill the nulls of this key, and returns the high half for their UUIDs. */
+  /**
+   * Notes that tasks generate UUIDs for the nulls of this key column. Returns the upper 64 bits
+   * that they must use, by which the commit recognizes those UUIDs.
+   */
   public long expectFreshIds(String column) {
     freshIds = new FreshIds(column, UUID.randomUUID().getMostSignificantBits());
     return freshIds.highHalf();
@@ -311,16 +318,16 @@ public final class StagedWrite {
 
   /** Readies the staging table for the tasks. */
   public void open() throws InterruptedException {
-    createStaging(null);
+    createStaging(/* statement= */ null);
     mayGetRows = true;
     try {
-      staging.number(numbering, serverTime);
+      staging.addHiddenColumn(numbering, serverTime);
     } catch (SqlFailure e) {
-      throw notStaged(e.httpStatus() != 0, e.getMessage());
+      throw notStaged(wasAnswered(e), e.getMessage());
     }
   }
 
-  /** After {@link #open}, makes an overwrite keep its table, as grants or live views would. */
+  /** After {@link #open}, makes an overwrite work in place, so that a trial can test that path. */
   public void ruleOutSwap() {
     isLikeTarget = false;
   }
@@ -329,8 +336,8 @@ public final class StagedWrite {
   public void commit(Committed sent) throws InterruptedException {
     mayGetRows = sent.repeated();
     try {
-      NewRows rows = staging.rows(sent);
-      TimeRanges replacedTimes = creates() ? createTable(rows) : change(rows);
+      NewRows rows = staging.awaitRows(sent);
+      TimeRanges replacedTimes = creates() ? createTable(rows) : changeTable(rows);
       sweep(replacedTimes);
       committed = true;
     } catch (SqlFailure e) {
@@ -340,7 +347,7 @@ public final class StagedWrite {
 
   /** Commits a write that creates its table, and returns the replaced times. */
   private TimeRanges createTable(NewRows rows) throws SqlFailure, InterruptedException {
-    TableDescription finished = staging.finished(rows);
+    TableDescription finished = staging.finish(rows);
     heartbeat.stop();
     boolean gotName = TableCreation.commit(db, finished, table());
     Set<Plan.Fact> facts = EnumSet.noneOf(Plan.Fact.class);
@@ -348,7 +355,7 @@ public final class StagedWrite {
     addIf(facts, Plan.Fact.IF_NOT_EXISTS, rival == TableCreation.Rival.IS_LEFT_ALONE);
     addIf(facts, Plan.Fact.MAY_JOIN, rival != TableCreation.Rival.FAILS_IT);
     plan = Plan.of(aim, facts);
-    String taken =
+    String alreadyExists =
         "table '%s' already exists: another writer created it while this statement ran"
             .formatted(table());
     String advice =
@@ -356,16 +363,17 @@ public final class StagedWrite {
     if (plan == Plan.RENAME) {
       return TimeRanges.all();
     } else if (plan == Plan.GIVE_WAY) {
-      note("The " + taken + advice);
+      note("The " + alreadyExists + advice);
       return TimeRanges.none();
     } else if (plan == Plan.REFUSE) {
-      throw new SfException(ErrorCode.TABLE_MISMATCH, taken + advice);
+      throw new SfException(ErrorCode.TABLE_MISMATCH, alreadyExists + advice);
     }
-    return join(finished, rows, taken);
+    return writeToRivalTable(finished, rows, alreadyExists);
   }
 
-  /** Goes on as if the table of another writer had been there from the start. */
-  private TimeRanges join(TableDescription finished, NewRows rows, String taken)
+  /** Appends to, or overwrites, the table that another writer has created meanwhile. */
+  private TimeRanges writeToRivalTable(
+      TableDescription finished, NewRows rows, String alreadyExists)
       throws SqlFailure, InterruptedException {
     TargetTable found = TargetTable.existing(db, table());
     Optional<String> misfit = TableCreation.misfit(db, finished, found.table());
@@ -373,18 +381,18 @@ public final class StagedWrite {
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
           "%s, and %s, so nothing was written. Run the write again, which then follows that table."
-              .formatted(taken, misfit.get()));
+              .formatted(alreadyExists, misfit.get()));
     }
     boolean adds = rival == TableCreation.Rival.GETS_THE_ROWS;
-    aimAt(adds ? new Replaced.None() : new Replaced.All());
+    setReplaced(adds ? new Replaced.None() : new Replaced.All());
     useTarget(found);
-    NewRows own = staging.aimAt(found, finished, rows);
+    NewRows own = staging.retarget(found, finished, rows);
     heartbeat.start(db, staging());
-    TimeRanges times = change(own);
+    TimeRanges times = changeTable(own);
     if (own.count() > 0 || !adds) {
       note(
           "The %s, so the new rows were %s."
-              .formatted(taken, adds ? "added to it" : "put in place of its own"));
+              .formatted(alreadyExists, adds ? "added to it" : "put in place of its own"));
     }
     return times;
   }
@@ -396,7 +404,7 @@ public final class StagedWrite {
   }
 
   /** Commits a write to a table that exists, and returns the replaced times. */
-  private TimeRanges change(NewRows rows) throws SqlFailure, InterruptedException {
+  private TimeRanges changeTable(NewRows rows) throws SqlFailure, InterruptedException {
     TimeRanges times = replaced instanceof Replaced.All ? TimeRanges.all() : TimeRanges.none();
     DynamicMode mode = null;
     if (replaced instanceof Replaced.Times given) {
@@ -406,10 +414,10 @@ public final class StagedWrite {
       mode = new DynamicMode(db, target.table(), touched);
       times = mode.times(rows.from(target.table(), staging.span()));
     }
-    plan = Plan.of(aim, facts(times, rows));
+    plan = Plan.of(aim, lockAndGatherFacts(times, rows));
     switch (plan) {
       case APPEND -> {
-        // A creation that joins a rival's table was never promised a single transaction.
+        // A creation that has turned into an append was never promised a single transaction.
         boolean atomic = rival == null;
         range.append(staging, rows, leftovers, serverTime, atomic);
       }
@@ -421,7 +429,7 @@ public final class StagedWrite {
         range.replaceAllAfterBackup(staging);
       }
       case SWAP -> swap(rows);
-      default -> {}
+      default -> {} // NOTHING; the plans of a creation do not get here
     }
     if (mode != null) {
       warnOfColumn(mode, times);
@@ -430,15 +438,15 @@ public final class StagedWrite {
   }
 
   /** Takes the lock on the replaced times, so that the facts hold until the plan has run. */
-  private Set<Plan.Fact> facts(TimeRanges times, NewRows rows)
+  private Set<Plan.Fact> lockAndGatherFacts(TimeRanges times, NewRows rows)
       throws SqlFailure, InterruptedException {
     Set<Plan.Fact> facts = EnumSet.noneOf(Plan.Fact.class);
     addIf(facts, Plan.Fact.HAS_NEW_ROWS, rows.count() > 0);
     if (!times.isEmpty()) {
-      range.begin(times, rows);
-      addIf(facts, Plan.Fact.HAS_OLD_ROWS, range.before() > 0);
+      range.lockTimes(times, rows);
+      addIf(facts, Plan.Fact.HAS_OLD_ROWS, range.oldRowCount() > 0);
       boolean mayUpsert = aim != Plan.Aim.REDEFINE && rows.count() > 0;
-      addIf(facts, Plan.Fact.KEYS_COVER, mayUpsert && range.keysCover(staging, freshIds));
+      addIf(facts, Plan.Fact.KEYS_COVER, mayUpsert && range.prepareUpsert(staging, freshIds));
       addIf(
           facts, Plan.Fact.SWAP_LOSES_NOTHING, isLikeTarget && target.belongings(views).isEmpty());
     }
@@ -450,22 +458,24 @@ public final class StagedWrite {
   }
 
   private void swap(NewRows rows) throws SqlFailure, InterruptedException {
-    List<String> ended = aim == Plan.Aim.REDEFINE ? target.belongings(views) : List.of();
-    TableDescription finished = staging.finished(rows);
+    List<String> lostWithOldTable = aim == Plan.Aim.REDEFINE ? target.belongings(views) : List.of();
+    TableDescription finished = staging.finish(rows);
     List<String> rebuildable = views.before(range.claim().change(), TimeRanges.all());
+    // Store in the claim which views to refresh, in case this write dies during the swap.
     lock.announce(range.claim().invalidating(rebuildable));
     heartbeat.stop();
     overwrite().commit(finished, () -> views.after(rebuildable));
-    if (!ended.isEmpty()) {
+    if (!lostWithOldTable.isEmpty()) {
       note(
           "Table '%s' has a new definition, so a new table has taken its name. That ends %s; set these up again."
-              .formatted(table(), String.join(" and ", ended)));
+              .formatted(table(), String.join(" and ", lostWithOldTable)));
     }
   }
 
+  /** Warns if a dynamic overwrite took its days from a column that the user never chose. */
   private void warnOfColumn(DynamicMode mode, TimeRanges times) throws InterruptedException {
     try {
-      mode.warning(times, range.before()).ifPresent(this::note);
+      mode.warning(times, range.oldRowCount()).ifPresent(this::note);
     } catch (SqlFailure | SfException e) { // the write has succeeded
       LOG.warn("Cannot tell who chose the time of table '{}': {}", table(), e.getMessage());
     }
@@ -474,21 +484,25 @@ public final class StagedWrite {
   /**
    * After {@link #prepare}, removes the rows of {@link Replaced.Times} without new ones.
    *
-   * @param savesHistory whether to copy the views' rows first, if the times have no lower bound
+   * @param savesHistory whether to save the rows that materialized views will lose; applies only if
+   *     the times have no lower bound
    */
   public void delete(boolean savesHistory) throws InterruptedException {
     TimeRanges times = ((Replaced.Times) replaced).ranges();
     try {
       boolean hasRows = db.count(target.table(), times) > 0;
-      if (hasRows || !leftovers.recover().isEmpty()) { // a live write may yet bring rows
-        remains.now(Remains.Kind.DROP_ALL);
-        if (target.table().walEnabled() && tryCreateBareStaging()) {
+      // Even if the times are empty now, a live write may be about to fill them.
+      boolean needsLock = hasRows || !leftovers.recoverAndListLiveClaims().isEmpty();
+      if (needsLock) {
+        remains.set(Remains.Kind.DROP_ALL);
+        boolean hasStaging = target.table().walEnabled() && tryCreateBareStaging();
+        if (hasStaging) {
           heartbeat.start(db, staging());
         } else {
-          remains.now(Remains.Kind.NO_CLEANUP);
+          remains.set(Remains.Kind.NO_CLEANUP);
           lock.doWithoutClaim();
         }
-        plan = Plan.of(aim, facts(times, NewRows.none(staging())));
+        plan = Plan.of(aim, lockAndGatherFacts(times, NewRows.none(staging())));
         if (plan == Plan.REMOVE_AND_INSERT) {
           boolean lacksLowerBound = times.contains(Instant.EPOCH);
           range.delete(savesHistory && lacksLowerBound);
@@ -503,13 +517,17 @@ public final class StagedWrite {
     }
   }
 
-  /** A DELETE must also work for a login that may create no table, and on a disk that is full. */
+  /**
+   * Creates an empty staging table, which a DELETE needs only for its heartbeat. Returns false if
+   * the server refuses: a DELETE must also work for a login that may create no table, and on a full
+   * disk.
+   */
   private boolean tryCreateBareStaging() throws SqlFailure, InterruptedException {
     try {
       db.once().create(staging(), names.createBare());
       return true;
     } catch (SqlFailure e) {
-      if (e.httpStatus() == 0) {
+      if (!wasAnswered(e)) {
         throw e;
       }
       LOG.info("Deleting from table '{}' without a claim: {}", table(), e.describe());
@@ -518,10 +536,12 @@ public final class StagedWrite {
   }
 
   private SfException unchanged(SqlFailure e) throws InterruptedException {
-    return lock.wasLost() ? lock.lost(e) : target.unchanged(StagingSql.code(e), e.describe(), e);
+    return lock.wasLost()
+        ? lock.lostError(e)
+        : target.unchanged(StagingSql.code(e), e.describe(), e);
   }
 
-  /** Never throws, because the write has succeeded. */
+  /** Drops what dead writes have left. Never throws, because this write has succeeded. */
   private void sweep(TimeRanges times) {
     try {
       Set<String> left = leftovers.sweep(times);
@@ -555,47 +575,6 @@ public final class StagedWrite {
    */
   public void close() {
     heartbeat.stop();
-    boolean dropsTables = remains.kind() == Remains.Kind.DROP_ALL;
-    boolean dropsClaim = dropsTables || remains.kind() == Remains.Kind.KEEP_TABLES;
-    if (!dropsClaim) {
-      return;
-    }
-    remains.now(Remains.Kind.NO_CLEANUP);
-    boolean interrupted = Thread.interrupted();
-    // A claim that stays would put a known success in doubt, so a restart is waited out.
-    StagingSql cleanup = committed && !interrupted ? db : db.briefly();
-    try {
-      if (!creates()) {
-        cleanup.drop(names.claimTable());
-      }
-      if (dropsTables && replaced instanceof Replaced.All) {
-        cleanup.discard(plan == Plan.BACK_UP_AND_REPLACE ? names.backup() : names.copy());
-      }
-      if (dropsTables) {
-        dropStaging(cleanup);
-      }
-    } catch (SqlFailure | InterruptedException e) {
-      StagingSql.keepInterrupt(e);
-      LOG.warn(
-          "The staging table may be left on {} ({}). Run: {}",
-          db.host(),
-          e.toString(),
-          statement("DROP TABLE IF EXISTS %s", staging()));
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
-    }
-  }
-
-  /** Drops repeatedly, because late frames of killed tasks make the server recreate the table. */
-  private void dropStaging(StagingSql cleanup) throws SqlFailure, InterruptedException {
-    for (int i = 0; i < DROP_ATTEMPTS; i++) {
-      boolean existed = cleanup.discard(staging());
-      if (!existed || !mayGetRows) {
-        return;
-      }
-      db.clock().sleep(DROP_PAUSE_MILLIS);
-    }
+    new Cleanup(db, names, replaced, plan, creates(), committed, mayGetRows).run(remains);
   }
 }

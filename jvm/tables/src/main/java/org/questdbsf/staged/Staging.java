@@ -24,10 +24,18 @@ import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 
 /**
- * The staging table of a running write. One thread at a time.
+ * The staging table of a running write: a temporary table that collects the rows of Spark's tasks
+ * before they are moved to the user's table, the target. This class creates it, works out which of
+ * its rows are valid, and checks that the target can take them.
  *
- * <p>An overwrite first copies the rows that count to another table if a task or a frame may have
- * been repeated, or if the table has keys and the times of two tasks overlap.
+ * <p>Tasks may be retried and rows resent, so the table gets a hidden column, {@link
+ * Numbering#COLUMN}, which holds each row's task attempt and its number within the attempt. Only
+ * rows of committed attempts are valid, each once.
+ *
+ * <p>Call {@link #addHiddenColumn} before the tasks run, and {@link #awaitRows} after them. Then
+ * either the rows are copied into the target, or {@link #finish} makes a table that can take the
+ * target's name. "Keys" are deduplication keys, and "times" are designated timestamps. One thread
+ * at a time.
  */
 final class Staging {
   /** Bounds a transaction, which a server holds in memory during the merge. */
@@ -42,10 +50,10 @@ final class Staging {
   /** The staging table as it was created, without the hidden column or columns that rows add. */
   private final TableDescription created;
 
-  /** Changes only in {@link #aimAt}. */
+  /** Changes only in {@link #retarget}. */
   private TargetTable target;
 
-  /** The staging table once all rows are applied; null before {@link #rows}. */
+  /** The staging table once all rows are applied; null before {@link #awaitRows}. */
   private TableDescription table;
 
   private Numbering numbering = Numbering.NONE;
@@ -53,10 +61,13 @@ final class Staging {
   /** Whether numbered rows get their timestamps from the server. */
   private boolean serverTime;
 
-  /** One range from the first committed row to the last; empty before {@link #rows}. */
+  /** One range from the first committed row to the last; empty before {@link #awaitRows}. */
   private TimeRanges span = TimeRanges.none();
 
-  /** Whether the staging table may hold rows that the finished table must not have. */
+  /**
+   * Whether the table may hold invalid rows or duplicate keys, so that {@link #finish} must copy
+   * the valid rows.
+   */
   private boolean needsCopy;
 
   /** The staged rows of one task attempt, with their first and last stored timestamp. */
@@ -79,15 +90,18 @@ final class Staging {
     }
     this.created = db.require(name);
     if (target.table() != null) {
+      // The connector stores the Spark types of columns whose QuestDB types are ambiguous.
       RecordedTypes.copy(db.server(), target.table(), name);
     }
     if (create != null && target.skipsKeys()) {
-      setKeys(name, created.dedupKeys()); // the same keys, but in the target's SKIP mode
+      // The target keeps the first row of each key (DEDUP SKIP), so this table must too.
+      setKeys(name, created.dedupKeys());
     }
   }
 
-  /** Adds the hidden column. */
-  void number(Numbering how, boolean timedByServer) throws SqlFailure, InterruptedException {
+  /** Adds the hidden column, and makes it a key so that a resent row replaces itself. */
+  void addHiddenColumn(Numbering how, boolean timedByServer)
+      throws SqlFailure, InterruptedException {
     numbering = how;
     if (numbering != Numbering.NONE) {
       serverTime = timedByServer;
@@ -113,59 +127,87 @@ final class Staging {
             + (keys.isEmpty() ? "DISABLE" : "ENABLE %s KEYS(%s)".formatted(mode, list)));
   }
 
+  /**
+   * Waits until the server has applied a table's write-ahead log, and describes the table as of
+   * then.
+   */
   private TableDescription requireApplied(String tableName)
       throws SqlFailure, InterruptedException {
     if (!db.awaitApplied(tableName)) {
       throw target.unchanged("the server did not apply the new rows (see its log)");
     }
-    return db.findAtFloor(tableName)
-        .filter(now -> !tableName.equals(name) || now.identity().equals(created.identity()))
-        .orElseThrow(() -> target.unchanged("its staging table was dropped"));
+    TableDescription now = db.findAtFloor(tableName).orElse(null);
+    // If the staging table is dropped, a task's next row makes the server create another table of
+    // that name, which lacks the earlier rows.
+    boolean wasRecreated =
+        now != null && tableName.equals(name) && !now.identity().equals(created.identity());
+    if (now == null || wasRecreated) {
+      throw target.unchanged("its staging table was dropped");
+    }
+    return now;
   }
 
   /** Waits until all rows are applied, and checks them against what the tasks have sent. */
-  NewRows rows(Committed sent) throws SqlFailure, InterruptedException {
+  NewRows awaitRows(Committed sent) throws SqlFailure, InterruptedException {
     table = requireApplied(name);
     Set<Long> committed = sent.tasks().stream().map(Numbering::attempt).collect(Collectors.toSet());
     boolean numbered = numbering != Numbering.NONE;
-    boolean keyed = !created.dedupKeys().isEmpty();
-    boolean repeated = sent.repeated();
-    long count = 0;
-    for (Attempt attempt : stagedAttempts(numbered)) {
-      if (numbered && !committed.contains(attempt.id())) {
-        repeated = true;
-        continue;
-      }
-      count += attempt.rows();
-      Instant first = TimeRanges.time(attempt.first(), table);
-      if (keyed && span.contains(first)) {
-        needsCopy = true; // two tasks may have the same key
-      }
-      Instant start = span.isEmpty() ? first : span.start();
-      span = span.or(TimeRanges.of(start, TimeRanges.time(attempt.last() + 1, table)));
-    }
-    boolean filtersAttempts = numbered && (repeated || count > sent.rows());
-    // With the server's times, each row's number is a key, so the user's keys have merged nothing.
-    boolean hasUnmergedKeys = keyed && serverTime;
-    if (filtersAttempts || hasUnmergedKeys) {
-      needsCopy = true;
-    }
-    List<Long> attempts = filtersAttempts ? List.copyOf(committed) : List.of();
+    List<Attempt> staged = stagedAttempts(numbered);
+    List<Attempt> valid =
+        staged.stream().filter(attempt -> !numbered || committed.contains(attempt.id())).toList();
+    long count = valid.stream().mapToLong(Attempt::rows).sum();
+    boolean tasksOverlap = extendSpan(valid);
+
+    boolean hasFailedAttempts = valid.size() < staged.size();
+    boolean filtersAttempts =
+        numbered && (sent.repeated() || hasFailedAttempts || count > sent.rows());
+    // The hidden column is a key too, so equal keys of two tasks have not been merged. With the
+    // server's times it differs for every row, so not even those of one task have.
+    boolean mayHaveDuplicateKeys = !created.dedupKeys().isEmpty() && (tasksOverlap || serverTime);
+    needsCopy |= filtersAttempts || mayHaveDuplicateKeys;
+
+    List<Long> attemptFilter = filtersAttempts ? List.copyOf(committed) : List.of();
+    // The server stamps a resent row with a new time, so the row is staged twice. Such rows are
+    // counted again, by a query that takes one copy of each. They are copied in one transaction,
+    // because a cut between the two times would let both copies through.
     boolean restamped = filtersAttempts && serverTime;
     if (restamped) {
-      NewRows uncounted = new NewRows(name, attempts, restamped, count, List.of());
+      NewRows uncounted = new NewRows(name, attemptFilter, restamped, count, List.of());
       count = db.count(uncounted.from(table, TimeRanges.all()));
     }
+    requireCountMatches(sent, count);
+    List<Instant> cuts = restamped ? List.of() : cuts(count, sent.bytes());
+    return new NewRows(name, attemptFilter, restamped, count, cuts);
+  }
+
+  /**
+   * Extends {@link #span} over attempts that are sorted by their first time. Returns whether any of
+   * them overlap in time.
+   */
+  private boolean extendSpan(List<Attempt> attempts) {
+    boolean overlap = false;
+    for (Attempt attempt : attempts) {
+      Instant first = TimeRanges.time(attempt.first(), table);
+      Instant endExclusive = TimeRanges.time(attempt.last() + 1, table);
+      overlap |= span.contains(first);
+      Instant start = span.isEmpty() ? first : span.start();
+      span = span.or(TimeRanges.of(start, endExclusive));
+    }
+    return overlap;
+  }
+
+  private void requireCountMatches(Committed sent, long count) {
     boolean lacksRows = count < sent.rows() && !mayHaveFewerRows(sent);
     if (count > sent.rows() || lacksRows) {
       throw target.unchanged(
           "its tasks sent %s rows, but the staging table has %s".formatted(sent.rows(), count));
     }
-    List<Instant> cuts = restamped ? List.of() : cuts(count, sent.bytes());
-    return new NewRows(name, attempts, restamped, count, cuts);
   }
 
-  /** Keys, dead letters and a TTL each explain why fewer rows are staged than were sent. */
+  /**
+   * Keys, bad rows that were set aside, and a TTL each explain why fewer rows are staged than were
+   * sent.
+   */
   private boolean mayHaveFewerRows(Committed sent) {
     return !created.dedupKeys().isEmpty() || sent.mayDrop() || table.ttl().isPresent();
   }
@@ -174,10 +216,10 @@ final class Staging {
   private List<Attempt> stagedAttempts(boolean numbered) throws SqlFailure, InterruptedException {
     String time = "s." + identifier(table.designated().orElseThrow());
     String query =
-        "SELECT %s, count(), cast(min(%s) AS long), cast(max(%2$s) AS long) FROM %s s"
-            .formatted(numbered ? Numbering.ATTEMPT : "0", time, identifier(name));
+        "SELECT %s, count(), cast(min(%s) AS long), cast(max(%s) AS long) FROM %s s"
+            .formatted(numbered ? Numbering.ATTEMPT : "0", time, time, identifier(name));
     List<Attempt> found = new ArrayList<>();
-    for (List<Object> row : db.readAtFloors(query)) {
+    for (List<Object> row : db.readAtFloors(query)) { // waits out a log replay after a crash
       long rows = (Long) row.get(1);
       if (rows != 0) {
         found.add(new Attempt(row.get(0), rows, (Long) row.get(2), (Long) row.get(3)));
@@ -187,13 +229,17 @@ final class Staging {
     return found;
   }
 
+  /**
+   * The times at which to split the rows into transactions of about {@link #TRANSACTION_BYTES} or
+   * less.
+   */
   private List<Instant> cuts(long rows, long bytes) throws SqlFailure, InterruptedException {
     long transactions = bytes / TRANSACTION_BYTES + 1;
     long step = rows / transactions + 1;
     return db.slices(table, span, rows, step).stream().skip(1).map(TimeRanges::start).toList();
   }
 
-  /** The table as it is after {@link #rows}. */
+  /** The table as it is after {@link #awaitRows}. */
   TableDescription described() {
     return table;
   }
@@ -202,7 +248,7 @@ final class Staging {
     return created;
   }
 
-  /** From the first of the {@link #rows} to the last. */
+  /** From the first committed row to the last. */
   TimeRanges span() {
     return span;
   }
@@ -253,7 +299,8 @@ final class Staging {
       return;
     }
     Instant newest = db.newest(into, replaced.not()).orElse(Instant.EPOCH);
-    Instant newestStaged = span.edges().get(1).minusNanos(1);
+    Instant spanEndExclusive = span.edges().get(1);
+    Instant newestStaged = spanEndExclusive.minusNanos(1);
     TimeRanges expired =
         target.partitions().expired(Collections.max(List.of(newest, newestStaged)));
     long refused = countIn(rows, expired);
@@ -297,9 +344,9 @@ final class Staging {
 
   /**
    * Returns a table with just these rows and no hidden column: the staging table if possible, or
-   * else a copy.
+   * else a copy, in which case the staging table is dropped.
    */
-  TableDescription finished(NewRows rows) throws SqlFailure, InterruptedException {
+  TableDescription finish(NewRows rows) throws SqlFailure, InterruptedException {
     requireWhole(rows);
     if (!needsCopy) {
       return numbering == Numbering.NONE ? table : dropHiddenColumn(name);
@@ -307,7 +354,7 @@ final class Staging {
     db.createLike(names.copy(), name);
     TableDescription copy = dropHiddenColumn(names.copy());
     recordTypes(copy.name());
-    RowCopy filling = new RowCopy(db, rows, copy, null);
+    RowCopy filling = new RowCopy(db, rows, copy, /* claim= */ null);
     for (TimeRanges part : rows.parts(TimeRanges.all())) {
       filling.fill(part);
     }
@@ -327,16 +374,17 @@ final class Staging {
   }
 
   /**
-   * Makes the {@link #finished} table a staging table again, because another writer has created the
-   * target meanwhile. Returns the staged rows.
+   * Makes the result of {@link #finish} a staging table again, because another writer has created
+   * the target meanwhile. Returns the staged rows.
    */
-  NewRows aimAt(TargetTable rival, TableDescription finished, NewRows rows)
+  NewRows retarget(TargetTable rival, TableDescription finished, NewRows rows)
       throws SqlFailure, InterruptedException {
     target = rival;
     numbering = Numbering.NONE;
     if (!finished.name().equals(name)) {
       db.until(() -> db.find(name).isPresent(), StagingTables.rename(finished.name(), name));
     }
+    // The rows will be copied by the names of all columns of the target, so add the missing ones.
     for (Map.Entry<String, String> column : rival.table().columns().entrySet()) {
       if (finished.columnType(column.getKey()).isEmpty()) {
         db.repeatable(
@@ -346,7 +394,8 @@ final class Staging {
     }
     db.requireApplied(name);
     table = db.untilSteady(identifier(name), () -> db.require(name));
-    return new NewRows(name, List.of(), false, db.count(table, TimeRanges.all()), rows.cuts());
+    return new NewRows(
+        name, List.of(), /* restamped= */ false, db.count(table, TimeRanges.all()), rows.cuts());
   }
 
   private TableDescription dropHiddenColumn(String tableName)

@@ -18,16 +18,24 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 
 /**
- * The names of the tables that one staged write uses. The names derive from the target's name, so a
- * later write finds the tables that were left. The write's id ends in a checksum, so no table of a
- * user is taken for a staging table.
+ * The names of the temporary tables of one staged write, which collects its rows in a staging table
+ * before it changes the user's table, the target.
  *
+ * <p>The staging table is called {@code <target>_staging_<id>}, and the write's other tables add a
+ * suffix to that. So a later write can find what a crashed one has left. The id has six random hex
+ * digits and seven of a checksum, so that no table of a user is taken for a staging table.
+ *
+ * <p>A swap replaces the target by two renames: the target becomes {@link #old}, and then the table
+ * with the new rows gets the target's name. A claim is the write's lock, stored as a table. In a
+ * takeover, another write renames the claim of a write that has died.
+ *
+ * @param table the target
  * @param staging the table that receives the new rows
  */
 record StagingTables(String table, String staging) {
   /**
-   * So many characters of four bytes each, with the suffixes, still fit the server's limit for a
-   * name.
+   * The longest name of a target that is used uncut. Even at four bytes a character, it fits the
+   * server's limit for a name together with the suffixes.
    */
   private static final int NAME_CHARACTERS = 24;
 
@@ -36,8 +44,9 @@ record StagingTables(String table, String staging) {
   private static final int ID_DIGITS = 13;
 
   /**
-   * What follows the prefix. Eight digits are an id of 0.3.0, or a date in a user's own table such
-   * as {@code t_staging_20240101}. Such tables are reported, but never touched.
+   * What follows the prefix. Eight digits are an id of release 0.3.0 of this connector, or a date
+   * in a user's own table such as {@code t_staging_20240101}. Such tables are reported, but never
+   * touched.
    */
   private static final Pattern SUFFIX =
       Pattern.compile(
@@ -55,7 +64,7 @@ record StagingTables(String table, String staging) {
   private static String withChecksum(String start) {
     CRC32 checksum = new CRC32();
     checksum.update(Names.fold(start).getBytes(StandardCharsets.UTF_8));
-    return "%s%07x".formatted(start, checksum.getValue() >>> 4);
+    return "%s%07x".formatted(start, checksum.getValue() >>> 4); // 28 bits are seven digits
   }
 
   /** The writes that made any of these tables, which {@link #list} has found. */
@@ -70,7 +79,12 @@ record StagingTables(String table, String staging) {
         .toList();
   }
 
-  /** Tables that look as if 0.3.0 had stopped between its renames. Its ids had no checksum. */
+  /**
+   * Finds a swap that release 0.3.0, whose ids had no checksum, seems to have left between its
+   * renames.
+   *
+   * @param ids the result of {@link #list}
+   */
   static Optional<StagingTables> legacySwap(String table, Map<String, Long> ids) {
     return ids.keySet().stream()
         .filter(LEGACY_NAME.asMatchPredicate())
@@ -79,6 +93,10 @@ record StagingTables(String table, String staging) {
         .findAny();
   }
 
+  /**
+   * Whether {@link #old} exists and was created before the staging table, as a former target was.
+   * The server's table ids ascend.
+   */
   private boolean hasOlderTableAside(Map<String, Long> ids) {
     return ids.getOrDefault(old(), Long.MAX_VALUE) < ids.get(staging);
   }
@@ -97,7 +115,10 @@ record StagingTables(String table, String staging) {
     return staging + "_old";
   }
 
-  /** The table for the rows that count, if the staging table has other rows too. */
+  /**
+   * The table to which the valid rows are copied, if the staging table may also have duplicates or
+   * rows of failed tasks.
+   */
   String copy() {
     return staging + "_copy";
   }
@@ -118,7 +139,7 @@ record StagingTables(String table, String staging) {
    * The claim's name after a takeover. No name is used twice, so each takeover locks the previous
    * holder out.
    */
-  String takenFrom(String claim) {
+  String nextClaimName(String claim) {
     String taken = staging + "_taken";
     if (!claim.startsWith(taken)) {
       return taken;
@@ -135,7 +156,10 @@ record StagingTables(String table, String staging) {
     return staging + "_backup";
   }
 
-  /** Creates the staging table without the table's columns, for a heartbeat. */
+  /**
+   * The SQL for a staging table that gets no rows. It serves to test a host, or to log the
+   * transactions that show a DELETE to be alive.
+   */
   String createBare() {
     return statement("CREATE TABLE %s (ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY YEAR WAL", staging);
   }
@@ -150,7 +174,10 @@ record StagingTables(String table, String staging) {
     return staging + "_late_" + number;
   }
 
-  /** The ids of a table and of the tables of all its staged writes, by name in any case. */
+  /**
+   * The server's ids of a table and of the tables of all its staged writes, by case-insensitive
+   * name.
+   */
   static Map<String, Long> list(SqlOverHttp sql, Endpoint host, String table)
       throws SqlFailure, InterruptedException {
     String prefix = prefix(table);
@@ -174,11 +201,11 @@ record StagingTables(String table, String staging) {
    * run, or how often the statements will run. So nothing is dropped, and the last rename undoes
    * the first if there was no staging table to take the name.
    */
-  String howToFinish(String fresh) {
+  String howToFinish(String newRowsTable) {
     String aside = staging + "_aside";
     return ("To finish, run each of these statements, even if one fails. They drop nothing, and"
             + " whatever has the table's name is kept as '%s': %s; %s; %s;")
-        .formatted(aside, rename(table, aside), rename(fresh, table), rename(aside, table));
+        .formatted(aside, rename(table, aside), rename(newRowsTable, table), rename(aside, table));
   }
 
   static String rename(String from, String to) {

@@ -21,13 +21,17 @@ import org.questdbsf.staged.server.StagingSql;
 import org.slf4j.Logger;
 
 /**
- * Gives a staging table the name of a table that does not exist, so that the new table appears with
- * all its rows.
+ * Creates a table together with its rows, as for CREATE TABLE AS SELECT. The rows are first written
+ * to a temporary staging table. Once that table is finished, {@link #commit} renames it, so the new
+ * table appears with all its rows.
  *
- * <p>If another writer takes the name first, {@link Rival} says what happens. A {@code saveAsTable}
- * first waits a while for another statement that is creating the table. The dynamic mode creates
- * its table before the rows, so that several jobs can bring their days at once. So does a {@code
- * saveAsTable} with slots, whose rows may arrive after the job.
+ * <p>The rest of this class deals with a rival: another writer that creates the same table at the
+ * same time. {@link #await} waits for a rival that has started earlier. If a rival takes the name
+ * first, {@link Rival} says what happens, and {@link #misfit} whether its table can take the rows.
+ *
+ * <p>Two kinds of write create their table before the rows instead: a dynamic overwrite, so that
+ * several jobs can bring their days at once, and a {@code saveAsTable} that buffers rows on disk,
+ * because those may arrive after the job.
  */
 public final class TableCreation {
   private static final Logger LOG = EscapingLogger.of(TableCreation.class);
@@ -65,7 +69,7 @@ public final class TableCreation {
       String from = column.getValue();
       String to = rival.columnType(name).orElse(null);
       if (to == null) {
-        continue;
+        continue; // the column will be added to the rival's table
       }
       if (!copiesUnchanged(from, to)) {
         return Optional.of("its column '%s' is %s, and not %s".formatted(name, to, from));
@@ -93,6 +97,7 @@ public final class TableCreation {
     return table.dedupKeys().stream().map(Names::fold).collect(Collectors.toSet());
   }
 
+  /** The Spark types that the connector has stored for a table's columns, by lower-case name. */
   private static Map<String, RecordedType> recorded(StagingSql db, TableDescription table)
       throws SqlFailure, InterruptedException {
     Map<String, RecordedType> types = new HashMap<>();
@@ -107,6 +112,7 @@ public final class TableCreation {
   static boolean commit(StagingSql db, TableDescription finished, String table)
       throws SqlFailure, InterruptedException {
     try {
+      // If the answer is lost, the rename is sent again unless the id shows that it has worked.
       db.until(
           () -> db.find(table).filter(now -> now.id() == finished.id()).isPresent(),
           StagingTables.rename(finished.name(), table));
@@ -121,28 +127,32 @@ public final class TableCreation {
   }
 
   /**
-   * Waits, for a bounded time, while another statement is creating a table. Spark chooses between
-   * an append and a creation by whether the table exists, and does not say which the user allows.
+   * Waits, for a bounded time, while another statement is creating a table. Spark's {@code
+   * saveAsTable} chooses between an append and a creation by whether the table exists, and does not
+   * tell the connector which the user allows. After the wait, Spark can make that choice itself.
+   *
+   * <p>A live statement regularly logs a transaction in its staging table, as a heartbeat. The wait
+   * ends when the table exists, no staging table is left, or all heartbeats have stopped.
    *
    * @return whether there was such a statement
    */
   public static boolean await(SqlOverHttp sql, Endpoint host, String table)
       throws SqlFailure, InterruptedException {
     StagingSql db = new StagingSql(sql, host, ServerTables.TIMEOUT_MILLIS);
-    Map<StagingTables, Long> logged = new HashMap<>();
+    Map<StagingTables, Long> transactionsSeen = new HashMap<>();
     Wait silence = db.poll().atMost(Heartbeat.SILENCE_MILLIS);
     for (Wait wait = db.poll(); !silence.isOver() && !wait.isOver(); wait.pause()) {
       Set<String> tables = StagingTables.list(sql, host, table).keySet();
       if (tables.isEmpty() || tables.contains(table)) {
         break;
       }
-      if (logged.isEmpty()) {
+      if (transactionsSeen.isEmpty()) {
         LOG.info("Waiting for another statement that may be creating table '{}'.", table);
       }
       List<StagingTables> others = StagingTables.owners(table, tables);
       for (StagingTables other : others) {
         Long now = db.logged(other.staging());
-        Long before = logged.put(other, now);
+        Long before = transactionsSeen.put(other, now);
         if (!now.equals(before)) { // a new write, or a heartbeat
           silence.extend();
         }
@@ -151,6 +161,6 @@ public final class TableCreation {
         break;
       }
     }
-    return !logged.isEmpty();
+    return !transactionsSeen.isEmpty();
   }
 }

@@ -22,8 +22,16 @@ import org.questdbsf.staged.server.TimeRanges;
 import org.slf4j.Logger;
 
 /**
- * Replaces all rows of a table: a staging table takes its name. Renaming copies no row, so it takes
- * no longer for a large table, and unlike TRUNCATE it can be undone. An instance serves one call.
+ * Replaces all rows of a table, the target, by a swap of two renames. First the target is renamed
+ * to {@link StagingTables#old}. Then the staging table, which holds the new rows, gets the target's
+ * name. Renaming copies no row, so it takes no longer for a large table, and unlike TRUNCATE it can
+ * be undone.
+ *
+ * <p>Between the renames the name is free, and a row of another writer makes the server create a
+ * table with that name. Such a "late table" is renamed out of the way.
+ *
+ * <p>{@link #commit} runs the swap, and {@link #recover} repairs one that stopped halfway. {@link
+ * #backUp} serves overwrites that cannot swap. An instance serves one call.
  */
 public final class TableOverwrite {
   private static final Logger LOG = EscapingLogger.of(TableOverwrite.class);
@@ -35,12 +43,12 @@ public final class TableOverwrite {
   private record Changed(Party table, String how) {}
 
   private final TargetTable target;
-  private final ReadRows read;
+  private final ReadRows read; // what the job has read from the target itself
   private final StagingTables names;
-  private final Consumer<String> notes;
-  private final Remains remains;
+  private final Consumer<String> notes; // takes warnings for the user
+  private final Remains remains; // which temporary tables the cleanup must keep after a failure
 
-  /** Waits only briefly for the server once the swap begins. */
+  /** {@link #commit} replaces this by a copy that gives up sooner in an outage. */
   private StagingSql db;
 
   /** The name of the table with the new rows; null before {@link #commit}. */
@@ -62,9 +70,10 @@ public final class TableOverwrite {
   }
 
   /**
-   * Deals with an overwrite that has stopped between its two renames. If the table's name is still
-   * free, the old table gets the name back. Otherwise the server may have created the table with
-   * that name, and a new write must not copy its definition.
+   * Repairs an overwrite that has stopped between its two renames, after giving it {@link
+   * #SWAP_MILLIS} to go on. If the table's name is still free, the old table gets it back. If not,
+   * the name may belong to a late table, whose definition a new write must not copy, so the user
+   * must decide.
    *
    * @return whether the table exists
    * @throws SfException TABLE_MISMATCH if the user must decide
@@ -74,7 +83,9 @@ public final class TableOverwrite {
     for (long waited = 0; ; waited += StagingSql.POLL_MILLIS) {
       Map<String, Long> ids = StagingTables.list(sql, host, table);
       Set<String> tables = ids.keySet();
-      boolean exists = tables.remove(table);
+      boolean exists = tables.remove(table); // leaves only the temporary tables
+      // The names that release 0.3.0 gave its tables could be a user's own, so those are never
+      // renamed.
       Optional<StagingTables> legacySwap = StagingTables.legacySwap(table, ids);
       if (legacySwap.isPresent()) {
         throw undecided(legacySwap.get(), tables);
@@ -90,19 +101,20 @@ public final class TableOverwrite {
         }
         return exists;
       } else if (waited >= SWAP_MILLIS) {
-        StagingTables names = stopped.get(0);
         if (exists || stopped.size() > 1) {
-          throw undecided(names, tables);
+          throw undecided(stopped.get(0), tables);
         }
-        sql.query(host, StagingTables.rename(names.old(), table));
-        LOG.warn(
-            "An earlier overwrite left table '{}' as '{}'; it is renamed back.",
-            table,
-            names.old());
+        renameBack(sql, host, stopped.get(0).old(), table);
         return true;
       }
       sql.context().clock().sleep(StagingSql.POLL_MILLIS);
     }
+  }
+
+  private static void renameBack(SqlOverHttp sql, Endpoint host, String old, String table)
+      throws SqlFailure, InterruptedException {
+    sql.query(host, StagingTables.rename(old, table));
+    LOG.warn("An earlier overwrite left table '{}' as '{}'; it is renamed back.", table, old);
   }
 
   private static boolean isBetweenRenames(StagingTables names, Set<String> tables) {
@@ -145,17 +157,20 @@ public final class TableOverwrite {
                 "CREATE TABLE %s AS (SELECT * FROM %s) TIMESTAMP(%s)",
                 names.backup(), table.name(), table.designated().orElseThrow())
             + " PARTITION BY %s BYPASS WAL".formatted(table.partitionBy());
+    // If the server crashes meanwhile, the copy is made again once the table has replayed its log.
     db.createFrom(table.name(), names.backup(), () -> db.atFloors(copy));
   }
 
   /**
-   * Puts a table in the target's place.
+   * Swaps the finished staging table into the target's place, and drops the old table. If another
+   * writer turns out to have changed the old table, swaps back and throws.
    *
    * @param afterRename runs if the target has lost its name, if only for a moment
    */
   void commit(TableDescription finished, Runnable afterRename)
       throws SqlFailure, InterruptedException {
     staging = finished.name();
+    // The Spark types that the connector stores for the columns must follow the new name.
     RecordedTypes.renameTable(db.server(), finished, names.table());
     target.requireSame();
     read.requireSame(TimeRanges.all());
@@ -163,7 +178,7 @@ public final class TableOverwrite {
     TableSwap swap = new TableSwap(db.sql(), db.host(), names);
     Party fresh = new Party(staging, finished.id());
     // From here on, the write's tables may be the only tables that have the rows.
-    remains.now(Remains.Kind.KEEP_TABLES);
+    remains.set(Remains.Kind.KEEP_TABLES);
     try {
       exchange(swap, new Party(names.old(), target.table().id()), fresh);
       Optional<Changed> changed = dropUnlessChanged(names.old());
@@ -173,7 +188,7 @@ public final class TableOverwrite {
             "%s. The new rows, and any that others wrote just now, are in table '%s'"
                 .formatted(changed.get().how, staging));
       }
-      remains.now(Remains.Kind.DROP_ALL);
+      remains.set(Remains.Kind.DROP_ALL);
     } finally {
       swap.lateTables().forEach(this::settleLateTable);
       if (swap.hasRenamed()) {
@@ -189,10 +204,10 @@ public final class TableOverwrite {
       swap.exchange(outgoing, incoming);
     } catch (SqlFailure e) {
       boolean keepsOld = undo(swap, outgoing, incoming);
-      throw new SfException(StagingSql.code(e), unfinished(swap, keepsOld, e.describe()), e);
+      throw new SfException(StagingSql.code(e), failureMessage(swap, keepsOld, e.describe()), e);
     } catch (InterruptedException e) {
       boolean keepsOld = undo(swap, outgoing, incoming);
-      LOG.error("{}", unfinished(swap, keepsOld, "interrupted"));
+      LOG.error("{}", failureMessage(swap, keepsOld, "interrupted"));
       throw e;
     }
   }
@@ -200,10 +215,11 @@ public final class TableOverwrite {
   /** Takes a failed exchange back. Returns whether that has left the name with the old rows. */
   private boolean undo(TableSwap swap, Party outgoing, Party incoming) throws InterruptedException {
     boolean undone = swap.undo(outgoing, incoming);
+    // If the failed exchange was itself the swap back, undoing it leaves the new rows in place.
     return undone && incoming.name().equals(staging);
   }
 
-  private String unfinished(TableSwap swap, boolean keepsOld, String why) {
+  private String failureMessage(TableSwap swap, boolean keepsOld, String why) {
     String where =
         keepsOld
             ? "The table keeps its old rows, and all new rows are in table '%s'".formatted(staging)
@@ -229,7 +245,7 @@ public final class TableOverwrite {
       TableDescription now = db.require(old);
       Optional<String> change =
           db.detached(old).isEmpty()
-              ? change(now)
+              ? describeChange(now)
               : Optional.of("a partition was detached meanwhile");
       if (change.isPresent()) {
         return Optional.of(new Changed(new Party(old, now.id()), change.get()));
@@ -244,7 +260,8 @@ public final class TableOverwrite {
     return Optional.empty();
   }
 
-  private Optional<String> change(TableDescription now) throws SqlFailure, InterruptedException {
+  private Optional<String> describeChange(TableDescription now)
+      throws SqlFailure, InterruptedException {
     if (target.isAltered(now)) {
       return Optional.of(TargetTable.ALTERED);
     }

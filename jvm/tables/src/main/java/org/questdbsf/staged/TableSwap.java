@@ -10,10 +10,10 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 
 /**
- * Passes a table's name from one table to another. The server cannot do that in one step. Between
- * the two renames the name is free, and another writer's row makes the server create a table with
- * that name. Such a late table holds acknowledged rows, so it is moved out of the way and not
- * dropped.
+ * Passes a table's name from one table to another, so that an overwrite can put a table with new
+ * rows in place of the old one. The server cannot do that in one step. Between the two renames the
+ * name is free, and another writer's row makes the server create a table with that name. Such a
+ * "late table" holds acknowledged rows, so it is moved out of the way and not dropped.
  *
  * <p>The answer to a rename may be lost, so after any failure the ids of the tables tell what has
  * happened. Blocking and interruptible; one thread at a time.
@@ -39,14 +39,20 @@ final class TableSwap {
     this.names = names;
   }
 
-  /** A table in the swap: its id, and the name that it has while it stands aside. */
+  /**
+   * One of the two tables: its name while the other one has the contested name, and its id, which
+   * renames do not change.
+   */
   record Party(String name, long id) {}
 
-  /** Renames the table to {@code outgoing}, and gives its name to {@code incoming}. */
+  /**
+   * Moves {@code outgoing}, which has the contested name {@code names.table()}, to its own name,
+   * and gives the contested name to {@code incoming}.
+   */
   void exchange(Party outgoing, Party incoming) throws SqlFailure, InterruptedException {
     moveAside(outgoing);
     renamed = true;
-    install(incoming, outgoing, false);
+    install(incoming, outgoing, /* undoing= */ false);
   }
 
   /**
@@ -54,7 +60,7 @@ final class TableSwap {
    */
   boolean undo(Party outgoing, Party incoming) throws InterruptedException {
     try {
-      return install(outgoing, incoming, true);
+      return install(outgoing, incoming, /* undoing= */ true);
     } catch (SqlFailure e) {
       return false;
     }
@@ -107,13 +113,15 @@ final class TableSwap {
         if (undoing && isAt(ids, names.table(), displaced)) {
           return false;
         }
-        // If the old table has moved on, this write has stalled, and the name is another write's.
+        // If the old table is no longer where this write put it, another write has found this one
+        // stalled and has repaired the swap. The table that has the name then is no late table.
         boolean overtaken = !undoing && !ids.containsKey(displaced.name());
         boolean incomingIsGone = !ids.containsKey(incoming.name());
         if (overtaken || incomingIsGone || lateTables == MAX_LATE_TABLES) {
           throw e;
         }
-        // The server reserves the name of a new table before it lists the table.
+        // Move a late table away, and retry at once. If none is listed, pause and retry: the server
+        // reserves the name of a new table before it lists the table.
         boolean freedName = ids.containsKey(names.table()) && moveLateTable();
         if (!freedName) {
           attempt++;
@@ -123,6 +131,7 @@ final class TableSwap {
     }
   }
 
+  /** Renames the late table that has the contested name, and returns whether that has worked. */
   private boolean moveLateTable() throws SqlFailure, InterruptedException {
     lateTables++;
     String name = names.late(lateTables);

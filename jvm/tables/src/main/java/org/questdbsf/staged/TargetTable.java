@@ -5,6 +5,7 @@ import static org.questdbsf.staged.server.StagingSql.statement;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -16,10 +17,14 @@ import org.questdbsf.staged.server.Partitions;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.Views;
 
-/** The table of a staged write, as it was when the write began. One thread at a time. */
+/**
+ * A snapshot of the definition of the user's table, taken when a staged write begins. Such a write
+ * collects its rows in a temporary table, and changes this target only at the end. The snapshot
+ * tells what the target supports, and whether someone has altered it since. One thread at a time.
+ */
 final class TargetTable {
   /**
-   * What comparisons of definitions ignore: the table's name, which a rename changes, and
+   * What comparisons of definitions ignore: the table's name, which a rename changes, and symbol
    * capacities, which the server raises itself.
    */
   private static final Pattern INCIDENTAL = Pattern.compile("^[^(]*| CAPACITY [0-9]+");
@@ -41,10 +46,15 @@ final class TargetTable {
 
   static TargetTable existing(StagingSql db, String given) throws SqlFailure, InterruptedException {
     String name = db.require(given).name();
-    absent(db, name).requireApplied(); // LIKE does not see an ALTER that is still in the log
+    // The temporary table is made by CREATE TABLE (LIKE ...), which does not see an ALTER that is
+    // still in the write-ahead log. Waiting for the log needs only the name.
+    TargetTable nameOnly = absent(db, name);
+    nameOnly.requireApplied();
+    // untilSteady repeats the lookup if the server was replaying that log after a crash.
     return db.untilSteady(Sql.identifier(name), () -> new TargetTable(db, name, db.require(name)));
   }
 
+  /** A target that the write has yet to create. */
   static TargetTable absent(StagingSql db, String name) throws SqlFailure, InterruptedException {
     return new TargetTable(db, name, null);
   }
@@ -72,10 +82,10 @@ final class TargetTable {
     return !table.dedupKeys().isEmpty() && !ddl.isEmpty() && !skipsKeys();
   }
 
-  /** What belongs to the table, and does not pass to another table that takes its name. */
+  /** What would be lost if another table took the name of this one, as phrases for a warning. */
   List<String> belongings(Views views) throws SqlFailure, InterruptedException {
     List<String> found = new ArrayList<>();
-    if (db.release().mayHavePolicies()) {
+    if (db.release().mayHavePolicies()) { // the server may be QuestDB Enterprise
       found.add("its grants");
     }
     String clauses = ddl.substring(ddl.indexOf("\n)") + 1); // after the columns and their names
@@ -85,11 +95,12 @@ final class TargetTable {
     if (clauses.contains("STORAGE POLICY")) {
       found.add("its storage policy");
     }
-    views
-        .live(name)
-        .ifPresentOrElse(
-            live -> live.forEach(view -> found.add("its live view '" + view + "'")),
-            () -> found.add("any live views"));
+    Optional<List<Object>> liveViews = views.live(name);
+    if (liveViews.isPresent()) {
+      liveViews.get().forEach(view -> found.add("its live view '" + view + "'"));
+    } else { // this login may not list them
+      found.add("any live views");
+    }
     return found;
   }
 
@@ -98,10 +109,15 @@ final class TargetTable {
     return !ddl.isEmpty() && ddl(other).equals(ddl);
   }
 
-  /** Throws if the table has another definition by now, or applies nothing. */
+  /**
+   * Throws if the table has another definition by now, or the server does not apply its write-ahead
+   * log.
+   */
   void requireSame() throws SqlFailure, InterruptedException {
     requireApplied();
-    if (db.untilSteady(Sql.identifier(name), () -> isAltered(db.find(name).orElse(null)))) {
+    boolean altered =
+        db.untilSteady(Sql.identifier(name), () -> isAltered(db.find(name).orElse(null)));
+    if (altered) {
       throw unchanged(ALTERED);
     }
   }
@@ -116,7 +132,10 @@ final class TargetTable {
         || !ddl(now.name()).equals(ddl);
   }
 
-  /** A suspended table would take a change, and apply it whenever it is resumed. */
+  /**
+   * Throws if the table is suspended, because it would take a change, and apply it whenever it is
+   * resumed.
+   */
   void requireRunning() throws SqlFailure, InterruptedException {
     String suspended = "SELECT 1 FROM wal_tables() WHERE suspended AND name = " + literal(name);
     if (!db.rows(suspended).isEmpty()) {
@@ -124,7 +143,10 @@ final class TargetTable {
     }
   }
 
-  /** The table's log may hold an ALTER that was acknowledged, and that no query shows yet. */
+  /**
+   * Waits until the table's log is applied. It may hold an ALTER that was acknowledged, and that no
+   * query shows yet.
+   */
   private void requireApplied() throws SqlFailure, InterruptedException {
     if (!db.awaitApplied(name)) {
       throw unchanged(

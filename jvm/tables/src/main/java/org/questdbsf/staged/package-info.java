@@ -13,9 +13,9 @@
  *       {@code TableOverwrite} replaces the whole table by a {@code TableSwap}. {@code
  *       TableCreation} gives the staging table a free name.
  *   <li>Other writes: a {@code RangeLock} is a stored {@code Claim} with a {@code Heartbeat}.
- *   <li>Failures: {@code Remains} says which of a write's {@code StagingTables} must stay, and
- *       {@code Leftovers} deals with the tables of dead writes. {@code Rollback} drops the empty
- *       table of a failed statement.
+ *   <li>Failures: {@code Remains} says which of a write's {@code StagingTables} must stay, {@code
+ *       Cleanup} drops the others, and {@code Leftovers} deals with the tables of dead writes.
+ *       {@code Rollback} drops the empty table of a failed statement.
  * </ul>
  *
  * <p>May depend on: {@code metadata}, {@code net}, {@code net.sql}, {@code staged.server}, {@code

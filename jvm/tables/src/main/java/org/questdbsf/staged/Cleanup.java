@@ -1,0 +1,83 @@
+package org.questdbsf.staged;
+
+import static org.questdbsf.staged.server.StagingSql.statement;
+
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.server.StagingSql;
+import org.slf4j.Logger;
+
+/**
+ * Drops the temporary tables of a {@link StagedWrite} that has ended. These are the staging table,
+ * which collected the new rows, and the claim, a small table that locks the user's table. A write
+ * that replaces all rows may also have a backup of the old rows, or a copy of the new ones without
+ * duplicates.
+ *
+ * @param replaced the old rows that the write was to remove
+ * @param plan how the write was to be committed; null if it did not get that far
+ * @param creates whether the write was to create the user's table, which takes no claim
+ * @param committed whether the write has succeeded
+ * @param mayGetRows whether killed tasks or lost connections may still deliver rows
+ */
+record Cleanup(
+    StagingSql db,
+    StagingTables names,
+    Replaced replaced,
+    Plan plan,
+    boolean creates,
+    boolean committed,
+    boolean mayGetRows) {
+  private static final Logger LOG = EscapingLogger.of(StagedWrite.class);
+  private static final int DROP_ATTEMPTS = 10;
+  private static final long DROP_PAUSE_MILLIS = 1500;
+
+  /**
+   * Drops the tables, except those that {@code remains} says a failed write must keep. Works on an
+   * interrupted thread too, and only logs a failed statement.
+   */
+  void run(Remains remains) {
+    boolean dropsTables = remains.kind() == Remains.Kind.DROP_ALL;
+    boolean dropsClaim = dropsTables || remains.kind() == Remains.Kind.KEEP_TABLES;
+    if (!dropsClaim) {
+      return;
+    }
+    remains.set(Remains.Kind.NO_CLEANUP); // a second call does nothing
+    boolean interrupted = Thread.interrupted();
+    // A claim that stays makes the next write believe that this one died. So after a success the
+    // cleanup waits out a restart of the server, and otherwise it gives up soon.
+    StagingSql cleanup = committed && !interrupted ? db : db.briefly();
+    try {
+      if (!creates) {
+        cleanup.drop(names.claimTable());
+      }
+      if (dropsTables && replaced instanceof Replaced.All) {
+        cleanup.discard(plan == Plan.BACK_UP_AND_REPLACE ? names.backup() : names.copy());
+      }
+      if (dropsTables) {
+        dropStaging(cleanup);
+      }
+    } catch (SqlFailure | InterruptedException e) {
+      StagingSql.keepInterrupt(e);
+      LOG.warn(
+          "The staging table may be left on {} ({}). Run: {}",
+          db.host(),
+          e.toString(),
+          statement("DROP TABLE IF EXISTS %s", names.staging()));
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  /** Drops repeatedly, because late rows of killed tasks make the server recreate the table. */
+  private void dropStaging(StagingSql cleanup) throws SqlFailure, InterruptedException {
+    for (int i = 0; i < DROP_ATTEMPTS; i++) {
+      boolean existed = cleanup.discard(names.staging());
+      if (!existed || !mayGetRows) {
+        return;
+      }
+      db.clock().sleep(DROP_PAUSE_MILLIS);
+    }
+  }
+}
