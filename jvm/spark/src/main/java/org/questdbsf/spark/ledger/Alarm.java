@@ -8,9 +8,9 @@ import org.questdbsf.spark.report.Json;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * Committed rows that the sink cannot deliver. The alarm has a file, which says where to read the
- * source again. The alarm stands until somebody deletes that file, because the sink cannot see a
- * repair.
+ * Tells the user that rows which Spark has committed may be missing from QuestDB. Each alarm has a
+ * file in the checkpoint, which says from which offsets to read the source again. The alarm stays
+ * active until somebody deletes that file, because the sink cannot see a repair.
  *
  * @param state LOST, or ORPHANED if the rows may still be on a disk that no executor has
  * @param cause one sentence, without its period
@@ -21,6 +21,7 @@ public record Alarm(Verdict.State state, long sinceMillis, String cause, BatchSt
     return "%s-%s.json".formatted(state.word(), from.batch());
   }
 
+  /** Whether this alarm reports these slots (directories of unsent rows) as out of reach. */
   boolean isAbout(UnfoundSlots slots) {
     return state == Verdict.State.ORPHANED && from.batch() == slots.from().batch();
   }
@@ -31,8 +32,9 @@ public record Alarm(Verdict.State state, long sinceMillis, String cause, BatchSt
         state, Instant.ofEpochMilli(sinceMillis), cause + ". " + firstBatch(), advice(file));
   }
 
-  /** The offsets come last, since they may be so long that a log cuts them. */
+  /** The text for the log. The offsets come last, since a log may cut a long line. */
   String warning(String file) {
+    // Each offset is JSON text, in which "null" stands for the beginning of the source.
     String offsets =
         from.offsets().stream().allMatch("null"::equals)
             ? "Read each source from where the stream began."

@@ -9,7 +9,14 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.questdbsf.spark.report.Verdict;
 
-/** The alarms of a stream that stand, and their files. */
+/**
+ * Keeps a stream's alarms in step with their files in the checkpoint. An alarm tells the user that
+ * committed rows may be missing from QuestDB.
+ *
+ * <p><i>Raising</i> an alarm writes its file and logs a warning. The alarm then <i>stands</i>, also
+ * across restarts, until the user <i>dismisses</i> it by deleting the file, or the sink
+ * <i>withdraws</i> it because the disk with the rows has turned up. Not thread-safe.
+ */
 final class Alarms {
   private final LedgerStorage files;
   private final Consumer<String> warnings;
@@ -50,7 +57,7 @@ final class Alarms {
       standing.add(alarm);
       unwritten.add(alarm);
       try {
-        writeFiles();
+        syncFiles();
       } catch (IOException e) {
         unwritten.add(alarm); // takeDismissed() tries again, and reports the failure
       }
@@ -58,7 +65,7 @@ final class Alarms {
     }
   }
 
-  private void writeFiles() throws IOException {
+  private void syncFiles() throws IOException {
     for (Alarm alarm : List.copyOf(withdrawn)) {
       files.delete(alarm.fileName());
       withdrawn.remove(alarm);
@@ -71,7 +78,7 @@ final class Alarms {
 
   /** Ends and returns the alarms whose files somebody has deleted. */
   List<Alarm> takeDismissed() throws IOException {
-    writeFiles();
+    syncFiles();
     List<Alarm> dismissed = withoutFile(standing);
     standing.removeAll(dismissed);
     return dismissed;
@@ -87,7 +94,7 @@ final class Alarms {
     return dismissed;
   }
 
-  /** Ends any alarm about slots that have turned up. */
+  /** Ends any alarm that these slots (directories of unsent rows) are out of reach. */
   void withdraw(UnfoundSlots found) {
     for (Alarm alarm : List.copyOf(standing)) {
       if (alarm.isAbout(found)) {
@@ -106,7 +113,7 @@ final class Alarms {
     return List.copyOf(standing);
   }
 
-  /** The verdict of the worst alarm. Among equally bad alarms, the earliest batch wins. */
+  /** The stream's health under its worst alarm. Among equally bad ones, the earliest batch wins. */
   Verdict verdict() {
     return standing.stream()
         .sorted(Comparator.comparingLong(alarm -> alarm.from().batch()))

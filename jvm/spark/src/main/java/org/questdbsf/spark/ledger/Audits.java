@@ -8,8 +8,9 @@ import org.questdbsf.audit.Mark;
 import org.questdbsf.net.ConnectSettings;
 
 /**
- * Asks the servers whether they still have a ledger's marks, which are acknowledged transactions.
- * Blocking.
+ * Detects that a server has lost a stream's rows, as after a restore from a backup. A mark is a
+ * transaction that QuestDB has acknowledged, and an audit asks the server whether it still has the
+ * marks. It also finds suspended tables, whose transactions QuestDB has stopped applying. Blocking.
  */
 public interface Audits {
   /**
@@ -28,7 +29,7 @@ public interface Audits {
       PASSING,
       /** The server refuses a statement, or its answer cannot be read. */
       REFUSED,
-      /** SQL has never served this login. */
+      /** SQL is not available to this login, and has never been. */
       NO_SQL,
       /** The user has set {@code sql_path=off}. */
       TURNED_OFF
@@ -43,19 +44,23 @@ public interface Audits {
    */
   void use(ConnectSettings settings, boolean all);
 
-  /** What the last audit has found of a host. */
+  /** The host's database id and clock offset as of its last audit; null before the first. */
   @Nullable
   Mark.Identity identity(String host);
 
   /** Whether a host's marks can be audited, and no audit has been tried. */
   boolean isUnasked(String host);
 
-  /** Whether this process has found that a server refuses its SQL until a secret is rotated. */
+  /** Whether a server is known to refuse SQL until the password or token is renewed. */
   default boolean awaitsRotation() {
     return false;
   }
 
-  /** Judges all marks, and finds the suspended tables among the newest marks. */
+  /**
+   * Checks which of {@code marks} the servers still have.
+   *
+   * @param newest the latest marks, whose tables are also checked for suspension
+   */
   Outcome audit(List<Mark> marks, List<Mark> newest) throws InterruptedException;
 
   /** The marks' tables that are suspended; null if a server does not tell. */

@@ -5,20 +5,22 @@ import org.questdbsf.error.Escaping;
 import org.questdbsf.spark.ledger.Audits.Failure.Kind;
 import org.questdbsf.spark.report.Verdict;
 
-/** The audits that have failed since the last success: when to try again, and what to show. */
+/**
+ * Counts the audits that have failed in a row, and decides when to retry and when the stream's
+ * health shows the failure. An audit asks QuestDB by SQL whether it still has the acknowledged
+ * transactions that the stream has recorded in its ledger.
+ */
 final class FailedAudits {
   private static final long FIRST_RETRY_MILLIS = 1000;
   private static final long MAX_RETRY_MILLIS = 60_000;
 
   /** A caller that waits for an audit may have a refused login tried again after this time. */
-  private static final long LOGIN_REST_MILLIS = 10_000;
+  private static final long LOGIN_BACKOFF_MILLIS = 10_000;
 
-  /** One failure proves little, as when a table is dropped during the audit. */
+  /** How many refused audits are not reported. One may just have met a table being dropped. */
   private static final int MAX_UNSHOWN = 2;
 
-  /**
-   * So many audits may go unanswered in silence, since their retries outlast a server's restart.
-   */
+  /** How many unanswered audits are not reported, so that a server's restart goes unmentioned. */
   private static final int MAX_UNSHOWN_UNANSWERED = 3;
 
   @Nullable private Audits.Failure last; // null unless the latest audit has failed
@@ -32,7 +34,7 @@ final class FailedAudits {
     count = failure == null ? 0 : count + 1;
   }
 
-  /** A server has accepted the login again, so an outage or a rest of the login is over. */
+  /** Resets the backoff for an outage or a refused login, since a connection has succeeded. */
   void reconnected() {
     if (is(Kind.PASSING) || is(Kind.LOGIN_REFUSED)) {
       count = 0;
@@ -49,9 +51,9 @@ final class FailedAudits {
   }
 
   /** Whether the login was refused too recently to be tried again. */
-  boolean loginRests(long nowMillis) {
+  boolean isLoginBackingOff(long nowMillis) {
     boolean isStillRefused = is(Kind.LOGIN_REFUSED) && count > 0;
-    return isStillRefused && nowMillis - lastMillis < LOGIN_REST_MILLIS;
+    return isStillRefused && nowMillis - lastMillis < LOGIN_BACKOFF_MILLIS;
   }
 
   long retryMillis() {

@@ -7,12 +7,18 @@ import javax.annotation.Nullable;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * What a stream's ledger has found.
+ * A snapshot of what a stream's ledger contributes to the stream's health. The ledger is a record
+ * in a stream's checkpoint of where the rows of each micro-batch went, by which the sink notices
+ * lost rows.
  *
- * @param alarm the alarm that stands. Without an alarm this is OK, or unknown if there is no ledger
- *     to go by
+ * <p>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
+ * acknowledges them. An audit asks QuestDB whether it still has the transactions that it
+ * acknowledged.
+ *
+ * @param alarm the worst active alarm about missing rows. Without an alarm this is OK, or unknown
+ *     if there is no ledger to go by
  * @param suspended the tables that the stream wrote to last, as far as they are suspended
- * @param unfound the slots of earlier runs that no executor has looked at
+ * @param unfound the slots of earlier runs whose disks no executor of this run has listed
  * @param earlierSlots the slots in which earlier runs may have left rows
  * @param tables some of the tables that the stream wrote to last, in this run or before
  * @param audited whether a server has answered an audit
@@ -42,7 +48,7 @@ public record Findings(
           false,
           Verdict.OK);
 
-  /** Whether an alarm stands that an executor's look at {@code sf_dir} may end. */
+  /** Whether the alarm is about unfound slots, and may end once an executor lists their disk. */
   public boolean awaitsLook() {
     return alarm.state() == Verdict.State.ORPHANED;
   }

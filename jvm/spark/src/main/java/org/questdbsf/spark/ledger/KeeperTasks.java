@@ -18,22 +18,27 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.runtime.Clock;
 import org.slf4j.Logger;
 
-/** Runs the work of one {@link LedgerKeeper}, in order and one task at a time. */
+/**
+ * The task queue of one {@link LedgerKeeper}, which saves a record of a stream's deliveries (the
+ * ledger) and checks it against QuestDB. Tasks run in order and one at a time, so the keeper's
+ * state needs no other lock.
+ *
+ * <p>Tasks normally run on a background thread. Some storage gives credentials only to the stream's
+ * own thread, so that thread can also run work itself, through {@link #runHere}.
+ */
 final class KeeperTasks {
   private static final Logger LOG = EscapingLogger.of(KeeperTasks.class);
 
-  /**
-   * A task rests so many times as long as it took, so a slow server or disk is asked less often.
-   */
+  /** The pause after a task is this multiple of its duration, to spare a slow server or disk. */
   private static final int COST_FACTOR = 20;
 
   private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** With so many tasks waiting, the file system hangs. The ledger then stays as last saved. */
+  /** A longer queue is taken to mean that the file system hangs, and all work stops for good. */
   private static final int MAX_QUEUED = 100_000;
 
-  /** Bounds each wait of a caller that lends its thread in {@link #runHere}. */
-  private static final long LOAN_TIMEOUT_MILLIS = 2000;
+  /** How long {@link #runHere} waits for the queue to empty, and again for the lock. */
+  private static final long RUN_HERE_TIMEOUT_MILLIS = 2000;
 
   /** Work that may block. */
   interface Work {
@@ -48,20 +53,20 @@ final class KeeperTasks {
   /** How many submitted tasks have not begun. */
   private final AtomicInteger queued = new AtomicInteger();
 
-  /** Held while any work runs, on the scheduler's thread or on a lent thread. */
-  private final ReentrantLock turn = new ReentrantLock();
+  /** Held while any work runs, on the scheduler's thread or on a caller's. */
+  private final ReentrantLock workLock = new ReentrantLock();
 
   /** Once set, stays set, and no further work begins. */
   private volatile boolean stopped;
 
   /** Before this time, {@link #runHere} does nothing. */
-  private volatile long nextLoanNanos;
+  private volatile long nextRunHereNanos;
 
   private boolean hasLoggedWarning;
 
   KeeperTasks(Scheduler scheduler, Clock clock, Consumer<Exception> onFailure, Runnable afterEach) {
     this.clock = clock;
-    this.nextLoanNanos = clock.nanoTime();
+    this.nextRunHereNanos = clock.nanoTime();
     this.onFailure = onFailure;
     this.afterEach = afterEach;
     this.scheduler = scheduler;
@@ -79,7 +84,7 @@ final class KeeperTasks {
     return CompletableFuture.supplyAsync(
         () -> {
           queued.decrementAndGet();
-          return guarded(work);
+          return runLocked(work);
         },
         task -> scheduler.schedule(task, 0));
   }
@@ -101,36 +106,44 @@ final class KeeperTasks {
         });
   }
 
-  /** Runs work on the calling thread, after the queued tasks, unless an attempt has just failed. */
+  /**
+   * Runs work on the calling thread, after the queued tasks. After a failure or a timeout, calls do
+   * nothing for a while, so that broken storage takes only a small share of the stream's time.
+   *
+   * @param work returns whether it has succeeded
+   */
   void runHere(BooleanSupplier work) throws InterruptedException {
     long began = clock.nanoTime();
-    if (began - nextLoanNanos < 0) {
+    if (began - nextRunHereNanos < 0) {
       return;
     }
     boolean succeeded = false;
     try {
-      boolean queueHasRun = submit(() -> {}).get(LOAN_TIMEOUT_MILLIS, MILLISECONDS);
-      if (queueHasRun && turn.tryLock(LOAN_TIMEOUT_MILLIS, MILLISECONDS)) {
+      // An empty task completes once all tasks before it have run.
+      boolean queueHasRun = submit(() -> {}).get(RUN_HERE_TIMEOUT_MILLIS, MILLISECONDS);
+      boolean hasLock = queueHasRun && workLock.tryLock(RUN_HERE_TIMEOUT_MILLIS, MILLISECONDS);
+      if (hasLock) {
         try {
           succeeded = !stopped && work.getAsBoolean();
           afterEach.run();
         } finally {
-          turn.unlock();
+          workLock.unlock();
         }
       }
     } catch (ExecutionException | TimeoutException e) {
       LOG.debug("The ledger's thread is busy.", e);
     }
     if (succeeded) {
-      nextLoanNanos = began;
+      nextRunHereNanos = began;
     } else {
       long tookNanos = clock.nanoTime() - began;
-      nextLoanNanos = began + COST_FACTOR * tookNanos;
+      nextRunHereNanos = began + COST_FACTOR * tookNanos;
     }
   }
 
-  private boolean guarded(Work work) {
-    turn.lock();
+  /** Runs work under the lock. Returns false if the queue has stopped or the work has thrown. */
+  private boolean runLocked(Work work) {
+    workLock.lock();
     try {
       if (stopped) {
         return false;
@@ -146,10 +159,11 @@ final class KeeperTasks {
       onFailure.accept(e);
       return false;
     } finally {
-      turn.unlock();
+      workLock.unlock();
     }
   }
 
+  /** Logs the first warning that it is given, and ignores all later ones. */
   void logOnce(String warning) {
     if (!hasLoggedWarning) {
       hasLoggedWarning = true;
@@ -161,44 +175,50 @@ final class KeeperTasks {
     return new DebouncedTask(work);
   }
 
-  /** Work that is asked for often, and done once for all who have asked. Use within a task. */
+  /**
+   * Work for which many requests result in one run, at the earliest requested time. Not
+   * thread-safe: call its methods only from a task of this queue.
+   */
   final class DebouncedTask {
     private final Work work;
     private long dueNanos; // valid only while `due` is set
     @Nullable private Future<?> due; // the only scheduled run, or null
     @Nullable private Long endedAt; // when the last run ended, in nanoseconds; null before any run
     private long tookNanos; // how long the last run took
-    private boolean retired; // once set, `due` stays null
+    private boolean schedulingStopped; // once set, `due` stays null
 
     private DebouncedTask(Work work) {
       this.work = work;
     }
 
     /** Schedules a run after this time at the latest. */
-    void within(long millis) {
-      if (!retired && !isDueWithin(millis)) {
+    void runWithin(long millis) {
+      if (!schedulingStopped && !isDueWithin(millis)) {
         cancel();
-        due = scheduler.schedule(() -> guarded(this::now), millis);
+        due = scheduler.schedule(() -> runLocked(this::runNow), millis);
         dueNanos = clock.nanoTime() + MILLISECONDS.toNanos(millis);
       }
     }
 
-    /** Schedules a run this long after the last run, or later if the work is costly. */
-    void soon(long restMillis) {
-      long rest = 0;
-      if (restMillis != 0) {
-        long restForCost = Math.min(COST_FACTOR * tookNanos, MAX_PAUSE_NANOS);
-        rest = Math.max(MILLISECONDS.toNanos(restMillis), restForCost);
+    /**
+     * Schedules a run {@code pauseMillis} after the end of the last run, or later if that run was
+     * slow. A pause of 0 means at once, however slow the last run was.
+     */
+    void runAfterPause(long pauseMillis) {
+      long pauseNanos = 0;
+      if (pauseMillis != 0) {
+        long pauseForCost = Math.min(COST_FACTOR * tookNanos, MAX_PAUSE_NANOS);
+        pauseNanos = Math.max(MILLISECONDS.toNanos(pauseMillis), pauseForCost);
       }
-      long left = endedAt == null ? 0 : rest - (clock.nanoTime() - endedAt);
-      within(Math.max(0, NANOSECONDS.toMillis(left)));
+      long leftNanos = endedAt == null ? 0 : pauseNanos - (clock.nanoTime() - endedAt);
+      runWithin(Math.max(0, NANOSECONDS.toMillis(leftNanos)));
     }
 
     boolean isDueWithin(long millis) {
       return due != null && NANOSECONDS.toMillis(dueNanos - clock.nanoTime()) <= millis;
     }
 
-    void now() throws InterruptedException {
+    void runNow() throws InterruptedException {
       cancel();
       long began = clock.nanoTime();
       try {
@@ -209,9 +229,9 @@ final class KeeperTasks {
       }
     }
 
-    /** From now on, the work runs only by {@link #now}. */
-    void retire() {
-      retired = true;
+    /** From now on, the work runs only by {@link #runNow}. */
+    void stopScheduling() {
+      schedulingStopped = true;
       cancel();
     }
 

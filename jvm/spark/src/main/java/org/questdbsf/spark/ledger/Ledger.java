@@ -13,25 +13,29 @@ import org.questdbsf.audit.LogAudit;
 import org.questdbsf.audit.Mark;
 
 /**
- * Which transactions hold the rows of which micro-batches. A {@link Mark} stands for one
- * acknowledged transaction. This class reads no clock, file or server.
+ * Records which QuestDB transactions hold the rows of which micro-batches. If a server loses a
+ * transaction, as after a restore from a backup, the ledger tells from which batch the source must
+ * be read again. A mark is a transaction that QuestDB has acknowledged, and an audit asks the
+ * server whether it still has the marks. This class reads no clock, file or server.
  *
- * <p>With {@code commit_on=store}, one transaction may hold rows of any batch that is not fully
- * delivered. So an entry names the first batch that was undelivered when its marks came. If the
- * server has lost a mark, the rows are complete again once the source is read from that batch on.
+ * <p>A batch is <i>delivered</i> once all its rows are acknowledged. With {@code commit_on=store},
+ * Spark goes on before that, so one transaction may hold rows of any undelivered batch. An entry
+ * therefore pairs its marks with the first batch that was undelivered when they arrived.
  *
  * <p>The number of entries is limited. Beyond the limit, two neighbours merge, with the batch of
- * the earlier entry and the marks of the later. A merge can only make an alarm name an earlier
- * batch. The pair that spans the least time for its age goes first, so the gaps grow with age and
- * the ledger reaches back to the stream's beginning.
+ * the earlier entry and the newest marks. That is safe, since it can only make the user read again
+ * from an earlier batch. Old entries thus grow coarse, but reach back to the stream's beginning.
  */
 final class Ledger {
   static final int MAX_ENTRIES = 128;
 
-  /** The marks of an entry. A restore concerns all tables, so a few tables reveal the restore. */
+  /** The most marks in an entry, one for each table. A few tables suffice to reveal a restore. */
   static final int MAX_MARKS = 8;
 
-  /** After a longer pause the server may have been restored, so earlier marks are not replaced. */
+  /**
+   * A mark that comes this long after the last one starts a new entry. The server may have been
+   * restored in the pause, and only the earlier marks could show that.
+   */
   private static final long PAUSE_MILLIS = 1000;
 
   /**
@@ -42,7 +46,7 @@ final class Ledger {
    */
   record Entry(long from, long atMillis, List<Mark> marks, boolean sampled) {
     /** Merges two entries, keeping the highest transaction of each table. */
-    Entry with(Entry later) {
+    Entry mergedWith(Entry later) {
       List<Mark> all = new ArrayList<>(marks);
       for (Mark mark : later.marks) {
         all.removeIf(old -> old.isOfSameTable(mark) && old.transaction() < mark.transaction());
@@ -80,6 +84,11 @@ final class Ledger {
     known.stream().filter(start -> start.batch() <= firstBatch).forEach(this::began);
   }
 
+  /** A ledger without history, which begins at this batch. */
+  static Ledger empty(long firstBatch) {
+    return new Ledger(List.of(), List.of(), firstBatch, firstBatch);
+  }
+
   /** The first batch whose rows are not known to be acknowledged. */
   long undelivered() {
     return undelivered;
@@ -91,26 +100,27 @@ final class Ledger {
   }
 
   void add(Mark mark) {
-    Entry next = new Entry(undelivered, mark.atMillis(), List.of(mark), false);
+    Entry next = new Entry(undelivered, mark.atMillis(), List.of(mark), /* sampled= */ false);
     Entry last = entries.isEmpty() ? null : entries.get(entries.size() - 1);
     boolean continuesLast =
         last != null
             && last.from == undelivered
             && Math.abs(next.atMillis - last.atMillis) < PAUSE_MILLIS;
     if (continuesLast) {
-      entries.set(entries.size() - 1, last.with(next));
+      entries.set(entries.size() - 1, last.mergedWith(next));
     } else {
       entries.add(next);
     }
     if (entries.size() > MAX_ENTRIES) {
-      thin(next.atMillis);
+      mergeClosestPair(next.atMillis);
     }
   }
 
   /**
    * Appends what this run has recorded before the stored ledger was read.
    *
-   * @param advances false if any mark may hold rows that an earlier run has left in a slot
+   * @param advances whether to take over which batches {@code recent} counts as delivered; false if
+   *     its transactions may include older rows, which an earlier run left on an executor's disk
    */
   void append(Ledger recent, boolean advances) {
     for (Entry entry : recent.entries) {
@@ -119,14 +129,15 @@ final class Ledger {
       }
       entries.add(new Entry(undelivered, entry.atMillis, entry.marks, entry.sampled));
       if (entries.size() > MAX_ENTRIES) {
-        thin(entry.atMillis);
+        mergeClosestPair(entry.atMillis);
       }
     }
     recent.starts.values().forEach(this::began);
   }
 
   /**
-   * Whether a mark has a lower transaction than an earlier mark of its table, or another table id.
+   * Whether a new mark hints at a restore: after a pause, its table has a lower transaction number
+   * than before, or is another table of the same name.
    */
   boolean isBehind(Mark next) {
     return newestMarks().stream()
@@ -139,10 +150,12 @@ final class Ledger {
    * Merges the two neighbours that span the least time for their age. The first and the last entry
    * stay.
    */
-  private void thin(long now) {
+  private void mergeClosestPair(long now) {
     int best = 1;
     double least = Double.MAX_VALUE;
     for (int i = 1; i + 2 < entries.size(); i++) {
+      // Merged, entries i and i + 1 would cover the time since entry i - 1. The added millisecond
+      // keeps the span and the age from being zero.
       long end = entries.get(i + 1).atMillis;
       double span = end - entries.get(i - 1).atMillis + 1.0;
       long age = Math.abs(now - end) + 1;
@@ -153,7 +166,7 @@ final class Ledger {
       }
     }
     Entry later = entries.remove(best + 1);
-    entries.set(best, entries.get(best).with(later));
+    entries.set(best, entries.get(best).mergedWith(later));
   }
 
   /** Records where a batch began. A start without a time does not replace a known start. */
@@ -165,8 +178,8 @@ final class Ledger {
   }
 
   /**
-   * Keeps the starts that an alarm could name. In a long outage, every second undelivered start
-   * goes too.
+   * Bounds {@link #starts}. Of the delivered batches, keeps only those that an entry refers to. If
+   * a long outage has left many undelivered batches, drops every second one of those too.
    */
   private void forgetStarts() {
     Set<Long> named = new HashSet<>();
@@ -197,7 +210,10 @@ final class Ledger {
     return entries.isEmpty() ? List.of() : entries.get(entries.size() - 1).marks;
   }
 
-  /** Takes the result of an audit. Returns the first batch of which rows are lost, if any. */
+  /**
+   * Removes the marks that an audit has found lost or obsolete (their table was dropped or replaced
+   * on purpose), and updates the confirmed ones. Returns the first batch with lost rows, if any.
+   */
   OptionalLong apply(LogAudit.Result audit) {
     OptionalLong first = OptionalLong.empty();
     List<Entry> kept = new ArrayList<>();
@@ -212,6 +228,8 @@ final class Ledger {
       if (isFirstLoss) {
         first = OptionalLong.of(firstBatchOf(entry, kept));
       }
+      // The entry at which a loss begins stays even without marks, so that firstBatchOf() can
+      // extend a later loss back to its batch.
       boolean standsForLoss = isFirstLoss || entry.marks.isEmpty();
       if (standsForLoss || !marks.isEmpty()) {
         kept.add(new Entry(entry.from, entry.atMillis, marks, entry.sampled));
@@ -239,6 +257,7 @@ final class Ledger {
     return List.copyOf(entries);
   }
 
+  /** Prunes the batch starts that are no longer needed, and returns the rest for saving. */
   List<BatchStart> starts() {
     forgetStarts();
     return List.copyOf(starts.values());

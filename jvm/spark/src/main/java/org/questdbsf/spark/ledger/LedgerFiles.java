@@ -32,7 +32,11 @@ import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.slf4j.Logger;
 
 /**
- * The folder {@code questdb-sf} in a checkpoint's directory. Nothing else there is changed.
+ * Stores a stream's ledger, and a file for each alarm about missing rows, in the checkpoint's
+ * folder {@code questdb-sf}. The ledger is a record in a stream's checkpoint of where the rows of
+ * each micro-batch went, by which the sink notices lost rows. Spark's own files ({@code commits},
+ * {@code offsets}, {@code metadata}) are only read. A parameter {@code query} is the id of the
+ * streaming query.
  *
  * <p>The ledger has two copies that are overwritten in turn, so a crash spoils one copy at most,
  * and an object store needs no rename. Each copy has two lines of JSON: the format with a checksum,
@@ -61,6 +65,7 @@ public final class LedgerFiles implements LedgerStorage {
     this.folder = new Path(this.checkpoint, "questdb-sf");
   }
 
+  /** A path as messages show it to users. */
   private String shown(Path path) {
     return isLocal() ? DeadLetterDir.localFile(path).getPath() : DeadLetterDir.shown(path);
   }
@@ -144,6 +149,10 @@ public final class LedgerFiles implements LedgerStorage {
     return DeadLetterDir.shown(checkpoint);
   }
 
+  /**
+   * Tells a copied checkpoint from a moved one: after a copy, the query still has a separate ledger
+   * at its former {@code location}. Returns true if that cannot be checked.
+   */
   @Override
   public boolean mayBeCopyOf(String location, String query) {
     try {
@@ -151,9 +160,10 @@ public final class LedgerFiles implements LedgerStorage {
       boolean isOnOtherCluster =
           authority != null && !authority.equals(checkpoint.toUri().getAuthority());
       if (isOnOtherCluster) {
-        return true; // a retired cluster could block the ledger for minutes
+        return true; // not checked: a cluster that is gone could take minutes to time out
       }
-      // Another spelling of this checkpoint shows the location that this run has just saved.
+      // The former location may be just another path to this checkpoint. The ledger read from
+      // there then holds the current location, which this run has just saved.
       Stored original = new LedgerFiles(location, conf).load(query).newest();
       return original != null && !location().equals(original.location());
     } catch (IOException | RuntimeException e) {
@@ -162,7 +172,10 @@ public final class LedgerFiles implements LedgerStorage {
     }
   }
 
-  /** For each remembered batch with row ids from {@code first} on, whether it used foreachBatch. */
+  /**
+   * For each recorded batch of {@code exactly_once} from {@code first} on, whether it was written
+   * through {@code foreachBatch}. Only such batches have a list of writes.
+   */
   public List<Boolean> usedForeachBatch(String query, long first) throws IOException {
     Stored stored = load(query).newest();
     if (stored == null || stored.attempts() == null) {
@@ -174,7 +187,11 @@ public final class LedgerFiles implements LedgerStorage {
         .toList();
   }
 
-  /** What the ledger alone says against the arrival of a query's rows, without any server. */
+  /**
+   * Returns a message if the stored ledger shows that rows may not have reached QuestDB: an alarm's
+   * file still exists, or committed rows may wait in a slot, which is an executor's directory of
+   * unacknowledged rows. Asks no server.
+   */
   public Optional<String> doubt(String query) throws IOException {
     Stored stored = load(query).newest();
     if (stored == null) {
@@ -234,19 +251,25 @@ public final class LedgerFiles implements LedgerStorage {
 
   @Override
   public void write(Alarm alarm) throws IOException {
-    write(alarm.fileName(), alarm.json(shown(alarm.fileName())), true);
+    write(alarm.fileName(), alarm.json(shown(alarm.fileName())), /* creates= */ true);
   }
 
-  /** Writes a file, unless the checkpoint has been deleted. */
+  /**
+   * Writes a file, unless the checkpoint has been deleted, as its missing {@code metadata} shows.
+   *
+   * @param creates whether a missing local file may be created. Remote files are always created
+   *     anew
+   */
   private void write(String name, String text, boolean creates) throws IOException {
     Path file = new Path(folder, name);
     deleteChecksum(name);
-    if (isLocal() && overwrite(local(name), text)) {
+    boolean overwritten = isLocal() && overwrite(local(name), text);
+    if (overwritten) {
       return;
     }
     boolean mayCreate = creates || !isLocal();
     if (mayCreate && files.exists(new Path(checkpoint, "metadata"))) {
-      try (OutputStream out = files.create(file, true)) {
+      try (OutputStream out = files.create(file, /* overwrite= */ true)) {
         out.write(text.getBytes(UTF_8));
       }
     }
@@ -271,12 +294,13 @@ public final class LedgerFiles implements LedgerStorage {
   @Override
   public boolean exists(String name) throws IOException {
     if (isLocal()) {
+      // Unlike exists(), !notExists() also holds for a file that cannot be checked.
       return Files.isDirectory(local(name).getParent()) && !Files.notExists(local(name));
     }
     try {
       return files.exists(new Path(folder, name));
     } catch (IOException e) {
-      // Storage that forbids the folder may refuse every question about the folder.
+      // Storage may deny access to the folder even if there is none. The parent's listing tells.
       boolean folderExists =
           Stream.of(files.listStatus(checkpoint))
               .anyMatch(file -> file.getPath().getName().equals(folder.getName()));
@@ -289,7 +313,7 @@ public final class LedgerFiles implements LedgerStorage {
 
   @Override
   public void delete(String name) throws IOException {
-    files.delete(new Path(folder, name), false);
+    files.delete(new Path(folder, name), /* recursive= */ false);
     deleteChecksum(name);
   }
 

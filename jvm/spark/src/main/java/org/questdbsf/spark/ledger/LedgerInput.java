@@ -3,23 +3,34 @@ package org.questdbsf.spark.ledger;
 import java.util.List;
 import org.questdbsf.admission.Receipts.Receipt;
 
-/** What the driver's state tells a stream's ledger. No method waits. */
+/**
+ * The events that Spark's driver passes to a stream's ledger. The ledger is a record in a stream's
+ * checkpoint of where the rows of each micro-batch went, by which the sink notices lost rows. A
+ * slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
+ * acknowledges them. No method waits.
+ */
 public interface LedgerInput {
   /** Records where a batch began. */
   void began(BatchStart start);
 
-  /** Records a transaction, which was acknowledged no later than this time of the driver. */
+  /** Records a transaction that QuestDB had acknowledged by this time of the driver's clock. */
   void acknowledged(Receipt receipt, long atMillis);
 
-  /** Records the first undelivered batch and the slots in use, after the earlier receipts. */
+  /**
+   * Records that all rows before this batch are acknowledged, and which slots the stream uses. Pass
+   * the transactions of those rows to {@link #acknowledged} first.
+   */
   void deliveredBefore(long batch, List<SlotUse> inUse);
 
   /** Compares the slots of earlier runs with an executor's list of {@code sf_dir}. */
   void looked(SeenSlots seen);
 
-  /** Asks for an audit, because a connection to a server was lost. */
+  /** Asks for a check that the server still has its transactions, after a lost connection. */
   void reconnected();
 
-  /** Follows a suspension that a lane has seen. The lane stops looking when it closes. */
+  /**
+   * Reports that an executor has seen a table whose transactions QuestDB has stopped applying. The
+   * driver then polls the table itself, because the executor stops when its sender closes.
+   */
   void sawSuspendedTable();
 }

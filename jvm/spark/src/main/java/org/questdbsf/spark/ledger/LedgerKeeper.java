@@ -1,13 +1,7 @@
 package org.questdbsf.spark.ledger;
 
 import java.io.IOException;
-import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -19,28 +13,35 @@ import org.questdbsf.audit.LogAudit;
 import org.questdbsf.audit.Mark;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.runtime.Clock;
-import org.questdbsf.runtime.LruMap;
 import org.questdbsf.spark.ledger.KeeperTasks.DebouncedTask;
 import org.questdbsf.spark.report.IdDigest;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * Keeps the ledger of one run of a stream. Each method but {@link #lendThread} only queues its
- * work, in the order of the calls, so no micro-batch waits for a file or a server, and no failure
- * here ends a stream.
+ * Notices when rows that Spark has committed are lost, during one run of a stream. To do so it
+ * maintains the ledger, a record in the checkpoint of where each micro-batch's rows went:
  *
- * <p>The servers are audited at the start, after each reconnect, when a table's numbers go back,
- * and every few minutes while there are new marks. Until the stored ledger is read, the run's
- * records gather in memory and nothing is overwritten. Thread-safe.
+ * <ul>
+ *   <li>A <i>mark</i> is a transaction that QuestDB has acknowledged. An <i>audit</i> asks the
+ *       server whether it still has the marks. Audits run at the start, after each reconnect, when
+ *       a table's transaction numbers go back, and every few minutes while there are new marks.
+ *   <li>A <i>slot</i> is a directory in which an executor keeps unacknowledged rows. A slot of an
+ *       earlier run is <i>unfound</i> until an executor of this run lists the slots on that disk.
+ *   <li>A lost mark or slot raises an <i>alarm</i>: a warning with a file, which the user deletes
+ *       to dismiss the alarm.
+ * </ul>
+ *
+ * <p>Thread-safe. Each method but {@link #lendThread} only queues its work, in the order of the
+ * calls, so no micro-batch waits for a file or a server, and no failure here ends a stream. Until
+ * the stored ledger is read, the run's records gather in memory and nothing is overwritten.
  */
 public final class LedgerKeeper implements LedgerInput {
-  private static final long SAVE_MILLIS = 200;
-  private static final long AUDIT_MILLIS = 1000;
+  private static final long AT_ONCE = 0;
+  private static final long SAVE_MILLIS = 200; // the least pause between routine saves
+  private static final long AUDIT_MILLIS = 1000; // the pause between audits that events ask for
   private static final long ROUTINE_AUDIT_MILLIS = 300_000;
-  private static final long UNANSWERED_POLL_MILLIS = 30_000;
-  private static final long SOON_MILLIS = 10_000;
+  private static final long SOON_MILLIS = 10_000; // settle() and end() run an audit due so soon
   private static final long POLL_MILLIS = 2000;
-  private static final int MAX_EARLY_LOOKS = 1024;
 
   /** A server that has just started may not list all its tables yet. */
   private static final int AUDITS_OF_MISSING_TABLE = 4;
@@ -58,7 +59,6 @@ public final class LedgerKeeper implements LedgerInput {
   private final DebouncedTask save;
   private final DebouncedTask audit;
   private final DebouncedTask poll;
-  private final DebouncedTask resumption;
   private final StorageRetries retries;
 
   /** The first batch that this run executes, or the highest long until known. Never increases. */
@@ -72,24 +72,20 @@ public final class LedgerKeeper implements LedgerInput {
   // Used only within the tasks.
   private final Audits servers;
   private final Alarms alarms;
-  private final List<UnfoundSlots> unfound = new ArrayList<>(); // at most one for each batch
+  private final SlotSearch slotSearch;
+  private final SuspendedTables suspended;
   private final RowIdCheck rowIds;
   private final FailedAudits failedAudits = new FailedAudits();
 
-  /** What executors have seen before the ledger was read. Empty once {@link #loaded}. */
-  private final Map<List<String>, SeenSlots> earlyLooks = new LruMap<>(MAX_EARLY_LOOKS);
-
-  private Ledger ledger = new Ledger(List.of(), List.of(), 0, 0);
+  private Ledger ledger = Ledger.empty(/* firstBatch= */ 0);
   private List<SlotUse> slots = List.of(); // the slots that this run uses
   private List<SlotUse> earlierSlots = List.of(); // the slots that were unfound at the load
   private boolean loaded; // the stored ledger was read; nothing is saved before that
-  private boolean awaitsLateAudit; // read only after a failure of the files, and not audited
+  private boolean awaitsLateAudit; // storage failures delayed the load; no audit since
   private boolean changed; // the files lack something that is in memory
-  private int copiesToCreate = 2; // each run writes both copies, even without a change
-  private long sequence; // the number of the newest whole copy
-  private long deliveredBefore; // as the driver reports; advance() may hold the ledger back
-  private Set<String> suspended = Set.of();
-  @Nullable private Instant suspendedSince; // never null while a table is suspended
+  private int copiesToCreate = 2; // the ledger is stored twice; each run writes both files
+  private long sequence; // counts successful saves, which alternate between the two files
+  private long deliveredBefore; // the first batch with unacknowledged rows, as last reported
   private boolean audited; // an audit of this run has succeeded
   private int auditsWithoutTable; // retries for a missing table since the last reconnect
 
@@ -118,10 +114,12 @@ public final class LedgerKeeper implements LedgerInput {
     this.rowIds = new RowIdCheck(files, warnings);
     this.retries = new StorageRetries(files, warnings);
     this.tasks = new KeeperTasks(scheduler, clock, retries::warn, this::publish);
-    this.save = tasks.debounced(() -> syncFiles(false));
+    this.save = tasks.debounced(() -> syncFiles(/* byCaller= */ false));
     this.audit = tasks.debounced(this::audit);
     this.poll = tasks.debounced(this::poll);
-    this.resumption = tasks.debounced(this::askWhetherResumed);
+    this.slotSearch = new SlotSearch(alarms, clock, beganMillis);
+    this.suspended =
+        new SuspendedTables(servers, clock, tasks, () -> ledger.newestMarks(), () -> ended);
   }
 
   public Findings findings() {
@@ -157,7 +155,7 @@ public final class LedgerKeeper implements LedgerInput {
     tasks.run(
         () -> {
           earlier.join();
-          save.now();
+          save.runNow();
         });
   }
 
@@ -171,7 +169,7 @@ public final class LedgerKeeper implements LedgerInput {
    */
   public void lendThread() throws InterruptedException {
     if (needsThread()) {
-      tasks.runHere(() -> syncFiles(true));
+      tasks.runHere(() -> syncFiles(/* byCaller= */ true));
     }
   }
 
@@ -182,12 +180,12 @@ public final class LedgerKeeper implements LedgerInput {
         load();
       }
       for (Alarm dismissed : alarms.takeDismissed()) {
-        unfound.removeIf(dismissed::isAbout);
+        slotSearch.dismiss(dismissed);
         changed = true;
       }
       rowIds.checkBatches();
       while (changed || copiesToCreate > 0) {
-        save();
+        writeLedger();
         retries.saved(byCaller);
       }
       if (hasRowIds) {
@@ -196,7 +194,7 @@ public final class LedgerKeeper implements LedgerInput {
       return true;
     } catch (IOException | RuntimeException e) {
       if (retries.failed(e, byCaller, ended)) {
-        save.within(retries.pauseMillis());
+        save.runWithin(retries.pauseMillis());
       }
       return false;
     }
@@ -207,14 +205,15 @@ public final class LedgerKeeper implements LedgerInput {
     return !loaded && !isNew && firstBatch.get() > 0;
   }
 
+  /** Reads the stored ledger, and appends what this run has recorded in the meantime. */
   private void load() throws IOException {
     long first = firstBatch.accumulateAndGet(files.nextBatch(), Math::min);
     publish(); // a new stream's verdict does not wait for the files
     LedgerStorage.Loaded found = files.load(queryId);
     LedgerStorage.Stored stored = found.newest();
-    final Ledger recent = ledger;
+    final Ledger recent = ledger; // what this run has recorded so far
     if (stored == null) {
-      ledger = new Ledger(List.of(), List.of(), first, first);
+      ledger = Ledger.empty(first);
     } else {
       resume(stored, first);
     }
@@ -222,51 +221,41 @@ public final class LedgerKeeper implements LedgerInput {
     if (isMissing || !found.damaged().isEmpty()) {
       warnings.accept(found.warning(files, first));
     }
+    // After a delayed load, the health stays unknown until the loaded marks have been audited.
     if (lacksHistory() && needsThread()) {
       awaitsLateAudit = true;
-      tasks.run(audit::now); // also after the stream's end
+      tasks.run(audit::runNow); // queued directly, because end() turns scheduled audits off
     }
     loaded = true;
-    ledger.append(recent, unfound.isEmpty());
-    earlyLooks.values().forEach(this::compare);
-    earlyLooks.clear();
-    advance();
+    ledger.append(recent, /* advances= */ !slotSearch.hasUnfound());
+    slotSearch.compareDeferred(this::slotsCompared);
+    advanceDelivered();
   }
 
+  /** Takes over an earlier run's state. {@code first} is the first batch of this run. */
   private void resume(LedgerStorage.Stored stored, long first) throws IOException {
     List<Alarm> dismissed = alarms.resume(stored.alarms());
-    unfound.addAll(stored.unfound());
-    dismissed.forEach(alarm -> unfound.removeIf(alarm::isAbout));
+    slotSearch.resume(stored.unfound());
+    dismissed.forEach(slotSearch::dismiss);
     sequence = stored.sequence();
     rowIds.resume(stored);
     ledger = new Ledger(stored.entries(), stored.starts(), stored.undelivered(), first);
     boolean rowsMayWait = stored.undelivered() < first && !stored.slots().isEmpty();
     if (rowsMayWait) {
-      addUnfound(ledger.startOf(stored.undelivered()), stored.slots());
+      slotSearch.addUnfound(ledger.startOf(stored.undelivered()), stored.slots());
     }
-    earlierSlots = unfoundSlots();
-    poll.within(POLL_MILLIS);
-    audit.within(0);
+    earlierSlots = slotSearch.unfoundSlots();
+    poll.runWithin(POLL_MILLIS);
+    audit.runWithin(AT_ONCE);
   }
 
-  private void addUnfound(BatchStart from, List<SlotUse> more) {
-    List<SlotUse> all = new ArrayList<>(more);
-    for (UnfoundSlots same : List.copyOf(unfound)) {
-      if (same.from().batch() == from.batch()) {
-        unfound.remove(same);
-        same.slots().stream().filter(slot -> !more.contains(slot)).forEach(all::add);
-      }
-    }
-    unfound.add(new UnfoundSlots(from, all));
-  }
-
-  /** See {@link Audits#use}. */
+  /** Registers a server to audit. {@code only} says that the stream writes to no other. */
   public void writesTo(ConnectSettings settings, boolean only) {
     tasks.run(
         () -> {
           servers.use(settings, only);
           if (ledger.marks().stream().anyMatch(mark -> servers.isUnasked(mark.host()))) {
-            audit.within(0);
+            audit.runWithin(AT_ONCE);
           }
         });
   }
@@ -287,7 +276,7 @@ public final class LedgerKeeper implements LedgerInput {
   public void attempted(
       long batch, String table, String senderId, @Nullable Long rows, @Nullable IdDigest ids) {
     tasks.run(() -> rowIds.addWrite(batch, new RowIdCheck.Write(table, senderId, rows, ids)));
-    attempted(batch, null, null);
+    attempted(batch, /* rows= */ null, /* ids= */ null);
   }
 
   @Override
@@ -314,13 +303,13 @@ public final class LedgerKeeper implements LedgerInput {
                   receipt.transaction(),
                   atMillis,
                   servers.identity(host),
-                  null);
+                  /* committedMicros= */ null);
           if (servers.isUnasked(host) || ledger.isBehind(mark)) {
-            audit.soon(AUDIT_MILLIS);
+            audit.runAfterPause(AUDIT_MILLIS);
           }
           ledger.add(mark);
-          audit.within(ROUTINE_AUDIT_MILLIS);
-          followRotation();
+          audit.runWithin(ROUTINE_AUDIT_MILLIS);
+          auditUntilSecretWorks();
           saveSoon(SAVE_MILLIS);
         });
   }
@@ -330,12 +319,13 @@ public final class LedgerKeeper implements LedgerInput {
     tasks.run(
         () -> {
           deliveredBefore = batch;
-          advance();
+          advanceDelivered();
           // A new slot is saved at once: after a kill, the next run notices the loss of a slot
           // only if the ledger names that slot.
-          boolean grew = inUse.stream().anyMatch(slot -> slots.stream().noneMatch(slot::isSame));
+          boolean hasNewSlot =
+              inUse.stream().anyMatch(slot -> slots.stream().noneMatch(slot::isSame));
           slots = inUse;
-          saveSoon(grew ? 0 : SAVE_MILLIS);
+          saveSoon(hasNewSlot ? AT_ONCE : SAVE_MILLIS);
         });
   }
 
@@ -344,33 +334,16 @@ public final class LedgerKeeper implements LedgerInput {
     tasks.run(
         () -> {
           if (loaded) {
-            compare(seen);
+            slotSearch.compare(seen, this::slotsCompared);
           } else {
-            List<String> place =
-                Arrays.asList(seen.by().executor().host(), seen.by().disk(), seen.sfDir());
-            earlyLooks.putIfAbsent(place, seen);
+            slotSearch.defer(seen);
           }
         });
   }
 
-  /** Settles the unfound slots that an executor's look covers: each is either there or lost. */
-  private void compare(SeenSlots seen) {
-    for (UnfoundSlots before : List.copyOf(unfound)) {
-      List<SlotUse> gone = before.goneFrom(seen, beganMillis);
-      if (!gone.isEmpty()) {
-        String cause = "sf_dir was emptied, although " + UnfoundSlots.describe(gone);
-        alarms.raise(new Alarm(Verdict.State.LOST, clock.epochMillis(), cause, before.from()));
-      }
-      UnfoundSlots rest = before.after(seen);
-      unfound.remove(before);
-      if (rest.slots().isEmpty()) {
-        alarms.withdraw(before);
-      } else {
-        unfound.add(rest);
-      }
-      advance();
-      saveSoon(0);
-    }
+  private void slotsCompared() {
+    advanceDelivered();
+    saveSoon(AT_ONCE);
   }
 
   @Override
@@ -379,52 +352,51 @@ public final class LedgerKeeper implements LedgerInput {
         () -> {
           failedAudits.reconnected();
           auditsWithoutTable = 0;
-          audit.soon(AUDIT_MILLIS);
+          audit.runAfterPause(AUDIT_MILLIS);
         });
   }
 
   @Override
   public void sawSuspendedTable() {
-    tasks.run(
-        () -> {
-          if (suspended.isEmpty()) {
-            suspendedSince = clock.now();
-            resumption.within(POLL_MILLIS);
-          }
-        });
+    tasks.run(suspended::startPolling);
   }
 
+  /** Asks the servers for all marks, and raises an alarm if one is lost. */
   private void audit() throws InterruptedException {
     List<Mark> marks = ledger.marks();
     List<Mark> newest = ledger.newestMarks();
     if (marks.isEmpty() || lacksHistory()) {
-      failedAudits.record(null, clock.epochMillis());
+      failedAudits.record(/* failure= */ null, clock.epochMillis());
       awaitsLateAudit = false;
       return;
     }
     Audits.Outcome outcome = servers.audit(marks, newest);
     LogAudit.Result result = outcome.result();
-    ledger.apply(result).ifPresent(batch -> alarms.raise(loss(marks, result, batch)));
-    saveSoon(0);
+    ledger.apply(result).ifPresent(batch -> alarms.raise(lossAlarm(marks, result, batch)));
+    saveSoon(AT_ONCE);
     failedAudits.record(outcome.failure(), clock.epochMillis());
     awaitsLateAudit = false;
     if (outcome.failure() == null) {
       audited = true;
-      setSuspended(outcome.suspended(), POLL_MILLIS);
+      suspended.update(outcome.suspended());
     }
+    retryAuditIfNeeded(outcome, newest);
+    poll.runWithin(POLL_MILLIS);
+  }
+
+  private void retryAuditIfNeeded(Audits.Outcome outcome, List<Mark> newest) {
     if (failedAudits.isLasting()) {
       tasks.logOnce(
           "The ledger cannot be checked without SQL, so a loss of rows on the server goes"
               + " unnoticed: "
               + failedAudits.cause());
     } else if (outcome.failure() != null) {
-      audit.within(failedAudits.retryMillis());
-      followRotation();
-    } else if (awaitsMissingTable(newest, result)) {
-      audit.within(AUDIT_MILLIS << auditsWithoutTable);
+      audit.runWithin(failedAudits.retryMillis());
+      auditUntilSecretWorks();
+    } else if (awaitsMissingTable(newest, outcome.result())) {
+      audit.runWithin(AUDIT_MILLIS << auditsWithoutTable);
       auditsWithoutTable++;
     }
-    poll.within(POLL_MILLIS);
   }
 
   private boolean awaitsMissingTable(List<Mark> newest, LogAudit.Result result) {
@@ -433,16 +405,16 @@ public final class LedgerKeeper implements LedgerInput {
   }
 
   /**
-   * Lanes stay logged in when a secret changes, so their reports say nothing of a rotation. Audits
-   * log in anew, and repeat until the new secret works.
+   * While a server refuses an outdated password or token, repeats the audit to learn when the new
+   * one works. Each audit logs in anew, whereas the executors stay logged in and cannot tell.
    */
-  private void followRotation() {
+  private void auditUntilSecretWorks() {
     if (servers.awaitsRotation()) {
-      audit.within(POLL_MILLIS);
+      audit.runWithin(POLL_MILLIS);
     }
   }
 
-  private Alarm loss(List<Mark> marks, LogAudit.Result result, long batch) {
+  private Alarm lossAlarm(List<Mark> marks, LogAudit.Result result, long batch) {
     Mark first = marks.stream().filter(result.lost()::contains).findFirst().orElseThrow();
     String cause =
         "QuestDB at %s no longer has transaction %s of table '%s', which it had acknowledged. It was restored, replaced, or lost its power"
@@ -450,63 +422,35 @@ public final class LedgerKeeper implements LedgerInput {
     return new Alarm(Verdict.State.LOST, clock.epochMillis(), cause, ledger.startOf(batch));
   }
 
-  private void setSuspended(Set<String> tables, long pollMillis) {
-    suspended = tables;
-    if (suspended.isEmpty()) {
-      suspendedSince = null;
-    } else {
-      suspendedSince = Objects.requireNonNullElseGet(suspendedSince, clock::now);
-      resumption.within(pollMillis);
-    }
-  }
-
-  /** Goes on after the stream's end, but then only while the server answers. */
-  private void askWhetherResumed() throws InterruptedException {
-    Set<String> answer = servers.suspended(ledger.newestMarks());
-    if (answer != null) {
-      setSuspended(answer, POLL_MILLIS);
-    } else { // the login may be refused
-      setSuspended(ended ? Set.of() : suspended, UNANSWERED_POLL_MILLIS);
-    }
-  }
-
-  /** Looks at what sends no event: the alarms' files, and the wait for executors. */
+  /** Checks what sends no event: deleted alarm files, and the end of the wait for executors. */
   private void poll() throws InterruptedException {
-    if (!alarms.standing().isEmpty() || !unfound.isEmpty()) {
-      poll.within(POLL_MILLIS);
+    if (!alarms.standing().isEmpty() || slotSearch.hasUnfound()) {
+      poll.runWithin(POLL_MILLIS);
     }
     if (!alarms.standing().isEmpty()) {
-      save.now();
+      save.runNow(); // also notices deleted alarm files
     }
     if (clock.epochMillis() - beganMillis >= EXECUTORS_MILLIS) {
-      giveUpOnUnfound();
+      slotSearch.giveUpOnUnfound(() -> saveSoon(AT_ONCE));
     }
   }
 
-  private void giveUpOnUnfound() {
-    for (UnfoundSlots group : unfound) {
-      if (!alarms.standsFor(group)) {
-        String cause =
-            UnfoundSlots.describe(group.slots()) + ", where no executor of this run has looked";
-        alarms.raise(new Alarm(Verdict.State.ORPHANED, clock.epochMillis(), cause, group.from()));
-        saveSoon(0);
-      }
-    }
-  }
-
-  /** Slots that may yet turn up hold rows of earlier batches, so the ledger stays behind them. */
-  private void advance() {
-    if (unfound.stream().allMatch(alarms::standsFor)) {
+  /**
+   * Tells the ledger which batches are delivered, unless an unfound slot may still turn up. Such a
+   * slot holds rows of earlier batches, so those batches do not count as delivered yet.
+   */
+  private void advanceDelivered() {
+    if (slotSearch.isOver()) {
       ledger.deliveredBefore(deliveredBefore);
     }
   }
 
-  private void saveSoon(long restMillis) {
+  private void saveSoon(long pauseMillis) {
     changed = true;
-    save.soon(restMillis);
+    save.runAfterPause(pauseMillis);
   }
 
-  private void save() throws IOException {
+  private void writeLedger() throws IOException {
     LedgerStorage.Stored content =
         new LedgerStorage.Stored(
             queryId,
@@ -515,31 +459,29 @@ public final class LedgerKeeper implements LedgerInput {
             ledger.entries(),
             ledger.starts(),
             slots,
-            List.copyOf(unfound),
+            slotSearch.groups(),
             alarms.standing(),
             files.location(),
             rowIds.attempts());
+    // A new file after the stream's end would disturb a program that deletes the checkpoint.
     boolean mayCreateFile = !ended || copiesToCreate > 0;
     files.save(content, mayCreateFile);
     changed = false;
     copiesToCreate = Math.max(0, copiesToCreate - 1);
-    sequence++; // after a failure, the next attempt spares the copy that is whole
+    sequence++; // only on success, so that a retry does not overwrite the one intact file
   }
 
-  private List<SlotUse> unfoundSlots() {
-    return unfound.stream().flatMap(group -> group.slots().stream()).toList();
-  }
-
+  /** Recomputes {@link #findings}. Runs after every task. */
   private void publish() {
     Verdict ofAlarms = alarms.verdict();
     boolean isUnchecked = lacksHistory() || awaitsLateAudit;
-    Verdict ofHistory = isUnchecked ? Verdict.unknown(retries.untilRead()) : Verdict.OK;
+    Verdict ofHistory = isUnchecked ? Verdict.unknown(retries.unreadReason()) : Verdict.OK;
     Findings now =
         new Findings(
             ofAlarms.or(ofHistory),
-            suspended,
-            suspended.isEmpty() ? null : suspendedSince,
-            unfoundSlots(),
+            suspended.names(),
+            suspended.since(),
+            slotSearch.unfoundSlots(),
             earlierSlots,
             ledger.newestMarks().stream().map(Mark::table).collect(Collectors.toSet()),
             audited,
@@ -551,25 +493,26 @@ public final class LedgerKeeper implements LedgerInput {
   }
 
   /**
-   * Does at once what is due soon.
+   * Brings the findings up to date for a waiting caller: loads, audits if due, and saves.
    *
    * @param audits whether to audit the servers in any case
    * @return why the last audit has failed, or null
    */
   public CompletableFuture<String> settle(boolean audits) {
-    var answer = new AtomicReference<>("its keeper has failed or stopped");
+    var answer =
+        new AtomicReference<>("its keeper has failed or stopped"); // unless the task sets it
     return tasks
         .submit(
             () -> {
               if (!loaded) {
-                save.now();
+                save.runNow();
               }
               boolean due = audits || isUnread() || audit.isDueWithin(SOON_MILLIS);
-              if (due && !failedAudits.loginRests(clock.epochMillis())) {
-                audit.now();
+              if (due && !failedAudits.isLoginBackingOff(clock.epochMillis())) {
+                audit.runNow();
               }
-              poll.now();
-              save.now();
+              poll.runNow();
+              save.runNow();
               answer.set(lacksHistory() ? "its files have not been read" : failedAudits.cause());
             })
         .thenApply(ran -> answer.get());
@@ -580,19 +523,19 @@ public final class LedgerKeeper implements LedgerInput {
     ended = true;
     return tasks.submit(
         () -> {
-          save.now();
+          save.runNow();
           if (audit.isDueWithin(SOON_MILLIS)) {
-            audit.now();
+            audit.runNow();
           }
-          audit.retire();
-          poll.retire();
-          save.now();
+          audit.stopScheduling();
+          poll.stopScheduling();
+          save.runNow();
         });
   }
 
   /** Saves the ledger, and leaves its files to another keeper. */
   public CompletableFuture<?> close() {
     ended = true;
-    return tasks.stop(save::now);
+    return tasks.stop(save::runNow);
   }
 }

@@ -4,11 +4,26 @@ import java.io.IOException;
 import java.util.List;
 import javax.annotation.Nullable;
 
-/** Holds a ledger and its alarms' files. {@code toString} names the folder for users. Blocking. */
+/**
+ * The folder that holds a stream's ledger, and a file for each alarm about missing rows. The ledger
+ * is a record in a stream's checkpoint of where the rows of each micro-batch went, by which the
+ * sink notices lost rows. It is stored in two copies that are overwritten in turn, so a crash
+ * spoils at most one. {@code toString} names the folder for users. Blocking.
+ */
 public interface LedgerStorage {
   /**
-   * The content of one of the ledger's two copies. The copy with the higher {@code sequence} is the
-   * newer. A ledger of 0.6.0 lacks the last two fields.
+   * The content of one copy. The names of the components are keys of the stored JSON.
+   *
+   * @param query the id of the streaming query
+   * @param sequence counts the saves, so the copy with the higher number is the newer
+   * @param undelivered the first batch whose rows are not all known to be acknowledged
+   * @param entries the acknowledged transactions, with their batches
+   * @param starts the source offsets at which batches began
+   * @param slots the directories in which the run's executors keep unacknowledged rows
+   * @param unfound such directories of earlier runs, whose disks no executor has listed since
+   * @param location where the checkpoint was when this was saved; null in a ledger of 0.6.0
+   * @param attempts what the latest batches of {@code exactly_once} wrote; null in a ledger of
+   *     0.6.0
    */
   record Stored(
       String query,

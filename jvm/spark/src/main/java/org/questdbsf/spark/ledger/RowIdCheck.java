@@ -17,8 +17,14 @@ import org.questdbsf.spark.ledger.LedgerStorage.BatchPlan;
 import org.questdbsf.spark.report.IdDigest;
 
 /**
- * Warns when the ids of {@code exactly_once} no longer identify rows. An id holds the query's id
- * and the batch's number, so that pair must always stand for the same rows.
+ * Warns when {@code exactly_once} can no longer prevent duplicates. That option gives each row an
+ * id, so that a repeated micro-batch replaces its own rows. An id holds the query's id and the
+ * batch's number, so that pair must always stand for the same rows.
+ *
+ * <p>This class therefore compares each attempt at a batch with the previous attempt. Attempts
+ * survive restarts in the ledger, a file that the sink keeps in the checkpoint. They differ if the
+ * job is not deterministic, or if the checkpoint was <i>wound back</i>, that is, reset to an
+ * earlier batch. Not thread-safe.
  */
 final class RowIdCheck {
   /** By default, Spark keeps 100 batches that a checkpoint can be wound back to. */
@@ -30,9 +36,11 @@ final class RowIdCheck {
   /**
    * The latest attempt at a batch. A ledger of 0.7.0 lacks {@code plannedAt} and {@code ids}.
    *
-   * @param offsets see {@link LedgerStorage.BatchPlan}
+   * @param offsets a checksum of the source offsets at which the batch ends
    * @param rows known once all tasks have finished, as {@code ids} is
    * @param writes the writes of a {@code foreachBatch}; null for the streaming sink
+   * @param plannedAt when Spark planned the batch, which an ordinary retry does not change
+   * @param ids hashes of how the ids were given to the rows
    */
   record Attempt(
       long batch,
@@ -45,7 +53,10 @@ final class RowIdCheck {
   /** What the tasks of an attempt have counted; unknown until all have finished. */
   private record Output(@Nullable Long rows, @Nullable IdDigest ids) {}
 
-  /** A write with row ids in {@code foreachBatch}. */
+  /**
+   * A write with row ids in {@code foreachBatch}. The option {@code sender_id} tells apart several
+   * writes of a batch to one table.
+   */
   record Write(String table, String senderId, @Nullable Long rows, @Nullable IdDigest ids) {
     Output output() {
       return new Output(rows, ids);
@@ -88,6 +99,7 @@ final class RowIdCheck {
     this.warnings = warnings;
   }
 
+  /** Takes over the attempts that earlier runs have stored. */
   void resume(LedgerStorage.Stored stored) {
     Objects.requireNonNullElse(stored.attempts(), List.<Attempt>of())
         .forEach(attempt -> attempts.put(attempt.batch(), attempt));
@@ -115,21 +127,16 @@ final class RowIdCheck {
   void checkBatches() throws IOException {
     while (!uncheckedRows.isEmpty()) {
       long batch = uncheckedRows.firstKey();
-      Attempt old = attempts.getOrDefault(batch, new Attempt(batch, null, null, null, null, null));
+      Attempt old = attempts.getOrDefault(batch, unknownAttempt(batch));
       BatchPlan plan =
           batch == lastChecked
               ? new BatchPlan(old.offsets(), old.plannedAt())
               : files.planOf(batch);
       Output before = new Output(old.rows(), old.ids());
       Output now = uncheckedRows.remove(batch);
-      if (differ(old.offsets(), plan.offsets())) {
-        warn(batch, "other offsets, so the checkpoint was wound back");
-      } else if (differ(old.plannedAt(), plan.atMillis())) {
-        warn(batch, "input that Spark has planned anew, so the checkpoint was wound back");
-      } else if (!attempts.containsKey(batch) && batch < lastOfEarlierRuns) {
-        warn(batch, "offsets that the ledger cannot compare, after the checkpoint was wound back");
-      }
-      compare(batch, before, now);
+      warnIfWoundBack(batch, old, plan);
+      warnIfOutputDiffers(batch, before, now);
+      // Until this attempt has finished, keep the earlier attempt's counts to compare with.
       Output latest = now.rows() == null ? before : now;
       List<Write> writes = checkWrites(old);
       attempts.put(
@@ -139,6 +146,22 @@ final class RowIdCheck {
       if (attempts.size() > MAX_BATCHES) {
         attempts.pollFirstEntry();
       }
+    }
+  }
+
+  /** Stands in for a batch without an earlier attempt. Its nulls differ from nothing. */
+  private static Attempt unknownAttempt(long batch) {
+    return new Attempt(batch, null, null, null, null, null);
+  }
+
+  /** An ordinary restart repeats only the last batch, and with the same plan. */
+  private void warnIfWoundBack(long batch, Attempt old, BatchPlan plan) {
+    if (differ(old.offsets(), plan.offsets())) {
+      warn(batch, "other offsets, so the checkpoint was wound back");
+    } else if (differ(old.plannedAt(), plan.atMillis())) {
+      warn(batch, "input that Spark has planned anew, so the checkpoint was wound back");
+    } else if (!attempts.containsKey(batch) && batch < lastOfEarlierRuns) {
+      warn(batch, "offsets that the ledger cannot compare, after the checkpoint was wound back");
     }
   }
 
@@ -154,12 +177,12 @@ final class RowIdCheck {
         .forEach(write -> known.put(write.key(), write));
     for (Write write : added) {
       Write before = known.get(write.key());
-      // Only the first write to each table must be known from the earlier run, which may have
-      // died before making its later writes.
+      // In a retried batch, an unknown sender_id is suspicious only in the first write to a table.
+      // The earlier run may have died before it made the later writes.
       boolean isRetriedBatch = old.batch() == lastOfEarlierRuns;
       boolean isFirstToTable = isRetriedBatch && repeatedTables.add(write.table());
       if (before != null) {
-        compare(old.batch(), before.output(), write.output());
+        warnIfOutputDiffers(old.batch(), before.output(), write.output());
       } else if (isFirstToTable && hasWriteTo(write.table(), known)) {
         warn(old.batch(), "another sender_id in its first write to a table");
       }
@@ -175,16 +198,18 @@ final class RowIdCheck {
     return writes.values().stream().anyMatch(write -> write.table().equals(table));
   }
 
-  private void compare(long batch, Output before, Output now) {
+  private void warnIfOutputDiffers(long batch, Output before, Output now) {
     if (differ(before.rows(), now.rows())) {
       warn(batch, "%s rows instead of %s".formatted(now.rows(), before.rows()));
     }
     if (before.ids() == null || now.ids() == null) {
       return;
     }
-    // A corrected job or table rightly accepts rows that were dead letters.
+    // Dead letters are refused rows that were set aside. A corrected job or table may accept them
+    // now, so destinations are compared only if the number of dead letters is the same.
     boolean asManyLetters = before.ids().letters() == now.ids().letters();
-    // Both are hashes: of how many rows each time or message has, and of where each id went.
+    // `groups` hashes how many rows each timestamp or source message has. `destinations` hashes
+    // which ids went to which table, and which to the dead letters.
     boolean sameGroups = before.ids().groups() == now.ids().groups();
     boolean sameDestinations = before.ids().destinations() == now.ids().destinations();
     if (!sameGroups) {

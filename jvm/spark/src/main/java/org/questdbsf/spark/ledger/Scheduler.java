@@ -6,7 +6,10 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.runtime.Threads;
 
-/** Runs a keeper's tasks one at a time, by due time and then in the order of the calls. */
+/**
+ * Runs the background tasks of a {@link LedgerKeeper} one at a time, by due time and then in the
+ * order of the calls.
+ */
 public interface Scheduler {
   /** Queues a task. The result serves only to cancel the task. */
   Future<?> schedule(Runnable task, long delayMillis);

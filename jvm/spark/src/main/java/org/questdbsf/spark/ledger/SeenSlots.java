@@ -3,20 +3,26 @@ package org.questdbsf.spark.ledger;
 import org.questdbsf.spark.report.SlotStatus;
 import org.questdbsf.spark.report.Snapshot;
 
-/** The slots that an executor has seen in a directory that it could read. */
+/**
+ * An executor's listing of the slots in one directory, which shows whether the slots of a stream's
+ * earlier run still exist. A slot is a directory below {@code sf_dir} in which an executor keeps
+ * rows until QuestDB acknowledges them.
+ *
+ * @param sfDir the directory that was listed
+ * @param by the executor's report, with its host, its disk's id and the slots that it found
+ */
 public record SeenSlots(String sfDir, Snapshot by) {
-  /** Whether a slot belongs in that directory. */
+  /** Whether a slot's path is in the listed directory, on the same disk or host. */
   boolean covers(SlotUse slot) {
-
     boolean sameDisk = slot.disk() != null && slot.disk().equals(by.disk());
     boolean isInDirectory = slot.slot().startsWith(sfDir + "/");
     return isInDirectory && (sameDisk || slot.host().equals(by.executor().host()));
   }
 
   /**
-   * Whether a slot of an earlier run should be there, and is not. A drained slot stays as an empty
-   * directory. A directory that is newer than this run does not count: a lane of this run has made
-   * it.
+   * Whether a slot of an earlier run should be in this listing, and is not. A slot's directory
+   * stays after its rows are sent, so its absence means that it was deleted. A directory that was
+   * created since this run began is a new slot of the same name, and does not count.
    */
   public boolean misses(SlotUse slot, long runBeganMillis) {
     return covers(slot)

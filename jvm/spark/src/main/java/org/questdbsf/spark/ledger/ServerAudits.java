@@ -21,7 +21,13 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.slf4j.Logger;
 
-/** Asks for each mark of a ledger on the server that should have the mark. Blocking. */
+/**
+ * Detects by SQL that a server has lost a stream's rows, as after a restore from a backup. A mark
+ * is a transaction that QuestDB has acknowledged, and an audit asks the server whether it still has
+ * the marks. This class picks the host to ask for each mark, and classifies failures; {@link
+ * LogAudit} runs the queries. An audit also finds suspended tables, whose transactions QuestDB has
+ * stopped applying. Blocking.
+ */
 public final class ServerAudits implements Audits {
   private static final Logger LOG = EscapingLogger.of(Audits.class);
 
@@ -38,10 +44,12 @@ public final class ServerAudits implements Audits {
   private final Set<String> withoutSql = new HashSet<>();
 
   /**
-   * The host that answers for marks of unknown hosts; null if the stream may have other servers.
+   * The host to ask about marks from an address that this run does not use. If the stream has only
+   * one server, that server has taken the old address's place. Otherwise null.
    */
   @Nullable private String onlyServer;
 
+  /** Registers hosts. {@code all} says that the stream writes to no others. */
   @Override
   public void use(ConnectSettings settings, boolean all) {
     SqlOverHttp sql = new SqlOverHttp(settings);
@@ -77,19 +85,11 @@ public final class ServerAudits implements Audits {
     Set<String> suspended = new TreeSet<>();
     List<Failure> failures = new ArrayList<>();
     String writesTo = newest.isEmpty() ? null : hostOf(newest.get(0));
-    for (Map.Entry<String, List<Mark>> group : byHost(marks).entrySet()) {
+    for (Map.Entry<String, List<Mark>> group : groupByHost(marks).entrySet()) {
       String host = group.getKey();
       tried.add(host);
       try {
-        try {
-          suspended.addAll(judge(host, group.getValue(), newest, false, result));
-        } catch (SqlFailure e) {
-          boolean hasFailedOver = writesTo != null && !writesTo.equals(host);
-          if (!hasFailedOver) {
-            throw e;
-          }
-          judge(writesTo, group.getValue(), newest, true, result);
-        }
+        suspended.addAll(judgeWithFailover(host, writesTo, group.getValue(), newest, result));
       } catch (SqlFailure e) {
         failures.add(new Failure(kindOf(host, e), host + ": " + e.describe()));
       } catch (SfException e) { // as when only the executors have the secret
@@ -99,14 +99,41 @@ public final class ServerAudits implements Audits {
         failures.add(new Failure(Failure.Kind.REFUSED, host + ": " + e));
       }
     }
+    // The kinds are declared in the order of their priority.
     Failure decisive = failures.stream().min(Comparator.comparing(Failure::kind)).orElse(null);
     return new Outcome(result, suspended, decisive);
+  }
+
+  /**
+   * Audits marks on their own host, and returns its suspended tables. If that host fails and the
+   * stream has moved on to another, audits them there instead, and returns no tables.
+   *
+   * @param writesTo the host of the newest mark, if known
+   */
+  private Set<String> judgeWithFailover(
+      String host,
+      @Nullable String writesTo,
+      List<Mark> marks,
+      List<Mark> newest,
+      LogAudit.Result result)
+      throws SqlFailure, InterruptedException {
+    try {
+      return judge(host, marks, newest, /* afterFailover= */ false, result);
+    } catch (SqlFailure e) {
+      boolean hasFailedOver = writesTo != null && !writesTo.equals(host);
+      if (!hasFailedOver) {
+        throw e;
+      }
+      judge(writesTo, marks, newest, /* afterFailover= */ true, result);
+      return Set.of();
+    }
   }
 
   private Failure.Kind kindOf(String host, SqlFailure failure) {
     if (withoutSql.contains(host)) {
       return Failure.Kind.TURNED_OFF;
     } else if (failure.isNoSql() && !failure.isWithdrawn()) {
+      // SQL has never worked for this login; "withdrawn" would mean that it once did.
       return Failure.Kind.NO_SQL;
     } else if (failure.isRefusedLogin()) {
       return Failure.Kind.LOGIN_REFUSED;
@@ -115,7 +142,8 @@ public final class ServerAudits implements Audits {
   }
 
   /**
-   * Has a host judge some marks into {@code result}, and returns the suspended tables.
+   * Asks a host for marks, and records in {@code result} which it has or has lost. Returns the
+   * suspended tables among those of {@code newest}.
    *
    * @param afterFailover whether the marks' own host is down. A replica has the same data directory
    *     and must have the marks. Any other server never had the marks
@@ -128,6 +156,7 @@ public final class ServerAudits implements Audits {
       LogAudit.Result result)
       throws SqlFailure, InterruptedException {
     LogAudit audit = byHost.get(host);
+    // All streams share one connection for audits, and take turns on it.
     return audit.inTurn(
         () -> {
           Mark.Identity server = audit.identify();
@@ -145,7 +174,7 @@ public final class ServerAudits implements Audits {
   public Set<String> suspended(List<Mark> marks) throws InterruptedException {
     Set<String> suspended = new TreeSet<>();
     try {
-      for (Map.Entry<String, List<Mark>> group : byHost(marks).entrySet()) {
+      for (Map.Entry<String, List<Mark>> group : groupByHost(marks).entrySet()) {
         suspended.addAll(byHost.get(group.getKey()).suspended(group.getValue()));
       }
       return suspended;
@@ -156,7 +185,7 @@ public final class ServerAudits implements Audits {
   }
 
   /** Leaves out the marks of a server that {@code foreachBatch} has not written to in this run. */
-  private Map<String, List<Mark>> byHost(List<Mark> marks) {
+  private Map<String, List<Mark>> groupByHost(List<Mark> marks) {
     return marks.stream()
         .filter(mark -> hostOf(mark) != null)
         .collect(Collectors.groupingBy(this::hostOf, LinkedHashMap::new, Collectors.toList()));

@@ -5,8 +5,12 @@ import javax.annotation.Nullable;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
 
 /**
- * Decides when failed work on a ledger's files is retried, on which thread, and when to warn. The
- * caller is the stream's thread, which may have credentials that the background thread lacks.
+ * Decides when a failed read or save of a ledger is retried, on which thread, and when to warn. The
+ * ledger is a record in a stream's checkpoint of where the rows of each micro-batch went, by which
+ * the sink notices lost rows.
+ *
+ * <p>A background thread normally does that work. Some storage gives credentials only to the
+ * stream's own thread, here named the <i>caller</i>, so after a failure the caller tries too.
  */
 final class StorageRetries {
   private static final long MIN_PAUSE_MILLIS = 200;
@@ -35,13 +39,21 @@ final class StorageRetries {
     return needsCaller;
   }
 
+  /**
+   * Records a successful save. If the caller made it, the caller is needed for the next one too.
+   */
   void saved(boolean byCaller) {
     needsCaller = byCaller;
     callerHasAccess = byCaller;
     failures = 0;
   }
 
-  /** Records a failure, and returns whether to retry in the background. */
+  /**
+   * Records a failure, and returns whether to retry in the background. A failure of the caller
+   * warns at once. Background failures do not warn while the caller's saves make up for them.
+   *
+   * @param ended whether the stream has ended
+   */
   boolean failed(Exception e, boolean byCaller, boolean ended) {
     cause = DeadLetterDir.shown(e);
     needsCaller = true;
@@ -64,7 +76,7 @@ final class StorageRetries {
   }
 
   /** What follows "unknown" in the health of a stream whose ledger is unread. */
-  String untilRead() {
+  String unreadReason() {
     return "until the ledger in " + files + " is read" + (cause == null ? "" : ": " + cause);
   }
 

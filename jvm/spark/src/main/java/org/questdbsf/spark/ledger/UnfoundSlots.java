@@ -4,14 +4,16 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The slots in which an earlier run may have left rows, and that no executor has looked at yet.
+ * The slots in which an earlier run of a stream may have left rows, and whose disks no executor of
+ * this run has listed yet. A slot is a directory below {@code sf_dir} in which an executor keeps
+ * rows until QuestDB acknowledges them.
  *
  * @param from the first batch that the run had not delivered
  */
 record UnfoundSlots(BatchStart from, List<SlotUse> slots) {
   private static final int MAX_NAMED = 3;
 
-  /** The slots that are still unfound after an executor's look. */
+  /** The slots that are still unfound after an executor's listing. */
   UnfoundSlots after(SeenSlots seen) {
     return new UnfoundSlots(from, slots.stream().filter(slot -> !seen.covers(slot)).toList());
   }

@@ -10,8 +10,9 @@
  *   <li>{@code Ledger} ties each {@link org.questdbsf.audit.Mark}, an acknowledged transaction, to
  *       a {@code BatchStart}.
  *   <li>{@code ServerAudits} asks the servers for the marks, each through a {@link
- *       org.questdbsf.audit.LogAudit}. {@code FailedAudits} times the retries.
- *   <li>{@code UnfoundSlots} compares each {@code SlotUse} of an earlier run with the {@code
+ *       org.questdbsf.audit.LogAudit}. {@code FailedAudits} times the retries, and {@code
+ *       SuspendedTables} polls tables until they are resumed.
+ *   <li>{@code SlotSearch} compares each {@code SlotUse} of an earlier run with the {@code
  *       SeenSlots} of the executors.
  *   <li>{@code Alarms} holds an {@code Alarm} for each loss. {@code RowIdCheck} warns when a batch
  *       of {@code exactly_once} comes back with other rows.

@@ -13,8 +13,10 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 
 /**
- * The number and a checksum of a table's rows, for each day or shorter unit. A log does not say
- * which times a transaction has changed, and a count misses an upsert and an UPDATE.
+ * A fingerprint of a table's rows, by which an overwrite notices that another writer has changed
+ * them since it began. It holds a row count and a checksum for each day or shorter unit. QuestDB's
+ * transaction log does not say which times have changed, and a count alone misses an upsert and an
+ * UPDATE.
  *
  * @param columns the table as it was at first, so that a column which was added changes nothing
  * @param sums the count and the checksum in one number, by the start of each unit that has rows
@@ -30,11 +32,12 @@ public record Checksums(
   /**
    * Reads all rows of these times.
    *
-   * @param unit days at most
+   * @param unit the length of time that each checksum covers, a day at most
    */
   public static Checksums of(
       StagingSql db, TableDescription table, TimeRanges times, PartitionUnit unit)
       throws SqlFailure, InterruptedException {
+    // Each result row has the start of a unit, its row count, and the sum of its rows' hashes.
     String query =
         ("SELECT cast(timestamp_floor('%s', s.%s) AS long), count(),"
                 + " sum(cast(concat('0x', %s) AS long256)) FROM %s s WHERE ")
@@ -61,7 +64,7 @@ public record Checksums(
         .collect(Collectors.joining(",',',", "md5(concat(", "))"));
   }
 
-  /** The length tells an empty text from a null. */
+  /** The SQL for a column's value as text. A string's length tells an empty one from a null. */
   private static String asText(Map.Entry<String, String> column) {
     String value = "s." + identifier(column.getKey());
     return switch (column.getValue()) {
@@ -79,8 +82,9 @@ public record Checksums(
     }
     Map<Instant, BigInteger> before = new HashMap<>(sums);
     before.keySet().removeIf(start -> !some.overlaps(unitAt(start)));
-    TimeRanges whole = TimeRanges.union(before.keySet().stream().map(this::unitAt).toList());
-    Checksums now = of(db, columns, whole.or(some).and(times), unit);
+    // A checksum covers a whole unit, so read each affected unit as far as it was read at first.
+    TimeRanges wholeUnits = TimeRanges.union(before.keySet().stream().map(this::unitAt).toList());
+    Checksums now = of(db, columns, wholeUnits.or(some).and(times), unit);
     return before.equals(now.sums);
   }
 

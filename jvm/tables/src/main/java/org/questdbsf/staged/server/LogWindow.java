@@ -14,17 +14,23 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.Wait;
 
 /**
- * The transactions of other writers between the last check of some times and the statement that
- * changes those times. No statement can depend on a table's log, so these transactions can only be
- * judged afterwards, and the rows of a dropped partition are gone by then.
+ * Finds out whether an overwrite or a DELETE has destroyed rows that another writer added at the
+ * last moment. Such a write first checks that nobody else has changed its time ranges, and then
+ * drops partitions or upserts rows. QuestDB cannot make those two steps atomic. The <i>window</i>
+ * is the part of the table's transaction log between them, and it can only be judged afterwards.
  *
- * <p>With {@code cairo.default.sequencer.part.txn.count}, a server keeps its log in parts, and
- * records the first and the last time of each transaction. That settles the matter.
+ * <p>With {@code cairo.default.sequencer.part.txn.count}, the log records the first and the last
+ * timestamp of each transaction's rows, which show whether it touched the ranges.
  *
- * <p>The default log has no times, so the table's counts must serve: each harmless transaction has
- * added or merged a row. A large transaction can hide the loss of another, so after a removal the
- * best result is {@code UNPROVEN}. The same holds if the server has deleted the part of the log in
- * which the window begins.
+ * <p>The default log has no timestamps, so row counts must serve. Each harmless transaction has
+ * added a row or <i>merged</i> one, that is, replaced a row with the same deduplication keys. Fewer
+ * such rows than transactions mean a conflict. A large transaction can hide the loss of another, so
+ * after a removal the counts give {@code UNPROVEN} at best. The same holds if the server has
+ * deleted the part of the log in which the window begins.
+ *
+ * <p>A <i>writer</i> is a {@code walId} in the log. A <i>feed</i> is a writer that was already
+ * active between the job's start and the check, and did no harm then. Any other is a
+ * <i>stranger</i>.
  */
 public final class LogWindow {
   /** Whether other writers have written to the times that this write has changed. */
@@ -35,10 +41,10 @@ public final class LogWindow {
     CONFLICT
   }
 
-  /** Beside a feed, a few tries find a moment without a transaction. */
+  /** How often to try to read the counts without a transaction arriving in between. */
   private static final int ATTEMPTS = 3;
 
-  /** How long a new writer has to show that it carries a feed on. */
+  /** How long to watch whether a stranger is only a feed under a new {@code walId}. */
   private static final long HANDOVER_MILLIS = 1000;
 
   /**
@@ -82,7 +88,7 @@ public final class LogWindow {
   /**
    * Opens the window.
    *
-   * @param began the counts when the job began; what writers have done since was harmless
+   * @param began the counts when the job began; null if unknown
    */
   public LogWindow(StagingSql db, TableDescription table, Counts began)
       throws SqlFailure, InterruptedException {
@@ -100,6 +106,7 @@ public final class LogWindow {
   /**
    * Judges the window. Call this right after partitions were dropped.
    *
+   * @param watched the time ranges that no other writer should have written to
    * @param rows how many rows the partitions had at the check
    */
   public Interference afterRemoval(TimeRanges watched, long rows)
@@ -109,22 +116,24 @@ public final class LogWindow {
       return Interference.HARMLESS;
     }
     Counts now = Counts.of(db, table);
-    List<Entry> upToCounts = entries(now.minTransaction);
+    List<Entry> upToCounts = readEntriesUpTo(now.minTransaction);
     // The log may have grown between the removal and the counts.
     List<Entry> window = upToCounts.stream().filter(entry -> entry.number <= end).toList();
     long merged = now.merged - opened.merged;
+    // What others have written: the rows beyond those that the removal left, plus the merged ones.
     long rowsOfOthers = now.rows - (opened.rows - rows) + merged;
     if (!db.logReaches(table.name(), opened.maxTransaction)) {
       return byCountsAlone(rowsOfOthers, now, merged);
     }
-    if (window.size() <= 1) {
+    if (window.size() <= 1) { // no writer has made a transaction besides the removal
       return Interference.HARMLESS;
     }
     if (window.stream().anyMatch(entry -> entry.times != null)) {
       return byLoggedTimes(window, watched, end);
     }
-    long surplus =
-        rowsOfOthers - (upToCounts.size() - 1); // beyond one row for each foreign transaction
+    long foreignTransactions = upToCounts.size() - 1; // all but the removal
+    // Each should have left a row. Too few rows show a loss, and extra rows could conceal one.
+    long surplus = rowsOfOthers - foreignTransactions;
     if (surplus < 0 || isNewMerge(merged)) {
       return Interference.CONFLICT;
     }
@@ -132,7 +141,11 @@ public final class LogWindow {
     return mayHideLoss ? Interference.CONFLICT : Interference.UNPROVEN;
   }
 
-  /** Judges a removal by a log that has times. Only the removal itself may be without rows. */
+  /**
+   * Judges a removal by a log that has timestamps. The removal is the last transaction without
+   * rows, and can only have destroyed rows that came before it. A second transaction without rows
+   * may have changed anything, so it counts as a conflict.
+   */
   private static Interference byLoggedTimes(List<Entry> window, TimeRanges watched, long end) {
     List<Entry> rowless = window.stream().filter(entry -> entry.times == null).toList();
     long drop = rowless.isEmpty() ? end : rowless.get(rowless.size() - 1).number;
@@ -157,11 +170,11 @@ public final class LogWindow {
       return Interference.HARMLESS;
     }
     Counts now = Counts.of(db, table);
-    List<Entry> upToCounts = entries(now.minTransaction);
+    List<Entry> upToCounts = readEntriesUpTo(now.minTransaction);
     boolean logIsWhole = db.logReaches(table.name(), opened.maxTransaction);
     long possibleHits =
         upToCounts.stream().filter(entry -> entry.number <= end).filter(mayHit(times)).count();
-    if (logIsWhole && possibleHits <= 1) {
+    if (logIsWhole && possibleHits <= 1) { // the one hit is the upsert itself
       return Interference.HARMLESS;
     }
     long merged = now.merged - opened.merged;
@@ -174,7 +187,8 @@ public final class LogWindow {
     if (!logIsWhole) {
       return byCountsAlone(rowsOfOthers, now, mergedByOthers);
     }
-    if (rowsOfOthers < upToCounts.size() - 1 || isNewMerge(mergedByOthers)) {
+    long foreignTransactions = upToCounts.size() - 1; // all but the upsert
+    if (rowsOfOthers < foreignTransactions || isNewMerge(mergedByOthers)) {
       return Interference.CONFLICT;
     }
     // An upsert harms only by merging, so without a further merge there is no harm.
@@ -206,17 +220,13 @@ public final class LogWindow {
     return merged > 0 && opened.merged == began.merged;
   }
 
-  /** Whether a feed's rows may hide the transaction of a writer that has not been seen before. */
+  /**
+   * Whether a stranger wrote in the window while a feed wrote too, so that the feed's rows could
+   * conceal the loss of the stranger's. May wait for {@link #HANDOVER_MILLIS}.
+   */
   private boolean hasStranger(List<Entry> window, List<Entry> upToCounts, TimeRanges removed)
       throws SqlFailure, InterruptedException {
-    Set<Object> feeds =
-        db
-            .readAtFloors(
-                "SELECT DISTINCT cast(walId AS long) FROM "
-                    + log(began.maxTransaction, opened.maxTransaction))
-            .stream()
-            .map(row -> row.get(0))
-            .collect(Collectors.toSet());
+    Set<Object> feeds = readFeeds();
     List<Entry> unknown =
         new ArrayList<>(window.stream().filter(entry -> !feeds.contains(entry.writer)).toList());
     boolean feedHasWritten = upToCounts.stream().anyMatch(entry -> feeds.contains(entry.writer));
@@ -225,8 +235,8 @@ public final class LogWindow {
     }
     long end = window.get(window.size() - 1).number;
     for (Wait wait = Wait.every(db.clock(), 50).atMost(HANDOVER_MILLIS); ; wait.pause()) {
-      List<Entry> log = entries(db.logged(table.name()));
-      unknown.removeIf(entry -> carriesOn(entry.writer, feeds, log, end));
+      List<Entry> log = readEntriesUpTo(db.logged(table.name()));
+      unknown.removeIf(entry -> continuesFeed(entry.writer, feeds, log, end));
       if (unknown.size() <= 1 || wait.isOver()) {
         // Even a feed counts as a stranger if it has put rows into the removed times again.
         return unknown.size() > 1 || db.count(table, removed) > 0;
@@ -235,11 +245,11 @@ public final class LogWindow {
   }
 
   /**
-   * Whether a writer has taken a feed over, as happens when the server's pool hands that feed
-   * another writer. The new writer then goes on after the window, and a known writer has stopped
-   * since the new writer began.
+   * Whether a stranger is really a feed to which the server's pool has given another {@code walId}.
+   * If so, it still writes after the window's {@code end}, and a known feed has stopped since it
+   * began.
    */
-  private static boolean carriesOn(long writer, Set<Object> feeds, List<Entry> log, long end) {
+  private static boolean continuesFeed(long writer, Set<Object> feeds, List<Entry> log, long end) {
     List<Entry> since = log.stream().dropWhile(entry -> entry.writer != writer).toList();
     boolean goesOn = since.stream().anyMatch(entry -> entry.writer == writer && entry.number > end);
     return goesOn && feeds.stream().anyMatch(feed -> hasStopped(feed, since));
@@ -250,11 +260,22 @@ public final class LogWindow {
     return log.stream().filter(entry -> feed.equals(entry.writer)).count() <= 1;
   }
 
-  private List<Entry> entries(long last) throws SqlFailure, InterruptedException {
+  private Set<Object> readFeeds() throws SqlFailure, InterruptedException {
+    return db
+        .readAtFloors(
+            "SELECT DISTINCT cast(walId AS long) FROM "
+                + transactionsSql(began.maxTransaction, opened.maxTransaction))
+        .stream()
+        .map(row -> row.get(0))
+        .collect(Collectors.toSet());
+  }
+
+  /** Reads the log from the start of the window up to the transaction {@code last}. */
+  private List<Entry> readEntriesUpTo(long last) throws SqlFailure, InterruptedException {
     String query =
         "SELECT sequencerTxn, cast(walId AS long), cast(minTimestamp AS long),"
             + " cast(maxTimestamp AS long) FROM ";
-    return db.readAtFloors(query + log(opened.maxTransaction, last)).stream()
+    return db.readAtFloors(query + transactionsSql(opened.maxTransaction, last)).stream()
         .map(row -> new Entry((Long) row.get(0), (Long) row.get(1), times(row.get(2), row.get(3))))
         .toList();
   }
@@ -268,7 +289,7 @@ public final class LogWindow {
     return null;
   }
 
-  private String log(long after, long last) {
+  private String transactionsSql(long after, long last) {
     return StagingSql.writes(table.name(), after) + " AND sequencerTxn <= " + last;
   }
 }

@@ -12,9 +12,12 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
 
 /**
- * A materialized view, as {@code materialized_views()} has shown it.
+ * The state of a materialized view at one moment, from QuestDB's {@code materialized_views()}.
  *
+ * @param base the table or view from which this view is computed
  * @param appliedTxn the last transaction of the base that the view has seen; negative if none
+ * @param lastStart when the last refresh began; only compared, to notice a new refresh
+ * @param lastFinish when the last refresh ended; likewise only compared
  * @param immediate whether the server refreshes the view after each transaction
  * @param frozen the times before its REFRESH LIMIT, which the server does not refresh
  */
@@ -35,6 +38,19 @@ record MaterializedView(
           + " cast(refresh_limit AS long), refresh_limit_unit, cast(now() AS long)"
           + " FROM materialized_views()";
 
+  // The columns of LIST.
+  private static final int NAME = 0;
+  private static final int BASE = 1;
+  private static final int IS_INVALID = 2;
+  private static final int APPLIED_TXN = 3;
+  private static final int LAST_START = 4;
+  private static final int LAST_FINISH = 5;
+  private static final int IMMEDIATE = 6;
+  private static final int SQL = 7;
+  private static final int LIMIT = 8;
+  private static final int LIMIT_UNIT = 9;
+  private static final int NOW_MICROS = 10;
+
   /** The views of a table at any depth, each after its base. */
   static List<MaterializedView> over(StagingSql db, String table)
       throws SqlFailure, InterruptedException {
@@ -43,8 +59,8 @@ record MaterializedView(
     List<String> names = new ArrayList<>(List.of(Names.fold(table)));
     for (int i = 0; i < names.size(); i++) { // the list grows as views are found
       for (List<Object> row : all) {
-        String name = Names.fold((String) row.get(0));
-        String base = Names.fold((String) row.get(1));
+        String name = Names.fold((String) row.get(NAME));
+        String base = Names.fold((String) row.get(BASE));
         if (base.equals(names.get(i)) && !names.contains(name)) {
           names.add(name);
           found.add(of(row));
@@ -56,21 +72,22 @@ record MaterializedView(
 
   private static MaterializedView of(List<Object> row) {
     TimeRanges frozen = TimeRanges.none();
-    if (row.get(8) instanceof Long limit && limit > 0) {
-      Instant now = Instant.EPOCH.plus((Long) row.get(10), ChronoUnit.MICROS);
+    if (row.get(LIMIT) instanceof Long limit && limit > 0) {
+      Instant now = Instant.EPOCH.plus((Long) row.get(NOW_MICROS), ChronoUnit.MICROS);
       ChronoUnit unit =
-          ServerUnits.parse((String) row.get(9), "the REFRESH LIMIT of view '" + row.get(0) + "'");
+          ServerUnits.parse(
+              (String) row.get(LIMIT_UNIT), "the REFRESH LIMIT of view '" + row.get(NAME) + "'");
       frozen = TimeRanges.of(null, now.atOffset(ZoneOffset.UTC).minus(limit, unit).toInstant());
     }
     return new MaterializedView(
-        (String) row.get(0),
-        (String) row.get(1),
-        (Boolean) row.get(2),
-        row.get(3) instanceof Long txn ? txn : -1,
-        row.get(4),
-        row.get(5),
-        (Boolean) row.get(6),
-        (String) row.get(7),
+        (String) row.get(NAME),
+        (String) row.get(BASE),
+        (Boolean) row.get(IS_INVALID),
+        row.get(APPLIED_TXN) instanceof Long txn ? txn : -1,
+        row.get(LAST_START),
+        row.get(LAST_FINISH),
+        (Boolean) row.get(IMMEDIATE),
+        (String) row.get(SQL),
         frozen);
   }
 

@@ -15,10 +15,15 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 
 /**
- * A table's partitions, which are in UTC. A server removes only whole partitions, and tests a
- * condition only on their starts.
+ * Maps the time ranges of an overwrite or a DELETE to a table's partitions, and refuses ranges
+ * whose removal would take other rows along. QuestDB removes only whole partitions, which are in
+ * UTC, and tests a condition only on their starts.
+ *
+ * <p>A set of partitions is given as the {@link TimeRanges} that it covers. A range <i>cuts</i> a
+ * partition if it starts or ends inside that partition.
  */
 public record Partitions(StagingSql db, TableDescription table) {
+  /** For how many misplaced bounds an error message suggests the nearest partition edges. */
   private static final int NAMED_BOUNDS = 2;
 
   /** The partition of a time. */
@@ -28,7 +33,9 @@ public record Partitions(StagingSql db, TableDescription table) {
         : TimeRanges.all();
   }
 
-  /** The partitions' unit, or days if they consist of whole days. */
+  /**
+   * A unit for grouping rows that never spans two partitions: their own unit, but a day at most.
+   */
   public PartitionUnit grain() {
     return table.isPartitioned() ? unit().atMostDays() : PartitionUnit.DAY;
   }
@@ -49,29 +56,30 @@ public record Partitions(StagingSql db, TableDescription table) {
 
   /** The partitions that have rows. */
   public TimeRanges filled() throws SqlFailure, InterruptedException {
-    return listed("numRows > 0");
+    return partitionsWhere("numRows > 0");
   }
 
   /** The partitions for which the server acknowledges rows and then discards them. */
   public TimeRanges readOnly() throws SqlFailure, InterruptedException {
-    return listed("readOnly");
+    return partitionsWhere("readOnly");
   }
 
   /** The partitions that the table's TTL removes once it has a row of this time. */
   public TimeRanges expired(Instant newest) throws SqlFailure, InterruptedException {
     Instant now = Instant.EPOCH.plus(db.nowMicros(), ChronoUnit.MICROS);
+    // The TTL counts back from the newest row, or from now if that row is in the future.
     Instant reference = newest.isBefore(now) ? newest : now;
-    Instant floor =
+    Instant cutoff =
         reference
             .atOffset(ZoneOffset.UTC)
             .minus(table.retention().value(), table.ttlUnit())
             .toInstant();
-    return floor.isAfter(Instant.EPOCH)
-        ? TimeRanges.of(null, around(floor).start())
+    return cutoff.isAfter(Instant.EPOCH)
+        ? TimeRanges.of(null, around(cutoff).start())
         : TimeRanges.none();
   }
 
-  private TimeRanges listed(String condition) throws SqlFailure, InterruptedException {
+  private TimeRanges partitionsWhere(String condition) throws SqlFailure, InterruptedException {
     String query = "SELECT name FROM %s WHERE NOT detached AND NOT attachable AND %s";
     List<String> names =
         db
@@ -80,10 +88,10 @@ public record Partitions(StagingSql db, TableDescription table) {
             .stream()
             .map(row -> (String) row.get(0))
             .toList();
-    return TimeRanges.union(names.stream().map(this::named).toList());
+    return TimeRanges.union(names.stream().map(this::rangeOfPartition).toList());
   }
 
-  private TimeRanges named(String partition) {
+  private TimeRanges rangeOfPartition(String partition) {
     return table.isPartitioned() ? around(unit().startOfNamed(partition)) : TimeRanges.all();
   }
 
@@ -100,7 +108,8 @@ public record Partitions(StagingSql db, TableDescription table) {
    * The partitions to remove for the rows of these times. A partition that a bound cuts is among
    * them only if it has such rows.
    *
-   * @param zone whose days or hours the dynamic mode has chosen as these times; else null
+   * @param zone only for the error message: in Spark's dynamic partition overwrite, the time zone
+   *     whose days or hours make up {@code times}; null if the user gave a condition
    * @throws SfException SPARK_UNSUPPORTED if the partitions have rows of other times too
    */
   public TimeRanges holding(TimeRanges times, ZoneId zone) throws SqlFailure, InterruptedException {
@@ -108,12 +117,14 @@ public record Partitions(StagingSql db, TableDescription table) {
     if (cut.isEmpty()) {
       return times;
     }
-    TimeRanges taken = withRows(cut.and(times));
-    long rows = count(taken.and(times.not()));
-    if (rows > 0) {
-      throw zone == null ? offEdges(times, taken, rows) : offDays(times, taken, rows, zone);
+    TimeRanges cutToRemove = partitionsWithRowsIn(cut.and(times));
+    long otherRows = count(cutToRemove.and(times.not()));
+    if (otherRows > 0) {
+      throw zone == null
+          ? misalignedCondition(times, cutToRemove, otherRows)
+          : misalignedDynamicOverwrite(times, cutToRemove, otherRows, zone);
     }
-    return times.and(cut.not()).or(taken);
+    return times.and(cut.not()).or(cutToRemove);
   }
 
   /**
@@ -121,10 +132,11 @@ public record Partitions(StagingSql db, TableDescription table) {
    */
   public boolean holdOthers(TimeRanges times) throws SqlFailure, InterruptedException {
     TimeRanges cut = cutBy(times);
-    return !cut.isEmpty() && count(withRows(cut.and(times)).and(times.not())) > 0;
+    return !cut.isEmpty() && count(partitionsWithRowsIn(cut.and(times)).and(times.not())) > 0;
   }
 
-  private TimeRanges withRows(TimeRanges times) throws SqlFailure, InterruptedException {
+  private TimeRanges partitionsWithRowsIn(TimeRanges times)
+      throws SqlFailure, InterruptedException {
     db.requireApplied(table.name());
     String inside = statement("%s s WHERE ", table.name()) + times.sql(table);
     return TimeRanges.union(
@@ -135,10 +147,10 @@ public record Partitions(StagingSql db, TableDescription table) {
     return times.isEmpty() ? 0 : db.count(table, times);
   }
 
-  private SfException offEdges(TimeRanges times, TimeRanges taken, long rows) {
+  private SfException misalignedCondition(TimeRanges times, TimeRanges cutToRemove, long rows) {
     String edges =
         cuttingBounds(times).stream()
-            .filter(taken::contains)
+            .filter(cutToRemove::contains)
             .limit(NAMED_BOUNDS)
             .map(
                 bound ->
@@ -146,20 +158,22 @@ public record Partitions(StagingSql db, TableDescription table) {
                         .formatted(
                             bound, around(bound).edges().get(0), around(bound).edges().get(1)))
             .collect(Collectors.joining());
-    TimeRanges fewer = times.and(taken.not());
+    TimeRanges fewer = times.and(cutToRemove.not());
     String narrower = "";
     if (!fewer.isEmpty()) {
       narrower = "To leave those partitions out, use %s. ".formatted(fewer.condition(table));
     }
     String wider =
-        "To take the whole partitions, use %s.".formatted(times.or(taken).condition(table));
+        "To take the whole partitions, use %s.".formatted(times.or(cutToRemove).condition(table));
     return refusal(
         "Cannot remove the rows %s without %s others".formatted(times, rows),
         edges + narrower + wider,
         times);
   }
 
-  private SfException offDays(TimeRanges times, TimeRanges taken, long rows, ZoneId zone) {
+  private SfException misalignedDynamicOverwrite(
+      TimeRanges times, TimeRanges cutToRemove, long rows, ZoneId zone) {
+    // The message names the time zone only if its days or hours differ from those of UTC.
     boolean local = times.bounds().stream().anyMatch(edge -> !grain().start(edge).equals(edge));
     return refusal(
         "Cannot overwrite partitions dynamically%s, which would remove %s rows of %s that get no new ones"
@@ -168,7 +182,7 @@ public record Partitions(StagingSql db, TableDescription table) {
                 rows,
                 grain() == PartitionUnit.DAY ? "days" : "hours"),
         "If you mean that, use overwrite(condition) with %s."
-            .formatted(times.or(taken).condition(table)),
+            .formatted(times.or(cutToRemove).condition(table)),
         times);
   }
 

@@ -10,8 +10,9 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 
 /**
- * The oldest rows of some times. They show whether a removal has worked where a count cannot,
- * because a feed has added more rows since than were removed.
+ * A sample of the oldest rows in some time ranges, taken before their partitions are dropped, to
+ * check afterwards that the drop has worked. A row count cannot always show that, because another
+ * writer may have added more rows since than were removed.
  *
  * @param hash the SQL for the hash of a row
  * @param rows the time and the hash of each sampled row
@@ -29,6 +30,7 @@ public record RowSample(TableDescription table, String hash, List<List<Object>> 
       if (!cannotHash) {
         throw e;
       }
+      // With this SQL constant as the hash, all rows of one timestamp look alike.
       return of(db, table, times, "'no hash'");
     }
   }
@@ -49,8 +51,9 @@ public record RowSample(TableDescription table, String hash, List<List<Object>> 
   }
 
   /**
-   * Whether a sampled time has lost rows, or no sampled row is left. Fewer changed rows prove
-   * nothing, because another writer may have replaced them by their keys.
+   * Whether the sampled rows were removed: a sampled timestamp has fewer rows than the sample, or
+   * no sampled hash is left. If only some hashes are missing, that proves nothing, because another
+   * writer may have upserted those rows.
    */
   public boolean isGone(StagingSql db) throws SqlFailure, InterruptedException {
     Map<Long, Long> counts =

@@ -11,7 +11,12 @@ import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 
-/** The plain table that keeps the rows which a DELETE takes from a materialized view. */
+/**
+ * Backs up a materialized view's rows in a plain table, before a DELETE removes the rows that they
+ * were computed from. A materialized view stores an aggregate of another table or view, its
+ * <i>base</i>, by intervals of time called <i>buckets</i>. The refresh after the DELETE erases the
+ * buckets of the deleted times.
+ */
 record SavedHistory(StagingSql db, TableDescription view) {
   String name() {
     return view.name() + "_saved_history";
@@ -30,9 +35,10 @@ record SavedHistory(StagingSql db, TableDescription view) {
       return 0;
     }
     TableDescription saved = prepareTable(warnings);
-    Instant oldest = db.timeOfRow(view, TimeRanges.all(), 0).orElse(baseStart);
+    Instant oldest = db.timeOfRow(view, TimeRanges.all(), /* row= */ 0).orElse(baseStart);
     // The view's oldest bucket may begin before the base does. If that bucket is saved already, an
-    // earlier DELETE saved it whole and then cut it, so the cut version must not be saved too.
+    // earlier DELETE saved it and then removed part of its base rows. The view now holds a partial
+    // aggregate for it, which must not be saved beside the complete one.
     boolean oldestIsSaved = db.count(saved, TimeRanges.of(oldest, baseStart)) > 0;
     TimeRanges wanted = times.and(TimeRanges.of(oldestIsSaved ? baseStart : oldest, null));
     List<String> columns = view.columns().keySet().stream().map(Sql::identifier).toList();
@@ -40,11 +46,13 @@ record SavedHistory(StagingSql db, TableDescription view) {
     String where = " s WHERE " + wanted.sql(view);
     String insert =
         "INSERT ATOMIC INTO %s (%s) ".formatted(identifier(name()), String.join(",", columns));
+    // The guard fails the INSERT while the view is recovering from a crash and may lack rows.
     String source = db.floors().guard(view.name()) + statement("(SELECT * FROM %s)", view.name());
     String exceptSaved = "";
     if (db.count(saved, wanted) != 0) {
       exceptSaved = " EXCEPT " + select + identifier(name()) + where;
     }
+    // Insert once any such recovery is over, and wait until the saved rows are visible.
     db.atFloors(insert + select + source + where + exceptSaved);
     db.requireApplied(name());
     return rows;
@@ -62,6 +70,7 @@ record SavedHistory(StagingSql db, TableDescription view) {
         number++;
       }
       String aside = name() + "_" + number;
+      // If the answer is lost, the rename is sent again unless the new name exists.
       db.until(() -> db.find(aside).isPresent(), statement("RENAME TABLE %s TO %s", name(), aside));
       warnings.accept(
           "Materialized view '%s' has other types than before, so the rows that were saved earlier are now in table '%s'."
@@ -84,6 +93,7 @@ record SavedHistory(StagingSql db, TableDescription view) {
     return saved;
   }
 
+  /** Whether the table has the view's timestamp column, and the same type in each shared column. */
   private boolean fits(TableDescription saved) {
     if (!saved.designated().equals(view.designated())) {
       return false;

@@ -28,8 +28,16 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.Wait;
 
 /**
- * The SQL of a staged write, on its one host. Blocking and interruptible. The ways to send a
- * statement are:
+ * Runs the SQL of a staged write, which first loads its rows into a temporary staging table and
+ * then moves them to the target table. All statements go to one host. Blocking and interruptible.
+ *
+ * <p>QuestDB commits a transaction to a table's write-ahead <i>log</i>, and <i>applies</i> it
+ * later, which makes it visible. After a crash, a server may roll a table back and <i>replay</i>
+ * the log, while queries silently see the older state. So this class remembers each table's
+ * <i>floor</i>: the last transaction that this write has seen applied. A table is <i>at its
+ * floor</i> when it has applied at least that transaction.
+ *
+ * <p>The ways to send a statement are:
  *
  * <ul>
  *   <li>{@link #rows}, for a quick query that needs no floor, such as a query of metadata.
@@ -41,10 +49,11 @@ import org.questdbsf.runtime.Wait;
  * </ul>
  *
  * @param timeoutMillis how long the server may apply nothing, or not answer; 0 for no limit
- * @param floors the transactions that statements must see; {@link LogFloors} explains floors
+ * @param floors the floor of each table, which {@link #awaitApplied} and {@link #requireApplied}
+ *     set
  */
 public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, LogFloors floors) {
-  /** How long a swap or a cleanup waits for the server. After that, the next write recovers. */
+  /** How long {@link #briefly} waits out an outage. The next write recovers what is left undone. */
   private static final long BRIEF_MILLIS = 10_000;
 
   /** How long the answer to a statement that reads or copies rows may take. */
@@ -55,7 +64,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
 
   public static final long POLL_MILLIS = 250;
 
-  /** The first and the last time of the rows in one {@link Partitions#grain}. */
+  /** The first and the last timestamp of the rows in one unit of time, such as a day. */
   public record Span(Instant first, Instant last) {}
 
   /** Begins without floors. */
@@ -97,10 +106,8 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
       try {
         return afterReplay(statement, () -> sendOnce(statement));
       } catch (SqlFailure e) {
-        // A table that was put back may also lack a column.
-        boolean cameEarly =
-            e.isStatementError() && (LogFloors.isOfGuard(e) || awaitReplay(statement));
-        if (!cameEarly || attempt == ATTEMPTS) {
+        boolean ranDuringReplay = awaitReplayIfCauseOf(e, statement);
+        if (!ranDuringReplay || attempt == ATTEMPTS) {
           throw e;
         }
       }
@@ -108,7 +115,8 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   }
 
   /**
-   * Waits out passing failures. Each may have been a crash, so each try first looks at the logs.
+   * Runs {@code oneTry}, and retries it after temporary failures. Any such failure may have been a
+   * crash, so each try first waits until the statement's tables are at their floors.
    */
   private <T> T afterReplay(String statement, SqlOverHttp.Statements<T> oneTry)
       throws SqlFailure, InterruptedException {
@@ -118,6 +126,23 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
           awaitReplay(statement);
           return oneTry.run();
         });
+  }
+
+  /**
+   * Returns whether the server refused a statement while a table was below its floor, so that a
+   * retry may succeed. May wait for the replay to find that out.
+   */
+  private boolean awaitReplayIfCauseOf(SqlFailure failure, String statement)
+      throws SqlFailure, InterruptedException {
+    if (!failure.isStatementError()) {
+      return false;
+    }
+    // A guard is a clause that fails its statement on purpose while a table is below its floor.
+    if (LogFloors.isOfGuard(failure)) {
+      return true;
+    }
+    // Other errors can have the same cause: a table that was rolled back may lack a new column.
+    return awaitReplay(statement);
   }
 
   /** Sends a statement that may be slow. It waits for nothing, and does not try again. */
@@ -133,12 +158,17 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     return floors.awaitReplay(this, statement);
   }
 
-  /** Repeats some work if a table that a statement names is below its floor afterwards. */
+  /**
+   * Runs work, and repeats it if a table was rolled back meanwhile, since the result may be stale.
+   *
+   * @param statement is not run, only searched for the quoted names of the tables to check
+   */
   public <T> T untilSteady(String statement, SqlOverHttp.Statements<T> work)
       throws SqlFailure, InterruptedException {
     while (true) {
       T result = work.run();
-      if (!awaitReplay(statement)) {
+      boolean wasRolledBack = awaitReplay(statement);
+      if (!wasRolledBack) {
         return result;
       }
     }
@@ -146,12 +176,14 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
 
   /** Runs a change that may run twice, again if its answer is lost. */
   public void repeatable(String statement) throws SqlFailure, InterruptedException {
-    until(
+    SqlOverHttp.Statements<Boolean> neverDone =
         () -> {
-          rows("SELECT 1"); // waits, because behind a proxy a restart looks like many lost answers
+          // Wait until the server answers again. Behind a proxy, a restart looks like a series of
+          // lost answers, which would use up the attempts.
+          rows("SELECT 1");
           return false;
-        },
-        statement);
+        };
+    until(neverDone, statement);
   }
 
   /**
@@ -189,17 +221,22 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   /** Creates a table with the definition that {@code model} has at its floor. */
   public void createLike(String table, String model) throws SqlFailure, InterruptedException {
     String like = statement("CREATE TABLE %s (LIKE %s)", table, model);
+    SqlOverHttp.Statements<Boolean> exists = () -> find(table).isPresent();
+    SqlOverHttp.Statements<?> createOnce = () -> once().rows(like);
+    SqlOverHttp.Statements<?> createAtFloor = () -> afterReplay(like, createOnce);
     createFrom(
         model,
         table,
         () -> {
-          sendUntil(
-              () -> find(table).isPresent(), () -> afterReplay(like, () -> once().rows(like)));
-          return table;
+          sendUntil(exists, createAtFloor);
+          return table; // unused, but the interface needs a result
         });
   }
 
-  /** Makes a table from {@code source}, and anew if a crash has put the source back meanwhile. */
+  /**
+   * Runs {@code creation}, which makes {@code table} from {@code source}. If a crash has rolled the
+   * source back meanwhile, waits for the replay, drops the table and creates it again.
+   */
   public void createFrom(String source, String table, SqlOverHttp.Statements<?> creation)
       throws SqlFailure, InterruptedException {
     creation.run();
@@ -213,7 +250,10 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     repeatable(statement("DROP TABLE IF EXISTS %s", table));
   }
 
-  /** Drops a table with its recorded types, and says whether it existed. */
+  /**
+   * Drops a table, and the column types that the connector has recorded for it in a separate table.
+   * Returns whether the table existed.
+   */
   public boolean discard(String table) throws SqlFailure, InterruptedException {
     Optional<TableDescription> found = find(table);
     if (found.isPresent()) {
@@ -249,7 +289,8 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   public Optional<TableDescription> findAtFloor(String table)
       throws SqlFailure, InterruptedException {
     String name = identifier(table);
-    return untilSteady(name, () -> afterReplay(name, () -> once().find(table)));
+    SqlOverHttp.Statements<Optional<TableDescription>> findOnce = () -> once().find(table);
+    return untilSteady(name, () -> afterReplay(name, findOnce));
   }
 
   /** Describes a table, or throws TABLE_MISSING. */
@@ -263,7 +304,10 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
                         .formatted(table, host)));
   }
 
-  /** Waits for what a table's log holds now. Returns false if the table is suspended or stuck. */
+  /**
+   * Waits until the server has applied all that a table's log holds now, and makes that the table's
+   * floor. Returns false if the table is suspended or stuck.
+   */
   public boolean awaitApplied(String table) throws SqlFailure, InterruptedException {
     return floors.awaitApplied(this, table);
   }
@@ -274,8 +318,8 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   }
 
   /**
-   * The writers' transactions with numbers above {@code after}, for a FROM clause. A rename belongs
-   * to no writer.
+   * The text after FROM that selects a table's transactions with numbers above {@code after}.
+   * {@code walId > 0} leaves out those that no writer made, such as a rename.
    */
   public static String writes(String table, long after) {
     return call("wal_transactions", table) + " WHERE walId > 0 AND sequencerTxn > " + after;
@@ -311,12 +355,18 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     return untilSteady(query, () -> sql.retried(host, count));
   }
 
-  /** The grains that have rows, in a FROM clause that calls the table {@code s}. */
+  /**
+   * Groups rows by a unit of time, and returns the span of each group.
+   *
+   * @param from the text after FROM, which must give the table the alias {@code s}
+   * @param grain the unit to group by
+   */
   public List<Span> spans(TableDescription table, String from, PartitionUnit grain)
       throws SqlFailure, InterruptedException {
+    String time = "s." + identifier(table.designated().orElseThrow());
     String query =
-        "SELECT cast(min(%1$s) AS long), cast(max(%1$s) AS long), timestamp_floor('%2$s', %1$s) FROM %3$s"
-            .formatted("s." + identifier(table.designated().orElseThrow()), grain.stride(), from);
+        "SELECT cast(min(%s) AS long), cast(max(%s) AS long),".formatted(time, time)
+            + " timestamp_floor('%s', %s) FROM %s".formatted(grain.stride(), time, from);
     return readAtFloors(query).stream()
         .map(
             row ->
@@ -341,12 +391,14 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   /** The time of a table's last row within some times. */
   public Optional<Instant> newest(TableDescription table, TimeRanges times)
       throws SqlFailure, InterruptedException {
+    String time = table.designated().orElseThrow();
     String query =
         statement(
-            "SELECT cast(s.%1$s AS long) FROM (SELECT %1$s FROM %2$s WHERE ",
-            table.designated().orElseThrow(), table.name());
+            "SELECT cast(s.%s AS long) FROM (SELECT %s FROM %s WHERE ", time, time, table.name());
     List<Instant> edges = times.edges();
-    for (int i = edges.size() - 2; i >= 0; i -= 2) { // a server scans all rows for an OR
+    // Each pair of edges is one range. Query them one by one, the latest first, because the server
+    // scans all rows for ranges joined by OR. LIMIT -1 selects the last row.
+    for (int i = edges.size() - 2; i >= 0; i -= 2) {
       String range = TimeRanges.of(edges.get(i), edges.get(i + 1)).sql(table);
       List<List<Object>> last = readAtFloors(query + range + " LIMIT -1) s");
       if (!last.isEmpty()) {
@@ -357,8 +409,11 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   }
 
   /**
-   * Cuts times, which have so many rows, into parts of about {@code step} rows. Rows with one time
-   * stay together.
+   * Splits time ranges into consecutive parts, so that each can be handled by a statement of its
+   * own. Rows with the same timestamp stay in one part.
+   *
+   * @param rows how many rows the table has within {@code times}
+   * @param step about how many rows each part should have
    */
   public List<TimeRanges> slices(TableDescription table, TimeRanges times, long rows, long step)
       throws SqlFailure, InterruptedException {
@@ -369,6 +424,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     return times.cutAt(cuts.stream().sorted().toList());
   }
 
+  /** Counts the rows that {@code from}, the text after FROM, selects. */
   public long count(String from) throws SqlFailure, InterruptedException {
     return sum(readAtFloors("SELECT count() FROM " + from));
   }
@@ -407,7 +463,10 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
         .toList();
   }
 
-  /** A function of a table, under a new alias: a cached plan would stay with an earlier table. */
+  /**
+   * The SQL for a call such as {@code table_partitions('trades')}. A random alias keeps the server
+   * from reusing a cached plan, which could still refer to an earlier table of that name.
+   */
   public static String call(String function, String table) {
     return "%s(%s) t%x".formatted(function, literal(table), ThreadLocalRandom.current().nextLong());
   }
@@ -421,6 +480,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     return sql.context().clock();
   }
 
+  /** A monotonic time for deadlines, unrelated to the time of day. */
   public long millis() {
     return TimeUnit.NANOSECONDS.toMillis(clock().nanoTime());
   }
@@ -429,6 +489,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     return new ServerTables(sql, List.of(host));
   }
 
+  /** The error code for a failed statement. The status 0 means that no response came. */
   public static ErrorCode code(SqlFailure e) {
     return e.httpStatus() == 0 ? ErrorCode.CONNECT_FAILED : ErrorCode.TABLE_MISMATCH;
   }

@@ -17,12 +17,13 @@ import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 
 /**
- * A set of designated times.
+ * An immutable set of time ranges, such as those that an overwrite replaces. The times are values
+ * of a table's designated timestamp, the column by which QuestDB orders and partitions rows.
  *
  * @param edges the start and the exclusive end of each range, in ascending order
  */
 public record TimeRanges(List<Instant> edges) {
-  /** No designated time is as late as this, or earlier than 1970. */
+  /** The start of the year 10000. All designated timestamps lie between 1970 and this. */
   private static final long END_SECONDS = 253_402_300_800L;
 
   /** The times from {@code start} to before {@code end}; null is no bound. */
@@ -77,10 +78,15 @@ public record TimeRanges(List<Instant> edges) {
     return combined(all(), (inThis, inAll) -> inAll && !inThis);
   }
 
+  /**
+   * Walks the edges of both sets in order, and keeps those at which the result starts or ends.
+   *
+   * @param keeps whether a time is in the result, given whether it is in this set and in the other
+   */
   private TimeRanges combined(TimeRanges other, BinaryOperator<Boolean> keeps) {
     List<Instant> result = new ArrayList<>();
     for (Instant edge : Stream.concat(edges.stream(), other.edges.stream()).sorted().toList()) {
-      boolean keptBefore = result.size() % 2 == 1;
+      boolean keptBefore = result.size() % 2 == 1; // a range has started and not ended
       boolean keptFromHere = keeps.apply(contains(edge), other.contains(edge));
       if (keptFromHere != keptBefore) {
         result.add(edge);
@@ -90,9 +96,11 @@ public record TimeRanges(List<Instant> edges) {
   }
 
   public boolean contains(Instant time) {
+    // Starts and ends alternate, so after an odd number of edges a range is open.
     return edgesUpTo(time) % 2 == 1;
   }
 
+  /** How many edges are at or before a time. */
   private int edgesUpTo(Instant time) {
     int at = Collections.binarySearch(edges, time);
     return at >= 0 ? at + 1 : -at - 1;
@@ -134,7 +142,9 @@ public record TimeRanges(List<Instant> edges) {
     return !other.anyRange((start, end) -> !contains(start) || hasEdgeBetween(start, end));
   }
 
-  /** The edges that a time can be on either side of. */
+  /**
+   * The edges, without those that stand for an open start (1970) or an open end (the year 10000).
+   */
   List<Instant> bounds() {
     return edges.stream().filter(edge -> !all().edges.contains(edge)).toList();
   }
@@ -145,10 +155,10 @@ public record TimeRanges(List<Instant> edges) {
       return String.valueOf(!isEmpty());
     }
     String column = identifier(table.designated().orElseThrow());
-    return text(
-        edge -> column + " >= " + stored(edge, table),
+    return render(
+        edge -> column + " >= " + timeSql(edge, table),
         " AND ",
-        edge -> column + " < " + stored(edge, table),
+        edge -> column + " < " + timeSql(edge, table),
         ") OR (",
         "((%s))");
   }
@@ -160,9 +170,9 @@ public record TimeRanges(List<Instant> edges) {
     }
     String column = table.designated().orElseThrow();
     Function<Instant, String> time =
-        edge -> unit(table) == ChronoUnit.NANOS ? stored(edge, table) : "'" + edge + "'";
+        edge -> unit(table) == ChronoUnit.NANOS ? timeSql(edge, table) : "'" + edge + "'";
     return Sql.abbreviate(
-        text(
+        render(
             edge -> column + " >= " + time.apply(edge),
             " AND ",
             edge -> column + " < " + time.apply(edge),
@@ -170,7 +180,8 @@ public record TimeRanges(List<Instant> edges) {
             "%s"));
   }
 
-  private static String stored(Instant time, TableDescription table) {
+  /** A time as SQL, in the microseconds or nanoseconds that the table stores. */
+  private static String timeSql(Instant time, TableDescription table) {
     try {
       return Sql.time(Duration.between(Instant.EPOCH, time).dividedBy(unit(table).getDuration()));
     } catch (ArithmeticException e) { // nanoseconds end in 2262
@@ -195,10 +206,19 @@ public record TimeRanges(List<Instant> edges) {
       return isEmpty() ? "of no time" : "of all times";
     }
     return Sql.abbreviate(
-        text(edge -> "from " + edge, " to ", edge -> "before " + edge, ", ", "%s"));
+        render(edge -> "from " + edge, " to ", edge -> "before " + edge, ", ", "%s"));
   }
 
-  private String text(
+  /**
+   * Renders the ranges, leaving out an open start or end.
+   *
+   * @param start renders the start of a range
+   * @param and stands between a start and its end
+   * @param end renders the end of a range
+   * @param or stands between two ranges
+   * @param whole a format that wraps the result
+   */
+  private String render(
       Function<Instant, String> start,
       String and,
       Function<Instant, String> end,

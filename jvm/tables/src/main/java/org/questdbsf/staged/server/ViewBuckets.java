@@ -15,18 +15,23 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 
 /**
- * The times of its base that each row of a materialized view stands for.
+ * Works out which time range each row of a materialized view aggregates. A materialized view stores
+ * an aggregate of another table or view, its <i>base</i>, by intervals of time called
+ * <i>buckets</i>. A row's timestamp is the start of its bucket, and the length is parsed from the
+ * view's query.
  *
  * @param sql the view's query
  */
 record ViewBuckets(StagingSql db, TableDescription view, String sql) {
+  /** Matches {@code SAMPLE BY 15m} or {@code timestamp_floor('15m'}. Captures count and unit. */
   private static final Pattern BUCKET =
       Pattern.compile(
           "(?:(?i:\\bSAMPLE\\s+BY\\s+)|(?i:\\btimestamp_floor\\w*\\s*\\(\\s*'))(\\d{0,9})\\s*([smhdwMy])\\b");
 
   /**
-   * The bucket that begins at a time. If the query does not show a length, the bucket is one
-   * microsecond long, which errs towards finding history and so erases nothing.
+   * The bucket that begins at a time. If the query shows no length, one microsecond is assumed.
+   * That is the safe side: callers then sooner conclude that the base has no rows for the bucket,
+   * and avoid a full refresh that would erase it.
    */
   TimeRanges at(Instant start) {
     Matcher found = BUCKET.matcher(sql);
@@ -56,7 +61,7 @@ record ViewBuckets(StagingSql db, TableDescription view, String sql) {
     return start.map(this::at).orElse(TimeRanges.none());
   }
 
-  /** These times, with the whole of each bucket that they cut. */
+  /** These times, with the whole of each bucket in which a range starts or ends. */
   TimeRanges widened(TimeRanges times) throws SqlFailure, InterruptedException {
     TimeRanges whole = times;
     for (Instant bound : times.bounds()) {
@@ -71,7 +76,8 @@ record ViewBuckets(StagingSql db, TableDescription view, String sql) {
   /**
    * Whether a bucket with rows begins within {@code times}, and lies wholly outside {@code others}.
    *
-   * @param grain a unit within which {@code others} has no gap
+   * @param grain a unit of time within which {@code others} has no gap, so that it is enough to
+   *     test the first and the last bucket in each unit
    */
   boolean anyOutside(TimeRanges others, TimeRanges times, PartitionUnit grain)
       throws SqlFailure, InterruptedException {

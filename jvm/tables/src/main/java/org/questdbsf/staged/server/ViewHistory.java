@@ -17,8 +17,10 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 
 /**
- * Finds out whether a materialized view has rows that its base could not produce again, and that a
- * full refresh would therefore erase.
+ * Finds out whether a materialized view has <i>history</i>: rows whose source rows are gone, as
+ * after a TTL, and that a full refresh would therefore erase. A materialized view stores an
+ * aggregate of another table or view, its <i>base</i>, by intervals of time called <i>buckets</i>.
+ * A view is <i>invalid</i> when the server has stopped refreshing it.
  *
  * <p>A base loses rows only by whole partitions. So a row of the view is history if its bucket lies
  * in a gap between the base's partitions. A bucket that only reaches into a gap is computed again
@@ -26,7 +28,7 @@ import org.questdbsf.net.sql.SqlFailure;
  *
  * @param state the view's query and the state of its refreshes
  * @param view the table that holds the view's rows
- * @param filled the base's partitions
+ * @param filled the time ranges of the base's partitions that have rows
  */
 record ViewHistory(
     StagingSql db,
@@ -34,15 +36,16 @@ record ViewHistory(
     TableDescription view,
     TableDescription base,
     TimeRanges filled) {
+  /** Matches a query that may read another table besides the base. */
   private static final Pattern OTHER_TABLE =
       Pattern.compile("(?i)\\bJOIN\\b|\\bIN\\s*\\(\\s*SELECT\\b");
 
   /**
-   * Each comparison computes a bucket again. With more to do, the view counts as having history.
+   * The most buckets to compute again. If more are in doubt, the view is assumed to have history.
    */
   private static final int MAX_COMPARED = 8;
 
-  /** The order in which a server adds doubles varies. */
+  /** The relative error allowed in a sum, since the order in which a server adds doubles varies. */
   private static final double TOLERANCE = 1e-9;
 
   /**
@@ -51,7 +54,9 @@ record ViewHistory(
    * @param withoutHistory times that are known to have no history
    */
   boolean exists(TimeRanges withoutHistory) throws SqlFailure, InterruptedException {
-    SortedSet<Instant> partial = new TreeSet<>();
+    SortedSet<Instant> bucketsToCompare = new TreeSet<>();
+    // Group the view's rows by day, or by the base's partition unit if that is shorter. No gap
+    // begins or ends inside such a group, so only its first and last bucket are tested.
     PartitionUnit grain = new Partitions(db, base).grain();
     for (StagingSql.Span rows : db.spans(view, statement("%s s", view.name()), grain)) {
       for (Instant start : List.of(rows.first(), rows.last())) {
@@ -66,14 +71,14 @@ record ViewHistory(
         boolean reachesIntoGap =
             state.isInvalid() ? !filled.covers(bucket) : start.isBefore(filled.start());
         if (reachesIntoGap) {
-          partial.add(start);
+          bucketsToCompare.add(start);
         }
       }
     }
-    if (partial.size() > MAX_COMPARED) {
+    if (bucketsToCompare.size() > MAX_COMPARED) {
       return true;
     }
-    for (Instant start : partial) {
+    for (Instant start : bucketsToCompare) {
       if (hasLostRows(start)) {
         return true;
       }
@@ -82,8 +87,8 @@ record ViewHistory(
   }
 
   /**
-   * Whether a bucket reaches into these times, and also stands for rows before the base's first.
-   * Any refresh of that bucket leaves those earlier rows out.
+   * Whether a write to these times touches the bucket in which the base begins, and that bucket
+   * still includes older rows that the base has lost. Any refresh of it would drop their share.
    */
   boolean sharesBucketWith(TimeRanges times) throws SqlFailure, InterruptedException {
     if (filled.isEmpty()) {
@@ -94,7 +99,8 @@ record ViewHistory(
   }
 
   /**
-   * Whether the view has rows before its REFRESH LIMIT, which a full refresh obeys too.
+   * Whether the view has frozen rows, which are older than its REFRESH LIMIT. A full refresh erases
+   * them and does not compute them again.
    *
    * @param deleted times whose rows are to go
    */
@@ -115,7 +121,7 @@ record ViewHistory(
     if (!differs(start)) {
       return false;
     }
-    if (state.isInvalid()) {
+    if (state.isInvalid()) { // its base may have lost any partition, so assume a loss
       return true;
     }
     boolean readsOnlyBase = !OTHER_TABLE.matcher(state.sql()).find();
@@ -139,10 +145,13 @@ record ViewHistory(
             .map(column -> ", sum(cast(s.%s AS double))".formatted(identifier(column.getKey())))
             .collect(Collectors.joining("", "SELECT count()", " FROM "));
     String where = " s WHERE " + TimeRanges.of(start, start.plusNanos(1_000)).sql(view);
-    // The view's query then reads little more than this bucket, which a clock change may lengthen.
+    // The WITH clause shadows the base with its rows near this bucket, so that the view's query
+    // reads little. The extra day allows for a bucket that daylight saving time has lengthened.
     TimeRanges near = TimeRanges.of(start, buckets().at(start).end().plus(1, ChronoUnit.DAYS));
     String with =
-        statement("WITH %1$s AS (SELECT * FROM %1$s WHERE ", base.name()) + near.sql(base) + ") ";
+        statement("WITH %s AS (SELECT * FROM %s WHERE ", base.name(), base.name())
+            + near.sql(base)
+            + ") ";
     List<List<Object>> stored = db.readAtFloors(sums + identifier(view.name()) + where);
     List<List<Object>> computed =
         db.readAtFloors(with + sums + "(\n" + state.sql() + "\n)" + where);

@@ -15,7 +15,8 @@ import org.questdbsf.runtime.Wait;
 
 /**
  * Refreshes a materialized view, and waits for the result, since a server only queues a REFRESH.
- * For an invalid view, the server ignores all but a full refresh.
+ * The view's <i>base</i> is the table or view that it is computed from. If the server has marked
+ * the view invalid, it ignores all but a full refresh.
  */
 record ViewRefresh(StagingSql db, MaterializedView view) {
   /** A view that is still invalid so long after its full refresh began has failed. */
@@ -26,8 +27,11 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
 
   private static final long POLL_MILLIS = 50;
 
-  /** Waits for a test to hold, and returns whether it does. See {@link StagingSql#millis}. */
-  boolean holdsBy(long deadlineMillis, Predicate<MaterializedView> test)
+  /**
+   * Polls the view until a test holds or the deadline has passed, but at least once. Returns
+   * whether the test holds. The deadline is on the clock of {@link StagingSql#millis}.
+   */
+  boolean pollUntil(long deadlineMillis, Predicate<MaterializedView> test)
       throws SqlFailure, InterruptedException {
     while (true) {
       boolean over = db.millis() >= deadlineMillis;
@@ -41,8 +45,9 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
 
   /** Erases the view, and computes it anew. */
   void full() throws SqlFailure, InterruptedException {
-    long target = appliedOfBase();
-    db.rows("EXPLAIN " + view.sql()); // a refresh erases the view even if its query fails
+    long target = awaitBaseApplied();
+    // Fail early if the query no longer compiles, because a refresh would still erase the view.
+    db.rows("EXPLAIN " + view.sql());
     MaterializedView before = view.current(db);
     refresh("FULL");
     await(
@@ -54,11 +59,11 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
   /**
    * Brings the view up to the last transaction of its base.
    *
-   * @param asks whether to send a REFRESH, because the server may not refresh by itself
+   * @param sendsRefresh whether to send a REFRESH, because the server may not refresh by itself
    */
-  void incremental(boolean asks) throws SqlFailure, InterruptedException {
-    long target = appliedOfBase();
-    if (asks) {
+  void incremental(boolean sendsRefresh) throws SqlFailure, InterruptedException {
+    long target = awaitBaseApplied();
+    if (sendsRefresh) {
       refresh("INCREMENTAL");
     }
     await(view, now -> now.appliedTxn() >= target);
@@ -71,31 +76,33 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
    * <p>The server shows the start of such a refresh, but not the end. However, refreshes run one at
    * a time, so the start of a last, small refresh proves that the earlier refreshes have ended.
    *
-   * @param held the base's partitions
+   * @param basePartitions the time ranges for which the base has partitions
    */
-  void ranges(TimeRanges times, TimeRanges held) throws SqlFailure, InterruptedException {
+  void ranges(TimeRanges times, TimeRanges basePartitions) throws SqlFailure, InterruptedException {
     List<Instant> edges = times.edges();
     TimeRanges last = TimeRanges.none();
     for (int i = 0; i < edges.size(); i += 2) {
       TimeRanges range = TimeRanges.of(edges.get(i), edges.get(i + 1));
-      if (startRefresh(range, held)) {
-        last = held.overlaps(range) ? held.and(range) : range;
+      if (startRefresh(range, basePartitions)) {
+        // Prefer times that have a partition, so that the server does not skip the final refresh.
+        last = basePartitions.overlaps(range) ? basePartitions.and(range) : range;
       }
     }
     if (!last.isEmpty()) {
-      startRefresh(TimeRanges.of(last.end().minus(1, ChronoUnit.MICROS), last.end()), held);
+      startRefresh(
+          TimeRanges.of(last.end().minus(1, ChronoUnit.MICROS), last.end()), basePartitions);
       db.requireApplied(view.name());
     }
   }
 
   /** Asks for the refresh of a range, and returns whether the server has begun that refresh. */
-  private boolean startRefresh(TimeRanges range, TimeRanges held)
+  private boolean startRefresh(TimeRanges range, TimeRanges basePartitions)
       throws SqlFailure, InterruptedException {
     MaterializedView before = view.current(db);
     Predicate<MaterializedView> begun = now -> !Objects.equals(now.lastStart(), before.lastStart());
     refresh(clause(range));
-    if (!held.overlaps(range)) {
-      return holdsBy(db.millis() + SKIPPABLE_MILLIS, begun);
+    if (!basePartitions.overlaps(range)) {
+      return pollUntil(db.millis() + SKIPPABLE_MILLIS, begun);
     }
     await(before, begun);
     return true;
@@ -110,7 +117,10 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
     db.repeatable(statement("REFRESH MATERIALIZED VIEW %s ", view.name()) + clause);
   }
 
-  private long appliedOfBase() throws SqlFailure, InterruptedException {
+  /**
+   * Waits until the base's committed transactions are visible, and returns the last one's number.
+   */
+  private long awaitBaseApplied() throws SqlFailure, InterruptedException {
     String name = db.require(view.base()).name();
     long logged = db.logged(name);
     db.requireApplied(name);
@@ -124,8 +134,9 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
    */
   private void await(MaterializedView before, Predicate<MaterializedView> done)
       throws SqlFailure, InterruptedException {
+    // This wait has a limit even if the write's timeout is 0, which means none.
     long patience = db.timeoutMillis() > 0 ? db.timeoutMillis() : 5 * ServerTables.TIMEOUT_MILLIS;
-    long logged = -1;
+    long logged = -1; // the length of the view's transaction log at the previous poll
     for (Wait wait = Wait.every(db.clock(), POLL_MILLIS).atMost(patience);
         !wait.isOver();
         wait.pause()) {
@@ -133,12 +144,12 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
       if (!now.isInvalid() && done.test(now)) {
         return;
       } else if (now.isInvalid() && !before.isInvalid()) {
-        break;
+        break; // the view has turned invalid
       }
       long length = db.logged(view.name());
       db.requireApplied(view.name());
       if (length != logged) {
-        wait.extend();
+        wait.extend(); // the refresh is making progress, so the timeout starts again
       }
       logged = length;
       boolean begunButInvalid =

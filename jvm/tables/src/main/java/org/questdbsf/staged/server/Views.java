@@ -20,9 +20,16 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
 
 /**
- * The views of a table. After a write, each materialized view shows the new rows for the replaced
- * times and has kept its {@link ViewHistory history}, or a warning names it. An instance serves one
- * write.
+ * Brings a table's materialized views up to date after a write that adds, replaces or deletes rows,
+ * and warns of each view that cannot be refreshed safely. An instance serves one write: call {@link
+ * #before}, change the table, and call {@link #after}.
+ *
+ * <p>A materialized view stores an aggregate of another table or view, its <i>base</i>, by
+ * intervals of time called <i>buckets</i>. Its <i>history</i> is the rows whose source rows are
+ * gone, as after a TTL. A <i>full refresh</i>, or rebuild, computes the whole view anew, and so
+ * erases history. A refresh <i>in place</i> computes only the changed buckets. Times older than a
+ * view's REFRESH LIMIT are <i>frozen</i>: the server does not refresh them. <i>Live views</i> are
+ * another kind of QuestDB view, about which this class only warns.
  *
  * <p>Before 10.4, a server invalidates a view whose base loses rows. Only a full refresh revives
  * such a view, so a view with history is left alone. A view that stays valid keeps the rows of
@@ -31,7 +38,8 @@ import org.questdbsf.qwp.Names;
  */
 public final class Views {
   /**
-   * A server invalidates views a moment after the change, and skips a view that is being refreshed.
+   * How long to wait for a view to turn invalid after its base has lost rows. The server does that
+   * a moment after the change, and skips a view that is being refreshed.
    */
   private static final long INVALIDATION_MILLIS = 2_000;
 
@@ -87,6 +95,7 @@ public final class Views {
   /** The times before the table's first partition, as it was before the write. */
   private TimeRanges expired = TimeRanges.none();
 
+  /** The time ranges that the write changes. */
   private TimeRanges replaced = TimeRanges.none();
 
   public Views(StagingSql db, String table, Consumer<String> warnings) {
@@ -95,7 +104,7 @@ public final class Views {
     this.warnings = warnings;
   }
 
-  private List<MaterializedView> list() throws SqlFailure, InterruptedException {
+  private List<MaterializedView> reloadViews() throws SqlFailure, InterruptedException {
     found = MaterializedView.over(db, table);
     return found;
   }
@@ -103,13 +112,14 @@ public final class Views {
   /** Whether the table has materialized views. Asks only the first time. */
   public boolean exist() throws SqlFailure, InterruptedException {
     if (found == null) {
-      list();
+      reloadViews();
     }
     return !found.isEmpty();
   }
 
   /**
-   * The live views of a table or a view. There is no list at all if this login may not ask.
+   * The names of the live views over a table or a view. The list is empty on a server without that
+   * feature, and absent if the server refuses the query, as for a login that may not ask.
    */
   public Optional<List<Object>> live(String base) throws SqlFailure, InterruptedException {
     String query = "SELECT view_name FROM live_views() WHERE lower(base_table_name) = lower(%s)";
@@ -125,29 +135,30 @@ public final class Views {
   }
 
   /**
-   * Call this before the table's rows of these times change. No other write may be replacing rows,
-   * or its gap would look like history.
+   * Decides how each view may be refreshed. Call this before the table's rows of these times
+   * change. No other write may be replacing rows, or the view's rows for the times that it has just
+   * emptied would look like history.
    *
    * @return the views that may get a full refresh
    */
   public List<String> before(Change how, TimeRanges times) throws SqlFailure, InterruptedException {
     change = how;
     replaced = times;
-    return judge(TimeRanges.none());
+    return classifyViews(TimeRanges.none());
   }
 
   /**
    * Records why views must not be refreshed, and returns the views that may get a full refresh.
    *
-   * @param removed the times whose rows a dead write may have removed; none before a change
+   * @param removed the times whose rows a crashed write may have removed; none before a change
    */
-  private List<String> judge(TimeRanges removed) throws SqlFailure, InterruptedException {
+  private List<String> classifyViews(TimeRanges removed) throws SqlFailure, InterruptedException {
     List<String> names = new ArrayList<>();
     if (!exist()) {
       return names;
     }
     boolean beforeChange = removed.isEmpty();
-    for (MaterializedView view : list()) {
+    for (MaterializedView view : reloadViews()) {
       String key = Names.fold(view.name());
       try {
         db.requireApplied(view.name());
@@ -164,7 +175,8 @@ public final class Views {
           whyNoRefresh.put(
               key, HISTORY + ", and a refresh of the bucket with the new rows drops them");
         } else if (change == Change.ADDS && !view.isInvalid()) {
-          whyNoFullRefresh.put(key, "it may hold history"); // the view will need no full refresh
+          // Added rows need no full refresh of a valid view, so skip the search for history.
+          whyNoFullRefresh.put(key, "it may hold history");
         } else if (history.hasFrozenRows(deleted)) {
           whyNoFullRefresh.put(key, "it has rows before its REFRESH LIMIT");
         } else if (history.exists(withoutHistory)) {
@@ -198,8 +210,10 @@ public final class Views {
   }
 
   /**
-   * Saves the rows that a DELETE takes from these views. All other views keep their rows.
+   * Before a DELETE, copies the rows that the named views will lose into backup tables. A view
+   * whose rows are not saved gets no refresh at all, so that it keeps them.
    *
+   * @param names the result of {@link #before}
    * @return the views that may still get a full refresh
    */
   public List<String> saveDeletedRows(List<String> names) throws InterruptedException {
@@ -251,13 +265,13 @@ public final class Views {
     }
     boolean mayHaveViews = found == null || !found.isEmpty();
     if (mayHaveViews || change != Change.ADDS) {
-      followAll(rebuildable);
+      refreshAll(rebuildable);
     }
   }
 
   /**
-   * Does for a dead write what it has left undone. Its views are judged again, because partitions
-   * may have expired since.
+   * Refreshes the views for an earlier write that crashed before it could. The views are classified
+   * again, because partitions may have expired since.
    *
    * @param removed the times whose rows that write may have removed, which are no history
    */
@@ -265,18 +279,18 @@ public final class Views {
       throws SqlFailure, InterruptedException {
     change = how;
     replaced = removed;
-    List<String> still = judge(removed);
+    List<String> still = classifyViews(removed);
     still.retainAll(rebuildable);
-    followAll(still);
+    refreshAll(still);
   }
 
-  private void followAll(List<String> rebuildable) {
+  private void refreshAll(List<String> rebuildable) {
     try {
-      for (MaterializedView view : list()) {
+      for (MaterializedView view : reloadViews()) {
         try {
-          follow(view, rebuildable.contains(view.name()));
+          refreshOrWarn(view, rebuildable.contains(view.name()));
         } catch (SqlFailure | SfException e) {
-          warn(view, e.getMessage());
+          markStaleAndWarn(view, e.getMessage());
         }
       }
     } catch (SqlFailure | InterruptedException e) {
@@ -287,44 +301,51 @@ public final class Views {
     }
   }
 
-  private void follow(MaterializedView view, boolean mayRebuild)
+  /** Refreshes a view in place if that is enough, else in full if that is safe, and else warns. */
+  private void refreshOrWarn(MaterializedView view, boolean mayRebuild)
       throws SqlFailure, InterruptedException {
     String key = Names.fold(view.name());
     String base = Names.fold(view.base());
     ViewRefresh refresh = new ViewRefresh(db, view);
     if (whyNoRefresh.containsKey(key)) {
-      warn(view, whyNoRefresh.get(key));
+      markStaleAndWarn(view, whyNoRefresh.get(key));
       return;
     }
     boolean baseIsStale = stale.contains(base);
     boolean baseGotNoRefresh = baseIsStale && !changed.containsKey(base);
-    if (!baseGotNoRefresh && staysValid(base, refresh)) {
+    boolean canRefreshInPlace = !baseGotNoRefresh && isValidAfterWait(base, refresh);
+    if (canRefreshInPlace) {
       boolean isCurrent = refreshInPlace(view, refresh);
       if (isCurrent) {
         if (baseIsStale) {
-          warn(view, "its base has kept old rows");
+          markStaleAndWarn(view, "its base has kept old rows");
         }
         return;
       }
     }
     // Only a full refresh can help now.
     if (baseIsStale) {
-      warn(view, "its base was not refreshed");
+      markStaleAndWarn(view, "its base was not refreshed");
     } else if (!mayRebuild) {
-      warn(view, whyNoFullRefresh.getOrDefault(key, "it may hold history"));
-    } else if (!oldest.isEmpty() && db.count(db.require(table), oldest) == 0) {
-      warn(view, HISTORY); // a partition has expired meanwhile
+      markStaleAndWarn(view, whyNoFullRefresh.getOrDefault(key, "it may hold history"));
+    } else if (hasOldestPartitionExpired()) {
+      markStaleAndWarn(view, HISTORY);
     } else {
       rebuild(view, refresh);
     }
   }
 
+  private boolean hasOldestPartitionExpired() throws SqlFailure, InterruptedException {
+    return !oldest.isEmpty() && db.count(db.require(table), oldest) == 0;
+  }
+
   /** Whether the view is valid, once the server has had time to notice that the base lost rows. */
-  private boolean staysValid(String base, ViewRefresh refresh)
+  private boolean isValidAfterWait(String base, ViewRefresh refresh)
       throws SqlFailure, InterruptedException {
     Long lostAt = lostRowsAt.get(base);
+    // If the base has lost no rows, a deadline in the past checks once without waiting.
     long deadline = lostAt == null ? Long.MIN_VALUE : lostAt + INVALIDATION_MILLIS;
-    return !refresh.holdsBy(deadline, MaterializedView::isInvalid);
+    return !refresh.pollUntil(deadline, MaterializedView::isInvalid);
   }
 
   /** Refreshes a valid view for the replaced times. False if the view keeps rows that are gone. */
@@ -333,28 +354,31 @@ public final class Views {
     Partitions base = new Partitions(db, db.require(view.base()));
     TimeRanges baseSpan = span(base.table());
     if (change != Change.ADDS) {
-      return followRemoval(view, refresh, base, baseSpan);
+      return refreshAfterRemoval(view, refresh, base, baseSpan);
     }
     db.require(view.name()); // a view that was dropped meanwhile is reported as missing
     TimeRanges added = changedIn(view.base(), baseSpan);
+    // A negative transaction number means that the view has not been refreshed yet.
     boolean refreshesItself = view.immediate() && view.appliedTxn() >= 0;
-    refresh.incremental(/* asks= */ !refreshesItself);
+    refresh.incremental(/* sendsRefresh= */ !refreshesItself);
     changed.put(Names.fold(view.name()), added);
     warnIfFrozen(view, added.and(baseSpan));
     return true;
   }
 
   /**
-   * The server follows added rows, but each bucket that has lost rows needs a refresh of its own.
+   * Refreshes the buckets that have lost rows by range, since an incremental refresh covers only
+   * added rows. Returns false if the view still has changed buckets for which the base has no
+   * partition.
    */
-  private boolean followRemoval(
+  private boolean refreshAfterRemoval(
       MaterializedView view, ViewRefresh refresh, Partitions base, TimeRanges baseSpan)
       throws SqlFailure, InterruptedException {
     TimeRanges basePartitions = base.filled().and(baseSpan);
     ViewBuckets buckets = new ViewBuckets(db, db.require(view.name()), view.sql());
     TimeRanges changedBuckets = buckets.widened(changedIn(view.base(), baseSpan));
     refresh.ranges(changedBuckets.and(baseSpan).and(view.frozen().not()), basePartitions);
-    refresh.incremental(/* asks= */ true);
+    refresh.incremental(/* sendsRefresh= */ true);
     changed.put(Names.fold(view.name()), changedBuckets);
     boolean keepsRemovedRows = buckets.anyOutside(basePartitions, changedBuckets, base.grain());
     if (keepsRemovedRows) {
@@ -378,7 +402,7 @@ public final class Views {
   /** From the first row of a table to its last, in whole microseconds. */
   private TimeRanges span(TableDescription of) throws SqlFailure, InterruptedException {
     db.requireApplied(of.name());
-    Optional<Instant> first = db.timeOfRow(of, TimeRanges.all(), 0);
+    Optional<Instant> first = db.timeOfRow(of, TimeRanges.all(), /* row= */ 0);
     Optional<Instant> last = db.newest(of, TimeRanges.all());
     if (first.isEmpty() || last.isEmpty()) {
       return TimeRanges.none();
@@ -416,7 +440,7 @@ public final class Views {
     }
   }
 
-  private void warn(MaterializedView view, String why) {
+  private void markStaleAndWarn(MaterializedView view, String why) {
     stale.add(Names.fold(view.name()));
     warnings.accept(
         "Materialized view '%s' may be invalid, and show old rows: %s. To rebuild it, run: %s. %s"
@@ -427,7 +451,7 @@ public final class Views {
                 Sql.FULL_REFRESH_RISK));
   }
 
-  /** A live view keeps what it has computed from rows that are gone. Never throws. */
+  /** Warns that the table's live views keep their results for the removed rows. Never throws. */
   public void warnOfLive() {
     try {
       for (Object view : live(table).orElse(List.of())) {
