@@ -73,7 +73,7 @@ public final class LedgerKeeper implements LedgerInput {
   private final Audits servers;
   private final Alarms alarms;
   private final SlotSearch slotSearch;
-  private final SuspendedTables suspended;
+  private final SuspensionPoller suspended;
   private final RowIdCheck rowIds;
   private final FailedAudits failedAudits = new FailedAudits();
 
@@ -119,7 +119,7 @@ public final class LedgerKeeper implements LedgerInput {
     this.poll = tasks.debounced(this::poll);
     this.slotSearch = new SlotSearch(alarms, clock, beganMillis);
     this.suspended =
-        new SuspendedTables(servers, clock, tasks, () -> ledger.newestMarks(), () -> ended);
+        new SuspensionPoller(servers, clock, tasks, () -> ledger.newestMarks(), () -> ended);
   }
 
   public Findings findings() {

@@ -11,7 +11,7 @@
  *       a {@code BatchStart}.
  *   <li>{@code ServerAudits} asks the servers for the marks, each through a {@link
  *       org.questdbsf.audit.LogAudit}. {@code FailedAudits} times the retries, and {@code
- *       SuspendedTables} polls tables until they are resumed.
+ *       SuspensionPoller} polls tables until they are resumed.
  *   <li>{@code SlotSearch} compares each {@code SlotUse} of an earlier run with the {@code
  *       SeenSlots} of the executors.
  *   <li>{@code Alarms} holds an {@code Alarm} for each loss. {@code RowIdCheck} warns when a batch

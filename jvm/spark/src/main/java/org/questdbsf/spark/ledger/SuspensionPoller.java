@@ -15,7 +15,7 @@ import org.questdbsf.runtime.Clock;
  * QuestDB still acknowledges rows for a suspended table, but does not apply them, so no query sees
  * them. Not thread-safe.
  */
-final class SuspendedTables {
+final class SuspensionPoller {
   private static final long POLL_MILLIS = 2000;
 
   /** The pause after a failed poll is longer, since the server may be refusing the login. */
@@ -32,7 +32,7 @@ final class SuspendedTables {
   private Set<String> names = Set.of();
   @Nullable private Instant since; // never null while a table is suspended
 
-  SuspendedTables(
+  SuspensionPoller(
       Audits servers,
       Clock clock,
       KeeperTasks tasks,
