@@ -18,6 +18,9 @@ import java.util.TreeMap;
 
 /** An independent, byte-level WebSocket client that shows tests the raw traffic. */
 final class RawClient implements Closeable {
+  /** Only a hang should reach this limit: one reply may wait for hundreds of new tables. */
+  private static final int PATIENCE_MILLIS = 240_000;
+
   static final int BINARY = 2;
   static final int CLOSE = 8;
   static final int PING = 9;
@@ -77,7 +80,7 @@ final class RawClient implements Closeable {
 
   private RawClient(Socket socket) throws IOException {
     this.socket = socket;
-    socket.setSoTimeout(20_000);
+    socket.setSoTimeout(PATIENCE_MILLIS);
     socket.setTcpNoDelay(true);
     in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
     out = socket.getOutputStream();
@@ -212,7 +215,7 @@ final class RawClient implements Closeable {
     } catch (java.net.SocketTimeoutException e) {
       return true;
     } finally {
-      socket.setSoTimeout(20_000);
+      socket.setSoTimeout(PATIENCE_MILLIS);
     }
   }
 
