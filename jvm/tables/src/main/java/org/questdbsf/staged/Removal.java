@@ -86,22 +86,24 @@ public final class Removal {
       long deadline = check.deadline(wasLate);
       // Once the statement is sent, the old rows may be gone, so a failure must keep the new ones.
       remains.set(Remains.Kind.KEEP_TABLES_AND_CLAIM);
+      boolean accepted = false;
       try {
-        boolean removed = tryRemove(deadline);
-        if (removed) {
+        db.sendOnce(statementUntil(deadline));
+        accepted = true;
+        if (hasMet(deadline)) {
           return;
         }
         lateTries++;
       } catch (SqlFailure e) {
-        if (e.mayHaveRun()) {
-          boolean removed = resolveLostAnswer(e, deadline);
+        // Once the server has accepted the removal, a refused check does not undo it.
+        if (accepted || e.mayHaveRun()) {
+          boolean removed = resolveUnknownOutcome(e, deadline);
           if (removed) {
             return;
           }
           lateTries++;
         } else {
-          // A refusal does not count as a late try, and the table is taken to be as before this
-          // try.
+          // The removal itself was refused, so this try has changed nothing.
           remains.set(wasLate ? Remains.Kind.KEEP_TABLES_AND_CLAIM : remainsIfUntouched);
           prepareRetryOrThrow(e, wait);
         }
@@ -112,15 +114,14 @@ public final class Removal {
         "the server did not take the removal in time, in %s tries".formatted(MAX_LATE_TRIES));
   }
 
-  /** Sends the statement once, and returns whether it is known to have met the deadline. */
-  private boolean tryRemove(long deadline) throws SqlFailure, InterruptedException {
-    db.sendOnce(statementUntil(deadline));
+  /** Whether a statement that the server has accepted is known to have met its deadline. */
+  private boolean hasMet(long deadline) throws SqlFailure, InterruptedException {
     boolean wasInTime = truncates || db.nowMicros() < deadline;
     return wasInTime || isEmpty(); // perhaps only the answer was late
   }
 
-  /** Returns whether a statement whose answer was lost has removed the rows. */
-  private boolean resolveLostAnswer(SqlFailure lost, long deadline)
+  /** Returns whether a statement with an unknown outcome has removed the rows. */
+  private boolean resolveUnknownOutcome(SqlFailure lost, long deadline)
       throws SqlFailure, InterruptedException {
     boolean removed = awaitEmptyUntil(deadline);
     if (!removed && truncates) {

@@ -57,6 +57,18 @@ class EffectsTest extends WithDays {
     assertSum(sum);
   }
 
+  @Test
+  void aRefusalAfterTheRemovalKeepsTheNewRows() {
+    create("");
+    SqlGateway.Answer refusal = SqlGateway.Answer.error(400, "unknown function name: now()");
+    gateway.rule = query -> wasSent(DROP) && query.contains("SELECT cast(now()") ? refusal : null;
+    assertRefused("The new rows are kept in table", () -> replaceThird("b"));
+    assertEquals(96L, value("SELECT sum(v) FROM {}"));
+    Object kept =
+        value("SELECT min(table_name) FROM tables() WHERE starts_with(table_name, '{}_staging')");
+    assertEquals(48L, value("SELECT sum(v) FROM " + kept));
+  }
+
   @ParameterizedTest
   @CsvSource({
     "upsert, keys, 0",
