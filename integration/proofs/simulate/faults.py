@@ -30,8 +30,9 @@ DRIVER_FAULTS = (
     fault(
         "one failed read turns the ledger off",
         "ledger/LedgerKeeper",
-        "if (retries.failed(e, byCaller, ended)) {",
-        "if (!loaded) { isNew = true; tasks.stop(() -> {}); } else if (retries.failed(e, byCaller, ended)) {",
+        "boolean shouldRetry = retries.failed(e, byCaller, ended);",
+        "if (!loaded) { isNew = true; tasks.stop(() -> {}); }"
+        " boolean shouldRetry = loaded && retries.failed(e, byCaller, ended);",
     ),
     fault(
         "await_visible judges dead letters by the latest rows",

@@ -2,8 +2,6 @@ package org.questdbsf.spark.lane;
 
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -18,6 +16,7 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectionBudget;
+import org.questdbsf.order.SlotOrder;
 import org.questdbsf.orphan.DrainerPool;
 import org.questdbsf.orphan.DrainerPool.DrainListener;
 import org.questdbsf.orphan.OrphanScanner;
@@ -26,6 +25,7 @@ import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.runtime.Wait;
+import org.questdbsf.slot.dir.Slot;
 import org.questdbsf.slot.dir.SlotInfo;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
@@ -57,7 +57,6 @@ import org.slf4j.Logger;
  */
 final class Adopter implements DrainListener, AutoCloseable {
   private static final Logger LOG = EscapingLogger.of(Adopter.class);
-  private static final int MAX_REMEMBERED = 256;
   private static final long HANDOVER_MILLIS = 60_000;
 
   private final EngineContext engine;
@@ -65,17 +64,13 @@ final class Adopter implements DrainListener, AutoCloseable {
   private final Path sfDir;
   private final SenderConfig config;
   private final SlotTarget target;
+
+  /** Saves the rows that are dropped from a slot to files, and limits their number. */
   private final FrameDeadLetters.OfAdopter deadLetters;
+
   private final DrainerPool drainers;
 
-  /**
-   * The latest adoptions and drains, the oldest first. Each has an incarnation: a rising number by
-   * which the driver orders the statuses of one slot. Guarded by this adopter.
-   */
-  private final ArrayDeque<SlotStatus> history = new ArrayDeque<>();
-
-  /** Each event is made when a pool takes it, from the id of that pool's query. */
-  private final EventQueue<Function<String, SfEvent>> events = new EventQueue<>();
+  private final AdopterRecords records;
 
   /**
    * The adopted slots whose rows were reported to the newest run. A retry must not count them
@@ -83,7 +78,9 @@ final class Adopter implements DrainListener, AutoCloseable {
    */
   private final Set<String> adoptionReported = ConcurrentHashMap.newKeySet();
 
-  /** Slots whose terminal error was already reported. */
+  /**
+   * Slots whose terminal error {@link #reportRefusal} has reported, until {@link #failed} follows.
+   */
   private final Set<String> haltReported = ConcurrentHashMap.newKeySet();
 
   /** Slots whose last attempt has failed, and that will be tried again after a pause. */
@@ -92,23 +89,14 @@ final class Adopter implements DrainListener, AutoCloseable {
   private final SuspendedTables suspended = new SuspendedTables(this::reportSuspension);
   private final Receipts receipts = new Receipts();
 
-  /** The counts that no pool has taken yet. Guarded by this adopter. */
-  private MetricValues counts = new MetricValues();
-
-  /** The slots that the last scan found empty. Guarded by this adopter. */
-  private List<SlotStatus> empty = List.of();
-
   @Nullable private volatile String disk;
-
-  /** Identifies the pool that was used last. Only that pool counts this adopter's work. */
-  private volatile Object countingPool;
 
   /** The newest run that has used this adopter. */
   private volatile LaneSettings newest;
 
   private volatile long lastUse;
 
-  /** The time after a {@link #takeOver} in which this adopter scans often. */
+  /** The time after a {@link #takeOver} in which this adopter scans often; null before any. */
   @Nullable private volatile Wait handover;
 
   /**
@@ -130,6 +118,7 @@ final class Adopter implements DrainListener, AutoCloseable {
     this.newest = first;
     this.onEvent = onEvent;
     this.sfDir = config.sfDir().orElseThrow().toAbsolutePath().normalize();
+    this.records = new AdopterRecords(engine, sfDir);
     this.config = config;
     this.deadLetters = deadLetters;
     this.target = SlotTargets.of(config, List.of());
@@ -137,14 +126,7 @@ final class Adopter implements DrainListener, AutoCloseable {
         DrainerPool.builder(config, target)
             .context(engine)
             .connections(connections)
-            .orders(
-                slot -> {
-                  // The drainers call this when they have opened a slot, before they send it.
-                  long rows = deadLetters.beginSlot(slot, config);
-                  recordAdoption(slot.name(), rows);
-                  OrderKeeper keeper = orders.of(first, SlotInfo.senderIdOf(slot.name()));
-                  return keeper.orderOf(slot, this::warn);
-                })
+            .orders(slot -> beginSlot(slot, orders, first))
             .listener(this)
             .amendment(this::amend)
             .suspended(suspended)
@@ -154,29 +136,29 @@ final class Adopter implements DrainListener, AutoCloseable {
             .start();
   }
 
-  private void recordAdoption(String slot, long rows) {
-    if (adoptionReported.add(slot)) {
-      remember(
-          SlotStatus.adopted(sfDir.resolve(slot).toString(), Lane.nextIncarnation(engine), rows));
+  /**
+   * Called when the drainers have opened a slot, before they send it. Returns what tells them when
+   * the slot's rows must wait for earlier batches.
+   */
+  private SlotOrder beginSlot(Slot slot, OrderKeepers orders, LaneSettings first)
+      throws InterruptedException {
+    long rows = deadLetters.beginSlot(slot, config);
+    boolean isFirstAttempt = adoptionReported.add(slot.name());
+    if (isFirstAttempt) {
+      records.addAdopted(slot.name(), rows);
     }
-  }
-
-  private synchronized void remember(SlotStatus status) {
-    if (history.size() >= MAX_REMEMBERED) {
-      history.removeFirst();
-    }
-    history.addLast(status);
+    OrderKeeper keeper = orders.of(first, SlotInfo.senderIdOf(slot.name()));
+    return keeper.orderOf(slot, this::warn);
   }
 
   @Override
-  public synchronized void drained(String slot, long publishedFsn) {
-    deadLetters.forgetSlot(slot);
-    awaitingRetry.remove(sfDir.resolve(slot));
-    adoptionReported.remove(slot);
-    String directory = sfDir.resolve(slot).toString();
-    long incarnation = Lane.nextIncarnation(engine);
-    remember(SlotStatus.drained(directory, incarnation));
-    count(SfMetric.DRAINERS_SUCCEEDED, 1);
+  public void drained(String slot, long publishedFsn) {
+    synchronized (records) {
+      deadLetters.forgetSlot(slot);
+      awaitingRetry.remove(sfDir.resolve(slot));
+      adoptionReported.remove(slot);
+      records.addDrained(slot);
+    }
   }
 
   /**
@@ -186,15 +168,7 @@ final class Adopter implements DrainListener, AutoCloseable {
   @Override
   public void foundEmpty(List<String> slots, long beganMillis) {
     disk = DiskId.of(sfDir);
-    // Date the statuses at the scan's start, so that they do not cover a lane that opened later.
-    long incarnation = Lane.firstIncarnationAt(beganMillis);
-    synchronized (this) {
-      empty =
-          slots.stream()
-              .limit(MAX_REMEMBERED)
-              .map(slot -> SlotStatus.drained(sfDir.resolve(slot).toString(), incarnation))
-              .toList();
-    }
+    records.setEmpty(slots, beganMillis);
   }
 
   /** Identifies the disk of {@code sf_dir}, as of the last scan; null if it is unknown. */
@@ -227,9 +201,9 @@ final class Adopter implements DrainListener, AutoCloseable {
       LOG.warn("Slot {}: {}", slot, error.describe());
     }
     boolean fromServer = error.status() >= 0;
-    count(SfMetric.SERVER_ERRORS, fromServer ? 1 : 0);
+    records.count(SfMetric.SERVER_ERRORS, fromServer ? 1 : 0);
     if (error.policy() == Policy.DROP) {
-      countDropped(error, expiredRows);
+      records.countDropped(error, expiredRows);
     }
     if (error.policy() == Policy.HALT) {
       haltReported.add(slot);
@@ -250,7 +224,7 @@ final class Adopter implements DrainListener, AutoCloseable {
     if (!givenUp) {
       awaitingRetry.add(sfDir.resolve(slot));
     }
-    count(SfMetric.DRAINERS_FAILED, givenUp ? 1 : 0);
+    records.count(SfMetric.DRAINERS_FAILED, givenUp ? 1 : 0);
     boolean alreadyReported = haltReported.remove(slot);
     if (alreadyReported) {
       return;
@@ -269,30 +243,20 @@ final class Adopter implements DrainListener, AutoCloseable {
     enqueue(queryId -> SfEvent.ofWarning(at, queryId, text));
   }
 
-  private synchronized void countDropped(SenderError error, int expiredRows) {
-    counts.add(SfMetric.ROWS_DROPPED, error.rows());
-    counts.addExpiredRows(expiredRows);
-  }
-
-  private synchronized void count(SfMetric metric, long more) {
-    counts.add(metric, more);
-  }
-
+  /** Queues an event, which is built later from the id of the query that reports it. */
   private void enqueue(Function<String, SfEvent> event) {
-    events.add(event);
+    records.addEvent(event);
     onEvent.run();
   }
 
   /** Removes the queued events, oldest first, and attributes them to the given query. */
   List<SfEvent> takeEvents(String queryId) {
-    return events.take().stream().map(event -> event.apply(queryId)).toList();
+    return records.takeEvents(queryId);
   }
 
   /** The slots that were recently adopted, drained or found empty. */
-  synchronized List<SlotStatus> statuses() {
-    List<SlotStatus> slots = new ArrayList<>(history);
-    slots.addAll(empty);
-    return slots;
+  List<SlotStatus> statuses() {
+    return records.statuses();
   }
 
   /** Stops sending and releases the slots. */
@@ -368,7 +332,7 @@ final class Adopter implements DrainListener, AutoCloseable {
    * left.
    */
   void leftAlone() {
-    countingPool = null;
+    records.setCountingPool(null);
     drainers.scanNow();
   }
 
@@ -427,18 +391,16 @@ final class Adopter implements DrainListener, AutoCloseable {
 
   /** Makes this pool the one that reports the adopter's counts, so that they count only once. */
   void assignTo(Object pool) {
-    countingPool = pool;
-    lastUse = Lane.nextIncarnation(engine);
+    records.setCountingPool(pool);
+    lastUse = Lane.nextIncarnation(engine); // rises with each call
   }
 
-  /** Returns and resets the counts, if the {@link #countingPool} asks. Any other pool gets none. */
-  synchronized MetricValues takeCounts(Object pool) {
-    if (!pool.equals(countingPool)) {
-      return new MetricValues();
-    }
-    MetricValues taken = counts.add(SfMetric.ERROR_NOTIFICATIONS_DROPPED, events.takeDropped());
-    counts = new MetricValues();
-    return taken;
+  /**
+   * Returns and resets the counts, if the pool of the last {@link #assignTo} asks. Any other pool
+   * gets none.
+   */
+  MetricValues takeCounts(Object pool) {
+    return records.takeCounts(pool);
   }
 
   /** The suspended-table state shared by adopted slots and lanes. */
@@ -459,7 +421,7 @@ final class Adopter implements DrainListener, AutoCloseable {
   /** Adds to the gauges and to the set of suspended tables. */
   void addGaugesTo(Object pool, MetricValues gauges, Set<String> suspendedTables) {
     suspendedTables.addAll(drainers.suspendedTables());
-    gauges.add(SfMetric.DRAINERS_ACTIVE, pool.equals(countingPool) ? drainers.active() : 0);
+    gauges.add(SfMetric.DRAINERS_ACTIVE, records.isCountingPool(pool) ? drainers.active() : 0);
     gauges.add(SfMetric.FAILED_SLOTS, drainers.failedSlots());
     gauges.raise(SfMetric.OLDEST_UNACKED_MILLIS, drainers.oldestUnackedMillis());
   }

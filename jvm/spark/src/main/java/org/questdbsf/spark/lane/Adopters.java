@@ -28,7 +28,7 @@ import org.questdbsf.spark.plan.Moves;
  *   <li>Many other adopters have been used since, and no rows wait in the adopter's slots.
  * </ul>
  */
-final class Adopters implements OrderKeeper.Adoption {
+final class Adopters implements SlotSenders.Adoption {
   /** The adopters of this many most recently used configurations are kept even while idle. */
   static final int MAX_KEPT = 64;
 

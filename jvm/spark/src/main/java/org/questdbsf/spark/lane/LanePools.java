@@ -1,10 +1,6 @@
 package org.questdbsf.spark.lane;
 
-import java.lang.ref.WeakReference;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,7 +25,6 @@ import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.spark.plan.Moves;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.spark.report.OrderView;
@@ -63,18 +58,6 @@ public final class LanePools implements AutoCloseable {
   /** Generous, because the driver raises an alarm if it gets no list of a busy host's slots. */
   private static final long LIST_TIMEOUT_MILLIS = 15_000;
 
-  /**
-   * How many resting pools (pools without lanes) are kept. Older ones close early, if they have
-   * nothing to report.
-   */
-  static final int MAX_RESTING = 8;
-
-  /** Above this limit, pools close even with something to report. */
-  private static final int MAX_RESTING_WITH_NEWS = 256;
-
-  /** A pool, and how long it has been unused; 0 if it has lanes. */
-  private record Resting(String key, MeteredPool pool, long nanos) {}
-
   private final EngineContext engine;
   private final Reporter reporter;
   private final FrameDeadLetters deadLetters;
@@ -84,11 +67,10 @@ public final class LanePools implements AutoCloseable {
   /** By {@link LaneSettings#identity}. A pool may close just after it was looked up. */
   private final Map<String, MeteredPool> pools = new ConcurrentHashMap<>();
 
-  /** A budget lasts while a pool refers to it. Guarded by the map itself. */
-  private final Map<String, WeakReference<SegmentBudget>> budgets = new HashMap<>();
-
+  private final SegmentBudgets budgets = new SegmentBudgets();
   private final Adopters adopters = new Adopters();
   private final OrderKeepers orders;
+  private final PoolUpkeep upkeep;
   private final AtomicBoolean started = new AtomicBoolean();
   private final Thread atExit = new Thread(this::drainAtExit, "questdb-sf-drain-at-exit");
 
@@ -97,6 +79,7 @@ public final class LanePools implements AutoCloseable {
     this.engine = engine;
     this.reporter = new Reporter(engine);
     this.orders = new OrderKeepers(engine, housekeeper, adopters);
+    this.upkeep = new PoolUpkeep(pools, adopters, reporter, housekeeper, engine);
     this.deadLetters = new FrameDeadLetters(engine.clock());
   }
 
@@ -160,7 +143,7 @@ public final class LanePools implements AutoCloseable {
 
   /**
    * Records which batches other executors have not delivered yet, so that later rows here wait for
-   * them. The driver sends this view with a task.
+   * them. The driver sends this view with a task. The settings must have an {@code sf_dir}.
    */
   public void follow(LaneSettings settings, OrderView earlier) {
     of(settings).order().updateView(earlier);
@@ -179,15 +162,14 @@ public final class LanePools implements AutoCloseable {
    * Either part may be missing if it takes too long.
    */
   public TaskReport look(LaneSettings settings) throws InterruptedException {
-    RunId run = MeteredPool.run(settings);
+    RunId run = MeteredPool.runIdOf(settings);
     MeteredPool pool = reporter.poolOf(run).orElseGet(() -> of(settings));
     pool.adoptFor(settings);
     List<SlotStatus> listed = null;
     try {
       listed = housekeeper.call(pool.slots()::list).get(LIST_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
-      housekeeper
-          .call(Executors.callable(() -> pool.slots().scan()))
-          .get(SCAN_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+      Callable<Object> countRows = Executors.callable(() -> pool.slots().scan());
+      housekeeper.call(countRows).get(SCAN_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
       LOG.debug("The look at the slots of {} is not complete.", settings, e);
     }
@@ -199,13 +181,13 @@ public final class LanePools implements AutoCloseable {
    */
   public Optional<TaskReport> report(LaneSettings settings) {
     return Optional.ofNullable(pools.get(settings.identity()))
-        .or(() -> reporter.poolOf(MeteredPool.run(settings)))
-        .map(pool -> reporter.report(MeteredPool.run(settings), pool, TaskReport.Output.NONE));
+        .or(() -> reporter.poolOf(MeteredPool.runIdOf(settings)))
+        .map(pool -> reporter.report(MeteredPool.runIdOf(settings), pool, TaskReport.Output.NONE));
   }
 
   /** Returns the pool for these settings, creating it on first use. */
   MeteredPool of(LaneSettings settings) {
-    deadLetters.usedBy(settings);
+    deadLetters.usedBy(settings); // dropped rows go to the newest run's dead_letter_dir
     return pools.computeIfAbsent(settings.identity(), key -> create(settings));
   }
 
@@ -216,15 +198,8 @@ public final class LanePools implements AutoCloseable {
 
   /** Returns a pool to use instead of a closed pool. */
   MeteredPool replace(MeteredPool closed, LaneSettings settings) {
-    forget(settings.identity(), closed);
+    upkeep.forget(settings.identity(), closed);
     return of(settings);
-  }
-
-  private void forget(String key, MeteredPool closed) {
-    if (pools.remove(key, closed)) {
-      adopters.release(closed.adopter());
-    }
-    reporter.remove(closed);
   }
 
   private MeteredPool create(LaneSettings settings) {
@@ -238,7 +213,7 @@ public final class LanePools implements AutoCloseable {
     SfOptions options = settings.options();
     int lanes = TaskSlots.lanes(options);
     SenderConfig config = settings.senderConfig(lanes);
-    SegmentBudget budget = budget(config);
+    SegmentBudget budget = budgets.of(config);
     if (config.sfDir().isPresent()) {
       Path sfDir = config.sfDir().orElseThrow();
       housekeeper.runAsync(() -> EmptySlots.removeStale(sfDir, settings.senderId(), engine));
@@ -258,20 +233,6 @@ public final class LanePools implements AutoCloseable {
     var pool = new MeteredPool(shared, settings, config, budget, adopter, publish);
     reporter.add(pool);
     return pool;
-  }
-
-  /** Shared by all pools with the same sf_dir, servers and size limit, and gone with the last. */
-  private SegmentBudget budget(SenderConfig config) {
-    String key = config.sfDir() + "|" + config.endpoints() + "|" + config.totalBytes();
-    synchronized (budgets) {
-      budgets.values().removeIf(budget -> budget.refersTo(null));
-      SegmentBudget budget = budgets.containsKey(key) ? budgets.get(key).get() : null;
-      if (budget == null) {
-        budget = new SegmentBudget(config.totalBytes());
-        budgets.put(key, new WeakReference<>(budget));
-      }
-      return budget;
-    }
   }
 
   /** Finds or starts the adopter for a new pool; null with {@code drain_orphans=off}. */
@@ -308,95 +269,9 @@ public final class LanePools implements AutoCloseable {
    * periodic checks of slots. Never waits.
    */
   void evict() {
-    List<Resting> resting = new ArrayList<>();
-    pools.forEach(
-        (key, pool) -> {
-          pool.lanes().evict();
-          if (pool.history().failedSlots() > 0) {
-            // Stop counting the failed slots whose .failed file an operator has removed.
-            housekeeper.runAsync(pool.history()::checkMarks);
-          }
-          resting.add(new Resting(key, pool, pool.lanes().unusedNanos()));
-        });
-    resting.sort(Comparator.comparingLong(Resting::nanos));
-    closeUnused(resting);
-    pools.values().stream()
-        .filter(pool -> pool.adopter() != null)
-        .forEach(this::takeOverFromOldAddress);
-    SlotWatch.scanSoon(pools.values().stream().map(MeteredPool::slots).toList(), housekeeper);
-    List<Adopter> unneeded = adopters.takeUnneeded();
-    if (!unneeded.isEmpty()) {
-      housekeeper.runAsync(() -> unneeded.forEach(Adopter::close));
-    }
+    upkeep.tick();
     orders.tick();
     reporter.evict();
-  }
-
-  /**
-   * Handles a stream that has restarted with another address or login for the same database. The
-   * pools and adopters of its old runs would keep their slots locked and retry the old address, so
-   * they are closed, and the successor's adopter sends the slots.
-   *
-   * <p>The old pools stay open while their address works, because rows in flight would be sent
-   * twice.
-   */
-  private void takeOverFromOldAddress(MeteredPool successor) {
-    successor.adopter().continueTakeOver();
-    LaneSettings run = successor.lastSettings();
-    List<MeteredPool> earlier =
-        pools.values().stream().filter(pool -> Moves.replaces(run, pool.lastSettings())).toList();
-    List<MeteredPool> closing = new ArrayList<>();
-    if (earlier.stream().anyMatch(MeteredPool::isReconnecting)) {
-      for (MeteredPool pool : earlier) {
-        boolean closed = pool.lanes().beginCloseUnlessLent();
-        boolean removed = closed && pools.values().remove(pool);
-        if (removed) {
-          adopters.release(pool.adopter());
-          closing.add(pool);
-        }
-      }
-    }
-    List<Adopter> replaced = adopters.takeReplacedBy(run);
-    if (!closing.isEmpty() || !replaced.isEmpty()) {
-      housekeeper.runAsync(() -> handOver(closing, replaced, successor.adopter()));
-    }
-  }
-
-  private void handOver(List<MeteredPool> closing, List<Adopter> replaced, Adopter successor) {
-    replaced.forEach(Adopter::close);
-    for (MeteredPool pool : closing) {
-      pool.lanes().awaitClosed();
-      reporter.publish(pool.lastRun(), pool);
-      reporter.remove(pool);
-    }
-    successor.takeOver();
-  }
-
-  /** Closes the pools that have rested too long or are too many, and deletes their empty slots. */
-  private void closeUnused(List<Resting> newestFirst) {
-    boolean canPublish = reporter.isConnected();
-    List<Path> slots = new ArrayList<>();
-    int rank = 0; // among the pools without lanes
-    for (Resting resting : newestFirst) {
-      MeteredPool pool = resting.pool();
-      if (resting.nanos() > 0) {
-        rank++;
-      }
-      int limit = pool.isQuiet(canPublish) ? MAX_RESTING : MAX_RESTING_WITH_NEWS;
-      boolean closed = pool.closeIfUnused(/* early= */ rank > limit);
-      if (closed) {
-        reporter.publish(pool.lastRun(), pool);
-        forget(resting.key(), pool);
-        // An empty slot proves that its rows were sent, so delete it only if the driver was told.
-        if (canPublish && pool.options().commitOn().onDisk()) {
-          pool.progress().forEach(lane -> slots.add(Path.of(lane.slot())));
-        }
-      }
-    }
-    if (!slots.isEmpty()) {
-      housekeeper.runAsync(
-          () -> slots.stream().distinct().forEach(slot -> EmptySlots.remove(slot, engine)));
-    }
   }
 
   /**
@@ -457,7 +332,7 @@ public final class LanePools implements AutoCloseable {
         (key, pool) -> {
           pool.lanes().awaitClosed();
           reporter.publish(pool.lastRun(), pool);
-          forget(key, pool);
+          upkeep.forget(key, pool);
         });
   }
 

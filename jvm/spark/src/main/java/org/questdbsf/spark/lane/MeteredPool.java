@@ -9,8 +9,8 @@ import javax.annotation.Nullable;
 import org.questdbsf.admission.Receipts;
 import org.questdbsf.admission.SuspendedTables;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.Clock;
-import org.questdbsf.sender.SenderStates;
 import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -18,13 +18,13 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.MetricValues;
+import org.questdbsf.spark.report.RowRange;
 import org.questdbsf.spark.report.RunId;
 import org.questdbsf.spark.report.SfErrorEvent;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.SlotStatus;
 import org.questdbsf.spark.report.Verdict;
-import org.questdbsf.status.DeliveryState;
 import org.questdbsf.status.SenderState;
 import org.questdbsf.target.SlotTarget;
 
@@ -41,33 +41,46 @@ import org.questdbsf.target.SlotTarget;
  * runs with the same settings share a pool, and its reports go to the run that used it last.
  */
 final class MeteredPool {
-  private static final long FIRST_ATTEMPT_TIMEOUT_SECONDS = 5;
-
   private final Clock clock;
+  private final Housekeeper housekeeper;
+  private final Consumer<MeteredPool> publish;
+
+  /** The settings of the run that created the pool. */
   private final LaneSettings settings;
+
+  /** Null without {@code sf_dir}, or with {@code drain_orphans=off}. Pools may share an adopter. */
   @Nullable private final Adopter adopter;
+
   private final LaneOpener opener;
   private final LanePool lanes;
   private final UpdateModeGuard guard;
   private final PoolHistory history = new PoolHistory();
   private final SlotWatch slots;
+  private final PoolHealth health;
   private final Receipts receipts;
 
-  /** Makes rows on disk wait for those of earlier batches; null without {@code sf_dir}. */
+  /**
+   * Makes rows on disk wait for those of earlier batches; null without {@code sf_dir}. Only lanes
+   * in slots need an order, and those always have an {@code sf_dir}.
+   */
   @Nullable private final OrderKeeper order;
 
   private final EventQueue<SfEvent> events = new EventQueue<>();
 
-  /** The part of the totals that reports have given to some run. Guarded by the reporter. */
+  /**
+   * The part of the totals that reports have given to some run. Only {@link #takeUnassigned} uses
+   * it.
+   */
   private final MetricValues assigned = new MetricValues();
 
+  // Both are set only by assignTo(), and are never null.
   private volatile RunId lastRun;
   private volatile LaneSettings lastSettings;
 
   /**
    * Creates an empty pool.
    *
-   * @param adopter drains orphaned slots
+   * @param budget limits the bytes in the lanes' logs
    * @param publish sends the pool's report to the driver now, if possible
    */
   MeteredPool(
@@ -78,51 +91,61 @@ final class MeteredPool {
       @Nullable Adopter adopter,
       Consumer<MeteredPool> publish) {
     this.clock = shared.engine().clock();
+    this.housekeeper = shared.housekeeper();
+    this.publish = publish;
     this.settings = settings;
     this.adopter = adopter;
-    usedBy(settings);
-    // forUser() replaces the name of a staging table with that of the user's table.
-    LaneOpener.ErrorListener errors =
-        (error, slot, rows) -> {
-          events.add(
-              SfEvent.of(SfErrorEvent.of(settings.forUser(error), slot, rows, lastRun.queryId())));
-          publish.accept(this);
-        };
-    // A lane's sending thread calls this and must not wait, so the timer thread publishes.
-    Consumer<String> suspensionNotices =
-        text -> {
-          events.add(
-              SfEvent.ofTable(
-                  shared.engine().clock().now(), lastRun.queryId(), settings.forUser(text)));
-          shared.housekeeper().soon(() -> publish.accept(this));
-        };
+    assignTo(settings);
+    // The lanes share these two records with the adopter, if there is one.
     SuspendedTables suspended =
-        adopter == null ? new SuspendedTables(suspensionNotices) : adopter.suspended();
+        adopter == null ? new SuspendedTables(this::reportSuspension) : adopter.suspended();
     this.receipts = adopter == null ? new Receipts() : adopter.receipts();
-    Consumer<String> warnings =
-        text -> {
-          events.add(SfEvent.ofWarning(clock.now(), lastRun.queryId(), text));
-          shared.housekeeper().soon(() -> publish.accept(this));
-        };
-    boolean hasSlots = settings.options().isSet(SfOption.SF_DIR);
-    this.order = hasSlots ? shared.orders().of(settings, settings.senderId()) : null;
+    boolean hasSfDir = settings.options().isSet(SfOption.SF_DIR);
+    this.order = hasSfDir ? shared.orders().of(settings, settings.senderId()) : null;
     var listeners =
         new LaneOpener.Listeners(
-            errors, suspended, receipts, slot -> order.orderOf(slot, warnings), warnings);
+            this::reportError,
+            suspended,
+            receipts,
+            slot -> order.orderOf(slot, this::warn),
+            this::warn);
     this.opener = new LaneOpener(shared, settings, config, budget, listeners);
     int maxLanes = TaskSlots.lanes(settings.options());
     this.slots = new SlotWatch(shared.engine(), settings, adopter, shared.anyAdopterSends());
     SlotWatch.scanSoon(List.of(slots), shared.housekeeper());
-    this.lanes = new LanePool(shared, opener, history, slots, maxLanes, onDisk(), adopter != null);
+    this.lanes =
+        new LanePool(shared, opener, history, slots, maxLanes, lanesUseSlots(), adopter != null);
+    this.health = new PoolHealth(clock, settings, lanes, opener, slots, adopter);
     SlotTarget target = SlotTargets.of(config, List.of());
     this.guard = new UpdateModeGuard(settings, target, shared.housekeeper(), shared.engine());
   }
 
-  static RunId run(LaneSettings settings) {
+  private void reportError(SenderError error, String slot, RowRange rows) {
+    // forUser() replaces the name of a temporary staging table with that of the user's table.
+    events.add(SfEvent.of(SfErrorEvent.of(settings.forUser(error), slot, rows, lastRun.queryId())));
+    publish.accept(this);
+  }
+
+  private void reportSuspension(String text) {
+    reportSoon(SfEvent.ofTable(clock.now(), lastRun.queryId(), settings.forUser(text)));
+  }
+
+  private void warn(String text) {
+    reportSoon(SfEvent.ofWarning(clock.now(), lastRun.queryId(), text));
+  }
+
+  /** A lane's sending thread calls this and must not wait, so the timer thread sends the report. */
+  private void reportSoon(SfEvent event) {
+    events.add(event);
+    housekeeper.soon(() -> publish.accept(this));
+  }
+
+  static RunId runIdOf(LaneSettings settings) {
     return new RunId(settings.queryId(), settings.run());
   }
 
   /** Borrows a lane for a task, waiting if all are in use. Returns null if the pool has closed. */
+  @Nullable
   Lane borrow(LaneSettings task) throws InterruptedException {
     guard.check(); // refuses updates by key while older rows wait on disk
     opener.usedBy(task.run());
@@ -134,18 +157,18 @@ final class MeteredPool {
     }
     Lane lane = lanes.borrow();
     if (lane != null) {
-      usedBy(task);
+      assignTo(task);
     }
     return lane;
   }
 
   /** Gives the pool to a run that has no task yet, and has the adopter look for its slots. */
-  void adoptFor(LaneSettings run) {
-    if (run.run() >= lastRun.number()) {
-      usedBy(run);
+  void adoptFor(LaneSettings ofRun) {
+    if (ofRun.run() >= lastRun.number()) {
+      assignTo(ofRun);
     }
     if (adopter != null) {
-      adopter.usedBy(run);
+      adopter.usedBy(ofRun);
       adopter.scanNow();
     }
   }
@@ -153,13 +176,14 @@ final class MeteredPool {
   /**
    * Counts the time that the driver has already waited for a server as part of the lanes' outage.
    */
-  void driverWaited(LaneSettings run, long millis) {
-    opener.driverWaited(run.run(), millis);
+  void driverWaited(LaneSettings ofRun, long millis) {
+    opener.driverWaited(ofRun.run(), millis);
   }
 
-  private void usedBy(LaneSettings run) {
-    lastSettings = run;
-    lastRun = run(run);
+  /** Directs the reports to this run, and makes this pool report the counts of its adopter. */
+  private void assignTo(LaneSettings ofRun) {
+    lastSettings = ofRun;
+    lastRun = runIdOf(ofRun);
     if (adopter != null) {
       adopter.assignTo(this);
     }
@@ -212,10 +236,10 @@ final class MeteredPool {
 
   /**
    * Returns how much the counters have grown since the last call, so that only one run gets each
-   * count.
+   * count. The caller must hold the monitor of the executor's {@code Reporter}.
    */
   MetricValues takeUnassigned() {
-    MetricValues growth = totals().since(assigned);
+    MetricValues growth = collectTotals().since(assigned);
     assigned.add(growth);
     return growth;
   }
@@ -232,7 +256,7 @@ final class MeteredPool {
   /**
    * The counters of all lanes so far. First moves the adopter's new counts into the pool's history.
    */
-  MetricValues totals() {
+  MetricValues collectTotals() {
     MetricValues more = adopter == null ? new MetricValues() : adopter.takeCounts(this);
     more.add(SfMetric.ERROR_NOTIFICATIONS_DROPPED, events.takeDropped());
     return lanes.inspect(
@@ -269,47 +293,13 @@ final class MeteredPool {
 
   /** The states of the lanes that have tried to connect, and of the halted and adopted slots. */
   List<Health> health() {
-    List<Lane> reporting = lanes.inspect(this::lanesForHealth);
-    List<Health> states = new ArrayList<>(List.of(slots.health()));
-    opener.waitingForDisk().forEach(state -> states.add(Health.of(state, state.cause())));
-    for (Lane lane : reporting) {
-      DeliveryState state = SenderStates.detailed(lane.sender());
-      if (!isJustOpened(state)) {
-        String cause = settings.forUser(state.cause());
-        boolean halts = state.kind() == SenderState.Kind.FAILED && onDisk();
-        states.add(Health.of(state, halts ? SlotWatch.describe(lane.slot(), cause) : cause));
-      }
-    }
-    if (adopter != null) {
-      adopter.hindered().stream()
-          .filter(state -> !isJustOpened(state))
-          .forEach(state -> states.add(Health.of(state, state.cause())));
-    }
-    return states;
+    return health.states();
   }
 
   /**
-   * Includes failed lanes that are closing: the scan of the disk may not have seen their errors
-   * yet.
+   * Whether the lanes' own logs are in slots. They may be in memory even with an {@code sf_dir}.
    */
-  private List<Lane> lanesForHealth(List<Lane> open, List<Lane> closing) {
-    List<Lane> reporting = new ArrayList<>(open);
-    for (Lane lane : closing) {
-      if (lane.failed() && onDisk()) {
-        reporting.add(lane);
-      }
-    }
-    return reporting;
-  }
-
-  /** A new lane is RECONNECTING while it first connects, which is no sign of an outage. */
-  private boolean isJustOpened(DeliveryState state) {
-    return state.kind() == SenderState.Kind.RECONNECTING
-        && state.host() == null
-        && clock.now().isBefore(state.since().plusSeconds(FIRST_ATTEMPT_TIMEOUT_SECONDS));
-  }
-
-  private boolean onDisk() {
+  private boolean lanesUseSlots() {
     return settings.options().commitOn().onDisk();
   }
 
@@ -349,7 +339,7 @@ final class MeteredPool {
    * @param canPublish whether the pool's last report can be sent without a task
    */
   boolean isQuiet(boolean canPublish) {
-    boolean needsLastReport = onDisk() || adopter != null;
+    boolean needsLastReport = lanesUseSlots() || adopter != null;
     if (needsLastReport && !canPublish) {
       return false;
     }

@@ -120,7 +120,7 @@ public final class Reporter {
 
   synchronized void remove(MeteredPool pool) {
     if (pools.remove(pool)) {
-      past.add(pool.totals());
+      past.add(pool.collectTotals());
     }
   }
 
@@ -140,7 +140,8 @@ public final class Reporter {
     if (metric.kind() == SfMetric.Kind.GAUGE) {
       return gauges(pools).get(metric);
     }
-    return past.get(metric) + pools.stream().mapToLong(pool -> pool.totals().get(metric)).sum();
+    return past.get(metric)
+        + pools.stream().mapToLong(pool -> pool.collectTotals().get(metric)).sum();
   }
 
   /**

@@ -12,15 +12,10 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import javax.annotation.Nullable;
 import javax.annotation.concurrent.GuardedBy;
-import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShellWord;
-import org.questdbsf.net.Endpoint;
-import org.questdbsf.orphan.OrphanScanner.Orphan;
 import org.questdbsf.orphan.WaitingRows;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.dir.SlotDirectory;
@@ -28,11 +23,9 @@ import org.questdbsf.slot.dir.SlotInfo;
 import org.questdbsf.slot.dir.SlotLock;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.SlotStatus;
 import org.questdbsf.status.SenderState;
-import org.questdbsf.target.SlotTarget;
 import org.slf4j.Logger;
 
 /**
@@ -63,7 +56,6 @@ final class SlotWatch {
 
   private final EngineContext engine;
   @Nullable private final Path sfDir;
-  private final LaneSettings settings;
   @Nullable private final Adopter adopter;
   private final Predicate<SlotInfo> anyAdopterSends;
   private final ReentrantLock scanning = new ReentrantLock();
@@ -77,7 +69,7 @@ final class SlotWatch {
   private Map<String, WaitingRows> counters = Map.of();
 
   @GuardedBy("scanning")
-  private SlotTarget target; // made on first use, because it looks up this host's name
+  private final StrandedSlots stranded;
 
   @GuardedBy("scanning")
   private long scannedAt;
@@ -88,7 +80,7 @@ final class SlotWatch {
       @Nullable Adopter adopter,
       Predicate<SlotInfo> anyAdopterSends) {
     this.engine = engine;
-    this.settings = settings;
+    this.stranded = new StrandedSlots(settings);
     this.adopter = adopter;
     this.anyAdopterSends = anyAdopterSends;
     this.sfDir =
@@ -120,11 +112,15 @@ final class SlotWatch {
   /** Scans on one worker thread. Skips a watch that is still scanning, whose disk may be stuck. */
   static void scanSoon(List<SlotWatch> all, Housekeeper housekeeper) {
     if (all.stream().anyMatch(SlotWatch::mayScan)) {
-      housekeeper.runAsync(
-          () ->
-              all.stream()
-                  .filter(SlotWatch::mayScan)
-                  .forEach(watch -> watch.scan(/* always= */ false)));
+      housekeeper.runAsync(() -> scanThoseDue(all));
+    }
+  }
+
+  private static void scanThoseDue(List<SlotWatch> all) {
+    for (SlotWatch watch : all) {
+      if (watch.mayScan()) {
+        watch.scan(/* always= */ false);
+      }
     }
   }
 
@@ -179,7 +175,8 @@ final class SlotWatch {
       if (!slot.hasSegments() || slot.quarantined()) {
         continue; // it has no files with rows, or was set aside
       }
-      boolean isHalted = isInScope(slot) && SlotDirectory.hasError(slot.directory(), engine.disk());
+      boolean isHalted =
+          stranded.isInScope(slot) && SlotDirectory.hasError(slot.directory(), engine.disk());
       if (isHalted) {
         String text = SlotDirectory.error(slot.directory(), engine.disk());
         halted.add(describe(slot.directory().toString(), text.isEmpty() ? NO_CAUSE : text));
@@ -190,9 +187,9 @@ final class SlotWatch {
       }
       long rows = count(slot, nextCounters);
       if (rows > 0) {
-        // A halted slot for this query's own target is not stranded: the health reports it.
-        boolean waitsForThisQuery = sends || (isHalted && compareTarget(slot).mismatch() == null);
-        SlotStatus.Stranding stranding = waitsForThisQuery ? null : stranding(slot);
+        // A halted slot for this query's own database is not stranded: the health reports it.
+        boolean waitsForThisQuery = sends || (isHalted && stranded.hasOwnTarget(slot));
+        SlotStatus.Stranding stranding = waitsForThisQuery ? null : stranded.explain(slot);
         found.add(SlotStatus.found(slot.directory().toString(), rows, stranding));
       }
     }
@@ -235,78 +232,6 @@ final class SlotWatch {
 
   static String describe(String slot, String cause) {
     return "slot " + slot + " is halted: " + cause;
-  }
-
-  /** Whether this query is responsible for the slot. */
-  private boolean isInScope(SlotInfo slot) {
-    return settings.options().is(SfOption.DRAIN_ORPHANS, "all") || slot.isOf(settings.senderId());
-  }
-
-  /**
-   * Compares the target (the database and login) that a slot was written for with this query's. The
-   * result's {@code mismatch()} describes the difference, and is null if there is none.
-   */
-  @GuardedBy("scanning")
-  private Orphan compareTarget(SlotInfo slot) {
-    if (target == null) {
-      target = SlotTargets.of(SenderSettings.ofAdopter(settings, /* lanes= */ 1), List.of());
-    }
-    return Orphan.of(slot, target);
-  }
-
-  @GuardedBy("scanning")
-  private SlotStatus.Stranding stranding(SlotInfo slot) {
-    Orphan orphan = compareTarget(slot);
-    String reason;
-    if (orphan.mismatch() != null) {
-      reason = orphan.mismatch();
-    } else if (isInScope(slot)) {
-      reason = "drain_orphans is off";
-    } else {
-      reason = "it has another sender_id, of an earlier checkpoint or of another job";
-    }
-    return new SlotStatus.Stranding(
-        slot.isOf(settings.senderId()), reason, drainCommand(slot, orphan));
-  }
-
-  /**
-   * The command sends a slot to the server that the slot was written for, which need not be the
-   * query's.
-   */
-  private String drainCommand(SlotInfo slot, Orphan orphan) {
-    SenderConfig own = settings.config();
-    boolean sameTarget = orphan.mismatch() == null;
-    String addr =
-        orphan
-            .target()
-            .map(stored -> addr(sameTarget ? own.endpoints() : stored.hosts()))
-            .orElse("HOST:PORT");
-    String id =
-        orphan
-            .target()
-            .flatMap(SlotTarget::targetId)
-            .map(name -> "target_id=" + name + ";")
-            .orElse("");
-    String user = orphan.target().map(SlotTarget::user).orElse("");
-    String scheme = sameTarget && own.tls() ? "wss" : "ws";
-    String connectString = scheme + "::addr=" + addr + ";" + id + loginKeys(user);
-    String environment = "QDB_CLIENT_CONF=" + ShellWord.of(connectString);
-    String flags = orphan.target().isPresent() ? "" : "--any-target ";
-    String directory = ShellWord.of(slot.directory().toString());
-    return environment + " questdb-sf slots drain " + flags + directory;
-  }
-
-  /** The keys of a connect string for a slot's user, with a placeholder for the secret. */
-  private static String loginKeys(String user) {
-    if (user.startsWith("basic:")) {
-      String name = user.substring("basic:".length()).replace(";", ";;");
-      return "username=" + name + ";password=PASSWORD;";
-    }
-    return user.equals("token") ? "token=TOKEN;" : "";
-  }
-
-  private static String addr(List<Endpoint> hosts) {
-    return hosts.stream().map(Endpoint::toString).collect(Collectors.joining(","));
   }
 
   /**

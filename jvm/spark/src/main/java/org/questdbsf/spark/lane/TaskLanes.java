@@ -96,12 +96,12 @@ public final class TaskLanes {
   /** Sends an event to the driver, immediately if possible. */
   public void announce(SfEvent event) {
     enqueue(event);
-    pools.reporter().publish(MeteredPool.run(settings), pool);
+    pools.reporter().publish(MeteredPool.runIdOf(settings), pool);
   }
 
   /** Builds the report of a task that commits. */
   public TaskReport report(TaskReport.Output output) {
-    return pools.reporter().report(MeteredPool.run(settings), pool, output.since(counted));
+    return pools.reporter().report(MeteredPool.runIdOf(settings), pool, output.since(counted));
   }
 
   /** The report of a failed task; empty if its errors reach the driver anyway. */
@@ -110,6 +110,6 @@ public final class TaskLanes {
       return Optional.empty();
     }
     return Optional.of(
-        pools.reporter().report(MeteredPool.run(settings), pool, TaskReport.Output.NONE));
+        pools.reporter().report(MeteredPool.runIdOf(settings), pool, TaskReport.Output.NONE));
   }
 }

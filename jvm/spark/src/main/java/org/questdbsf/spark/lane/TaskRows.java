@@ -68,9 +68,9 @@ public final class TaskRows {
   private final Map<UTF8String, TableBuffer> byTable = new HashMap<>();
 
   /** The buffer of the table that the options name; null with {@code table_column}. */
-  private final TableBuffer onlyBuffer;
+  @Nullable private final TableBuffer onlyBuffer;
 
-  private TableBuffer lastBuffer; // received the last row
+  private TableBuffer lastBuffer; // received the last row; null before the first
 
   @Nullable private LongSupplier rowNumbers; // see numberWith
 
@@ -82,12 +82,17 @@ public final class TaskRows {
   /** The rows in all buffers. */
   private long unpublishedRows;
 
-  private long bufferedBytes; // bytes of unpublished rows, slightly overestimated
+  /**
+   * The bytes of unpublished rows, slightly overestimated. It only matters with {@code
+   * table_column}, so {@link #appendRun} does not add to it.
+   */
+  private long bufferedBytes;
+
   private long publishedBytes;
   private long lastFsn = -1;
   private long ackWaitNanos;
 
-  /** A table's block and its size tracking. */
+  /** A table's block and its size tracking. The fields change only through the methods here. */
   private static final class TableBuffer {
     RowEncoder.Binding binding;
     TableBlock block;
@@ -95,10 +100,14 @@ public final class TaskRows {
     /** The block's size is checked again when the block has so many rows. */
     int nextCheckRow = 1;
 
+    /** The block's rows at the last check of its size. */
     int lastCheckRow;
+
     // The numbers, in the task, of the block's first and last row.
     long firstRow;
     long lastRow;
+
+    /** This block's share of {@link TaskRows#bufferedBytes}. */
     long bufferedBytes;
 
     /** Whether a row was older than about an hour, so that its partition might be read-only. */
@@ -111,6 +120,37 @@ public final class TaskRows {
     void use(RowEncoder.Binding binding) {
       this.binding = binding;
       this.block = binding.block();
+    }
+
+    /** Completes the row that was just encoded, and returns its size in bytes. */
+    long endRow() {
+      long bytes = block.rowBytes();
+      block.endRow();
+      bufferedBytes += bytes;
+      return bytes;
+    }
+
+    /** Records that the block's last {@code count} rows are numbered from {@code number}. */
+    void recordRowNumbers(long number, int count) {
+      if (block.rows() == count) { // the block was empty before
+        firstRow = number;
+      }
+      lastRow = number + count - 1;
+    }
+
+    void scheduleCheck(int rows, long rowsUntilCheck) {
+      lastCheckRow = rows;
+      nextCheckRow = (int) (rows + Math.max(1, rowsUntilCheck));
+    }
+
+    void noteOldRows(LaneTables tables) {
+      hasOldRows = hasOldRows || tables.isOld(block.oldestMicros(0, block.rows()));
+    }
+
+    void resetAfterPublish() {
+      bufferedBytes = 0;
+      lastCheckRow = 0;
+      nextCheckRow = 1;
     }
 
     long encodedBytes() {
@@ -185,9 +225,7 @@ public final class TaskRows {
       }
       throw new RowFault(e.code(), buffer.block.table(), /* column= */ null, e.detail(), e);
     }
-    long bytes = buffer.block.rowBytes();
-    buffer.block.endRow();
-    buffer.bufferedBytes += bytes;
+    long bytes = buffer.endRow();
     bufferedBytes += bytes;
     countAdded(buffer, number, /* count= */ 1);
   }
@@ -208,7 +246,7 @@ public final class TaskRows {
   /**
    * The fast path: adds a run of consecutive rows at once. Stops before the first row that may be
    * refused, changed or too large. Call {@link #publishDue} afterwards, and {@link #append} for the
-   * remaining rows.
+   * remaining rows. Requires a {@link #runLimit} above 0.
    *
    * @param number the first row's number in its task
    * @return the number of rows added
@@ -222,10 +260,7 @@ public final class TaskRows {
   }
 
   private void countAdded(TableBuffer buffer, long number, int count) {
-    if (buffer.block.rows() == count) { // the block was empty before
-      buffer.firstRow = number;
-    }
-    buffer.lastRow = number + count - 1;
+    buffer.recordRowNumbers(number, count);
     unpublishedRows += count;
     lastBuffer = buffer;
   }
@@ -283,8 +318,7 @@ public final class TaskRows {
     if (symbolBytesPerRow > 0) {
       rowsUntilCheck = Math.min(rowsUntilCheck, MAX_UNCHECKED_SYMBOL_BYTES / symbolBytesPerRow);
     }
-    buffer.lastCheckRow = rows;
-    buffer.nextCheckRow = (int) (rows + Math.max(1, rowsUntilCheck));
+    buffer.scheduleCheck(rows, rowsUntilCheck);
   }
 
   /**
@@ -366,13 +400,12 @@ public final class TaskRows {
       return;
     }
     long bytes = buffer.block.encodedBytes();
-    if (settings.staged() != null) {
+    if (settings.staged() != null) { // a write through a staging table may have a size limit
       settings.staged().checkSize(publishedBytes + bytes);
     }
     RowRange named = new RowRange(task, buffer.block.table(), buffer.firstRow, buffer.lastRow);
     lane.tables().saveSpecs(); // a later process needs the columns to send a log on disk
-    buffer.hasOldRows =
-        buffer.hasOldRows || lane.tables().isOld(buffer.block.oldestMicros(0, rows));
+    buffer.noteOldRows(lane.tables());
     lane.frameRows().begin(sender.publishedFsn() + 1, named, sender.ackedFsn());
     try {
       lastFsn = sender.publish(buffer.block);
@@ -382,9 +415,7 @@ public final class TaskRows {
     publishedBytes += bytes;
     unpublishedRows = Math.max(0, unpublishedRows - rows);
     bufferedBytes -= buffer.bufferedBytes;
-    buffer.bufferedBytes = 0;
-    buffer.lastCheckRow = 0;
-    buffer.nextCheckRow = 1;
+    buffer.resetAfterPublish();
     dictionaryFull |= sender.mustRetire();
   }
 

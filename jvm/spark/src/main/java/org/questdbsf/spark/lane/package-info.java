@@ -5,19 +5,23 @@
  *
  * <ol>
  *   <li>A task borrows a {@link org.questdbsf.spark.lane.Lane} through {@code TaskLanes}, and
- *       writes through {@code TaskRows}. {@code LaneTables} has the lane's blocks, and {@code
- *       FrameRows} knows which rows are in which frame.
+ *       writes through {@code TaskRows}. {@code LaneTables} has the lane's blocks, with the help of
+ *       {@code TableLookups}, {@code CastOwners} and {@code DeclaredColumns}. {@code FrameRows}
+ *       knows which rows are in which frame.
  *   <li>Pools: {@link org.questdbsf.spark.lane.LanePools} has all state of an executor. A {@code
  *       LanePool} lends the lanes that its {@code LaneOpener} opens, which connect within the
- *       {@code ConnectionBudgets}.
- *   <li>Slots without a lane: each {@code Adopter} of the {@code Adopters} sends such slots, and
- *       {@code SlotWatch} accounts for their rows. {@code EmptySlots} cleans up, and {@code
+ *       {@code ConnectionBudgets} and buffer within the {@code SegmentBudgets}. {@code PoolUpkeep}
+ *       closes what is unused.
+ *   <li>Slots without a lane: each {@code Adopter} of the {@code Adopters} sends such slots and
+ *       keeps {@code AdopterRecords}. {@code SlotWatch} accounts for their rows, and {@code
+ *       StrandedSlots} explains those that nobody sends. {@code EmptySlots} cleans up, and {@code
  *       AfterStop} releases the slots of a stopped application. {@code DiskId} and {@code
  *       SlotTargets} identify a slot's disk and servers.
- *   <li>The order of batches: {@code OrderKeepers} has an {@code OrderKeeper} for each writer.
- *       {@code UpdateModeGuard} refuses updates that older rows on disk could overwrite.
- *   <li>Reports: {@code MeteredPool} measures a pool with a {@code PoolHistory} and an {@code
- *       EventQueue}, and {@code Reporter} tells the driver.
+ *   <li>The order of batches: {@code OrderKeepers} has an {@code OrderKeeper} for each writer,
+ *       which works through an {@code OrderWorker} and asks {@code SlotSenders} who will send a
+ *       slot. {@code UpdateModeGuard} refuses updates that older rows on disk could overwrite.
+ *   <li>Reports: {@code MeteredPool} measures a pool with a {@code PoolHistory}, a {@code
+ *       PoolHealth} and an {@code EventQueue}, and {@code Reporter} tells the driver.
  *   <li>Dead letters: {@code RowDeadLetters} and {@code FrameDeadLetters} save dropped rows within
  *       the {@code LetterLimit}.
  * </ol>

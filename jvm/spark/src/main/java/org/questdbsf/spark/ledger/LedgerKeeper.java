@@ -2,6 +2,7 @@ package org.questdbsf.spark.ledger;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -38,13 +39,7 @@ import org.questdbsf.spark.report.Verdict;
 public final class LedgerKeeper implements LedgerInput {
   private static final long AT_ONCE = 0;
   private static final long SAVE_MILLIS = 200; // the least pause between routine saves
-  private static final long AUDIT_MILLIS = 1000; // the pause between audits that events ask for
-  private static final long ROUTINE_AUDIT_MILLIS = 300_000;
-  private static final long SOON_MILLIS = 10_000; // settle() and end() run an audit due so soon
   private static final long POLL_MILLIS = 2000;
-
-  /** A server that has just started may not list all its tables yet. */
-  private static final int AUDITS_OF_MISSING_TABLE = 4;
 
   /** How long executors get to start on the hosts that have an earlier run's slots. */
   private static final long EXECUTORS_MILLIS = 30_000;
@@ -56,9 +51,8 @@ public final class LedgerKeeper implements LedgerInput {
   private final Runnable onChange;
   private final long beganMillis;
   private final KeeperTasks tasks;
-  private final DebouncedTask save;
-  private final DebouncedTask audit;
-  private final DebouncedTask poll;
+  private final DebouncedTask sync; // runs syncFiles(), once for any number of requests
+  private final DebouncedTask poll; // runs poll() likewise
   private final StorageRetries retries;
 
   /** The first batch that this run executes, or the highest long until known. Never increases. */
@@ -66,7 +60,7 @@ public final class LedgerKeeper implements LedgerInput {
 
   private volatile boolean isNew; // the checkpoint is known to have begun in this run
   private volatile boolean hasRowIds; // the stream uses exactly_once
-  private volatile Findings findings = Findings.NONE; // replaced only by publish()
+  private volatile Findings findings = Findings.NONE; // replaced only by updateFindings()
   private volatile boolean ended; // set by end() or close(), and never cleared
 
   // Used only within the tasks.
@@ -75,19 +69,16 @@ public final class LedgerKeeper implements LedgerInput {
   private final SlotSearch slotSearch;
   private final SuspensionPoller suspended;
   private final RowIdCheck rowIds;
-  private final FailedAudits failedAudits = new FailedAudits();
+  private final AuditSchedule auditSchedule;
+  private final LedgerCopies copies;
 
   private Ledger ledger = Ledger.empty(/* firstBatch= */ 0);
   private List<SlotUse> slots = List.of(); // the slots that this run uses
   private List<SlotUse> earlierSlots = List.of(); // the slots that were unfound at the load
   private boolean loaded; // the stored ledger was read; nothing is saved before that
   private boolean awaitsLateAudit; // storage failures delayed the load; no audit since
-  private boolean changed; // the files lack something that is in memory
-  private int copiesToCreate = 2; // the ledger is stored twice; each run writes both files
-  private long sequence; // counts successful saves, which alternate between the two files
   private long deliveredBefore; // the first batch with unacknowledged rows, as last reported
   private boolean audited; // an audit of this run has succeeded
-  private int auditsWithoutTable; // retries for a missing table since the last reconnect
 
   /**
    * Creates a keeper that does nothing until {@link #open}.
@@ -113,15 +104,17 @@ public final class LedgerKeeper implements LedgerInput {
     this.alarms = new Alarms(files, warnings);
     this.rowIds = new RowIdCheck(files, warnings);
     this.retries = new StorageRetries(files, warnings);
-    this.tasks = new KeeperTasks(scheduler, clock, retries::warn, this::publish);
-    this.save = tasks.debounced(() -> syncFiles(/* byCaller= */ false));
-    this.audit = tasks.debounced(this::audit);
+    this.tasks = new KeeperTasks(scheduler, clock, retries::warn, this::updateFindings);
+    this.sync = tasks.debounced(() -> syncFiles(/* byCaller= */ false));
+    this.auditSchedule = new AuditSchedule(servers, clock, tasks, this::audit);
+    this.copies = new LedgerCopies(files);
     this.poll = tasks.debounced(this::poll);
     this.slotSearch = new SlotSearch(alarms, clock, beganMillis);
     this.suspended =
         new SuspensionPoller(servers, clock, tasks, () -> ledger.newestMarks(), () -> ended);
   }
 
+  /** What the ledger contributes to the stream's health, as of the last finished task. */
   public Findings findings() {
     return findings;
   }
@@ -151,11 +144,11 @@ public final class LedgerKeeper implements LedgerInput {
   public void open(CompletableFuture<?> earlier, long batch, boolean isNew) {
     this.isNew = isNew;
     firstBatch.set(batch);
-    publish();
+    updateFindings();
     tasks.run(
         () -> {
           earlier.join();
-          save.runNow();
+          sync.runNow();
         });
   }
 
@@ -173,7 +166,12 @@ public final class LedgerKeeper implements LedgerInput {
     }
   }
 
-  /** Does all pending work on the files. After a failure, schedules a retry and returns false. */
+  /**
+   * Does all pending work on the files, beginning with the load. After a failure, schedules a retry
+   * and returns false.
+   *
+   * @param byCaller whether this runs on the thread that called {@link #lendThread}
+   */
   private boolean syncFiles(boolean byCaller) {
     try {
       if (!loaded) {
@@ -181,10 +179,10 @@ public final class LedgerKeeper implements LedgerInput {
       }
       for (Alarm dismissed : alarms.takeDismissed()) {
         slotSearch.dismiss(dismissed);
-        changed = true;
+        copies.markChanged();
       }
       rowIds.checkBatches();
-      while (changed || copiesToCreate > 0) {
+      while (copies.needsSave()) {
         writeLedger();
         retries.saved(byCaller);
       }
@@ -193,8 +191,9 @@ public final class LedgerKeeper implements LedgerInput {
       }
       return true;
     } catch (IOException | RuntimeException e) {
-      if (retries.failed(e, byCaller, ended)) {
-        save.runWithin(retries.pauseMillis());
+      boolean shouldRetry = retries.failed(e, byCaller, ended);
+      if (shouldRetry) {
+        sync.runWithin(retries.pauseMillis());
       }
       return false;
     }
@@ -208,7 +207,7 @@ public final class LedgerKeeper implements LedgerInput {
   /** Reads the stored ledger, and appends what this run has recorded in the meantime. */
   private void load() throws IOException {
     long first = firstBatch.accumulateAndGet(files.nextBatch(), Math::min);
-    publish(); // a new stream's verdict does not wait for the files
+    updateFindings(); // a new stream's health need not wait for the files
     LedgerStorage.Loaded found = files.load(queryId);
     LedgerStorage.Stored stored = found.newest();
     final Ledger recent = ledger; // what this run has recorded so far
@@ -224,9 +223,11 @@ public final class LedgerKeeper implements LedgerInput {
     // After a delayed load, the health stays unknown until the loaded marks have been audited.
     if (lacksHistory() && needsThread()) {
       awaitsLateAudit = true;
-      tasks.run(audit::runNow); // queued directly, because end() turns scheduled audits off
+      // Queue the audit directly, because end() turns scheduled audits off.
+      tasks.run(auditSchedule::runNow);
     }
     loaded = true;
+    // While a slot is unfound, older rows may still come, so no further batch counts as delivered.
     ledger.append(recent, /* advances= */ !slotSearch.hasUnfound());
     slotSearch.compareDeferred(this::slotsCompared);
     advanceDelivered();
@@ -237,7 +238,7 @@ public final class LedgerKeeper implements LedgerInput {
     List<Alarm> dismissed = alarms.resume(stored.alarms());
     slotSearch.resume(stored.unfound());
     dismissed.forEach(slotSearch::dismiss);
-    sequence = stored.sequence();
+    copies.resume(stored);
     rowIds.resume(stored);
     ledger = new Ledger(stored.entries(), stored.starts(), stored.undelivered(), first);
     boolean rowsMayWait = stored.undelivered() < first && !stored.slots().isEmpty();
@@ -246,7 +247,7 @@ public final class LedgerKeeper implements LedgerInput {
     }
     earlierSlots = slotSearch.unfoundSlots();
     poll.runWithin(POLL_MILLIS);
-    audit.runWithin(AT_ONCE);
+    auditSchedule.requestAtOnce();
   }
 
   /** Registers a server to audit. {@code only} says that the stream writes to no other. */
@@ -255,7 +256,7 @@ public final class LedgerKeeper implements LedgerInput {
         () -> {
           servers.use(settings, only);
           if (ledger.marks().stream().anyMatch(mark -> servers.isUnasked(mark.host()))) {
-            audit.runWithin(AT_ONCE);
+            auditSchedule.requestAtOnce();
           }
         });
   }
@@ -291,29 +292,31 @@ public final class LedgerKeeper implements LedgerInput {
 
   @Override
   public void acknowledged(Receipt receipt, long atMillis) {
-    tasks.run(
-        () -> {
-          String host = receipt.host().toString();
-          Mark mark =
-              new Mark(
-                  host,
-                  receipt.table(),
-                  receipt.tableId(),
-                  receipt.directory(),
-                  receipt.transaction(),
-                  atMillis,
-                  servers.identity(host),
-                  /* committedMicros= */ null);
-          if (servers.isUnasked(host) || ledger.isBehind(mark)) {
-            audit.runAfterPause(AUDIT_MILLIS);
-          }
-          ledger.add(mark);
-          audit.runWithin(ROUTINE_AUDIT_MILLIS);
-          auditUntilSecretWorks();
-          saveSoon(SAVE_MILLIS);
-        });
+    tasks.run(() -> addMark(receipt, atMillis));
   }
 
+  private void addMark(Receipt receipt, long atMillis) {
+    String host = receipt.host().toString();
+    Mark mark =
+        new Mark(
+            host,
+            receipt.table(),
+            receipt.tableId(),
+            receipt.directory(),
+            receipt.transaction(),
+            atMillis,
+            servers.identity(host),
+            /* committedMicros= */ null);
+    // Audit early if this server was never audited, or if the table's numbers have gone back.
+    if (servers.isUnasked(host) || ledger.isBehind(mark)) {
+      auditSchedule.requestSoon();
+    }
+    ledger.add(mark);
+    auditSchedule.requestRoutine();
+    saveSoon(SAVE_MILLIS);
+  }
+
+  /** Records that all rows before this batch are acknowledged, and which slots the run uses. */
   @Override
   public void deliveredBefore(long batch, List<SlotUse> inUse) {
     tasks.run(
@@ -329,6 +332,7 @@ public final class LedgerKeeper implements LedgerInput {
         });
   }
 
+  /** Takes an executor's list of the slots on its disk. */
   @Override
   public void looked(SeenSlots seen) {
     tasks.run(
@@ -348,12 +352,7 @@ public final class LedgerKeeper implements LedgerInput {
 
   @Override
   public void reconnected() {
-    tasks.run(
-        () -> {
-          failedAudits.reconnected();
-          auditsWithoutTable = 0;
-          audit.runAfterPause(AUDIT_MILLIS);
-        });
+    tasks.run(auditSchedule::requestAfterReconnect);
   }
 
   @Override
@@ -366,52 +365,23 @@ public final class LedgerKeeper implements LedgerInput {
     List<Mark> marks = ledger.marks();
     List<Mark> newest = ledger.newestMarks();
     if (marks.isEmpty() || lacksHistory()) {
-      failedAudits.record(/* failure= */ null, clock.epochMillis());
+      auditSchedule.recordEnd(/* failure= */ null);
       awaitsLateAudit = false;
       return;
     }
     Audits.Outcome outcome = servers.audit(marks, newest);
     LogAudit.Result result = outcome.result();
-    ledger.apply(result).ifPresent(batch -> alarms.raise(lossAlarm(marks, result, batch)));
+    OptionalLong firstLostBatch = ledger.apply(result); // also removes the lost marks
+    firstLostBatch.ifPresent(batch -> alarms.raise(lossAlarm(marks, result, batch)));
     saveSoon(AT_ONCE);
-    failedAudits.record(outcome.failure(), clock.epochMillis());
+    auditSchedule.recordEnd(outcome.failure());
     awaitsLateAudit = false;
     if (outcome.failure() == null) {
       audited = true;
       suspended.update(outcome.suspended());
     }
-    retryAuditIfNeeded(outcome, newest);
+    auditSchedule.retryIfNeeded(outcome, newest);
     poll.runWithin(POLL_MILLIS);
-  }
-
-  private void retryAuditIfNeeded(Audits.Outcome outcome, List<Mark> newest) {
-    if (failedAudits.isLasting()) {
-      tasks.logOnce(
-          "The ledger cannot be checked without SQL, so a loss of rows on the server goes"
-              + " unnoticed: "
-              + failedAudits.cause());
-    } else if (outcome.failure() != null) {
-      audit.runWithin(failedAudits.retryMillis());
-      auditUntilSecretWorks();
-    } else if (awaitsMissingTable(newest, outcome.result())) {
-      audit.runWithin(AUDIT_MILLIS << auditsWithoutTable);
-      auditsWithoutTable++;
-    }
-  }
-
-  private boolean awaitsMissingTable(List<Mark> newest, LogAudit.Result result) {
-    boolean isMissing = newest.stream().anyMatch(result::isUndecided);
-    return isMissing && auditsWithoutTable < AUDITS_OF_MISSING_TABLE;
-  }
-
-  /**
-   * While a server refuses an outdated password or token, repeats the audit to learn when the new
-   * one works. Each audit logs in anew, whereas the executors stay logged in and cannot tell.
-   */
-  private void auditUntilSecretWorks() {
-    if (servers.awaitsRotation()) {
-      audit.runWithin(POLL_MILLIS);
-    }
   }
 
   private Alarm lossAlarm(List<Mark> marks, LogAudit.Result result, long batch) {
@@ -428,7 +398,7 @@ public final class LedgerKeeper implements LedgerInput {
       poll.runWithin(POLL_MILLIS);
     }
     if (!alarms.standing().isEmpty()) {
-      save.runNow(); // also notices deleted alarm files
+      sync.runNow(); // also notices deleted alarm files
     }
     if (clock.epochMillis() - beganMillis >= EXECUTORS_MILLIS) {
       slotSearch.giveUpOnUnfound(() -> saveSoon(AT_ONCE));
@@ -446,15 +416,15 @@ public final class LedgerKeeper implements LedgerInput {
   }
 
   private void saveSoon(long pauseMillis) {
-    changed = true;
-    save.runAfterPause(pauseMillis);
+    copies.markChanged();
+    sync.runAfterPause(pauseMillis);
   }
 
   private void writeLedger() throws IOException {
     LedgerStorage.Stored content =
         new LedgerStorage.Stored(
             queryId,
-            sequence + 1,
+            copies.nextSequence(),
             ledger.undelivered(),
             ledger.entries(),
             ledger.starts(),
@@ -463,16 +433,11 @@ public final class LedgerKeeper implements LedgerInput {
             alarms.standing(),
             files.location(),
             rowIds.attempts());
-    // A new file after the stream's end would disturb a program that deletes the checkpoint.
-    boolean mayCreateFile = !ended || copiesToCreate > 0;
-    files.save(content, mayCreateFile);
-    changed = false;
-    copiesToCreate = Math.max(0, copiesToCreate - 1);
-    sequence++; // only on success, so that a retry does not overwrite the one intact file
+    copies.save(content, ended);
   }
 
   /** Recomputes {@link #findings}. Runs after every task. */
-  private void publish() {
+  private void updateFindings() {
     Verdict ofAlarms = alarms.verdict();
     boolean isUnchecked = lacksHistory() || awaitsLateAudit;
     Verdict ofHistory = isUnchecked ? Verdict.unknown(retries.unreadReason()) : Verdict.OK;
@@ -485,7 +450,7 @@ public final class LedgerKeeper implements LedgerInput {
             earlierSlots,
             ledger.newestMarks().stream().map(Mark::table).collect(Collectors.toSet()),
             audited,
-            failedAudits.verdict(ended));
+            auditSchedule.verdict(ended));
     if (!now.equals(findings)) {
       findings = now;
       onChange.run();
@@ -504,18 +469,23 @@ public final class LedgerKeeper implements LedgerInput {
     return tasks
         .submit(
             () -> {
-              if (!loaded) {
-                save.runNow();
-              }
-              boolean due = audits || isUnread() || audit.isDueWithin(SOON_MILLIS);
-              if (due && !failedAudits.isLoginBackingOff(clock.epochMillis())) {
-                audit.runNow();
-              }
-              poll.runNow();
-              save.runNow();
-              answer.set(lacksHistory() ? "its files have not been read" : failedAudits.cause());
+              catchUp(audits);
+              answer.set(
+                  lacksHistory() ? "its files have not been read" : auditSchedule.failureCause());
             })
         .thenApply(ran -> answer.get());
+  }
+
+  private void catchUp(boolean audits) throws InterruptedException {
+    if (!loaded) {
+      sync.runNow();
+    }
+    boolean due = audits || isUnread() || auditSchedule.isDueSoon();
+    if (due && !auditSchedule.isLoginBackingOff()) {
+      auditSchedule.runNow();
+    }
+    poll.runNow();
+    sync.runNow();
   }
 
   /** Does the last audit of a stream that has ended. Later acknowledgements are still recorded. */
@@ -523,19 +493,19 @@ public final class LedgerKeeper implements LedgerInput {
     ended = true;
     return tasks.submit(
         () -> {
-          save.runNow();
-          if (audit.isDueWithin(SOON_MILLIS)) {
-            audit.runNow();
+          sync.runNow();
+          if (auditSchedule.isDueSoon()) {
+            auditSchedule.runNow();
           }
-          audit.stopScheduling();
+          auditSchedule.stopScheduling();
           poll.stopScheduling();
-          save.runNow();
+          sync.runNow();
         });
   }
 
   /** Saves the ledger, and leaves its files to another keeper. */
   public CompletableFuture<?> close() {
     ended = true;
-    return tasks.stop(save::runNow);
+    return tasks.stop(sync::runNow);
   }
 }

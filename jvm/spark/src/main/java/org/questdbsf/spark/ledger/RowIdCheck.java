@@ -24,7 +24,8 @@ import org.questdbsf.spark.report.IdDigest;
  * <p>This class therefore compares each attempt at a batch with the previous attempt. Attempts
  * survive restarts in the ledger, a file that the sink keeps in the checkpoint. They differ if the
  * job is not deterministic, or if the checkpoint was <i>wound back</i>, that is, reset to an
- * earlier batch. Not thread-safe.
+ * earlier batch. A <i>run</i> is one start of the stream. A batch's <i>plan</i> is Spark's record
+ * of its source offsets and its time. Not thread-safe.
  */
 final class RowIdCheck {
   /** By default, Spark keeps 100 batches that a checkpoint can be wound back to. */
@@ -103,6 +104,7 @@ final class RowIdCheck {
   void resume(LedgerStorage.Stored stored) {
     Objects.requireNonNullElse(stored.attempts(), List.<Attempt>of())
         .forEach(attempt -> attempts.put(attempt.batch(), attempt));
+    // Without stored attempts, go by the last batch whose rows were all acknowledged.
     lastOfEarlierRuns = attempts.isEmpty() ? stored.undelivered() - 1 : attempts.lastKey();
     formerLocation = files.location().equals(stored.location()) ? null : stored.location();
   }
@@ -149,7 +151,7 @@ final class RowIdCheck {
     }
   }
 
-  /** Stands in for a batch without an earlier attempt. Its nulls differ from nothing. */
+  /** Stands in for a batch without an earlier attempt. A null never counts as a difference. */
   private static Attempt unknownAttempt(long batch) {
     return new Attempt(batch, null, null, null, null, null);
   }
@@ -180,7 +182,10 @@ final class RowIdCheck {
       // In a retried batch, an unknown sender_id is suspicious only in the first write to a table.
       // The earlier run may have died before it made the later writes.
       boolean isRetriedBatch = old.batch() == lastOfEarlierRuns;
-      boolean isFirstToTable = isRetriedBatch && repeatedTables.add(write.table());
+      boolean isFirstToTable = isRetriedBatch && !repeatedTables.contains(write.table());
+      if (isFirstToTable) {
+        repeatedTables.add(write.table());
+      }
       if (before != null) {
         warnIfOutputDiffers(old.batch(), before.output(), write.output());
       } else if (isFirstToTable && hasWriteTo(write.table(), known)) {

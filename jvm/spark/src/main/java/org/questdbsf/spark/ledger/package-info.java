@@ -10,13 +10,14 @@
  *   <li>{@code Ledger} ties each {@link org.questdbsf.audit.Mark}, an acknowledged transaction, to
  *       a {@code BatchStart}.
  *   <li>{@code ServerAudits} asks the servers for the marks, each through a {@link
- *       org.questdbsf.audit.LogAudit}. {@code FailedAudits} times the retries, and {@code
- *       SuspensionPoller} polls tables until they are resumed.
+ *       org.questdbsf.audit.LogAudit}. {@code AuditSchedule} times the audits with the help of
+ *       {@code FailedAudits}, and {@code SuspensionPoller} polls tables until they are resumed.
  *   <li>{@code SlotSearch} compares each {@code SlotUse} of an earlier run with the {@code
  *       SeenSlots} of the executors.
  *   <li>{@code Alarms} holds an {@code Alarm} for each loss. {@code RowIdCheck} warns when a batch
  *       of {@code exactly_once} comes back with other rows.
- *   <li>{@code LedgerFiles} stores the ledger, and {@code StorageRetries} times its retries.
+ *   <li>{@code LedgerFiles} stores the ledger, {@code LedgerCopies} knows which copy is due, and
+ *       {@code StorageRetries} times its retries.
  * </ul>
  *
  * <p>A simulation replaces {@code Scheduler}, {@code LedgerStorage} and {@code Audits}.

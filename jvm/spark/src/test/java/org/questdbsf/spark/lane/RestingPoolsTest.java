@@ -55,7 +55,7 @@ class RestingPoolsTest {
   }
 
   private void openOthers() {
-    IntStream.range(0, LanePools.MAX_RESTING).forEach(n -> open(Planned.stream("other" + n)));
+    IntStream.range(0, PoolUpkeep.MAX_RESTING).forEach(n -> open(Planned.stream("other" + n)));
   }
 
   /** Waits until the executor has these adopters, and holds no other in any field or timer. */
@@ -75,7 +75,7 @@ class RestingPoolsTest {
     executor.pass(REST);
     assertFalse(isOpen(adopting("job", "token11")));
     assertTrue(isOpen(adopting("job", "token12")));
-    awaitOnly(adopters.subList(20 - LanePools.MAX_RESTING, 20));
+    awaitOnly(adopters.subList(20 - PoolUpkeep.MAX_RESTING, 20));
     executor.pass(HOURS);
     Adopter last = adopters.get(19);
     awaitOnly(List.of(last));

@@ -1,0 +1,97 @@
+package org.questdbsf.spark.lane;
+
+import java.util.ArrayList;
+import java.util.List;
+import javax.annotation.Nullable;
+import org.questdbsf.runtime.Clock;
+import org.questdbsf.sender.SenderStates;
+import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.report.Health;
+import org.questdbsf.status.DeliveryState;
+import org.questdbsf.status.SenderState;
+
+/**
+ * Collects the connection states and errors of one pool of lanes, of which the worst becomes the
+ * query's health on this executor. Keeps no state of its own. Thread-safe.
+ *
+ * <p>A lane is a sender with its log of unacknowledged rows, which one task uses at a time. The log
+ * is in memory or in a slot, a directory below {@code sf_dir}. A slot is halted if an error has
+ * stopped its delivery. An adopter sends the rows that ended processes or closed senders have left
+ * in slots.
+ */
+final class PoolHealth {
+  private static final long FIRST_ATTEMPT_TIMEOUT_SECONDS = 5;
+
+  private final Clock clock;
+  private final LaneSettings settings;
+  private final LanePool lanes;
+  private final LaneOpener opener;
+
+  /** Scans the disk for halted slots. */
+  private final SlotWatch slots;
+
+  @Nullable private final Adopter adopter;
+
+  PoolHealth(
+      Clock clock,
+      LaneSettings settings,
+      LanePool lanes,
+      LaneOpener opener,
+      SlotWatch slots,
+      @Nullable Adopter adopter) {
+    this.clock = clock;
+    this.settings = settings;
+    this.lanes = lanes;
+    this.opener = opener;
+    this.slots = slots;
+    this.adopter = adopter;
+  }
+
+  /** The states of the lanes that have tried to connect, and of the halted and adopted slots. */
+  List<Health> states() {
+    List<Lane> reporting = lanes.inspect(this::lanesForHealth);
+    List<Health> states = new ArrayList<>(List.of(slots.health()));
+    opener.waitingForDisk().forEach(state -> states.add(Health.of(state, state.cause())));
+    for (Lane lane : reporting) {
+      DeliveryState state = SenderStates.detailed(lane.sender());
+      if (!isJustOpened(state)) {
+        // forUser() replaces the name of a temporary staging table with that of the user's table.
+        String cause = settings.forUser(state.cause());
+        boolean halts = state.kind() == SenderState.Kind.FAILED && lanesUseSlots();
+        states.add(Health.of(state, halts ? SlotWatch.describe(lane.slot(), cause) : cause));
+      }
+    }
+    if (adopter != null) {
+      // These are the adopted slots whose rows do not get through.
+      adopter.hindered().stream()
+          .filter(state -> !isJustOpened(state))
+          .forEach(state -> states.add(Health.of(state, state.cause())));
+    }
+    return states;
+  }
+
+  /**
+   * Includes failed lanes that are closing: the scan of the disk may not have seen their errors
+   * yet.
+   */
+  private List<Lane> lanesForHealth(List<Lane> open, List<Lane> closing) {
+    List<Lane> reporting = new ArrayList<>(open);
+    for (Lane lane : closing) {
+      if (lane.failed() && lanesUseSlots()) {
+        reporting.add(lane);
+      }
+    }
+    return reporting;
+  }
+
+  /** A new lane is RECONNECTING while it first connects, which is no sign of an outage. */
+  private boolean isJustOpened(DeliveryState state) {
+    return state.kind() == SenderState.Kind.RECONNECTING
+        && state.host() == null
+        && clock.now().isBefore(state.since().plusSeconds(FIRST_ATTEMPT_TIMEOUT_SECONDS));
+  }
+
+  private boolean lanesUseSlots() {
+    return settings.options().commitOn().onDisk();
+  }
+}

@@ -1,0 +1,164 @@
+package org.questdbsf.spark.lane;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.Moves;
+
+/**
+ * Closes the lanes, pools and adopters that an executor no longer needs, and triggers the periodic
+ * checks of its slots.
+ *
+ * <p>A lane is a sender with its log of unacknowledged rows, which one task uses at a time. The log
+ * is in memory or in a slot, a directory below {@code sf_dir}. A pool has the lanes of writes with
+ * equal settings. An adopter sends the rows that ended processes or closed senders have left in
+ * slots. A run is one start of a stream, or one batch write; later runs have higher numbers. To
+ * publish is to send the driver a report.
+ *
+ * <p>Thread-safe. A task and the timer may both find that a pool has closed. Only the one that
+ * removes the pool from the map releases its adopter, so that happens exactly once.
+ */
+final class PoolUpkeep {
+  /**
+   * How many resting pools (pools without lanes) are kept. Older ones close early, if they have
+   * nothing to report.
+   */
+  static final int MAX_RESTING = 8;
+
+  /** Above this limit, pools close even with something to report. */
+  private static final int MAX_RESTING_WITH_NEWS = 256;
+
+  /** A pool, and how long it has been unused; 0 if it has lanes. */
+  private record Resting(String key, MeteredPool pool, long nanos) {}
+
+  /**
+   * The executor's concurrent map of pools. Tasks add to it at any time; only this class removes.
+   */
+  private final Map<String, MeteredPool> pools;
+
+  private final Adopters adopters;
+  private final Reporter reporter;
+  private final Housekeeper housekeeper;
+  private final EngineContext engine;
+
+  PoolUpkeep(
+      Map<String, MeteredPool> pools,
+      Adopters adopters,
+      Reporter reporter,
+      Housekeeper housekeeper,
+      EngineContext engine) {
+    this.pools = pools;
+    this.adopters = adopters;
+    this.reporter = reporter;
+    this.housekeeper = housekeeper;
+    this.engine = engine;
+  }
+
+  /** Call this every second. Never waits: whatever may block goes to a worker thread. */
+  void tick() {
+    List<Resting> resting = new ArrayList<>();
+    pools.forEach(
+        (key, pool) -> {
+          pool.lanes().evict();
+          if (pool.history().failedSlots() > 0) {
+            // Stop counting the failed slots whose .failed file an operator has removed.
+            housekeeper.runAsync(pool.history()::checkMarks);
+          }
+          resting.add(new Resting(key, pool, pool.lanes().unusedNanos()));
+        });
+    resting.sort(Comparator.comparingLong(Resting::nanos));
+    closeUnused(resting);
+    pools.values().stream()
+        .filter(pool -> pool.adopter() != null)
+        .forEach(this::takeOverFromOldAddress);
+    SlotWatch.scanSoon(pools.values().stream().map(MeteredPool::slots).toList(), housekeeper);
+    List<Adopter> unneeded = adopters.takeUnneeded();
+    if (!unneeded.isEmpty()) {
+      housekeeper.runAsync(() -> unneeded.forEach(Adopter::close));
+    }
+  }
+
+  /** Removes a pool that has closed. A second call does no harm. */
+  void forget(String key, MeteredPool closed) {
+    boolean removed = pools.remove(key, closed);
+    if (removed) {
+      adopters.release(closed.adopter());
+    }
+    reporter.remove(closed);
+  }
+
+  /**
+   * Handles a stream that has restarted with another address or login for the same database. The
+   * pools and adopters of its old runs would keep their slots locked and retry the old address, so
+   * they are closed, and the successor's adopter sends the slots.
+   *
+   * <p>The old pools stay open while their address works, because rows in flight would be sent
+   * twice.
+   */
+  private void takeOverFromOldAddress(MeteredPool successor) {
+    successor.adopter().continueTakeOver(); // scans again if a handover was recent
+    LaneSettings run = successor.lastSettings();
+    List<MeteredPool> earlier =
+        pools.values().stream().filter(pool -> Moves.replaces(run, pool.lastSettings())).toList();
+    List<MeteredPool> closing = new ArrayList<>();
+    if (earlier.stream().anyMatch(MeteredPool::isReconnecting)) {
+      for (MeteredPool pool : earlier) {
+        boolean closed = pool.lanes().beginCloseUnlessLent();
+        if (!closed) {
+          continue; // a task still has a lane
+        }
+        boolean removed = pools.values().remove(pool);
+        if (removed) {
+          adopters.release(pool.adopter());
+          closing.add(pool);
+        }
+      }
+    }
+    List<Adopter> replaced = adopters.takeReplacedBy(run);
+    if (!closing.isEmpty() || !replaced.isEmpty()) {
+      housekeeper.runAsync(() -> handOver(closing, replaced, successor.adopter()));
+    }
+  }
+
+  /** Waits until the old owners have released their slots, then has the successor look for them. */
+  private void handOver(List<MeteredPool> closing, List<Adopter> replaced, Adopter successor) {
+    replaced.forEach(Adopter::close);
+    for (MeteredPool pool : closing) {
+      pool.lanes().awaitClosed();
+      reporter.publish(pool.lastRun(), pool);
+      reporter.remove(pool);
+    }
+    successor.takeOver();
+  }
+
+  /** Closes the pools that have rested too long or are too many, and deletes their empty slots. */
+  private void closeUnused(List<Resting> newestFirst) {
+    boolean canPublish = reporter.isConnected();
+    List<Path> slots = new ArrayList<>();
+    int rank = 0; // among the pools without lanes
+    for (Resting resting : newestFirst) {
+      MeteredPool pool = resting.pool();
+      if (resting.nanos() > 0) {
+        rank++;
+      }
+      int limit = pool.isQuiet(canPublish) ? MAX_RESTING : MAX_RESTING_WITH_NEWS;
+      boolean closed = pool.closeIfUnused(/* early= */ rank > limit);
+      if (closed) {
+        reporter.publish(pool.lastRun(), pool);
+        forget(resting.key(), pool);
+        // An empty slot proves that its rows were sent, so delete it only if the driver was told.
+        if (canPublish && pool.options().commitOn().onDisk()) {
+          pool.progress().forEach(lane -> slots.add(Path.of(lane.slot())));
+        }
+      }
+    }
+    if (!slots.isEmpty()) {
+      housekeeper.runAsync(
+          () -> slots.stream().distinct().forEach(slot -> EmptySlots.remove(slot, engine)));
+    }
+  }
+}
