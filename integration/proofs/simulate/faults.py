@@ -24,7 +24,7 @@ DRIVER_FAULTS = (
     fault(
         "await_visible forgets the table of an evicted write",
         "state/QueryTable",
-        "ofCaller.addAll(query.refreshWrittenTables());",
+        "evictedTables.add(query.caller, query.refreshWrittenTables());",
         "",
     ),
     fault(
@@ -37,14 +37,14 @@ DRIVER_FAULTS = (
     fault(
         "await_visible judges dead letters by the latest rows",
         "state/DropRules",
-        "if (counted(query.totals).isMostlyDropped()) {",
-        "if (latest.stream().anyMatch(to -> to.drops.isMostlyDropped())) {",
+        "if (ofQuery.isMostlyDropped()) {",
+        "if (latest.stream().anyMatch(to -> to.drops.share.isMostlyDropped())) {",
     ),
     fault(
         "an adopted backlog counts only with its dropped rows",
         "state/DropShare",
-        "gain.get(SfMetric.ROWS_WRITTEN) + inherited;",
-        "gain.get(SfMetric.ROWS_WRITTEN);",
+        "unjudged.rows += rows;",
+        "",
     ),
     fault(
         "a commit after its executor's removal leaves no orphan",
@@ -60,9 +60,9 @@ DRIVER_FAULTS = (
     ),
     fault(
         "a drained slot releases the rows of a later lane",
-        "state/SlotTable",
-        "entry.key.incarnation < drainedBelow.getOrDefault(entry.key.place, Long.MIN_VALUE)",
-        "drainedBelow.containsKey(entry.key.place)",
+        "state/SlotProgress",
+        "lane.incarnation < drainedBelow.getOrDefault(lane.place, NEVER_DRAINED)",
+        "drainedBelow.containsKey(lane.place)",
     ),
     fault(
         "the ledger takes waiting rows for delivered",

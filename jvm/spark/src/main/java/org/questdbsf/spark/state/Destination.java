@@ -1,11 +1,9 @@
 package org.questdbsf.spark.state;
 
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import javax.annotation.Nullable;
-import org.questdbsf.admission.Receipts.Receipt;
 import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.MetricValues;
@@ -18,54 +16,28 @@ import org.questdbsf.status.SenderState;
  * from each executor and from the driver, announces outages and recoveries, and counts dropped
  * rows. Only a stream with {@code foreachBatch} has several destinations.
  *
+ * <p>An outage can be found in three ways, each with its own field: by a write's checks at its
+ * start ({@link #healthAtStart}), by the driver later on ({@link #healthOnDriver}), and by an
+ * executor ({@link #links}).
+ *
+ * <p>Only the driver's event thread uses this class. Other classes read the fields, but change them
+ * only through the methods here, except where a field says so.
+ *
  * <p>Terms:
  *
  * <ul>
  *   <li>A lane is a task's buffer of rows on an executor, with the thread that sends them to
  *       QuestDB. Writes with equal settings share their lanes, as a {@link LaneGroup}. A
  *       destination is one query's use of such a group.
- *   <li>A frame is a group of rows that is sent and acknowledged as a whole. A receipt names the
- *       host, table and transaction of rows that QuestDB has acknowledged.
  *   <li>A run lasts from one start of a query to its stop.
- *   <li>{@code await_visible} is the user's call that waits until written rows can be queried. It
- *       throws if most rows were dropped. Drops are excused, which means no longer counted, some
- *       time after the user has had such an error.
  * </ul>
  */
 final class Destination {
-  /** These counters grow only if a server has answered. */
-  private static final List<SfMetric> ANSWERS =
-      List.of(
-          SfMetric.FRAMES_SENT,
-          SfMetric.FRAMES_ACKED,
-          SfMetric.RECONNECTS_SUCCEEDED,
-          SfMetric.DRAINERS_SUCCEEDED);
-
-  /** The state of one executor's lanes. */
-  final class Link {
-
-    /**
-     * The last accepted health. See {@link Destination#lacksProofOfRecovery} for what is ignored.
-     */
-    Health health = healthAtStart;
-
-    /** The sum of the executor's {@link #ANSWERS} counters. The sum never falls. */
-    private long answers;
-
-    /** The value of {@link #answers} when the last outage was reported; -1 before any outage. */
-    private long answersBeforeOutage = -1;
-
-    /** When the last outage with unacknowledged frames began. The time only moves forward. */
-    private Instant outageSince = Instant.MIN;
-
-    /** The executor's receipts when that outage was reported. */
-    private List<Receipt> receiptsBeforeOutage = List.of();
-  }
 
   final LaneGroup group;
 
   /** The executors that have reported. A removed executor has no link. */
-  final Map<ExecutorId, Link> links = new TreeMap<>();
+  final Map<ExecutorId, ExecutorLink> links = new TreeMap<>();
 
   /** The query that is responsible for the rows. A stream's next run takes the destination over. */
   QueryState query;
@@ -93,23 +65,17 @@ final class Destination {
    */
   boolean tasksRun;
 
-  /** Whether a later query of the same kind (stream or batch write) has taken over the lanes. */
+  /**
+   * Whether a later query of the same kind (stream or batch write) has taken over the lanes. Set by
+   * {@link LaneGroup#usedBy}.
+   */
   boolean superseded;
 
   /** Whether an executor has reported since the start, even if Spark has removed that executor. */
   boolean reported;
 
-  /** The dropped share of the latest rows. Each run of a stream begins anew. */
-  DropShare drops = new DropShare();
-
-  /** The rows of this run with the backlog that the run took over, less the excused drops. */
-  DropTotals totals = DropTotals.NONE;
-
-  /**
-   * How many rows of {@link #totals} had been dropped, other than for their age, when {@code
-   * await_visible} last threw; 0 once those are excused.
-   */
-  long badRowsAtLastThrow;
+  /** The rows and drops of {@link #query}, which does the counting. */
+  DestinationDrops drops = new DestinationDrops();
 
   /** The outage that a write's checks found at its start; OK once a server has answered. */
   Health healthAtStart = Health.OK;
@@ -125,12 +91,58 @@ final class Destination {
     this.query = query;
   }
 
-  /**
-   * Counts rows and drops from the counters' increase, and {@code inherited} rows of earlier runs.
-   */
-  void count(MetricValues gain, long inherited) {
-    drops.count(gain, inherited);
-    totals = totals.plus(gain, inherited);
+  /** Makes a query responsible for the rows. Writes and drops are counted anew; health stays. */
+  void assignTo(QueryState owner) {
+    query = owner;
+    runningWrites = 0;
+    drops = new DestinationDrops();
+  }
+
+  void writeBegan(WriteState write) {
+    newest = write;
+    runningWrites++;
+    if (runningWrites == 1) {
+      boolean rowsMayWaitOnDisk =
+          write.spec.kind() == WriteSpec.Kind.FOREACH_BATCH && write.spec.stores();
+      resetHealth(rowsMayWaitOnDisk);
+    }
+  }
+
+  void usedInBatch(long openBatch) {
+    batch = openBatch;
+  }
+
+  void tasksBegan() {
+    tasksRun = true;
+  }
+
+  void tasksEnded() {
+    tasksRun = false;
+  }
+
+  void batchReleased() {
+    heldSince = null;
+  }
+
+  void markReported() {
+    reported = true;
+  }
+
+  void forgetExecutor(String id) {
+    links.keySet().removeIf(executor -> executor.id().equals(id));
+  }
+
+  /** Records and announces that a write's checks have reached no server. */
+  void outageFoundAtStart(WriteState write, Health outage) {
+    healthAtStart = outage;
+    boolean isNews = write.query.announcer.recordHealth(write, outage);
+    if (isNews) {
+      String logged = null;
+      if (write.spec.kind() == WriteSpec.Kind.FOREACH_BATCH) { // other writes log in their checks
+        logged = Advice.outageAtStart(outage, write.spec);
+      }
+      write.query.announcer.announceLanes(write, /* from= */ null, outage, logged);
+    }
   }
 
   /**
@@ -139,9 +151,9 @@ final class Destination {
    * @param rowsMayWaitOnDisk whether earlier rows may still wait on disk, so that the troubles
    *     which executors have reported stay valid
    */
-  void resetHealth(boolean rowsMayWaitOnDisk) {
+  private void resetHealth(boolean rowsMayWaitOnDisk) {
     if (rowsMayWaitOnDisk) {
-      links.values().removeIf(link -> link.health.isOk() || link.health.equals(healthAtStart));
+      links.values().removeIf(link -> link.health().isOk() || link.health().equals(healthAtStart));
     } else {
       links.clear();
     }
@@ -153,33 +165,22 @@ final class Destination {
 
   /** Updates an executor's health from its newest snapshot and its counters' increase. */
   void report(Snapshot snapshot, MetricValues gain) {
-    Link link = links.computeIfAbsent(snapshot.executor(), key -> new Link());
-    long answers = ANSWERS.stream().mapToLong(gain::get).sum();
-    link.answers += answers;
+    ExecutorLink link =
+        links.computeIfAbsent(snapshot.executor(), key -> new ExecutorLink(healthAtStart));
+    long answers = ExecutorLink.answersIn(gain);
+    link.recordReport(snapshot, answers);
     Health health = snapshot.health();
-    noteNewOutage(link, snapshot);
-    if (health.isOk() && lacksProofOfRecovery(link, snapshot)) {
+    // An executor without lanes says "ok" too, so a recovery needs an answer of a server.
+    boolean silentSinceStart = !link.hasAnswers() && !healthAtStart.isOk();
+    if (health.isOk() && (silentSinceStart || link.isSilentSinceOutage(snapshot))) {
       return;
     }
-    if (health.kind() != link.health.kind()) {
+    if (health.kind() != link.health().kind()) {
       announceChange(snapshot.executor(), health);
     }
-    link.health = health;
+    link.setHealth(health);
     if (answers > 0 && health.isOk()) {
       endOutagesOfIdleDestinations();
-    }
-  }
-
-  /** Remembers the answers up to the start of an outage, so that a later answer can be told. */
-  private static void noteNewOutage(Link link, Snapshot snapshot) {
-    Health health = snapshot.health();
-    boolean framesWaitForServer =
-        health.kind() == SenderState.Kind.RECONNECTING
-            && snapshot.metrics().get(SfMetric.UNACKED_FRAMES) > 0;
-    if (framesWaitForServer && health.since().isAfter(link.outageSince)) {
-      link.outageSince = health.since();
-      link.answersBeforeOutage = link.answers;
-      link.receiptsBeforeOutage = snapshot.receipts();
     }
   }
 
@@ -192,16 +193,6 @@ final class Destination {
         .filter(other -> other.runningWrites == 0)
         .filter(other -> other.newest.login.endpoints().equals(newest.login.endpoints()))
         .forEach(Destination::endOutageAtStart);
-  }
-
-  /** An executor without lanes says "ok" too, so a recovery needs an answer of a server. */
-  private boolean lacksProofOfRecovery(Link link, Snapshot snapshot) {
-    // Receipts show an answer even if the report that counted the answer was lost.
-    boolean silentSinceOutage =
-        link.answers == link.answersBeforeOutage
-            && link.receiptsBeforeOutage.containsAll(snapshot.receipts());
-    boolean silentSinceStart = link.answers == 0 && !healthAtStart.isOk();
-    return silentSinceOutage || silentSinceStart;
   }
 
   private void announceChange(ExecutorId from, Health health) {
@@ -222,7 +213,7 @@ final class Destination {
     return healthOnDriver.isOk()
         && query.health.live.stream()
             .filter(other -> other != this && other.links.containsKey(executor))
-            .allMatch(other -> other.links.get(executor).health.isOk());
+            .allMatch(other -> other.links.get(executor).health().isOk());
   }
 
   /**
@@ -232,16 +223,17 @@ final class Destination {
   void writeEnded() {
     runningWrites--;
     boolean answered =
-        links.values().stream().anyMatch(link -> link.answers > 0 && link.health.isOk());
+        links.values().stream().anyMatch(link -> link.hasAnswers() && link.health().isOk());
     if (runningWrites == 0 && answered) {
       endOutageAtStart();
     }
   }
 
+  /** Also ends that outage in the links which began with it, and have had no other health since. */
   private void endOutageAtStart() {
     links.values().stream()
-        .filter(link -> link.health.equals(healthAtStart))
-        .forEach(link -> link.health = Health.OK);
+        .filter(link -> link.health().equals(healthAtStart))
+        .forEach(link -> link.setHealth(Health.OK));
     healthAtStart = Health.OK;
   }
 
@@ -285,11 +277,12 @@ final class Destination {
     heldSince = null;
     if (recovered) {
       query.announcer.outageEnded(newest);
+      query.updateHealth();
       query.announcer.announceLanes(
           newest,
           /* from= */ null,
           Health.OK,
-          ": QuestDB answers; health is " + query.updateHealth().verdict.health());
+          ": QuestDB answers; health is " + query.health.verdict.health());
     }
   }
 
@@ -299,10 +292,10 @@ final class Destination {
       return !healthAtStart.isOk();
     }
     return links.values().stream()
-        .anyMatch(link -> link.health.kind() == SenderState.Kind.RECONNECTING);
+        .anyMatch(link -> link.health().kind() == SenderState.Kind.RECONNECTING);
   }
 
   boolean hasAnswers() {
-    return links.values().stream().anyMatch(link -> link.answers > 0);
+    return links.values().stream().anyMatch(ExecutorLink::hasAnswers);
   }
 }

@@ -42,6 +42,9 @@ import org.questdbsf.status.SenderState;
  *   <li>The ledger is a record in a stream's checkpoint, by which the sink notices lost rows.
  *   <li>{@code await_visible} is the user's call that waits until written rows can be queried.
  * </ul>
+ *
+ * <p>{@code write.query} is the query that made a write, and {@code write.destination.query} is the
+ * one that is now responsible for its rows. They differ only after a stream has restarted.
  */
 public final class DriverState {
   /** An older executor keeps its part in the totals, but is no longer listed. */
@@ -141,7 +144,8 @@ public final class DriverState {
       @Nullable LedgerInput ledger,
       Findings findings,
       Consumer<Verdict> display) {
-    var query = new QueryState(this, first, name, new StreamState(ledger, findings, display, now));
+    var stream = new StreamState(ledger, findings, display, now);
+    var query = new QueryState(this, first, name, stream, Caller.APPLICATION);
     QueryState previous = table.queries.get(first.queryId());
     if (previous != null) {
       query.takeOverFrom(previous);
@@ -162,12 +166,12 @@ public final class DriverState {
    * judged like any batch write, but is not listed and announces nothing.
    */
   public WriteState batchWriteBegan(@Nullable QueryState stream, WriteSpec spec, Caller caller) {
-    table.excuseRaisedFailures(caller);
+    table.excuseThrownFailures(caller);
     WriteState ofSession = register(/* stream= */ null, spec.asBatchWrite(), caller);
     if (stream == null) {
       return ofSession;
     }
-    ofSession.query.isTwin = true;
+    ofSession.query.markAsTwin();
     WriteState write = writeBegan(stream, spec);
     write.twin = ofSession;
     return write;
@@ -178,23 +182,21 @@ public final class DriverState {
    * micro-batch, and had registered no write.
    */
   public void beganDuring(WriteState write, List<String> streamIds) {
-    write.query.possibleStreams = streamIds;
+    write.query.confirmation.setPossibleStreams(streamIds);
   }
 
+  /**
+   * Records a new write in its stream, or in a new query of the caller if {@code stream} is null.
+   */
   private WriteState register(@Nullable QueryState stream, WriteSpec spec, Caller caller) {
+    // Read this first: adding a query may evict the earlier write with the same id.
     final WriteState previousRun = table.writes.get(spec.run().queryId());
     QueryState query = stream;
     if (query == null) {
-      query = table.add(spec.queryId(), QueryState.withoutStream(this, spec));
+      query = table.add(spec.queryId(), QueryState.withoutStream(this, spec, caller));
     }
-    query.caller = caller;
     LaneGroup group = table.groups.computeIfAbsent(spec.lanesKey(), LaneGroup::new);
     Destination destination = query.getOrAddDestination(group);
-    destination.runningWrites++;
-    if (destination.runningWrites == 1) {
-      boolean rowsMayWaitOnDisk = spec.kind() == WriteSpec.Kind.FOREACH_BATCH && spec.stores();
-      destination.resetHealth(rowsMayWaitOnDisk);
-    }
     if (spec.kind() == WriteSpec.Kind.SINK) {
       slots.forgetSurveys(group); // the new run may send other slots, or look elsewhere
       group.warnedSlots.clear();
@@ -203,13 +205,12 @@ public final class DriverState {
 
     WriteState write = new WriteState(spec, query, destination, previousRun);
     table.writes.put(write.id(), write);
-    destination.newest = write;
-    query.newest = write;
-    query.spec = spec;
+    destination.writeBegan(write);
+    query.writeBegan(write);
     markChanged(query);
     if (stream != null) {
       query.stream.add(write);
-      destination.batch = query.stream.openBatch;
+      destination.usedInBatch(query.stream.openBatch);
     }
     // await_visible must ask about the table from now on. The exception is a foreachBatch that
     // stores nothing: its user may catch a failed write, so the table counts only after a commit.
@@ -238,17 +239,15 @@ public final class DriverState {
     markChanged(destination.query);
     emit(event(SfEvent.Kind.STARTED, write.id(), message));
     if (outage != null) {
-      destination.healthAtStart =
-          new Health(SenderState.Kind.RECONNECTING, now.instant(), outage, causeKind, null, 0);
-      boolean isNews = write.query.announcer.recordHealth(write, destination.healthAtStart);
-      if (isNews) {
-        String logged = null;
-        if (spec.kind() == WriteSpec.Kind.FOREACH_BATCH) { // other writes log in their checks
-          logged = Advice.outageAtStart(destination.healthAtStart, spec);
-        }
-        write.query.announcer.announceLanes(
-            write, /* from= */ null, destination.healthAtStart, logged);
-      }
+      var health =
+          new Health(
+              SenderState.Kind.RECONNECTING,
+              now.instant(),
+              outage,
+              causeKind,
+              /* host= */ null,
+              /* attempts= */ 0);
+      destination.outageFoundAtStart(write, health);
     } else {
       write.query.announcer.outageEnded(write);
     }
@@ -257,30 +256,33 @@ public final class DriverState {
   /** Lists a write that was refused at its start. Its caller gets the error; no event fires. */
   public void writeRefused(WriteSpec spec, String cause) {
     QueryState query =
-        table.add(QueryTable.REFUSED + spec.queryId(), QueryState.withoutStream(this, spec));
-    query.failure = Advice.failed(now.instant(), cause, query.isStream());
+        table.add(
+            QueryTable.REFUSED + spec.queryId(),
+            QueryState.withoutStream(this, spec, Caller.APPLICATION));
+    query.setFailure(Advice.failed(now.instant(), cause, query.isStream()));
     table.closeTroublesBefore(query);
-    table.ended(query, event(SfEvent.Kind.FAILED, spec.queryId(), cause));
+    table.queryEnded(query, event(SfEvent.Kind.FAILED, spec.queryId(), cause));
     events.keep(query.end);
   }
 
   /** A write of a {@code foreachBatch} was refused at its start. */
   public void writeRefused(QueryState query, WriteSpec spec, long batch, String cause) {
     markChanged(query);
-    query.stream.lastWrites.ended(spec, batch, Advice.failed(now.instant(), cause, true));
+    query.stream.lastWrites.ended(
+        spec, batch, Advice.failed(now.instant(), cause, /* isStream= */ true));
   }
 
   /** The tasks of a micro-batch or of a batch write are about to start. */
   public void batchBegan(WriteState write, long batch) {
     write.batch = batch;
-    write.query.droppedBeforeTasks = write.query.health.runDropsAtLastCommit();
-    write.destination.tasksRun = true;
+    Verdict dropsSoFar = write.query.health.waitRules().runDropsAtLastCommit();
+    write.query.drops.keepVerdictBeforeTasks(dropsSoFar);
+    write.destination.tasksBegan();
     markChanged(write.query);
     StreamState stream = write.query.stream;
     if (stream != null && batch != WriteSpec.NO_BATCH) {
-      stream.reads.clear();
-      stream.openBatch = Math.max(stream.openBatch, batch);
-      write.destination.batch = stream.openBatch;
+      stream.batchBegan(batch);
+      write.destination.usedInBatch(stream.openBatch);
     }
   }
 
@@ -289,9 +291,9 @@ public final class DriverState {
       WriteState write, List<TaskReport> reports, Collection<String> tables) {
     StreamState stream = write.query.stream;
     if (stream != null && !write.spec.isStaged()) { // staged: written through a staging table
-      stream.tasksCommitted(write, reports);
+      stream.ledger.tasksCommitted(write, reports);
     }
-    write.destination.tasksRun = false;
+    write.destination.tasksEnded();
     if (!reports.isEmpty()) { // await_visible skips a table that a foreachBatch failed to write
       write.addTablesToAwait(/* hosts= */ List.of(), tables);
       write.addOwnTableToAwait();
@@ -328,7 +330,8 @@ public final class DriverState {
   public void counted(String writeId, SfMetric metric, long value) {
     WriteState write = table.writes.get(writeId);
     if (write != null) {
-      write.destination.query.count(write, null, new MetricValues().add(metric, value));
+      write.destination.query.count(
+          write, /* executor= */ null, new MetricValues().add(metric, value));
     }
   }
 
@@ -345,7 +348,7 @@ public final class DriverState {
   /** No batch is held back any more, whatever the reason. */
   public void batchReleased(WriteState write, long waitedMillis) {
     markChanged(write.destination.query);
-    write.destination.heldSince = null;
+    write.destination.batchReleased();
     counted(write.id(), SfMetric.DRIVER_WAIT_MILLIS, waitedMillis);
   }
 
@@ -376,7 +379,8 @@ public final class DriverState {
       group.forgetExecutor(id);
       markOwnersChanged(group);
     }
-    if (removedExecutors.add(id) && removedExecutors.size() > MAX_REMOVED_EXECUTORS) {
+    removedExecutors.add(id);
+    if (removedExecutors.size() > MAX_REMOVED_EXECUTORS) {
       String oldest = removedExecutors.iterator().next();
       removedExecutors.remove(oldest);
       for (QueryState query : table.queries.values()) {
@@ -425,7 +429,7 @@ public final class DriverState {
     WriteState write = table.writes.get(spec.run().queryId());
     if (write != null && write.query.stream != null && write.spec.run().equals(spec.run())) {
       markChanged(write.query);
-      write.query.stream.surveyJobEnded(spec, hosts);
+      write.query.stream.surveys.jobEnded(spec, hosts);
     }
   }
 
@@ -450,7 +454,7 @@ public final class DriverState {
     markChanged(query);
     query.stream.reads.clear();
     query.stop();
-    query.failure = query.failure.or(failure);
+    query.setFailure(query.failure.or(failure));
   }
 
   /** Spark has announced the end of a stream. */
@@ -458,10 +462,10 @@ public final class DriverState {
     String id = query.spec.queryId();
     if (failure == null) {
       streamStopped(query, Verdict.OK);
-      table.ended(query, event(SfEvent.Kind.ENDED, id, "stopped"));
+      table.queryEnded(query, event(SfEvent.Kind.ENDED, id, "stopped"));
     } else {
-      streamStopped(query, Advice.failed(now.instant(), failure, true));
-      table.ended(query, event(SfEvent.Kind.FAILED, id, failure));
+      streamStopped(query, Advice.failed(now.instant(), failure, /* isStream= */ true));
+      table.queryEnded(query, event(SfEvent.Kind.FAILED, id, failure));
       query.announcer.announce(query.failure);
     }
     if (query.spec.kind() == WriteSpec.Kind.SINK) {
@@ -484,23 +488,20 @@ public final class DriverState {
   private void close(WriteState write, SfEvent end) {
     QueryState query = write.query;
     markChanged(write.destination.query);
-    write.destination.tasksRun = false;
+    write.destination.tasksEnded();
     if (write.destination.query == query) { // otherwise the stream has restarted
       write.destination.writeEnded();
     }
     if (end.kind() == SfEvent.Kind.FAILED) {
       write.failure = Advice.failed(end.at(), end.message(), query.isStream());
-      query.excuseDropsOf(write);
+      query.drops.excuseFailedWrite(write);
     }
     if (query.stream == null) {
-      query.failure = write.failure;
-      table.ended(query, end);
+      query.setFailure(write.failure);
+      table.queryEnded(query, end);
     } else {
-      query.stream.runningWrites.remove(write);
-      // A write whose tasks never began has NO_BATCH, the highest number, and gets the open batch.
-      query.stream.lastWrites.ended(
-          write.spec, Math.min(write.batch, query.stream.openBatch), write.failure);
-      table.ended(write);
+      query.stream.writeEnded(write);
+      table.streamWriteEnded(write);
     }
   }
 
@@ -516,7 +517,16 @@ public final class DriverState {
     if (rows != 0) {
       message += "; " + rows + " rows to be delivered: " + bySlot;
     }
-    SfEvent end = new SfEvent(kind, now.instant(), write.id(), null, null, message, null, summary);
+    SfEvent end =
+        new SfEvent(
+            kind,
+            now.instant(),
+            write.id(),
+            /* executorId= */ null,
+            /* host= */ null,
+            message,
+            /* error= */ null,
+            summary);
     events.keep(end);
     if (write.begun) { // handlers hear of an end only if they have heard of the start
       output.fire(end);
@@ -553,6 +563,7 @@ public final class DriverState {
     return events.newestFirst();
   }
 
+  /** Judges a query again, announces any change, and returns a copy of its metrics and health. */
   public QuerySnapshot snapshot(QueryState query) {
     query.publish(); // time alone can change a verdict
     changed.remove(query);
@@ -568,8 +579,7 @@ public final class DriverState {
 
   /** Returns what a write's query has counted since the last call, and its undelivered rows. */
   public MetricValues takeForSqlTab(WriteState write) {
-    MetricValues gain = write.query.counters.since(write.query.shownInSqlTab);
-    write.query.shownInSqlTab.add(gain);
+    MetricValues gain = write.query.takeGainForSqlTab();
     return gain.add(SfMetric.UNDELIVERED_ROWS, snapshot(write).get(SfMetric.UNDELIVERED_ROWS));
   }
 }

@@ -43,18 +43,19 @@ final class DropRules {
   /** A {@code foreachBatch} gets a new destination when a table's columns change. */
   private static boolean replaces(Destination later, Destination earlier) {
     return later.batch > earlier.batch
-        && later.totals.rows() > 0
+        && later.drops.totals().rows() > 0
         && later.newest.spec.table().equals(earlier.newest.spec.table());
   }
 
   /** The verdict on the totals of the run. */
   Verdict ofRun() {
-    if (counted(query.totals).isMostlyDropped()) {
-      return dropping(counted(query.totals), counted(query.totals).describe());
+    DropTotals ofQuery = counted(query.drops.totals());
+    if (ofQuery.isMostlyDropped()) {
+      return dropping(ofQuery, ofQuery.describe());
     }
     // One table of a foreachBatch may lose all its rows while the others outnumber them.
     for (Destination destination : latest) {
-      DropTotals rows = counted(destination.totals);
+      DropTotals rows = counted(destination.drops.totals());
       // A write through a staging table is judged only as part of the totals above.
       if (!destination.newest.spec.isStaged() && rows.isMostlyDropped()) {
         return dropping(rows, rows.describe() + query.forTable(destination));
@@ -72,8 +73,9 @@ final class DropRules {
   Verdict ofLatestRows() {
     for (Destination destination : latest) {
       // The streak is the latest stretch of rows in which most were dropped.
-      DropTotals streak = destination.drops.streak();
-      boolean moreExpiredThanKept = streak.expired() > Math.max(0, destination.totals.kept());
+      DropTotals streak = destination.drops.share.streak();
+      boolean moreExpiredThanKept =
+          streak.expired() > Math.max(0, destination.drops.totals().kept());
       boolean many = streak.dropped() >= MIN_STREAK || moreExpiredThanKept;
       if (query.isStream() && streak.isMostlyDropped() && many) {
         return dropping(
@@ -91,12 +93,12 @@ final class DropRules {
   }
 
   private static boolean isEmptyOrKeepsRows(Destination destination) {
-    boolean keepsRows = destination.totals.kept() > 0 && !destination.drops.isMostlyDropped();
-    return destination.totals.rows() == 0 || keepsRows;
+    boolean keepsRows =
+        destination.drops.totals().kept() > 0 && !destination.drops.share.isMostlyDropped();
+    return destination.drops.totals().rows() == 0 || keepsRows;
   }
 
   private Verdict dropping(DropTotals rows, String words) {
-    return Advice.dropping(
-        query.began.instant(), words, rows, query.lastDropReason, query.lastDropper);
+    return query.drops.droppingVerdict(query.began.instant(), words, rows);
   }
 }

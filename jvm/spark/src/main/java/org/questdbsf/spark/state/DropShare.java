@@ -5,9 +5,9 @@ import org.questdbsf.spark.report.SfMetric;
 
 /**
  * Estimates what share of the rows that a query has lately written to one target were dropped.
- * Callers pass each executor's report to {@link #count}, and then call {@link #settle}. The latest
- * rows are those of the last report, but at least {@link #MIN_ROWS}. So the share follows a change
- * of the feed at once, and one bad row is no alarm.
+ * Callers pass each executor's report to {@link #count}, and then call {@link #updateAverages}. The
+ * latest rows are those of the last report, but at least {@link #MIN_ROWS}. So the share follows a
+ * change of the feed at once, and one bad row is no alarm.
  *
  * <p>Rows are dropped in two places, and each has an average of its own. A task drops a row at
  * once, so the tasks' share is exact. A lane, which buffers the tasks' rows and sends them in the
@@ -50,74 +50,106 @@ final class DropShare {
     }
   }
 
-  private final Average byTasks = new Average();
-  private final Average byLanes = new Average();
+  /**
+   * The rows that went to lanes and are in no average yet, with the lanes' drops. The drops can
+   * exceed the rows for a while: a lane reports drops at any time, but a task's rows are counted
+   * only when it commits.
+   */
+  private static final class Unjudged {
+    long rows;
+    long dropped;
+    long expired;
 
-  // What tasks have counted since the last call of settle. The expired rows are among the dropped.
-  private long offered;
-  private long droppedByTasks;
-  private long expiredByTasks;
+    /**
+     * Moves the finished rows into an average, if it is certain whether most were dropped.
+     *
+     * @param unfinished how many of the rows are still to be sent
+     */
+    void moveIfCertain(Average average, long unfinished, boolean tasksRun) {
+      long finished = rows - unfinished;
+      // At most half, even if all drops are among the finished rows.
+      boolean surelyAtMostHalf = 2 * dropped <= finished;
+      // Over half, even if every unfinished row is kept. Running tasks have uncounted rows.
+      boolean surelyMost = !tasksRun && 2 * dropped > rows;
+      if (finished > 0 && (surelyAtMostHalf || surelyMost)) {
+        move(average, finished);
+      }
+    }
 
-  // The rows that went to lanes and are not in byLanes yet, with the lanes' drops of such rows.
-  private long unjudgedRows;
-  private long unjudgedDrops;
-  private long unjudgedExpired;
-
-  /** The rows that earlier runs have left on disk, and that an executor is still sending. */
-  long adopted;
-
-  /** Takes what the counters have gained, and the rows that were taken over from earlier runs. */
-  void count(MetricValues gain, long inherited) {
-    // Tasks have dropped the rows that they were offered and did not write. Lanes have dropped the
-    // rest of ROWS_DROPPED.
-    long unwritten = gain.get(SfMetric.ROWS_OFFERED) - gain.get(SfMetric.ROWS_WRITTEN);
-    offered += gain.get(SfMetric.ROWS_OFFERED);
-    droppedByTasks += unwritten;
-    long expired = Math.min(unwritten, gain.expiredRows());
-    expiredByTasks += expired;
-    unjudgedExpired += gain.expiredRows() - expired;
-    unjudgedRows += gain.get(SfMetric.ROWS_WRITTEN) + inherited;
-    unjudgedDrops += gain.get(SfMetric.ROWS_DROPPED) - unwritten;
+    /**
+     * Moves so many rows, with as many of the drops as fit. The minimums keep {@code expired <=
+     * dropped <= rows}, both in what moves and in what stays.
+     */
+    private void move(Average average, long movedRows) {
+      long movedDrops = Math.min(dropped, movedRows);
+      long movedExpired = Math.min(expired, movedDrops);
+      average.add(movedDrops, movedExpired, movedRows);
+      rows -= movedRows;
+      dropped = Math.min(dropped - movedDrops, rows);
+      expired = Math.min(expired - movedExpired, dropped);
+    }
   }
 
-  /** Takes back the drops of an overtaken report, whose rows are no longer the latest. */
-  void ignoreLate(MetricValues gain) {
-    unjudgedDrops -= gain.get(SfMetric.ROWS_DROPPED);
+  private final Average byTasks = new Average();
+  private final Average byLanes = new Average();
+  private final Unjudged unjudged = new Unjudged();
+
+  /** What tasks have counted since the last {@link #updateAverages}. */
+  private DropTotals newInTasks = DropTotals.NONE;
+
+  /** The rows from {@link #addFoundBacklog} that are taken to be unsent. */
+  private long unsentFoundRows;
+
+  /** Takes the increase of the counters that one report has brought. */
+  void count(MetricValues gain) {
+    // Tasks have dropped the rows that they were offered and did not write. Lanes have dropped the
+    // rest of ROWS_DROPPED. Expired rows are put down to the tasks first.
+    long offered = gain.get(SfMetric.ROWS_OFFERED);
+    long written = gain.get(SfMetric.ROWS_WRITTEN);
+    long droppedByTasks = offered - written;
+    long expiredInTasks = Math.min(droppedByTasks, gain.expiredRows());
+    newInTasks = newInTasks.plus(new DropTotals(offered, droppedByTasks, expiredInTasks));
+    unjudged.rows += written;
+    unjudged.dropped += gain.get(SfMetric.ROWS_DROPPED) - droppedByTasks;
+    unjudged.expired += gain.expiredRows() - expiredInTasks;
+  }
+
+  /** Adds unsent rows that earlier queries have left, since the lanes may drop those too. */
+  void addBacklog(long rows) {
+    unjudged.rows += rows;
+  }
+
+  /**
+   * As {@link #addBacklog}, for rows that an executor has found on disk. No commit tracks their
+   * progress, so they all count as unsent until no found rows are being sent.
+   */
+  void addFoundBacklog(long rows) {
+    unsentFoundRows += rows;
+    addBacklog(rows);
+  }
+
+  /**
+   * Takes back the drops of an outdated report, which are not of the latest rows. The same increase
+   * must just have gone to {@link #count}, and must include no task's rows.
+   */
+  void takeBackDrops(MetricValues gain) {
+    unjudged.dropped -= gain.get(SfMetric.ROWS_DROPPED);
   }
 
   /**
    * Moves the counted rows into the averages.
    *
    * @param waiting the rows of committed tasks that the server has not acknowledged
-   * @param adopterSends whether rows of earlier runs are still being sent
+   * @param sendsFoundRows whether rows that were found on disk are still being sent
    * @param tasksRun whether tasks are running, whose rows are not counted until they commit
    */
-  void settle(long waiting, boolean adopterSends, boolean tasksRun) {
-    byTasks.add(droppedByTasks, expiredByTasks, offered);
-    expiredByTasks = 0;
-    offered = 0;
-    droppedByTasks = 0;
-    if (!adopterSends) {
-      adopted = 0;
+  void updateAverages(long waiting, boolean sendsFoundRows, boolean tasksRun) {
+    byTasks.add(newInTasks.dropped(), newInTasks.expired(), newInTasks.rows());
+    newInTasks = DropTotals.NONE;
+    if (!sendsFoundRows) {
+      unsentFoundRows = 0;
     }
-    judgeLanes(waiting, tasksRun);
-  }
-
-  /** Moves the rows that have left the backlog into the average, if their share is certain. */
-  private void judgeLanes(long waiting, boolean tasksRun) {
-    long settled = unjudgedRows - waiting - adopted;
-    // At most half, even if all drops are among the settled rows.
-    boolean surelyAtMostHalf = 2 * unjudgedDrops <= settled;
-    // Over half, even if every waiting row is kept. Running tasks have rows that nobody counted.
-    boolean surelyMost = !tasksRun && 2 * unjudgedDrops > unjudgedRows;
-    if (settled > 0 && (surelyAtMostHalf || surelyMost)) {
-      long dropped = Math.min(unjudgedDrops, settled);
-      long expired = Math.min(unjudgedExpired, dropped);
-      byLanes.add(dropped, expired, settled);
-      unjudgedRows -= settled;
-      unjudgedDrops = Math.min(unjudgedDrops - dropped, unjudgedRows);
-      unjudgedExpired = Math.min(unjudgedExpired - expired, unjudgedDrops);
-    }
+    unjudged.moveIfCertain(byLanes, waiting + unsentFoundRows, tasksRun);
   }
 
   /**

@@ -11,13 +11,16 @@ import org.questdbsf.spark.report.SfMetric;
 record DropTotals(long rows, long dropped, long expired) {
   static final DropTotals NONE = new DropTotals(0, 0, 0);
 
-  /** Adds what the counters have gained, and the rows that were taken over from earlier runs. */
-  DropTotals plus(MetricValues gain, long inherited) {
-    return plus(
-        new DropTotals(
-            gain.get(SfMetric.ROWS_OFFERED) + inherited,
-            gain.get(SfMetric.ROWS_DROPPED),
-            gain.expiredRows()));
+  /** The rows and drops in some counters, or in an increase of counters. */
+  static DropTotals of(MetricValues counters) {
+    return new DropTotals(
+        counters.get(SfMetric.ROWS_OFFERED),
+        counters.get(SfMetric.ROWS_DROPPED),
+        counters.expiredRows());
+  }
+
+  DropTotals plusRows(long more) {
+    return new DropTotals(rows + more, dropped, expired);
   }
 
   DropTotals plus(DropTotals more) {

@@ -1,22 +1,18 @@
 package org.questdbsf.spark.state;
 
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.questdbsf.spark.ledger.Findings;
 import org.questdbsf.spark.options.SfOption;
-import org.questdbsf.spark.report.ExecutorId;
-import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Verdict;
-import org.questdbsf.status.SenderState;
 
 /**
  * Computes the health of one query at one moment. The constructor derives the verdicts that users
- * see, and the methods from {@link #ofWait} on say when {@code await_visible}, the user's wait for
- * written rows, must fail. A new instance is made after each change of the query.
+ * see, and a new instance is made after each change of the query. Making one also updates two
+ * things in the query: which surveys are done, and since when each trouble has lasted.
  *
  * <p>Terms:
  *
@@ -24,14 +20,13 @@ import org.questdbsf.status.SenderState;
  *   <li>A verdict is a health state with its cause and advice. {@code a.or(b)} is the worse of two
  *       verdicts.
  *   <li>A lane is a task's buffer of rows on an executor, with the thread that sends them to
- *       QuestDB. A destination is one query's use of the lanes that writes with equal settings
- *       share. A batch write is superseded once a later one has taken over its lanes.
+ *       QuestDB. Writes with equal settings share a group of lanes. A destination is one query's
+ *       use of such a group.
  *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
  *       acknowledges them. A slot is orphaned once Spark has removed its executor, and stranded if
  *       only an operator can send it. The query's "own" slots are all but the stranded slots of
  *       other writers.
- *   <li>A survey is an executor's report of the slots in which it has found unsent rows. An adopter
- *       is the background sender with which an executor drains slots that were left behind.
+ *   <li>A survey is an executor's report of the slots in which it has found unsent rows.
  *   <li>The ledger is a record in a stream's checkpoint, by which the sink notices lost rows. Its
  *       {@link Findings} include an alarm for such a loss, and the state of its audits, which
  *       compare the ledger with the server.
@@ -82,27 +77,24 @@ final class HealthRules {
 
   private final QueryState query;
   private final Moment now;
-  private final ServerTroubles troubles;
 
   HealthRules(QueryState query, DriverState driver) {
     this.query = query;
     this.now = driver.now;
-    this.troubles = driver.servers;
     this.live =
         query.destinations.values().stream()
             .filter(destination -> isLive(destination, driver.slots))
             .toList();
-    // A new executor may report another stream's slot as stranded, if it has had no task of that
-    // stream yet. The filter leaves such a slot out.
-    this.slots =
-        driver.slots.of(live.stream().map(destination -> destination.group).toList()).stream()
-            .filter(slot -> slot.isOwn() || !driver.table.anyStreamSends(slot.slot()))
-            .map(slot -> query.stream == null ? slot : query.stream.asOwnIfLeftByEarlierRun(slot))
-            .toList();
+    this.slots = waitingSlots(driver);
     this.stranded = slots.stream().filter(slot -> !slot.isUndelivered()).toList();
-    this.surveyed = query.stream == null || query.stream.updateSurveys(driver.slots);
+    if (query.stream != null) {
+      query.stream.surveys.update(driver.slots);
+    }
+    this.surveyed = query.stream == null || query.stream.surveys.areDone();
+
+    var connections = new ConnectionRules(query, driver);
     this.orphans = Advice.orphaned(slots, query.spec.options());
-    this.lanes = worst(live.stream().map(this::ofConnections)).or(orphans);
+    this.lanes = worst(live.stream().map(connections::ofConnections)).or(orphans);
     Verdict ofQuery = query.stream == null ? query.failure : ofStream(query.stream);
     this.own = lanes.or(ofQuery).or(ofRows());
     List<Destination> inUse =
@@ -110,12 +102,28 @@ final class HealthRules {
             .filter(destination -> isRecent(destination) || live.contains(destination))
             .toList();
     this.drops = new DropRules(query, inUse);
-    this.servers = worst(inUse.stream().map(destination -> ofServer(destination, driver)));
+    this.servers = worst(inUse.stream().map(connections::ofServer));
     this.verdict = own.needsAttention() ? own : own.or(servers);
   }
 
   static Verdict worst(Stream<Verdict> verdicts) {
     return verdicts.reduce(Verdict.OK, Verdict::or);
+  }
+
+  /** The rules for {@code await_visible}, the user's wait for written rows, at the same moment. */
+  WaitRules waitRules() {
+    return new WaitRules(query, this, now);
+  }
+
+  /** Computes {@link #slots}. Needs {@link #live} to be set. */
+  private List<WaitingSlot> waitingSlots(DriverState driver) {
+    List<LaneGroup> groups = live.stream().map(destination -> destination.group).toList();
+    // A new executor may report another stream's slot as stranded, if it has had no task of that
+    // stream yet. The filter leaves such a slot out.
+    return driver.slots.of(groups).stream()
+        .filter(slot -> slot.isOwn() || !driver.table.anyStreamSends(slot.slot()))
+        .map(slot -> query.stream == null ? slot : query.stream.asOwnIfLeftByEarlierRun(slot))
+        .toList();
   }
 
   private boolean isLive(Destination destination, SlotTable table) {
@@ -128,11 +136,12 @@ final class HealthRules {
     if (ownRowsWait || group.gauge(SfMetric.SUSPENDED_TABLES, now) > 0) {
       return true;
     }
+    // The remaining troubles count only while the stream still writes there.
     if (!isRecent(destination)) {
       return false;
     }
     return !waiting.isEmpty()
-        || destination.drops.isMostlyDropped()
+        || destination.drops.share.isMostlyDropped()
         || group.gauge(SfMetric.UNACKED_FRAMES, now) > 0;
   }
 
@@ -145,77 +154,10 @@ final class HealthRules {
         && destination.batch >= query.newest.destination.batch - 1;
   }
 
-  /**
-   * What any query has found of a destination's server since this query began. Earlier findings are
-   * outdated, because a query checks its server when it begins.
-   */
-  private Health knownOfServer(Destination destination) {
-    return troubles.of(destination.newest.login, query.began, now);
-  }
-
-  /** A server's known trouble, which concerns a stream only while it has rows to send there. */
-  private Verdict ofServer(Destination destination, DriverState driver) {
-    Health known = knownOfServer(destination);
-    if (known.isOk() || query.stream == null) {
-      return Verdict.OK;
-    }
-    boolean hasWork =
-        query.hasUnfinishedBatch()
-            || driver.slots.of(List.of(destination.group)).stream()
-                .anyMatch(WaitingSlot::isUndelivered);
-    return hasWork
-        ? Advice.of(known, /* where= */ "", destination.newest.spec, /* waitsSince= */ null)
-        : Verdict.OK;
-  }
-
   /** Whether a batch cannot end before a server answers. */
   boolean batchWaits() {
     return query.hasUnfinishedBatch()
         && Stream.of(lanes, own, servers).anyMatch(part -> part.state().isOfConnection());
-  }
-
-  /**
-   * The verdict on a destination's connections. A failed attempt of the driver comes first. Next is
-   * an outage at the write's start, until an executor reports. Otherwise the worst executor
-   * decides.
-   */
-  private Verdict ofConnections(Destination destination) {
-    if (!destination.healthOnDriver.isOk()) {
-      return Advice.of(
-          destination.healthOnDriver, " (driver)", destination.newest.spec, destination.heldSince);
-    } else if (!destination.reported && !destination.healthAtStart.isOk()) {
-      return Advice.of(
-          destination.healthAtStart,
-          /* where= */ "",
-          destination.newest.spec,
-          /* waitsSince= */ null);
-    }
-    return destination.links.keySet().stream()
-        .filter(executor -> !destination.links.get(executor).health.isOk())
-        .max(
-            Comparator.comparing(
-                executor -> destination.links.get(executor).health, Health::compareGravity))
-        .map(executor -> ofExecutor(destination, executor))
-        .orElse(Verdict.OK);
-  }
-
-  private Verdict ofExecutor(Destination destination, ExecutorId executor) {
-    Health health = destination.links.get(executor).health;
-    // An open lane gives up after the reconnect timeout, so the advice names that time. An adopter
-    // tries for ever.
-    boolean mayTimeOut =
-        health.kind() == SenderState.Kind.RECONNECTING
-            && !destination.group.openLanes(executor).isEmpty();
-    Instant waitsSince = mayTimeOut ? health.since() : null;
-    // "Connection lost" says little. Prefer the cause of a failed attempt, if any query has one.
-    if (health.isJustDisconnected()) {
-      Health known = knownOfServer(destination);
-      if (known.compareGravity(health) > 0) {
-        return Advice.of(known, /* where= */ "", destination.newest.spec, waitsSince);
-      }
-    }
-    return Advice.of(
-        health, " (executor " + executor.id() + ")", destination.newest.spec, waitsSince);
   }
 
   private Verdict ofStream(StreamState stream) {
@@ -252,7 +194,7 @@ final class HealthRules {
   }
 
   /** The troubles that no single lane sees: suspended tables, dropped rows and stranded slots. */
-  private Verdict ofRows() {
+  Verdict ofRows() {
     List<Destination> suspended =
         live.stream()
             .filter(destination -> destination.group.gauge(SfMetric.SUSPENDED_TABLES, now) > 0)
@@ -263,7 +205,7 @@ final class HealthRules {
             .distinct()
             .toList();
     List<Destination> dropping =
-        live.stream().filter(destination -> destination.drops.isMostlyDropped()).toList();
+        live.stream().filter(destination -> destination.drops.share.isMostlyDropped()).toList();
     Verdict ofSuspended =
         trackTrouble(Verdict.State.SUSPENDED, suspended, since -> Advice.suspended(since, tables));
     Verdict ofDropping =
@@ -288,75 +230,7 @@ final class HealthRules {
 
   private Verdict dropping(Instant since, Destination destination) {
     String rows =
-        destination.drops.percent() + "% of the latest rows" + query.forTable(destination);
-    return Advice.dropping(
-        since, rows, destination.drops.lastDrops(), query.lastDropReason, query.lastDropper);
-  }
-
-  /**
-   * The verdict that {@code await_visible} shows. It leaves out the failure of a batch write, which
-   * was already thrown to the write's caller.
-   */
-  Verdict ofWait() {
-    if (query.isSuperseded()) {
-      return Verdict.OK;
-    }
-    boolean isFailedBatchWrite = query.stream == null && query.failure.needsAttention();
-    return isFailedBatchWrite ? lanes : verdict;
-  }
-
-  /**
-   * The trouble that fails {@code await_visible} at once, because waiting cannot cure it: a failed
-   * query or slot, lost or stranded rows, or too many drops. OK if there is none.
-   */
-  Verdict hopeless() {
-    Verdict shown = ofWait();
-    boolean halted =
-        lanes.state() == Verdict.State.HALTED
-            && live.stream()
-                .anyMatch(destination -> destination.group.gauge(SfMetric.FAILED_SLOTS, now) > 0);
-    boolean failed = query.failure.needsAttention() && shown.state() == Verdict.State.FAILED;
-    boolean ownsHaltedSlot = halted && !query.isSuperseded();
-    if (failed || ownsHaltedSlot) {
-      return shown;
-    } else if (query.findings().alarm().state() == Verdict.State.LOST) {
-      return query.findings().alarm();
-    } else if (stranded.stream().anyMatch(WaitingSlot::isOwn)) {
-      return shown.or(ofRows());
-    }
-    return runDropsAtLastCommit();
-  }
-
-  /**
-   * The verdict on all drops since the query began. The totals may have the drops of running tasks
-   * but not yet their rows, so the verdict from before those tasks stands until they commit.
-   */
-  Verdict runDropsAtLastCommit() {
-    boolean tasksRun = live.stream().anyMatch(destination -> destination.tasksRun);
-    return tasksRun ? query.droppedBeforeTasks : runDropsNow();
-  }
-
-  Verdict runDropsNow() {
-    return mayJudgeDrops() ? drops.ofRun() : Verdict.OK;
-  }
-
-  Verdict latestRowDrops() {
-    return mayJudgeDrops() ? drops.ofLatestRows() : Verdict.OK;
-  }
-
-  /** The totals are complete once the rows of earlier runs are sent. */
-  private boolean mayJudgeDrops() {
-    if (isClosed() || !surveyed) {
-      return false;
-    }
-    return slots.stream().noneMatch(slot -> slot.isOwn() && !slot.isCommitted());
-  }
-
-  /** Whether a later query has taken over, or the caller of a batch write has had its error. */
-  private boolean isClosed() {
-    if (query.stream != null) {
-      return query.stream.restarted;
-    }
-    return query.isSuperseded() || query.failure.needsAttention();
+        destination.drops.share.percent() + "% of the latest rows" + query.forTable(destination);
+    return query.drops.droppingVerdict(since, rows, destination.drops.share.lastDrops());
   }
 }

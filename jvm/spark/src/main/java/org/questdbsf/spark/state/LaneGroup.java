@@ -89,7 +89,7 @@ final class LaneGroup {
   void forgetExecutor(String id) {
     reports.keySet().removeIf(executor -> executor.id().equals(id));
     for (Destination user : users) {
-      user.links.keySet().removeIf(executor -> executor.id().equals(id));
+      user.forgetExecutor(id);
     }
   }
 

@@ -40,8 +40,8 @@ import org.questdbsf.spark.report.Verdict;
  *
  * <ul>
  *   <li>A lane is a task's buffer of rows on an executor, with the thread that sends them to
- *       QuestDB. A destination is one query's use of the lanes that writes with equal settings
- *       share.
+ *       QuestDB. Writes with equal settings share a group of lanes. A destination is one query's
+ *       use of such a group.
  *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
  *       acknowledges them. It is orphaned once Spark has removed that executor.
  *   <li>A verdict is a health state with its cause and advice.
@@ -190,7 +190,7 @@ public record QuerySnapshot(
     Health worst =
         live.stream()
             .filter(destination -> destination.links.containsKey(executor))
-            .map(destination -> destination.links.get(executor).health)
+            .map(destination -> destination.links.get(executor).health())
             .max(Comparator.comparing(Health::kind))
             .orElse(Health.OK);
     ToLongFunction<SfMetric> gauge =

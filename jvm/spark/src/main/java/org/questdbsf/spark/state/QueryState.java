@@ -3,22 +3,18 @@ package org.questdbsf.spark.state;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.annotation.Nullable;
 import org.questdbsf.net.Endpoint;
-import org.questdbsf.runtime.LruMap;
 import org.questdbsf.spark.ledger.Findings;
 import org.questdbsf.spark.plan.Moves;
 import org.questdbsf.spark.report.ExecutorId;
-import org.questdbsf.spark.report.FailureCause;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
@@ -29,25 +25,27 @@ import org.questdbsf.spark.report.Verdict;
  * stop) with all its writes. It sums the counters and dropped rows, and {@link #publish} recomputes
  * and announces the health.
  *
+ * <p>Only the driver's event thread uses this class, so nothing is locked. Other classes read the
+ * fields, but assign them only through the methods here.
+ *
  * <p>Terms:
  *
  * <ul>
  *   <li>A lane is a task's buffer of rows on an executor, with the thread that sends them to
- *       QuestDB. A destination is one query's use of the lanes that writes with equal settings
- *       share.
+ *       QuestDB. Writes with equal settings share a group of lanes, which outlives the query.
+ *   <li>A destination is one place that the query writes to. The query has one for each group of
+ *       lanes that it uses.
  *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- *       acknowledges them. An executor adopts a slot that was left behind, in order to send its
- *       rows.
+ *       acknowledges them.
  *   <li>A verdict is a health state with its cause and advice. The ledger is a record in a stream's
  *       checkpoint, by which the sink notices lost rows.
  *   <li>{@code await_visible} is the user's call that waits until written rows can be queried. It
- *       raises an error if most rows were dropped. Those drops are later excused: they leave the
- *       totals, so that they do not fail every later wait.
+ *       throws if most rows were dropped. Those drops are later excused: they stop counting, so
+ *       that they do not fail every later wait.
  * </ul>
  */
 public final class QueryState {
   private static final int MAX_NAMES = 5;
-  private static final int MAX_ADOPTIONS = 16_384;
 
   /** Beyond so many, destinations without recent writes or trouble are dropped. */
   private static final int MAX_IDLE_DESTINATIONS = 16;
@@ -72,7 +70,7 @@ public final class QueryState {
   final MetricValues counters = new MetricValues();
 
   /** The part of {@link #counters} that Spark's SQL tab has been given. */
-  final MetricValues shownInSqlTab = new MetricValues();
+  private final MetricValues shownInSqlTab = new MetricValues();
 
   /**
    * Each executor's part of {@link #counters}. Executors that were removed long ago are left out.
@@ -81,12 +79,19 @@ public final class QueryState {
 
   /**
    * Since when the query has had a suspended table, mostly dropped rows, or slots that nothing
-   * sends. An entry ends with its trouble.
+   * sends. {@link HealthRules} adds and removes the entries.
    */
   final Map<Verdict.State, Instant> troubleSince = new EnumMap<>(Verdict.State.class);
 
   final WrittenTables tables = new WrittenTables();
   final HealthAnnouncer announcer;
+  final QueryDrops drops;
+
+  /** Who has made a batch write; the application for any other query. */
+  final Caller caller;
+
+  /** Whether {@code await_visible} is done with a batch write. Unused for a stream. */
+  final Confirmation confirmation = new Confirmation();
 
   /** Describes the newest write, as that write was registered. */
   WriteSpec spec;
@@ -98,7 +103,7 @@ public final class QueryState {
   boolean running = true;
 
   /** When {@link #running} became false; meaningless until then. */
-  long stoppedNanos;
+  private long stoppedNanos;
 
   /** Null until the end is announced, which for a stream may be some time after its stop. */
   @Nullable SfEvent end;
@@ -106,28 +111,8 @@ public final class QueryState {
   /** The error that has ended the query; OK if there is none. */
   Verdict failure = Verdict.OK;
 
-  /** The rows of this run with the backlog that the run took over, less the excused drops. */
-  DropTotals totals = DropTotals.NONE;
-
-  /** The verdict on drops before the running tasks began, which stands until those tasks commit. */
-  Verdict droppedBeforeTasks = Verdict.OK;
-
-  /** The last write that dropped rows, or else the first write. Advice quotes its options. */
-  WriteSpec lastDropper;
-
-  /** Null until an event has told of dropped rows. */
-  @Nullable String lastDropReason;
-
   /** Whether a later query with this name and target has begun, as with a new checkpoint. */
   boolean replaced;
-
-  /**
-   * Whether {@code await_visible} has seen the rows of this batch write, or has given up on them.
-   */
-  boolean confirmed;
-
-  /** Who has made this batch write. */
-  Caller caller = Caller.APPLICATION;
 
   /**
    * Whether this is a twin. A twin is a hidden second record of a write that a {@code foreachBatch}
@@ -135,17 +120,6 @@ public final class QueryState {
    * any batch write.
    */
   boolean isTwin;
-
-  /** The totals for which {@code await_visible} has raised, until they are excused. */
-  @Nullable DropTotals raised;
-
-  /**
-   * Whether {@code await_visible} has raised because the server refuses SQL to this write's login.
-   */
-  boolean refusalWasRaised;
-
-  /** The streams that may have made this batch write on another thread, by their ids. */
-  List<String> possibleStreams = List.of();
 
   /** Since when an unfinished batch has waited for a server; null while no batch waits. */
   @Nullable Instant waitsSince;
@@ -157,28 +131,66 @@ public final class QueryState {
 
   private final DriverState driver;
 
-  /** For each adopted slot, the keys of the destinations that have counted the slot's rows. */
-  private final Map<SlotTable.Adoption, Set<String>> adoptions = new LruMap<>(MAX_ADOPTIONS);
-
   QueryState(
-      DriverState driver, WriteSpec first, @Nullable String name, @Nullable StreamState stream) {
+      DriverState driver,
+      WriteSpec first,
+      @Nullable String name,
+      @Nullable StreamState stream,
+      Caller caller) {
     this.driver = driver;
     this.began = driver.now;
     this.application = driver.application;
     this.spec = first;
-    this.lastDropper = first;
+    this.caller = caller;
+    this.drops = new QueryDrops(first, destinations, driver.slots);
     this.name = name;
     this.stream = stream;
     this.announcer = new HealthAnnouncer(this, driver);
   }
 
   /** Creates the state of a batch write, or of any write that was refused at its start. */
-  static QueryState withoutStream(DriverState driver, WriteSpec spec) {
-    return new QueryState(driver, spec, /* name= */ null, /* stream= */ null);
+  static QueryState withoutStream(DriverState driver, WriteSpec spec, Caller caller) {
+    return new QueryState(driver, spec, /* name= */ null, /* stream= */ null, caller);
   }
 
+  /**
+   * Whether the user has started a stream. Unlike {@code stream != null}, this also holds for a
+   * stream that was refused at its start.
+   */
   boolean isStream() {
     return spec.kind() != WriteSpec.Kind.BATCH;
+  }
+
+  void writeBegan(WriteState write) {
+    newest = write;
+    spec = write.spec;
+  }
+
+  void markAsTwin() {
+    isTwin = true;
+  }
+
+  void setFailure(Verdict failure) {
+    this.failure = failure;
+  }
+
+  /** Sets {@link #replaced} if this query had stopped when an equivalent one began. */
+  void markIfReplacedBy(QueryState later) {
+    boolean stoppedBefore = !running && stoppedNanos - later.began.nanos() <= 0;
+    if (replaced || later == this || !stoppedBefore) {
+      return;
+    }
+    replaced =
+        isStream() == later.isStream()
+            && Objects.equals(name, later.name)
+            && target().equals(later.target());
+  }
+
+  /** Stops the query if it still runs, and records the event that announces its end. */
+  void ended(SfEvent event) {
+    stop();
+    end = event;
+    updateHealth();
   }
 
   void stop() {
@@ -186,7 +198,7 @@ public final class QueryState {
       stoppedNanos = driver.now.nanos();
     }
     running = false;
-    destinations.values().forEach(destination -> destination.tasksRun = false);
+    destinations.values().forEach(Destination::tasksEnded);
   }
 
   boolean hasUnfinishedBatch() {
@@ -213,6 +225,7 @@ public final class QueryState {
         .anyMatch(write -> !running || write.batch < stream.openBatch);
   }
 
+  /** What the ledger has last found; nothing for a batch write. */
   Findings findings() {
     return stream == null ? Findings.NONE : stream.findings;
   }
@@ -220,7 +233,6 @@ public final class QueryState {
   /** Takes over the destinations of this stream's previous run. */
   void takeOverFrom(QueryState previous) {
     for (Destination destination : previous.destinations.values()) {
-      destination.runningWrites = 0;
       inherit(destination);
     }
     // The waiting rows may be for tables that this run never writes to.
@@ -240,30 +252,8 @@ public final class QueryState {
   /** Takes over a destination, and the rows that earlier queries have left in its lanes. */
   private void inherit(Destination destination) {
     destinations.put(destination.group.key, destination);
-    destination.query = this;
-    destination.drops = new DropShare();
-    destination.totals = DropTotals.NONE;
-    destination.badRowsAtLastThrow = 0;
-    List<WaitingSlot> waiting = driver.slots.of(List.of(destination.group));
-    countRows(destination, new MetricValues(), WaitingSlot.rows(waiting, WaitingSlot::isCommitted));
-  }
-
-  /**
-   * Adds the rows of an adopted slot to the totals against which drops are measured. Reports repeat
-   * an adoption, so it counts once for the query and once for each destination. Rows that are known
-   * from a task's commit were counted before, and are skipped.
-   */
-  void adopt(Destination destination, SlotTable.Adoption adoption, long rows) {
-    Set<String> counted = adoptions.computeIfAbsent(adoption, key -> new HashSet<>());
-    if (counted.isEmpty() && !driver.slots.isCommitted(adoption, destinations.keySet())) {
-      totals = totals.plus(new MetricValues(), rows);
-    }
-    String key = destination.group.key;
-    boolean isNewToDestination = counted.add(key);
-    if (isNewToDestination && !driver.slots.isCommitted(adoption, Set.of(key))) {
-      destination.drops.adopted += rows;
-      destination.count(new MetricValues(), rows);
-    }
+    destination.assignTo(this);
+    drops.addBacklogOf(destination);
   }
 
   /**
@@ -280,79 +270,40 @@ public final class QueryState {
     if (executor != null) {
       byExecutor.computeIfAbsent(executor, key -> new MetricValues()).add(gain);
     }
-    countRows(write.destination, gain, /* inherited= */ 0);
-    if (gain.get(SfMetric.ROWS_DROPPED) > 0) {
-      lastDropper = write.spec;
-    }
+    drops.count(write, gain);
     if (stream != null && gain.get(SfMetric.RECONNECTS_SUCCEEDED) > 0) {
-      stream.reconnected();
+      stream.ledger.reconnected();
     }
   }
 
-  private void countRows(Destination destination, MetricValues gain, long inherited) {
-    destination.count(gain, inherited);
-    totals = totals.plus(gain, inherited);
+  /** Returns by how much the counters have risen since the last call. */
+  MetricValues takeGainForSqlTab() {
+    MetricValues gain = counters.since(shownInSqlTab);
+    shownInSqlTab.add(gain);
+    return gain;
   }
 
-  /** {@code await_visible} has raised for the rows that were dropped so far. */
-  void dropsWereRaised() {
-    raised = totals;
-    destinations
-        .values()
-        .forEach(destination -> destination.badRowsAtLastThrow = destination.totals.bad());
-  }
-
-  /** Takes the drops for which {@code await_visible} has raised out of the totals. */
-  void excuseRaisedDrops() {
-    totals = totals.withoutBad(raised.bad()).withoutExpired();
-    for (Destination destination : destinations.values()) {
-      destination.totals =
-          destination.totals.withoutBad(destination.badRowsAtLastThrow).withoutExpired();
-      destination.badRowsAtLastThrow = 0;
-    }
-    raised = null;
-    droppedBeforeTasks = Verdict.OK;
-    updateHealth();
-  }
-
-  /** Excuses the drops of a failed write, because its caller has already had an error. */
-  void excuseDropsOf(WriteState failed) {
-    long badRows = DropTotals.NONE.plus(failed.counters, /* inherited= */ 0).bad();
-    totals = totals.withoutBad(badRows);
-    failed.destination.totals = failed.destination.totals.withoutBad(badRows);
-    droppedBeforeTasks = Verdict.OK;
-  }
-
-  /** If an event is about dropped rows, keeps its message from the error code on as the reason. */
-  void noteDrop(SfEvent event) {
-    boolean droppedFrame = event.error() != null && event.error().policy().equals("DROP");
-    if (event.kind() == SfEvent.Kind.DEAD_LETTER || droppedFrame) {
-      String message = event.message();
-      lastDropReason =
-          FailureCause.codeIn(message)
-              .map(code -> message.substring(message.indexOf(code + ": ")))
-              .orElse(message);
+  /** Excuses the drops for which {@code await_visible} has thrown, if there are any. */
+  void excuseThrownDrops() {
+    if (drops.hasUnexcusedThrow()) {
+      drops.excuseThrown();
+      updateHealth();
     }
   }
 
-  /** Recomputes {@link #health} and returns it. Announces nothing. */
-  HealthRules updateHealth() {
+  /** Recomputes {@link #health}. Announces nothing. */
+  void updateHealth() {
     health = new HealthRules(this, driver);
-    return health;
   }
 
   /** Recomputes the verdict, and tells the handlers, the ledger and Spark what has changed. */
   void publish() {
-    destinations.values().forEach(this::settleDrops);
+    destinations.values().forEach(destination -> drops.updateShare(destination, driver.now));
     updateHealth();
-    if (!health.batchWaits()) {
-      waitsSince = null;
-    } else if (waitsSince == null) {
-      waitsSince = driver.now.instant();
-    }
+    updateWaitsSince();
     boolean isRunningStream = stream != null && running;
-    if (raised != null && isRunningStream && health.drops.goodRowsFlow()) {
-      excuseRaisedDrops();
+    if (drops.hasUnexcusedThrow() && isRunningStream && health.drops.goodRowsFlow()) {
+      excuseThrownDrops(); // the feed has recovered
     }
     if (newest == null || destinations.isEmpty()) {
       return; // refused, evicted or restarted
@@ -367,14 +318,12 @@ public final class QueryState {
     releaseIdleDestinations();
   }
 
-  /** Updates the dropped share of a destination's latest rows. */
-  private void settleDrops(Destination destination) {
-    List<WaitingSlot> waiting = driver.slots.of(List.of(destination.group));
-    long committedRows = WaitingSlot.rows(waiting, WaitingSlot::isCommitted);
-    boolean adopterSends =
-        destination.group.gauge(SfMetric.DRAINERS_ACTIVE, driver.now) > 0
-            || waiting.stream().anyMatch(slot -> slot.isUndelivered() && !slot.isCommitted());
-    destination.drops.settle(committedRows, adopterSends, destination.tasksRun);
+  private void updateWaitsSince() {
+    if (!health.batchWaits()) {
+      waitsSince = null;
+    } else if (waitsSince == null) {
+      waitsSince = driver.now.instant();
+    }
   }
 
   private void releaseIdleDestinations() {
@@ -388,8 +337,8 @@ public final class QueryState {
   /** Only for a stream, since no other query has several destinations. */
   private boolean isIdle(Destination destination) {
     return !health.isRecent(destination)
-        && !health.live.contains(destination)
-        && !stream.onDisk().contains(destination);
+        && !health.live.contains(destination) // no running write, waiting rows or trouble
+        && !stream.surveys.destinations().contains(destination);
   }
 
   /** Whether this is an ended batch write, and a later query has taken over its lanes. */
@@ -398,6 +347,7 @@ public final class QueryState {
     return isEndedBatchWrite && newest != null && newest.destination.superseded;
   }
 
+  /** Whether rows wait in slots, and no later query has taken over the responsibility for them. */
   boolean hasWaitingRows() {
     return destinations.values().stream().anyMatch(destination -> !destination.superseded)
         && health.slots.stream().anyMatch(WaitingSlot::isUndelivered);
@@ -411,6 +361,7 @@ public final class QueryState {
     if (running || hasWaitingRows()) {
       return true;
     }
+    // A lost connection no longer matters, since nothing is left to send.
     boolean endedInTrouble = verdict.needsAttention() && !verdict.state().isOfConnection();
     boolean expired =
         !isStream() && driver.now.nanos() - stoppedNanos >= BATCH_TROUBLE_TTL.toNanos();
@@ -423,7 +374,7 @@ public final class QueryState {
    */
   boolean isUnconfirmed() {
     boolean isAcceptedBatchWrite = !isStream() && newest != null;
-    if (!isAcceptedBatchWrite || confirmed || spec.isStaged()) {
+    if (!isAcceptedBatchWrite || confirmation.isConfirmed() || spec.isStaged()) {
       return false;
     }
     return !failure.needsAttention() || hasWaitingRows();
@@ -434,12 +385,10 @@ public final class QueryState {
    * the tables of the old address to the new one.
    */
   private void followMoves() {
-    Map<Boolean, List<WriteState>> ofThisRun =
-        destinations.values().stream()
-            .map(destination -> destination.newest)
-            .collect(Collectors.partitioningBy(write -> write.query == this));
-    List<WriteState> current = ofThisRun.get(true);
-    List<WriteState> ofEarlierRuns = ofThisRun.get(false);
+    List<WriteState> writes =
+        destinations.values().stream().map(destination -> destination.newest).toList();
+    List<WriteState> current = writes.stream().filter(write -> write.query == this).toList();
+    List<WriteState> ofEarlierRuns = writes.stream().filter(write -> write.query != this).toList();
     for (WriteState earlier : ofEarlierRuns) {
       List<Endpoint> address = earlier.login.endpoints();
       if (current.stream().noneMatch(write -> write.login.endpoints().equals(address))) {

@@ -14,7 +14,6 @@ import java.util.Set;
 import java.util.stream.Stream;
 import javax.annotation.Nullable;
 import org.questdbsf.net.ConnectSettings;
-import org.questdbsf.runtime.LruMap;
 import org.questdbsf.spark.ledger.SlotUse;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
@@ -28,6 +27,9 @@ import org.questdbsf.spark.report.SfMetric;
  * trouble. Ended queries that nothing needs are history, and only history is evicted for lack of
  * room.
  *
+ * <p>Only the driver's event thread uses this class. {@link DriverState} adds to {@link #writes}
+ * and {@link #groups} when a write begins, and only this class removes entries.
+ *
  * <p>Terms:
  *
  * <ul>
@@ -35,8 +37,8 @@ import org.questdbsf.spark.report.SfMetric;
  *       batch write is unconfirmed until such a wait has seen its rows. A caller is the application
  *       or a Spark Connect client.
  *   <li>A lane is a task's buffer of rows on an executor, with the thread that sends them to
- *       QuestDB. A destination is one query's use of the lanes that writes with equal settings
- *       share. A batch write is superseded once a later one has taken over its lanes.
+ *       QuestDB. Writes with equal settings share a group of lanes. A destination is one query's
+ *       use of such a group. A batch write is superseded once a later one has taken over its lanes.
  *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
  *       acknowledges them. A write that "stores" commits once its rows are there.
  * </ul>
@@ -48,7 +50,6 @@ public final class QueryTable {
   private static final int MAX_HISTORY = 256;
 
   private static final int MAX_LISTED_HISTORY = 20;
-  private static final int MAX_CALLERS = 4096;
 
   /**
    * The prefix of a refused write's key. Only the Spark UI and the health gauge show such a write.
@@ -86,11 +87,7 @@ public final class QueryTable {
   /** The ended writes of {@code foreachBatch} streams, the oldest first. */
   private final Set<WriteState> endedWrites = new LinkedHashSet<>();
 
-  /** The tables of batch writes that were evicted before {@code await_visible} saw their rows. */
-  private final Map<Caller, WrittenTables> evictedTables = new LruMap<>(MAX_CALLERS);
-
-  /** Counts those evictions, so that a wait confirms no table that was added during the wait. */
-  private long evictions;
+  private final EvictedTables evictedTables = new EvictedTables();
 
   private final DriverState driver;
 
@@ -108,27 +105,13 @@ public final class QueryTable {
   /** Marks the stopped queries with the same name and target as replaced by this one. */
   void closeTroublesBefore(QueryState later) {
     for (QueryState earlier : queries.values()) {
-      if (!earlier.replaced && replaces(later, earlier)) {
-        earlier.replaced = true;
-      }
+      earlier.markIfReplacedBy(later);
     }
-  }
-
-  private static boolean replaces(QueryState later, QueryState earlier) {
-    boolean stoppedBefore = !earlier.running && earlier.stoppedNanos - later.began.nanos() <= 0;
-    if (earlier == later || !stoppedBefore) {
-      return false;
-    }
-    return earlier.isStream() == later.isStream()
-        && Objects.equals(earlier.name, later.name)
-        && earlier.target().equals(later.target());
   }
 
   /** Records a query's end, and evicts the oldest history of its kind beyond the limit. */
-  void ended(QueryState query, SfEvent end) {
-    query.stop();
-    query.end = end;
-    query.updateHealth();
+  void queryEnded(QueryState query, SfEvent end) {
+    query.ended(end);
     // A stream may have restarted before Spark announces its end.
     if (queries.containsValue(query)) {
       endedQueries.add(query);
@@ -146,7 +129,7 @@ public final class QueryTable {
    * Records the end of a stream's write. Beyond the limit, forgets the oldest ended write under
    * whose id no executor reports any more.
    */
-  void ended(WriteState write) {
+  void streamWriteEnded(WriteState write) {
     if (endedWrites.add(write) && endedWrites.size() > MAX_HISTORY) {
       for (WriteState old : endedWrites) {
         boolean isNewestOfRunningQuery = old.query.running && old.query.newest == old;
@@ -180,8 +163,11 @@ public final class QueryTable {
       return !query.hasWaitingRows();
     }
 
+    // A write for which the next await_visible must throw stays, or that error would be lost.
     boolean failsWait =
-        query.isUnconfirmed() && !query.replaced && query.health.hopeless().needsAttention();
+        query.isUnconfirmed()
+            && !query.replaced
+            && query.health.waitRules().hopeless().needsAttention();
     return !query.isCurrent() && !isNeededForReports(query) && !failsWait;
   }
 
@@ -199,19 +185,8 @@ public final class QueryTable {
   }
 
   private void evict(QueryState query) {
-    // A later await_visible must still ask about the write's tables, so they are kept.
     if (query.isUnconfirmed() && isOfThisApplication(query)) {
-      WrittenTables ofCaller =
-          evictedTables.computeIfAbsent(query.caller, key -> new WrittenTables());
-      ofCaller.addAll(query.refreshWrittenTables());
-      evictions++;
-      if (query.spec.stores()) {
-        // The rows may still wait in lanes that the caller's later batch writes have taken over.
-        // Those writes get the tables too, so that a wait for one table covers their lanes.
-        query.newest.destination.group.owners().stream()
-            .filter(heir -> !heir.query.isStream() && heir.query.caller.equals(query.caller))
-            .forEach(heir -> heir.query.tables.addAll(query.refreshWrittenTables()));
-      }
+      keepTablesOf(query);
     }
     queries.values().remove(query);
     endedQueries.remove(query);
@@ -221,6 +196,18 @@ public final class QueryTable {
     }
     query.destinations.values().forEach(this::release);
     driver.output.evicted(query);
+  }
+
+  /** Keeps an evicted write's tables, about which a later {@code await_visible} must still ask. */
+  private void keepTablesOf(QueryState query) {
+    evictedTables.add(query.caller, query.refreshWrittenTables());
+    if (query.spec.stores()) {
+      // The rows may still wait in lanes that the caller's later batch writes have taken over.
+      // Those writes get the tables too, so that a wait for one table covers their lanes.
+      query.newest.destination.group.owners().stream()
+          .filter(heir -> !heir.query.isStream() && heir.query.caller.equals(query.caller))
+          .forEach(heir -> heir.query.tables.addAll(query.refreshWrittenTables()));
+    }
   }
 
   /** Removes a destination from its group of lanes, and forgets a group that nobody uses. */
@@ -237,7 +224,7 @@ public final class QueryTable {
   boolean anyStreamSends(String slot) {
     return queries.values().stream()
         .filter(query -> query.running && query.stream != null)
-        .flatMap(query -> query.stream.onDisk().stream())
+        .flatMap(query -> query.stream.surveys.destinations().stream())
         .anyMatch(destination -> destination.newest.spec.sends(slot));
   }
 
@@ -257,11 +244,15 @@ public final class QueryTable {
         .toList();
   }
 
+  /**
+   * The destinations that count for a query's health, and those through which a stream learns of
+   * rows on disk.
+   */
   private static Stream<Destination> watchedDestinations(QueryState query) {
     if (query.stream == null) {
       return query.health.live.stream();
     }
-    return Stream.concat(query.health.live.stream(), query.stream.onDisk().stream());
+    return Stream.concat(query.health.live.stream(), query.stream.surveys.destinations().stream());
   }
 
   /** The lanes of an ended query report under the id of the write that used them last. */
@@ -333,33 +324,26 @@ public final class QueryTable {
             .filter(query -> !query.isStream() && caller.covers(query.caller))
             .filter(query -> !query.tables.copy(table).isEmpty())
             .toList();
-    List<WrittenTables.OnServer> evicted =
-        evictedTables(caller).flatMap(tables -> tables.copy(table).stream()).toList();
+    List<WrittenTables.OnServer> evicted = evictedTables.copy(caller, table);
     return new Unconfirmed(
         caller,
         table,
         known.stream().filter(QueryState::isUnconfirmed).toList(),
         evicted,
-        evictions,
+        evictedTables.evictions(),
         !known.isEmpty() || !evicted.isEmpty());
   }
 
   /** A caller's unconfirmed batch writes that began during the micro-batches of a stream. */
   public List<QueryState> unconfirmedDuring(String streamId, Caller caller) {
     return unconfirmed(caller, /* table= */ null).queries.stream()
-        .filter(query -> query.possibleStreams.contains(streamId))
+        .filter(query -> query.confirmation.mayBelongTo(streamId))
         .toList();
-  }
-
-  private Stream<WrittenTables> evictedTables(Caller caller) {
-    return evictedTables.entrySet().stream()
-        .filter(entry -> caller.covers(entry.getKey()))
-        .map(Map.Entry::getValue);
   }
 
   /** {@code await_visible} has thrown for the dropped rows of a query. */
   public void dropsWereRaised(QueryState query) {
-    query.dropsWereRaised();
+    query.drops.recordThrow();
   }
 
   /** {@code await_visible} has thrown because a login may not ask about its tables. */
@@ -368,7 +352,7 @@ public final class QueryTable {
       ConnectSettings login = query.newest.login;
       boolean sameServers = login.endpoints().equals(refused.endpoints());
       if (sameServers && login.credentials().equals(refused.credentials())) {
-        query.refusalWasRaised = true;
+        query.confirmation.recordRefusedLogin();
       }
     }
   }
@@ -377,26 +361,19 @@ public final class QueryTable {
    * Once a caller writes again, the drops and refused logins for which {@code await_visible} has
    * already thrown no longer fail that caller's waits.
    */
-  void excuseRaisedFailures(Caller caller) {
+  void excuseThrownFailures(Caller caller) {
     for (QueryState query : queries.values()) {
       if (!query.isStream() && query.caller.equals(caller)) {
-        if (query.refusalWasRaised) {
-          query.confirmed = true;
-        }
-        if (query.raised != null) {
-          query.excuseRaisedDrops();
-        }
+        query.confirmation.giveUpIfLoginWasRefused();
+        query.excuseThrownDrops();
       }
     }
   }
 
   /** {@code await_visible} has seen the rows. */
   public void confirmed(Unconfirmed seen) {
-    seen.queries.forEach(query -> query.confirmed = true);
-    // A write that was evicted during the wait may have rows that the wait has not covered.
-    if (seen.evictions == evictions) {
-      evictedTables(seen.caller).forEach(tables -> tables.remove(seen.table));
-    }
+    seen.queries.forEach(query -> query.confirmation.confirm());
+    evictedTables.confirm(seen.caller, seen.table, seen.evictions);
   }
 
   /** The tables of some queries together with further tables, by server and login. */

@@ -20,8 +20,8 @@ import org.questdbsf.status.SenderState;
  *
  * <ul>
  *   <li>A lane is a task's buffer of rows on an executor, with the thread that sends them to
- *       QuestDB. A destination is one query's use of the lanes that writes with equal settings
- *       share.
+ *       QuestDB. Writes with equal settings share a group of lanes. A destination is one query's
+ *       use of such a group.
  *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
  *       acknowledges them. A write that "stores" commits once its rows are there. An executor
  *       adopts a slot that was left behind, in order to send its rows.
@@ -61,14 +61,14 @@ final class ReportMerger {
   /** Adds the report's counts to the write's query, and to the query of the write's twin. */
   private void count(WriteState write, TaskReport report, MetricValues gain) {
     List<WriteState> writes = write.twin == null ? List.of(write) : List.of(write, write.twin);
-    Map<SlotTable.Adoption, Long> adoptions = slots.recordAdoptions(report.snapshot());
+    Map<SlotProgress.Adoption, Long> adoptions = slots.recordAdoptions(report.snapshot());
     for (WriteState counting : writes) {
       Destination destination = counting.destination;
       QueryState query = destination.query;
       driver.markChanged(query);
       query.count(counting, report.snapshot().executor(), gain);
-      adoptions.forEach((adoption, rows) -> query.adopt(destination, adoption, rows));
-      report.events().forEach(query::noteDrop);
+      adoptions.forEach((adoption, rows) -> query.drops.addAdopted(destination, adoption, rows));
+      report.events().forEach(query.drops::noteDrop);
     }
   }
 
@@ -89,7 +89,7 @@ final class ReportMerger {
     } else if (isBetweenCommits) {
       // This outdated report brings no task's rows, so its drops are of older rows. They stay in
       // the counters, but must not raise the dropped share of the latest rows.
-      write.destination.drops.ignoreLate(gain);
+      write.destination.drops.share.takeBackDrops(gain);
     }
   }
 
@@ -116,7 +116,7 @@ final class ReportMerger {
     }
     for (Destination destination : concerned) {
       driver.markChanged(destination.query);
-      destination.reported = true;
+      destination.markReported();
       if (!executorRemoved) {
         // Health comes from the executor's newest snapshot, which may not be this one.
         destination.report(group.reports.get(snapshot.executor()).snapshot(), gain);
@@ -138,7 +138,7 @@ final class ReportMerger {
     }
     StreamState stream = destination.query.stream;
     if (stream != null) {
-      stream.forwardReceipts(snapshot, driver.now);
+      stream.ledger.forwardReceipts(snapshot, driver.now);
     }
   }
 

@@ -20,12 +20,14 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.annotation.Nullable;
-import org.questdbsf.runtime.LruMap;
 import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.SlotStatus;
 import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.state.SlotProgress.Adoption;
+import org.questdbsf.spark.state.SlotProgress.LaneKey;
+import org.questdbsf.spark.state.SlotProgress.Place;
 
 /**
  * The driver's account of the rows that wait on executors' disks, for all queries. Rows enter when
@@ -47,30 +49,9 @@ import org.questdbsf.spark.report.TaskReport;
  * </ul>
  */
 final class SlotTable {
-  /**
-   * Bounds the maps that remember a slot's progress, which may be reported before the task's
-   * commit. If an entry is evicted, the next report releases the rows.
-   */
-  private static final int MAX_PROGRESS = 16_384;
 
   /** No acknowledgement reaches this FSN, so such rows stay until their slot is drained. */
   private static final long UNKNOWN_FSN = Long.MAX_VALUE;
-
-  /** Lower than the FSN of any frame. */
-  private static final long NOTHING_ACKED = -1;
-
-  record Place(String host, String slot) {}
-
-  /**
-   * Identifies a backlog that adopters send, so that its rows count once even if several adopters
-   * take turns.
-   *
-   * @param drainedBelow the incarnation at which the slot was last drained
-   */
-  record Adoption(Place place, long drainedBelow) {}
-
-  /** One opening of a slot. A later lane in the same slot has a higher incarnation. */
-  private record LaneKey(Place place, long incarnation) {}
 
   /** The rows of one task, in frames up to this FSN. */
   private record Commit(long fsn, long rows, long atNanos, long batch) {}
@@ -111,7 +92,7 @@ final class SlotTable {
       return new WaitingSlot(
           executor,
           disk,
-          key.place.slot,
+          key.place().slot(),
           rows,
           oldest.batch,
           oldest.atNanos - extraAgeNanos,
@@ -130,23 +111,14 @@ final class SlotTable {
   /** The newest survey of {@code sf_dir} by each executor that still runs. */
   private final Map<LaneGroup, Map<ExecutorId, Snapshot>> surveys = new LinkedHashMap<>();
 
-  /** The highest FSN that any report has shown as acknowledged. */
-  private final Map<LaneKey, Long> ackedFsns = new LruMap<>(MAX_PROGRESS);
+  /** What reports have shown as delivered. After it advances, {@link #trim} releases the rows. */
+  private final SlotProgress progress = new SlotProgress();
 
-  /** All lanes of the slot with a lower incarnation than this have had their rows delivered. */
-  private final Map<Place, Long> drainedBelow = new LruMap<>(MAX_PROGRESS);
-
-  /** The adoptions that reports have shown, with their rows. */
-  private final Map<LaneKey, Long> adoptions = new LruMap<>(MAX_PROGRESS);
-
+  /** Is called for a group whenever some of its rows leave the table. */
   private final Consumer<LaneGroup> onChange;
 
   SlotTable(Consumer<LaneGroup> onChange) {
     this.onChange = onChange;
-  }
-
-  private static LaneKey key(Snapshot from, String slot, long incarnation) {
-    return new LaneKey(new Place(from.executor().host(), slot), incarnation);
   }
 
   private List<Entry> entriesAt(Place place) {
@@ -156,7 +128,7 @@ final class SlotTable {
   /** Adds the rows that a task has stored. */
   void commit(LaneGroup group, TaskReport report, long batch, Moment now) {
     for (TaskReport.Part part : report.output().parts()) {
-      LaneKey key = key(report.snapshot(), part.slot(), part.incarnation());
+      LaneKey key = LaneKey.of(report.snapshot(), part.slot(), part.incarnation());
       add(
           group,
           key,
@@ -167,10 +139,13 @@ final class SlotTable {
 
   private void add(LaneGroup group, LaneKey key, Snapshot writer, Commit commit) {
     Entry entry =
-        entriesAt(key.place).stream().filter(known -> known.key.equals(key)).findAny().orElse(null);
+        entriesAt(key.place()).stream()
+            .filter(known -> known.key.equals(key))
+            .findAny()
+            .orElse(null);
     if (entry == null) {
       entry = new Entry(group, key, writer);
-      byPlace.computeIfAbsent(key.place, place -> new ArrayList<>()).add(entry);
+      byPlace.computeIfAbsent(key.place(), place -> new ArrayList<>()).add(entry);
       byGroup.computeIfAbsent(group, lanes -> new LinkedHashSet<>()).add(entry);
     }
     entry.commits.add(commit);
@@ -179,44 +154,36 @@ final class SlotTable {
   }
 
   /**
-   * Records a snapshot's adoptions, and returns the rows of those that are new or not yet drained.
+   * Records which slots a snapshot shows adopters sending. Returns the rows of those that are new
+   * or not yet drained.
    */
   Map<Adoption, Long> recordAdoptions(Snapshot snapshot) {
-    Map<Adoption, Long> open = new HashMap<>();
-    for (SlotStatus slot : snapshot.slots(SlotStatus.State.ADOPTED)) {
-      LaneKey key = key(snapshot, slot.slot(), slot.incarnation());
-      long drained = drainedBelow.getOrDefault(key.place, Long.MIN_VALUE);
-      boolean isNew = adoptions.put(key, slot.rows()) == null;
-      if (isNew || drained < slot.incarnation()) {
-        open.put(new Adoption(key.place, drained), slot.rows());
-      }
-    }
-    return open;
+    return progress.recordAdoptions(snapshot);
   }
 
   /** Whether the adopted rows are known from commits of one of these groups. */
   boolean isCommitted(Adoption adoption, Set<String> groupKeys) {
-    return entriesAt(adoption.place).stream()
+    return entriesAt(adoption.place()).stream()
         .anyMatch(entry -> groupKeys.contains(entry.group.key) && entry.view().isCommitted());
   }
 
   /** Releases the rows that a snapshot of any age shows as delivered. */
   void releaseDelivered(Snapshot snapshot) {
     for (SlotStatus slot : snapshot.slots()) {
-      LaneKey key = key(snapshot, slot.slot(), slot.incarnation());
+      LaneKey key = LaneKey.of(snapshot, slot.slot(), slot.incarnation());
       if (slot.isLane()) {
-        ackedFsns.merge(key, slot.ackedFsn(), Math::max);
+        progress.recordAcknowledged(key, slot.ackedFsn());
       } else if (slot.state() == SlotStatus.State.DRAINED) {
-        drainedBelow.merge(key.place, slot.incarnation(), Math::max);
+        progress.recordDrained(key.place(), slot.incarnation());
       } else {
-        continue;
+        continue; // no other state shows a delivery
       }
-      entriesAt(key.place).forEach(this::trim);
+      entriesAt(key.place()).forEach(this::trim);
       // A lane takes only an empty slot, so a later lane also proves that an orphan is drained.
       removeIf(
           orphans,
           orphan ->
-              isSameSlot(orphan, snapshot, slot) && orphan.key.incarnation < slot.incarnation());
+              isSameSlot(orphan, snapshot, slot) && orphan.key.incarnation() < slot.incarnation());
     }
   }
 
@@ -227,15 +194,13 @@ final class SlotTable {
   private static boolean isSameSlot(Entry entry, Snapshot from, SlotStatus slot) {
     boolean moved =
         entry.orphanedAt != null && entry.disk != null && entry.disk.equals(from.disk());
-    return entry.key.place.slot.equals(slot.slot())
+    return entry.key.place().slot().equals(slot.slot())
         && (moved || entry.executor.host().equals(from.executor().host()));
   }
 
   /** Removes an entry's delivered commits, and the entry itself if no commit is left. */
   private void trim(Entry entry) {
-    boolean drained =
-        entry.key.incarnation < drainedBelow.getOrDefault(entry.key.place, Long.MIN_VALUE);
-    long acked = drained ? Long.MAX_VALUE : ackedFsns.getOrDefault(entry.key, NOTHING_ACKED);
+    long acked = progress.deliveredThrough(entry.key);
     long before = entry.rows;
     while (!entry.commits.isEmpty() && entry.commits.peek().fsn <= acked) {
       entry.rows -= entry.commits.remove().rows;
@@ -252,8 +217,8 @@ final class SlotTable {
   }
 
   private void remove(Entry entry) {
-    byPlace.get(entry.key.place).remove(entry);
-    byPlace.remove(entry.key.place, List.of()); // only if the list is now empty
+    byPlace.get(entry.key.place()).remove(entry);
+    byPlace.remove(entry.key.place(), List.of()); // only if the list is now empty
     byGroup.get(entry.group).remove(entry);
     byGroup.remove(entry.group, Set.of()); // likewise
     orphans.remove(entry);
@@ -295,7 +260,8 @@ final class SlotTable {
       }
     }
     for (Entry entry : byGroup.getOrDefault(group, Set.of())) {
-      if (entry.executor.id().equals(executorId) && orphans.add(entry)) {
+      if (entry.executor.id().equals(executorId) && !orphans.contains(entry)) {
+        orphans.add(entry);
         entry.orphanedAt = now.instant();
         keepAgeOfOldestFrame(group, entry);
       }
@@ -309,7 +275,7 @@ final class SlotTable {
         var found = new Commit(UNKNOWN_FSN, slot.rows(), now.nanos(), WaitingSlot.FOUND);
         // An executor draws the numbers of snapshots and incarnations from one counter.
         long incarnation = survey.number();
-        add(group, key(survey, slot.slot(), incarnation), survey, found);
+        add(group, LaneKey.of(survey, slot.slot(), incarnation), survey, found);
       }
     }
   }
@@ -344,23 +310,28 @@ final class SlotTable {
     for (LaneGroup group : groups) {
       byGroup.getOrDefault(group, Set.of()).forEach(entry -> slots.add(entry.view()));
       for (Snapshot survey : surveys.getOrDefault(group, Map.of()).values()) {
-        for (SlotStatus slot : survey.slots()) {
-          boolean waitsUncounted =
-              slot.state() == SlotStatus.State.WAITING
-                  && groups.stream().noneMatch(any -> isCounted(any, survey, slot));
-          if (slot.state() == SlotStatus.State.STRANDED || waitsUncounted) {
-            WaitingSlot rows =
-                WaitingSlot.found(
-                    survey.executor(), survey.disk(), slot.slot(), slot.rows(), slot.stranding());
-            found.merge(
-                rows.place() + " " + slot.state(),
-                rows,
-                BinaryOperator.minBy(Comparator.comparingLong(WaitingSlot::rows)));
-          }
-        }
+        addUncounted(survey, groups, found);
       }
     }
     slots.addAll(found.values());
     return slots;
+  }
+
+  /** Adds to {@code found} a survey's stranded slots, and its waiting slots that have no entry. */
+  private void addUncounted(
+      Snapshot survey, Collection<LaneGroup> groups, Map<String, WaitingSlot> found) {
+    BinaryOperator<WaitingSlot> fewerRows =
+        BinaryOperator.minBy(Comparator.comparingLong(WaitingSlot::rows));
+    for (SlotStatus slot : survey.slots()) {
+      boolean waitsUncounted =
+          slot.state() == SlotStatus.State.WAITING
+              && groups.stream().noneMatch(group -> isCounted(group, survey, slot));
+      if (slot.state() == SlotStatus.State.STRANDED || waitsUncounted) {
+        WaitingSlot rows =
+            WaitingSlot.found(
+                survey.executor(), survey.disk(), slot.slot(), slot.rows(), slot.stranding());
+        found.merge(rows.place() + " " + slot.state(), rows, fewerRows);
+      }
+    }
   }
 }

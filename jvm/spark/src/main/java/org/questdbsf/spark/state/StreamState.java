@@ -1,30 +1,19 @@
 package org.questdbsf.spark.state;
 
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import javax.annotation.Nullable;
-import org.questdbsf.admission.Receipts.Receipt;
-import org.questdbsf.net.Endpoint;
-import org.questdbsf.runtime.LruMap;
 import org.questdbsf.spark.ledger.BatchStart;
 import org.questdbsf.spark.ledger.Findings;
 import org.questdbsf.spark.ledger.LedgerInput;
 import org.questdbsf.spark.ledger.SeenSlots;
-import org.questdbsf.spark.ledger.SlotUse;
 import org.questdbsf.spark.options.SfOption;
-import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.ReadWait;
-import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Snapshot;
-import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.report.Verdict;
 
 /**
@@ -40,47 +29,16 @@ import org.questdbsf.spark.report.Verdict;
  *       acknowledges them. Its name has the writer's {@code sender_id}.
  *   <li>In a survey, the driver runs a job that asks the executors which slots they have on disk.
  *   <li>A destination is one target of the stream's writes.
- *   <li>A receipt names the host, table and transaction of rows that QuestDB has acknowledged.
  * </ul>
  *
- * <p>The ledger gets a report's receipts before the batches that the report shows as delivered, so
- * no batch counts as delivered before the ledger has its transactions.
+ * <p>Only the driver's event thread uses this class. {@link DriverState} updates the fields that
+ * are not private, as the events of Spark and the ledger arrive.
  */
 final class StreamState {
-
-  /**
-   * Bounds {@link #newestReceipts}. After an eviction, the ledger may get a receipt twice, which is
-   * harmless.
-   */
-  private static final int MAX_SOURCES = 4096;
-
-  /**
-   * An evicted pair of {@code sf_dir} and {@code sender_id} is surveyed again at its next write.
-   */
-  private static final int MAX_SURVEYS = 16;
-
   /**
    * As the first undelivered batch, this keeps the ledger from advancing: no batch is before it.
    */
   private static final long NOTHING_DELIVERED = 0;
-
-  /**
-   * Where receipts come from. Reports repeat the latest receipts, so repeats are detected by
-   * source.
-   */
-  private record Source(ExecutorId executor, Endpoint host, long tableId) {}
-
-  /** The progress of the survey of one {@code sf_dir} and {@code sender_id}. */
-  private static final class Survey {
-    Destination destination;
-
-    /**
-     * The hosts that must report; null until the survey's job has ended, and empty in local mode.
-     */
-    @Nullable Collection<String> hosts;
-
-    boolean done;
-  }
 
   /** The reads that wait for their server now, by reader. */
   final Map<String, ReadWait> reads = new HashMap<>();
@@ -105,28 +63,14 @@ final class StreamState {
   /** The first micro-batch that Spark has not committed. The number never falls. */
   long openBatch;
 
-  /** Null if the stream keeps no ledger. */
-  @Nullable private final LedgerInput ledger;
+  final LedgerFeed ledger;
+  final StreamSurveys surveys = new StreamSurveys();
 
   private final Moment began;
 
-  /** The time of each source's newest receipt, by the clock of its executor. */
-  private final Map<Source, Long> newestReceipts = new LruMap<>(MAX_SOURCES);
-
-  /** By {@code sf_dir} and {@code sender_id}. */
-  private final Map<List<String>, Survey> surveys = new LruMap<>(MAX_SURVEYS);
-
-  /** The slots of the tasks that have committed last, by {@code host:slot}. */
-  private final Map<String, SlotUse> slotsOfBatch = new HashMap<>();
-
-  // What the ledger was last told, so that the ledger hears only of changes.
-  private long lastCommitted = -1;
-  private long deliveredBefore;
-  private Set<SlotUse> slotsInUse = Set.of();
-
   StreamState(
       @Nullable LedgerInput ledger, Findings findings, Consumer<Verdict> display, Moment began) {
-    this.ledger = ledger;
+    this.ledger = new LedgerFeed(ledger, began);
     this.findings = findings;
     this.display = display;
     this.began = began;
@@ -137,17 +81,21 @@ final class StreamState {
       runningWrites.add(write);
     }
     if (write.spec.hasSlots()) {
-      Survey survey = surveys.computeIfAbsent(write.spec.slotFamily(), key -> new Survey());
-      survey.destination = write.destination;
+      surveys.add(write);
     }
   }
 
-  /** Records on which hosts executors ran when the survey's job ended. */
-  void surveyJobEnded(WriteSpec spec, Collection<String> hosts) {
-    Survey survey = surveys.get(spec.slotFamily());
-    if (survey != null) {
-      survey.hosts = hosts;
-    }
+  /** Records that the tasks of a micro-batch are about to start. */
+  void batchBegan(long batch) {
+    reads.clear();
+    openBatch = Math.max(openBatch, batch);
+  }
+
+  /** Records how a write of a {@code foreachBatch} has ended. */
+  void writeEnded(WriteState write) {
+    runningWrites.remove(write);
+    // A write whose tasks never began has NO_BATCH, the highest number, and gets the open batch.
+    lastWrites.ended(write.spec, Math.min(write.batch, openBatch), write.failure);
   }
 
   void readWaited(ReadWait read) {
@@ -156,22 +104,6 @@ final class StreamState {
     } else {
       reads.merge(read.reader(), read, ReadWait::continuedBy);
     }
-  }
-
-  /** Marks each survey as done for which all hosts have reported. Returns whether all are done. */
-  boolean updateSurveys(SlotTable slots) {
-    for (Survey survey : surveys.values()) {
-      if (!survey.done && survey.hosts != null) {
-        Set<String> hosts = slots.surveyedHosts(survey.destination.group);
-        survey.done = !hosts.isEmpty() && hosts.containsAll(survey.hosts);
-      }
-    }
-    return surveys.values().stream().allMatch(survey -> survey.done);
-  }
-
-  /** The newest destination of each {@code sf_dir} and {@code sender_id}. */
-  List<Destination> onDisk() {
-    return surveys.values().stream().map(survey -> survey.destination).toList();
   }
 
   /**
@@ -183,7 +115,7 @@ final class StreamState {
     boolean leftByEarlierRun =
         !slot.isOwn()
             && findings.earlierSlots().stream().anyMatch(slot.use()::isSameOrMoved)
-            && onDisk().stream().noneMatch(to -> to.newest.spec.sends(slot.slot()));
+            && surveys.destinations().stream().noneMatch(to -> to.newest.spec.sends(slot.slot()));
     return leftByEarlierRun ? slot.asOwn() : slot;
   }
 
@@ -194,9 +126,7 @@ final class StreamState {
    */
   void checkForVanishedSlots(WriteState write, Snapshot snapshot, SlotTable slots) {
     var seen = new SeenSlots(write.spec.options().get(SfOption.SF_DIR), snapshot);
-    if (ledger != null) {
-      ledger.looked(seen);
-    }
+    ledger.directoriesListed(seen);
     slots.removeVanished(write.destination.group, slot -> hasVanished(slot, seen));
   }
 
@@ -210,100 +140,26 @@ final class StreamState {
    * begin.
    */
   void committed(BatchStart batch, BatchStart next) {
-    if (ledger != null && batch.batch() > lastCommitted) {
-      lastCommitted = batch.batch();
-      ledger.began(batch);
-      ledger.began(next);
-    }
+    ledger.batchCommitted(batch, next);
     openBatch = Math.max(openBatch, next.batch());
   }
 
   /**
-   * Remembers the slots of a batch that commits once its rows are on disk. The next batch may use
-   * the same slots, so the ledger keeps them even when they are empty.
-   */
-  void tasksCommitted(WriteState write, List<TaskReport> reports) {
-    slotsOfBatch.clear();
-    if (!write.spec.stores()) {
-      return;
-    }
-    for (TaskReport report : reports) {
-      String host = report.snapshot().executor().host();
-      for (TaskReport.Part part : report.output().parts()) {
-        slotsOfBatch.put(
-            host + ":" + part.slot(),
-            new SlotUse(host, report.snapshot().disk(), part.slot(), /* rows= */ 0));
-      }
-    }
-  }
-
-  /** Gives the ledger the new receipts of this run, and tells the ledger of suspended tables. */
-  void forwardReceipts(Snapshot snapshot, Moment now) {
-    List<Receipt> oldestFirst = new ArrayList<>(snapshot.receipts());
-    oldestFirst.sort((left, right) -> Long.signum(left.atNanos() - right.atNanos()));
-    for (Receipt receipt : oldestFirst) {
-      Source source = new Source(snapshot.executor(), receipt.host(), receipt.tableId());
-      Long newest = newestReceipts.get(source);
-      boolean isNew = newest == null || receipt.atNanos() - newest > 0;
-      if (ledger != null && isNew) {
-        newestReceipts.put(source, receipt.atNanos());
-        long atMillis = driverMillisOf(receipt, snapshot, now);
-        boolean isOfThisRun = atMillis >= began.instant().toEpochMilli();
-        if (isOfThisRun) {
-          ledger.acknowledged(receipt, atMillis);
-        }
-      }
-    }
-    if (ledger != null && snapshot.metrics().get(SfMetric.SUSPENDED_TABLES) > 0) {
-      ledger.sawSuspendedTable();
-    }
-  }
-
-  /**
-   * Converts a receipt's time to the driver's clock. Its age is measured on the executor alone, so
-   * the two clocks need not agree. The result is late by the report's time in transit, which is
-   * safe because the ledger needs only an upper bound.
-   */
-  private static long driverMillisOf(Receipt receipt, Snapshot snapshot, Moment now) {
-    long ageMillis = TimeUnit.NANOSECONDS.toMillis(snapshot.nanos() - receipt.atNanos());
-    return now.instant().toEpochMilli() - ageMillis;
-  }
-
-  /** Has the ledger check for lost rows, because a connection was interrupted. */
-  void reconnected() {
-    if (ledger != null) {
-      ledger.reconnected();
-    }
-  }
-
-  /**
-   * Tells the ledger the first batch with undelivered rows and the slots in use, if either has
-   * changed.
+   * Tells the ledger which batches are delivered, and which slots are in use.
    *
    * @param surveyed whether all surveys are done; until then, any batch may have rows on disk
    */
   void updateLedger(List<WaitingSlot> waiting, boolean surveyed) {
     long firstUndelivered = surveyed ? openBatch : NOTHING_DELIVERED;
-    Map<String, SlotUse> inUse = new TreeMap<>(slotsOfBatch);
     for (WaitingSlot slot : waiting) {
       if (slot.isOwn()) {
         // A slot that is known only from a survey has batch -1, so no batch counts as delivered.
         firstUndelivered = Math.min(firstUndelivered, slot.batch());
-        inUse.put(slot.place(), slot.use());
       } else if (findings.alarm().state() == Verdict.State.UNKNOWN) {
         // The ledger has not been read, so this slot may yet turn out to be an earlier run's.
         firstUndelivered = Math.min(firstUndelivered, NOTHING_DELIVERED);
       }
     }
-    if (ledger == null) {
-      return;
-    }
-    boolean changed =
-        firstUndelivered != deliveredBefore || !slotsInUse.equals(Set.copyOf(inUse.values()));
-    if (changed) {
-      deliveredBefore = firstUndelivered;
-      slotsInUse = Set.copyOf(inUse.values());
-      ledger.deliveredBefore(firstUndelivered, List.copyOf(inUse.values()));
-    }
+    ledger.reportDelivery(firstUndelivered, waiting);
   }
 }

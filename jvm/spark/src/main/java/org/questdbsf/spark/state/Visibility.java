@@ -48,11 +48,12 @@ public record Visibility(
 
   static Visibility of(QueryState query, SlotTable table) {
     HealthRules health = query.health;
+    WaitRules rules = health.waitRules();
     String unknown = null;
     if (!health.surveyed
         || health.live.stream().anyMatch(destination -> lacksSurvey(destination, table))) {
       unknown = "the executors have not looked at sf_dir";
-    } else if (health.runDropsNow().needsAttention()) {
+    } else if (rules.runDropsNow().needsAttention()) {
       // This matters only while tasks run. Otherwise the same drops make the wait hopeless.
       unknown = "the share of dropped rows is not known until the running tasks commit";
     }
@@ -61,9 +62,9 @@ public record Visibility(
         health.surveyed,
         unknown,
         health.lanes,
-        health.ofWait(),
-        health.hopeless(),
-        health.latestRowDrops(),
+        rules.shownVerdict(),
+        rules.hopeless(),
+        rules.latestRowDrops(),
         query.isWriting());
   }
 

@@ -17,6 +17,7 @@ import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.OrderReport;
 import org.questdbsf.spark.report.OrderView;
 import org.questdbsf.spark.report.OrderView.Entry;
+import org.questdbsf.spark.state.UnreportedSlots.Origin;
 
 /**
  * Helps the executors of a cluster to deliver one writer's batches in order. If an earlier batch
@@ -52,8 +53,6 @@ final class WriterOrder {
    */
   private static final long TASKS_BEGIN_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  private static final int MAX_UNREPORTED = 64;
-
   /** An executor's newest report, when it came, and whether its frames were held up. */
   private record LastReport(OrderReport report, long at, boolean lags) {
     /** Without the plugin, only slots that lag are shown. */
@@ -62,45 +61,28 @@ final class WriterOrder {
     }
   }
 
-  /** Why slots are expected although no executor reports on them. */
-  private enum Origin {
-    /** Nobody has looked at the host's disk. There may be no slots, so the wait ends in silence. */
-    NEW_HOST(null),
-    EARLIER_APPLICATION("no executor has found that disk"),
-    LOST_EXECUTOR("its executor is lost");
-
-    /** What a warning says after the wait; null for no warning. */
-    @Nullable final String whyOutOfReach;
-
-    Origin(@Nullable String whyOutOfReach) {
-      this.whyOutOfReach = whyOutOfReach;
-    }
-  }
-
-  /**
-   * Slots that no executor reports on, and until when they are awaited.
-   *
-   * @param loss the number of the executor's loss, or 0 for another origin. A report from the same
-   *     disk replaces this record, if the reporter has scanned the disk since that loss.
-   */
-  private record UnreportedSlot(Entry entry, Origin origin, long loss, long until) {}
-
   private final LongSupplier nanoTime;
   private final LongSupplier numbers;
   private final Map<String, LastReport> reports = new HashMap<>(); // by executor id
-  private final List<UnreportedSlot> unreported = new ArrayList<>();
+
+  /** The slots that may have rows although no running executor reports on them. */
+  private final UnreportedSlots unreported = new UnreportedSlots();
+
   private Map<String, String> hosts = new HashMap<>(); // at the last batch, by executor id
 
   /**
    * The batch of which executors may have frames that they have not reported; null if there is
    * none.
    */
-  private Stamp unsettled;
+  @Nullable private Stamp unsettled;
 
   /** Whether any executor has reported that it has the plugin. Never becomes false again. */
   private boolean hasPlugin;
 
-  /** The number of the latest loss of an executor; 0 before any loss. The number only grows. */
+  /**
+   * The number of the latest loss of an executor; 0 before any loss. Each view carries it, and a
+   * report names the loss after which its executor has scanned the disk. The number only grows.
+   */
   private long lastLoss;
 
   /**
@@ -121,26 +103,33 @@ final class WriterOrder {
    * @param unfound slots in which an earlier application has left rows
    */
   void expect(Map<String, String> executors, boolean allWillScan, Collection<SlotUse> unfound) {
-    Set.copyOf(hosts.keySet()).stream()
-        .filter(id -> !executors.isEmpty() && !executors.containsKey(id))
-        .forEach(this::lost);
-    for (String host : Set.copyOf(executors.values())) {
+    if (!executors.isEmpty()) {
+      Set.copyOf(hosts.keySet()).stream()
+          .filter(id -> !executors.containsKey(id))
+          .forEach(this::lost);
+      awaitNewHosts(executors.values(), allWillScan);
+      hosts = new HashMap<>(executors);
+    }
+    awaitEarlierSlots(unfound);
+  }
+
+  private void awaitNewHosts(Collection<String> current, boolean allWillScan) {
+    for (String host : Set.copyOf(current)) {
       if (!hosts.containsValue(host)) {
         long patience = allWillScan ? REACH_TIMEOUT_NANOS : TASKS_BEGIN_NANOS;
         addUnreported(
             placeholder(host, /* disk= */ null, "the slots of " + host), patience, Origin.NEW_HOST);
       }
     }
+  }
+
+  private void awaitEarlierSlots(Collection<SlotUse> unfound) {
     List<Entry> left =
         unfound.stream()
             .map(slot -> placeholder(slot.host(), slot.disk(), slot.host() + ":" + slot.slot()))
             .toList();
-    unreported.removeIf(
-        missing -> missing.origin == Origin.EARLIER_APPLICATION && !left.contains(missing.entry));
+    unreported.retainOfEarlierApplication(left);
     left.forEach(slot -> addUnreported(slot, REACH_TIMEOUT_NANOS, Origin.EARLIER_APPLICATION));
-    if (!executors.isEmpty()) {
-      hosts = new HashMap<>(executors);
-    }
   }
 
   /** An entry for slots with unknown rows and no executor. All batches wait for it. */
@@ -150,10 +139,9 @@ final class WriterOrder {
 
   /** Makes later rows wait for an entry for so long, unless a report already covers its disk. */
   private void addUnreported(Entry entry, long nanos, Origin origin) {
-    if (unreported.stream().noneMatch(missing -> missing.entry.equals(entry))) {
-      unreported.add(
-          new UnreportedSlot(entry, origin, /* loss= */ 0, nanoTime.getAsLong() + nanos));
-      reports.values().forEach(last -> replaceUnreported(last.report));
+    if (!unreported.contains(entry)) {
+      unreported.add(entry, origin, nanoTime.getAsLong() + nanos);
+      reports.values().forEach(last -> unreported.removeCoveredBy(last.report));
     }
   }
 
@@ -168,7 +156,7 @@ final class WriterOrder {
       unsettled = null;
     }
     // Remove the entries that lost() has added for unreported frames of this batch.
-    unreported.removeIf(missing -> missing.entry.slot().spans().equals(anyRows(batch)));
+    unreported.removeIf(entry -> entry.slot().spans().equals(anyRows(batch)));
   }
 
   /** Stands for rows of this batch in any table and with any timestamp. */
@@ -183,21 +171,11 @@ final class WriterOrder {
     hasPlugin |= report.live();
     if (last == null || report.number() > last.report.number()) {
       reports.put(id, new LastReport(report, nanoTime.getAsLong(), lags));
-      replaceUnreported(report);
+      unreported.removeCoveredBy(report);
     }
     if (!hosts.isEmpty() && !hosts.containsKey(id)) {
       hosts.put(id, report.executor().host()); // the next batch finds out if the executor is lost
     }
-  }
-
-  /**
-   * Removes the unreported slots on the reporter's disk, unless its scan is older than their loss.
-   */
-  private void replaceUnreported(OrderReport report) {
-    unreported.removeIf(
-        missing ->
-            report.losses() >= missing.loss
-                && missing.entry.isOn(report.executor().host(), report.disk()));
   }
 
   /** Keeps the slots of a removed executor until another executor reports on the same disk. */
@@ -223,10 +201,7 @@ final class WriterOrder {
     }
     lastLoss = numbers.getAsLong();
     long until = nanoTime.getAsLong() + REACH_TIMEOUT_NANOS;
-    entries.forEach(
-        entry -> unreported.add(new UnreportedSlot(entry, Origin.LOST_EXECUTOR, lastLoss, until)));
-    // Beyond the limit, forget the oldest.
-    unreported.subList(0, Math.max(0, unreported.size() - MAX_UNREPORTED)).clear();
+    unreported.addOfLostExecutor(entries, lastLoss, until);
   }
 
   /**
@@ -237,8 +212,8 @@ final class WriterOrder {
     List<Entry> entries = new ArrayList<>();
     for (List<PendingSlot> slots : List.of(report.open(), report.closed())) {
       for (PendingSlot slot : slots) {
-        PendingSlot named =
-            slot.as(report.executor().host() + ":" + slot.slot(), slot.unreachable());
+        String nameWithHost = report.executor().host() + ":" + slot.slot();
+        PendingSlot named = slot.as(nameWithHost, slot.unreachable());
         boolean inReach = report.live() && slot.unreachable() == null;
         boolean sends = report.open().contains(slot) || inReach;
         entries.add(new Entry(report.executor(), report.disk(), running && sends, named));
@@ -260,16 +235,16 @@ final class WriterOrder {
             .forEach(entry -> slots.add(unreachable(entry, why)));
       }
     }
-    for (UnreportedSlot missing : unreported) {
-      boolean awaited = hasPlugin && now - missing.until < 0;
-      if (awaited) {
-        slots.add(missing.entry);
-      } else if (missing.origin.whyOutOfReach != null) {
-        slots.add(unreachable(missing.entry, missing.origin.whyOutOfReach));
+    for (UnreportedSlots.Slot missing : unreported.all()) {
+      String why = missing.origin().whyOutOfReach;
+      if (hasPlugin && missing.isAwaitedAt(now)) {
+        slots.add(missing.entry());
+      } else if (why != null) {
+        slots.add(unreachable(missing.entry(), why));
       }
     }
-    boolean waits = reports.values().stream().anyMatch(last -> last.report.waits());
-    return new OrderView(numbers.getAsLong(), lastLoss, waits, slots);
+    boolean anyExecutorWaits = reports.values().stream().anyMatch(last -> last.report.waits());
+    return new OrderView(numbers.getAsLong(), lastLoss, anyExecutorWaits, slots);
   }
 
   /** Null if the slots of the report are in reach. */

@@ -9,16 +9,22 @@
  *       what was announced.
  *   <li>Queries: {@code QueryTable} holds and evicts each {@code QueryState}, which is a query as
  *       its user knows it. A write has a {@code WriteSpec} and a {@code WriteState}. A {@code
- *       Destination} is a query's use of a {@code LaneGroup}. A stream also has a {@code
- *       StreamState} with its {@code LastWrites}.
- *   <li>What queries share: {@code SlotTable} knows each {@code WaitingSlot} with rows on disk, and
- *       {@code ServerTroubles} knows which servers are away.
- *   <li>Verdicts: {@code HealthRules} judges a query in the words of {@code Advice}. {@code
- *       DropRules} judges the dropped rows that {@code DropTotals} and {@code DropShare} count.
+ *       Destination} is a query's use of a {@code LaneGroup}, with an {@code ExecutorLink} for each
+ *       executor. A stream also has a {@code StreamState} with its {@code LastWrites}, {@code
+ *       StreamSurveys} and {@code LedgerFeed}.
+ *   <li>What queries share: {@code SlotTable} knows each {@code WaitingSlot} with rows on disk,
+ *       {@code SlotProgress} knows what was delivered, and {@code ServerTroubles} knows which
+ *       servers are away.
+ *   <li>Verdicts: {@code HealthRules} judges a query in the words of {@code Advice}, with the help
+ *       of {@code ConnectionRules}. {@code DropRules} judges the dropped rows that {@code
+ *       QueryDrops} and {@code DestinationDrops} count, as {@code DropTotals} and a {@code
+ *       DropShare}.
  *   <li>Results: {@code QuerySnapshot} is what every display shows, and {@code HealthAnnouncer}
  *       tells of each change. {@code Visibility} and {@code WrittenTables} say what the {@code
- *       await_visible} of a {@code Caller} waits for.
- *   <li>The order of batches: {@code WriterOrders} has a {@code WriterOrder} for each writer.
+ *       await_visible} of a {@code Caller} waits for, and {@code WaitRules} says when it fails.
+ *       {@code Confirmation} and {@code EvictedTables} remember what it has yet to see.
+ *   <li>The order of batches: {@code WriterOrders} has a {@code WriterOrder} for each writer, with
+ *       its {@code UnreportedSlots}.
  * </ol>
  *
  * <p>Threads: one thread applies all events. Other threads hold a {@code WriteState} or a {@code

@@ -95,7 +95,7 @@ public final class TestDriver implements DriverState.Output {
     if (spec.hasSlots()) {
       post(
           driver ->
-              driver.slots.surveyed(
+              driver.slots.recordSurvey(
                   write.handle.destination.group, new Reports("0").found().build().snapshot()));
       post(driver -> driver.lookEnded(spec, List.of()));
     }

@@ -1,0 +1,60 @@
+package org.questdbsf.spark.state;
+
+import org.questdbsf.spark.report.MetricValues;
+
+/**
+ * Counts the rows that one query has written to one place, and how many were dropped. Each row
+ * enters both the totals and the dropped share of the latest rows. A restarted stream begins anew.
+ *
+ * <p>{@code await_visible} is the user's call that waits until written rows can be queried. It
+ * throws if most rows were dropped. To excuse drops is to take them out of the totals, so that they
+ * fail no later wait. An expired row was dropped as too old for the table's TTL, and a bad row for
+ * any other reason.
+ */
+final class DestinationDrops {
+
+  /** Excusing does not change this share. */
+  final DropShare share = new DropShare();
+
+  private DropTotals totals = DropTotals.NONE;
+
+  /** The bad rows when {@code await_visible} last threw; 0 once they are excused. */
+  private long badRowsAtLastThrow;
+
+  DropTotals totals() {
+    return totals;
+  }
+
+  /** Takes an increase of a write's counters. */
+  void count(MetricValues gain) {
+    share.count(gain);
+    totals = totals.plus(DropTotals.of(gain));
+  }
+
+  /** Adds unsent rows that tasks of earlier queries have committed. */
+  void addBacklog(long rows) {
+    share.addBacklog(rows);
+    totals = totals.plusRows(rows);
+  }
+
+  /** Adds unsent rows that an executor has found on disk. */
+  void addFoundBacklog(long rows) {
+    share.addFoundBacklog(rows);
+    totals = totals.plusRows(rows);
+  }
+
+  /** Records that {@code await_visible} has thrown for the drops so far. */
+  void recordThrow() {
+    badRowsAtLastThrow = totals.bad();
+  }
+
+  /** Excuses the bad rows up to the last {@link #recordThrow}, and all expired rows. */
+  void excuseThrown() {
+    totals = totals.withoutBad(badRowsAtLastThrow).withoutExpired();
+    badRowsAtLastThrow = 0;
+  }
+
+  void excuseBadRows(long count) {
+    totals = totals.withoutBad(count);
+  }
+}

@@ -1,0 +1,177 @@
+package org.questdbsf.spark.state;
+
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import javax.annotation.Nullable;
+import org.questdbsf.runtime.LruMap;
+import org.questdbsf.spark.report.FailureCause;
+import org.questdbsf.spark.report.MetricValues;
+import org.questdbsf.spark.report.SfEvent;
+import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.Verdict;
+
+/**
+ * Counts the rows of one query and how many were dropped, so that the user can be warned when most
+ * are. Each destination has counts of its own, which this class keeps in step with the query's
+ * totals.
+ *
+ * <p>Terms:
+ *
+ * <ul>
+ *   <li>A query is a batch write, or one run of a stream from start to stop. A destination is one
+ *       place that the query writes to.
+ *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
+ *       acknowledges them. An executor adopts a slot that was left behind, in order to send its
+ *       rows. Such a backlog may be dropped too, so its rows count in the totals.
+ *   <li>{@code await_visible} is the user's call that waits until written rows can be queried. It
+ *       throws if most rows were dropped. To excuse drops is to take them out of the totals, so
+ *       that they fail no later wait.
+ *   <li>An expired row was dropped as too old for the table's TTL, and a bad row for any other
+ *       reason.
+ * </ul>
+ */
+final class QueryDrops {
+  private static final int MAX_ADOPTIONS = 16_384;
+
+  /** The query's own map, which this class only reads. */
+  private final Map<String, Destination> destinations;
+
+  private final SlotTable slots;
+
+  /** For each adopted slot, the keys of the destinations that have counted the slot's rows. */
+  private final Map<SlotProgress.Adoption, Set<String>> adoptions = new LruMap<>(MAX_ADOPTIONS);
+
+  private DropTotals totals = DropTotals.NONE;
+
+  /** The totals when {@code await_visible} last threw; null if no such drops await an excuse. */
+  @Nullable private DropTotals totalsAtLastThrow;
+
+  private Verdict verdictBeforeTasks = Verdict.OK;
+
+  /** The last write that dropped rows, or else the first write. Advice quotes its options. */
+  private WriteSpec lastDropper;
+
+  /** Null until an event has told of dropped rows. */
+  @Nullable private String lastDropReason;
+
+  QueryDrops(WriteSpec first, Map<String, Destination> destinations, SlotTable slots) {
+    this.lastDropper = first;
+    this.destinations = destinations;
+    this.slots = slots;
+  }
+
+  DropTotals totals() {
+    return totals;
+  }
+
+  /** Adds the committed rows that earlier queries have left unsent at a destination. */
+  void addBacklogOf(Destination destination) {
+    List<WaitingSlot> waiting = slots.of(List.of(destination.group));
+    long rows = WaitingSlot.rows(waiting, WaitingSlot::isCommitted);
+    destination.drops.addBacklog(rows);
+    totals = totals.plusRows(rows);
+  }
+
+  /**
+   * Adds the rows of an adopted slot to the totals against which drops are measured. Reports repeat
+   * an adoption, so it counts once for the query and once for each destination. Rows that are known
+   * from a task's commit were counted before, and are skipped.
+   */
+  void addAdopted(Destination destination, SlotProgress.Adoption adoption, long rows) {
+    Set<String> counted = adoptions.computeIfAbsent(adoption, key -> new HashSet<>());
+    boolean isNewToQuery = counted.isEmpty();
+    if (isNewToQuery && !slots.isCommitted(adoption, destinations.keySet())) {
+      totals = totals.plusRows(rows);
+    }
+    String key = destination.group.key;
+    boolean isNewToDestination = counted.add(key);
+    if (isNewToDestination && !slots.isCommitted(adoption, Set.of(key))) {
+      destination.drops.addFoundBacklog(rows);
+    }
+  }
+
+  /** Takes an increase of a write's counters. */
+  void count(WriteState write, MetricValues gain) {
+    write.destination.drops.count(gain);
+    totals = totals.plus(DropTotals.of(gain));
+    if (gain.get(SfMetric.ROWS_DROPPED) > 0) {
+      lastDropper = write.spec;
+    }
+  }
+
+  /** If an event is about dropped rows, keeps its message from the error code on as the reason. */
+  void noteDrop(SfEvent event) {
+    boolean droppedFrame = event.error() != null && event.error().policy().equals("DROP");
+    if (event.kind() == SfEvent.Kind.DEAD_LETTER || droppedFrame) {
+      String message = event.message();
+      lastDropReason =
+          FailureCause.codeIn(message)
+              .map(code -> message.substring(message.indexOf(code + ": ")))
+              .orElse(message);
+    }
+  }
+
+  /** Updates the dropped share of a destination's latest rows. */
+  void updateShare(Destination destination, Moment now) {
+    List<WaitingSlot> waiting = slots.of(List.of(destination.group));
+    long committedRows = WaitingSlot.rows(waiting, WaitingSlot::isCommitted);
+    boolean sendsFoundRows =
+        destination.group.gauge(SfMetric.DRAINERS_ACTIVE, now) > 0
+            || waiting.stream().anyMatch(slot -> slot.isUndelivered() && !slot.isCommitted());
+    destination.drops.share.updateAverages(committedRows, sendsFoundRows, destination.tasksRun);
+  }
+
+  /**
+   * Keeps the verdict on the drops so far, as tasks begin. That verdict stands until they commit,
+   * because their drops may be reported before their rows are counted.
+   */
+  void keepVerdictBeforeTasks(Verdict verdict) {
+    verdictBeforeTasks = verdict;
+  }
+
+  /** The kept verdict; OK if drops were excused since. */
+  Verdict verdictBeforeTasks() {
+    return verdictBeforeTasks;
+  }
+
+  /** Records that {@code await_visible} has thrown for the drops so far. */
+  void recordThrow() {
+    totalsAtLastThrow = totals;
+    destinations.values().forEach(destination -> destination.drops.recordThrow());
+  }
+
+  boolean hasUnexcusedThrow() {
+    return totalsAtLastThrow != null;
+  }
+
+  /**
+   * Excuses the bad rows up to the last throw, and all expired rows. Requires {@link
+   * #hasUnexcusedThrow}.
+   */
+  void excuseThrown() {
+    totals = totals.withoutBad(totalsAtLastThrow.bad()).withoutExpired();
+    destinations.values().forEach(destination -> destination.drops.excuseThrown());
+    totalsAtLastThrow = null;
+    verdictBeforeTasks = Verdict.OK;
+  }
+
+  /** Excuses the bad rows of a failed write, because its caller has already had an error. */
+  void excuseFailedWrite(WriteState failed) {
+    long badRows = DropTotals.of(failed.counters).bad();
+    totals = totals.withoutBad(badRows);
+    failed.destination.drops.excuseBadRows(badRows);
+    verdictBeforeTasks = Verdict.OK;
+  }
+
+  /**
+   * Builds the health state that tells the user of these drops, with the last reason and advice.
+   *
+   * @param words begins the message, as in "80% of the latest rows"
+   */
+  Verdict droppingVerdict(Instant since, String words, DropTotals rows) {
+    return Advice.dropping(since, words, rows, lastDropReason, lastDropper);
+  }
+}

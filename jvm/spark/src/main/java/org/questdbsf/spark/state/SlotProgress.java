@@ -1,0 +1,93 @@
+package org.questdbsf.spark.state;
+
+import java.util.HashMap;
+import java.util.Map;
+import org.questdbsf.runtime.LruMap;
+import org.questdbsf.spark.report.SlotStatus;
+import org.questdbsf.spark.report.Snapshot;
+
+/**
+ * Remembers on the driver how far the rows of each slot have been delivered. Executors' reports may
+ * repeat or arrive out of order, so only the highest numbers are kept.
+ *
+ * <p>Terms:
+ *
+ * <ul>
+ *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
+ *       acknowledges them. It is drained when all its rows are delivered.
+ *   <li>A lane writes tasks' rows to one slot and sends them. Slots are reused, and each use has a
+ *       higher number, its incarnation.
+ *   <li>A frame is a group of rows that is acknowledged as a whole. The FSN is its sequence number.
+ *   <li>An adopter is the background sender with which an executor drains a slot that was left
+ *       behind.
+ * </ul>
+ */
+final class SlotProgress {
+  /** Lower than any incarnation. */
+  private static final long NEVER_DRAINED = Long.MIN_VALUE;
+
+  /**
+   * Bounds the maps that remember a slot's progress, which may be reported before the task's
+   * commit. If an entry is evicted, the next report releases the rows.
+   */
+  private static final int MAX_PROGRESS = 16_384;
+
+  /** Lower than the FSN of any frame. */
+  private static final long NOTHING_ACKED = -1;
+
+  record Place(String host, String slot) {}
+
+  /**
+   * Identifies a backlog that adopters send, so that its rows count once even if several adopters
+   * take turns.
+   *
+   * @param drainedBelow the incarnation at which the slot was last drained
+   */
+  record Adoption(Place place, long drainedBelow) {}
+
+  /** Identifies one use of a slot. */
+  record LaneKey(Place place, long incarnation) {
+    static LaneKey of(Snapshot from, String slot, long incarnation) {
+      return new LaneKey(new Place(from.executor().host(), slot), incarnation);
+    }
+  }
+
+  /** The highest FSN that any report has shown as acknowledged. */
+  private final Map<LaneKey, Long> ackedFsns = new LruMap<>(MAX_PROGRESS);
+
+  /** All lanes of the slot with a lower incarnation than this have had their rows delivered. */
+  private final Map<Place, Long> drainedBelow = new LruMap<>(MAX_PROGRESS);
+
+  /** The adoptions that reports have shown, with their rows. */
+  private final Map<LaneKey, Long> adoptions = new LruMap<>(MAX_PROGRESS);
+
+  void recordAcknowledged(LaneKey lane, long fsn) {
+    ackedFsns.merge(lane, fsn, Math::max);
+  }
+
+  void recordDrained(Place place, long incarnation) {
+    drainedBelow.merge(place, incarnation, Math::max);
+  }
+
+  /** The FSN up to which a lane's frames are delivered; the highest possible if all of them are. */
+  long deliveredThrough(LaneKey lane) {
+    boolean drained = lane.incarnation < drainedBelow.getOrDefault(lane.place, NEVER_DRAINED);
+    return drained ? Long.MAX_VALUE : ackedFsns.getOrDefault(lane, NOTHING_ACKED);
+  }
+
+  /**
+   * Records a snapshot's adoptions, and returns the rows of those that are new or not yet drained.
+   */
+  Map<Adoption, Long> recordAdoptions(Snapshot snapshot) {
+    Map<Adoption, Long> open = new HashMap<>();
+    for (SlotStatus slot : snapshot.slots(SlotStatus.State.ADOPTED)) {
+      LaneKey key = LaneKey.of(snapshot, slot.slot(), slot.incarnation());
+      long drained = drainedBelow.getOrDefault(key.place, NEVER_DRAINED);
+      boolean isNew = adoptions.put(key, slot.rows()) == null;
+      if (isNew || drained < slot.incarnation()) {
+        open.put(new Adoption(key.place, drained), slot.rows());
+      }
+    }
+    return open;
+  }
+}
