@@ -163,7 +163,9 @@ public enum ErrorCode {
           + " Nothing was repeated. The same error comes if the table does not show the rows after"
           + " the server's answer."
           + " A large first `saveAsTable` that met another writer's table"
-          + " may have added only a part of its rows.",
+          + " may have added only a part of its rows."
+          + " If the answer to the last step of a table's creation was lost, the rows are in that"
+          + " table or still in the staging table.",
       "Compare the table with the staging table that the message names. If only some rows"
           + " are missing, copy them from there. Then drop the staging table, and run the job"
           + " again only if all its rows are missing."),

@@ -349,7 +349,7 @@ public final class StagedWrite {
   private TimeRanges createTable(NewRows rows) throws SqlFailure, InterruptedException {
     TableDescription finished = staging.finish(rows);
     heartbeat.stop();
-    boolean gotName = TableCreation.commit(db, finished, table());
+    boolean gotName = TableCreation.commit(db, finished, table(), remains);
     Set<Plan.Fact> facts = EnumSet.noneOf(Plan.Fact.class);
     addIf(facts, Plan.Fact.NAME_TAKEN, !gotName);
     addIf(facts, Plan.Fact.IF_NOT_EXISTS, rival == TableCreation.Rival.IS_LEFT_ALONE);

@@ -6,8 +6,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
@@ -108,22 +111,64 @@ public final class TableCreation {
 
   /**
    * Renames the finished table. Returns false, and changes nothing, if the name is taken by now.
+   *
+   * @param remains is told to keep the finished table if the outcome is unknown
+   * @throws SqlFailure only if the table was not renamed
+   * @throws SfException OUTCOME_UNKNOWN if it may have been renamed
    */
-  static boolean commit(StagingSql db, TableDescription finished, String table)
+  static boolean commit(StagingSql db, TableDescription finished, String table, Remains remains)
       throws SqlFailure, InterruptedException {
+    AtomicBoolean answerWasLost = new AtomicBoolean();
+    // Runs only after a lost answer. The rename is sent again unless the id shows that it worked.
+    SqlOverHttp.Statements<Boolean> isRenamed =
+        () -> {
+          answerWasLost.set(true);
+          return db.find(table).filter(now -> now.id() == finished.id()).isPresent();
+        };
+    boolean gotName = true;
     try {
-      // If the answer is lost, the rename is sent again unless the id shows that it has worked.
-      db.until(
-          () -> db.find(table).filter(now -> now.id() == finished.id()).isPresent(),
-          StagingTables.rename(finished.name(), table));
+      db.until(isRenamed, StagingTables.rename(finished.name(), table));
     } catch (SqlFailure e) {
-      if (!e.mayHaveRun() && db.find(table).isPresent()) {
+      if (answerWasLost.get()) {
+        gotName = resolveLostRename(db, finished, table, remains, e);
+      } else if (db.find(table).isPresent()) {
+        gotName = false;
+      } else {
+        throw e;
+      }
+    }
+    if (gotName) {
+      RecordedTypes.renameTable(db.server(), finished, table);
+    }
+    return gotName;
+  }
+
+  /**
+   * Returns true if the finished table has the name, and false if a rival has it instead. Throws
+   * otherwise: while the name is free, the rename may still be on its way.
+   */
+  private static boolean resolveLostRename(
+      StagingSql db, TableDescription finished, String table, Remains remains, SqlFailure failure)
+      throws InterruptedException {
+    try {
+      Map<String, Long> ids = StagingTables.list(db.briefly().sql(), db.host(), table);
+      if (Objects.equals(ids.get(table), finished.id())) {
+        return true;
+      }
+      if (ids.containsKey(table) && ids.containsKey(finished.name())) {
         return false;
       }
-      throw e;
+    } catch (SqlFailure e) {
+      LOG.debug("Cannot tell which table has the name '{}'.", table, e);
     }
-    RecordedTypes.renameTable(db.server(), finished, table);
-    return true;
+    remains.set(Remains.Kind.KEEP_TABLES);
+    throw new SfException(
+        ErrorCode.OUTCOME_UNKNOWN,
+        ("it is unknown whether table '%s' was created, because the answer to the last step was"
+                + " lost (%s). All new rows are either in that table, or still in table '%s'. In"
+                + " the second case, drop the latter and run the write again.")
+            .formatted(table, failure.describe(), finished.name()),
+        failure);
   }
 
   /**
