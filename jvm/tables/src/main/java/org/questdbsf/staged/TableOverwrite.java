@@ -165,7 +165,7 @@ public final class TableOverwrite {
    * Swaps the finished staging table into the target's place, and drops the old table. If another
    * writer turns out to have changed the old table, swaps back and throws.
    *
-   * @param afterRename runs if the target has lost its name, if only for a moment
+   * @param afterRename runs if the target may have lost its name, if only for a moment
    */
   void commit(TableDescription finished, Runnable afterRename)
       throws SqlFailure, InterruptedException {
@@ -191,7 +191,7 @@ public final class TableOverwrite {
       remains.set(Remains.Kind.DROP_ALL);
     } finally {
       swap.lateTables().forEach(this::settleLateTable);
-      if (swap.hasRenamed()) {
+      if (swap.mayHaveRenamed()) {
         afterRename.run();
       }
     }
@@ -237,11 +237,12 @@ public final class TableOverwrite {
 
   /**
    * Drops the replaced table. That table could still change between the last check and the rename,
-   * so the check is repeated. A table that has changed is returned, and not dropped.
+   * so the check is repeated. A table that has changed is returned, and not dropped. One that
+   * cannot be checked stays too, with a warning.
    */
   private Optional<Changed> dropUnlessChanged(String old) {
     try {
-      db.awaitApplied(old);
+      boolean showsAllChanges = db.awaitApplied(old);
       TableDescription now = db.require(old);
       Optional<String> change =
           db.detached(old).isEmpty()
@@ -251,13 +252,34 @@ public final class TableOverwrite {
         return Optional.of(new Changed(new Party(old, now.id()), change.get()));
       }
       // After a crash, the new rows show only when they are replayed.
-      db.awaitApplied(names.table());
+      boolean showsNewRows = db.awaitApplied(names.table());
+      if (showsAllChanges && showsNewRows) {
+        dropChecked(old);
+      } else {
+        warnOfUnchecked(old, "the server does not apply a write-ahead log; see wal_tables()");
+      }
+    } catch (SqlFailure | InterruptedException | SfException e) {
+      StagingSql.keepInterrupt(e);
+      warnOfUnchecked(old, e.toString());
+    }
+    return Optional.empty();
+  }
+
+  private void warnOfUnchecked(String old, String why) {
+    notes.accept(
+        ("Table '%s' was overwritten, but the result could not be checked (%s). So the old table is"
+                + " kept as '%s'. Before you drop it, make sure that the new rows show, and that it"
+                + " has no detached partition and no last change by another writer that you need.")
+            .formatted(names.table(), why, old));
+  }
+
+  private void dropChecked(String old) {
+    try {
       db.discard(old);
     } catch (SqlFailure | InterruptedException | SfException e) {
       StagingSql.keepInterrupt(e);
       notes.accept("The old rows may still be in table '%s' (%s); drop it.".formatted(old, e));
     }
-    return Optional.empty();
   }
 
   private Optional<String> describeChange(TableDescription now)

@@ -30,8 +30,8 @@ final class TableSwap {
   /** How many late tables may have been moved. A move is counted before its rename is sent. */
   private int lateTables;
 
-  /** Set once the outgoing table has lost the name. An undo does not clear this. */
-  private boolean renamed;
+  /** Set once the outgoing table may have lost the name. An undo does not clear this. */
+  private boolean mayHaveRenamed;
 
   TableSwap(SqlOverHttp sql, Endpoint host, StagingTables names) {
     this.sql = sql;
@@ -51,7 +51,7 @@ final class TableSwap {
    */
   void exchange(Party outgoing, Party incoming) throws SqlFailure, InterruptedException {
     moveAside(outgoing);
-    renamed = true;
+    mayHaveRenamed = true;
     install(incoming, outgoing, /* undoing= */ false);
   }
 
@@ -66,9 +66,9 @@ final class TableSwap {
     }
   }
 
-  /** Whether the table is known to have lost its name, if only for a moment. */
-  boolean hasRenamed() {
-    return renamed;
+  /** Whether the table may have lost its name, if only for a moment. */
+  boolean mayHaveRenamed() {
+    return mayHaveRenamed;
   }
 
   /** The names that late tables may have got. */
@@ -81,7 +81,11 @@ final class TableSwap {
       try {
         rename(names.table(), outgoing.name());
         return;
+      } catch (InterruptedException e) {
+        mayHaveRenamed = true;
+        throw e;
       } catch (SqlFailure e) {
+        mayHaveRenamed |= e.mayHaveRun();
         if (isAt(list(), outgoing.name(), outgoing)) {
           return;
         }
