@@ -297,8 +297,11 @@ final class RangeCommit {
       remains.set(Remains.Kind.KEEP_TABLES_AND_CLAIM);
       insertAndVerify(table);
     } catch (SqlFailure e) {
-      if (!isUnfinished() || lock.wasLost()) {
+      if (!isUnfinished()) {
         throw e; // the caller reports an unchanged table, or the lost lock
+      }
+      if (lock.wasLost()) {
+        throw lock.lostError(e);
       }
       throw new SfException(StagingSql.code(e), failure(e.describe(), backup), e);
     } catch (SfException e) {
@@ -306,7 +309,8 @@ final class RangeCommit {
         throw lock.lostError(e);
       }
       if (isUnfinished()) {
-        throw new SfException(e.code(), failure(e.detail(), backup), e);
+        // A check before a second try calls the table unchanged, but the first may have worked.
+        throw new SfException(e.code(), failure(target.reasonOf(e), backup), e.getCause());
       }
       throw e;
     }

@@ -29,6 +29,8 @@ final class TargetTable {
    */
   private static final Pattern INCIDENTAL = Pattern.compile("^[^(]*| CAPACITY [0-9]+");
 
+  private static final String RUN_AGAIN = ". Run the write again.";
+
   static final String ALTERED = "it was altered, dropped or recreated meanwhile";
 
   private final StagingSql db;
@@ -172,8 +174,20 @@ final class TargetTable {
   }
 
   SfException unchanged(ErrorCode code, String why, Throwable cause) {
+    return new SfException(code, unchangedPrefix() + why + RUN_AGAIN, cause);
+  }
+
+  /** An error's text, without the words by which {@link #unchanged} calls the table untouched. */
+  String reasonOf(SfException error) {
+    String text = error.detail();
+    if (text.startsWith(unchangedPrefix()) && text.endsWith(RUN_AGAIN)) {
+      return text.substring(unchangedPrefix().length(), text.length() - RUN_AGAIN.length());
+    }
+    return text;
+  }
+
+  private String unchangedPrefix() {
     String outcome = table == null ? "was not created" : "was not changed and keeps its rows";
-    return new SfException(
-        code, "table '%s' %s: %s. Run the write again.".formatted(name, outcome, why), cause);
+    return "table '%s' %s: ".formatted(name, outcome);
   }
 }
