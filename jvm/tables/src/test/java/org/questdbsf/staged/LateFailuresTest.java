@@ -1,0 +1,177 @@
+package org.questdbsf.staged;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.fixture.SqlGateway.Answer;
+import org.questdbsf.staged.server.TimeRanges;
+
+/** A failure that follows a change is not taken to mean that nothing has changed. */
+class LateFailuresTest extends WithDays {
+  private static final String RENAME = "RENAME TABLE";
+  private static final Answer REFUSAL = Answer.error(400, "Access denied");
+  private static final Answer LOST = new Answer(0, "");
+
+  private StagedWrite creation() throws InterruptedException {
+    var settings = SenderConfig.parse("ws::addr=" + gateway.endpoint() + ";").connectSettings();
+    StagedWrite write = StagedWrite.creating(settings, table, TableCreation.Rival.FAILS_IT, 60_000);
+    write.prepare();
+    write.create(
+        "CREATE TABLE %s (ts TIMESTAMP, k SYMBOL, v LONG) TIMESTAMP(ts) PARTITION BY DAY WAL"
+            .formatted(write.staging()));
+    return write;
+  }
+
+  private void commitSix(StagedWrite write) throws InterruptedException {
+    commit(write, "2026-01-12", 3, "b", 2);
+  }
+
+  private static boolean isHeartbeat(String query) {
+    return query.contains("long), maxUncommittedRows FROM") || query.contains("SET PARAM");
+  }
+
+  /** Runs a statement in place of the first rename, hangs up, and refuses the next statements. */
+  private void loseRename(String effect, int refusals) {
+    AtomicBoolean lost = new AtomicBoolean();
+    AtomicInteger left = new AtomicInteger(refusals);
+    gateway.rule =
+        query -> {
+          if (query.contains(RENAME) && !lost.getAndSet(true)) {
+            server.sql(effect);
+            return LOST;
+          }
+          return lost.get() && !isHeartbeat(query) && left.getAndDecrement() > 0 ? REFUSAL : null;
+        };
+  }
+
+  @Test
+  void aCreationKnowsItsOwnTable() throws Exception {
+    StagedWrite write = creation();
+    AtomicInteger renames = new AtomicInteger();
+    gateway.rule =
+        query -> {
+          if (!query.contains(RENAME)) {
+            return null;
+          }
+          if (renames.incrementAndGet() == 1) {
+            return LOST;
+          }
+          server.sql(StagingTables.rename(write.staging(), table)); // the first one arrives
+          return null;
+        };
+    commitSix(write);
+    assertSum(6);
+  }
+
+  @Test
+  void aCreationKnowsARivalAfterALostAnswer() throws Exception {
+    StagedWrite write = creation();
+    loseRename("CREATE TABLE " + table + " (v LONG)", 0);
+    assertRefused("already exists", () -> commitSix(write));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true", "false"})
+  void aCreationThatCannotLookHasAnUnknownOutcome(boolean renames) throws Exception {
+    StagedWrite write = creation();
+    String effect = renames ? StagingTables.rename(write.staging(), table) : "SELECT 1";
+    loseRename(effect, Integer.MAX_VALUE);
+    SfException error = assertThrows(SfException.class, () -> commitSix(write));
+    assertEquals(ErrorCode.OUTCOME_UNKNOWN, error.code(), error::getMessage);
+    assertTrue(error.getMessage().contains(write.staging()), error::getMessage);
+  }
+
+  @Test
+  void anOldTableThatWasNotCheckedIsCalledSo() throws Exception {
+    create("");
+    StagedWrite write = prepared(new Replaced.All());
+    gateway.answer("table_partitions('" + write.staging() + "_old')", REFUSAL);
+    commitSix(write);
+    assertWarned("could not be checked");
+    assertEquals(120L, value("SELECT sum(v) FROM " + write.staging() + "_old"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, 1", "false, 0"})
+  void aSuspendedOldTableStaysIfItsLogHidesAChange(boolean alters, long kept) throws Exception {
+    create("");
+    StagedWrite write = prepared(new Replaced.All());
+    onceBefore(
+        RENAME,
+        () -> {
+          server.sql("ALTER TABLE " + table + " SUSPEND WAL");
+          if (alters) {
+            server.sql("ALTER TABLE " + table + " SET TTL 900 DAYS");
+          }
+        });
+    commitSix(write);
+    String old = write.staging() + "_old";
+    assertEquals(kept, value("SELECT count() FROM tables() WHERE table_name = '" + old + "'"));
+    assertEquals(kept, warnings.size(), warnings::toString);
+  }
+
+  @Test
+  void aLostLockIsNotAskedForTwice() throws Exception {
+    create("");
+    StagedWrite write = prepared(new Replaced.Times(THIRD));
+    String claim = write.staging() + "_ready";
+    AtomicBoolean seenLost = new AtomicBoolean();
+    gateway.rewrite =
+        body -> {
+          if (wasSent(INSERT) && body.contains("_ready") && body.contains("dataset")) {
+            seenLost.set(true);
+          }
+          return body;
+        };
+    gateway.rule =
+        query -> {
+          if (query.contains(INSERT)) {
+            server.sql("DROP TABLE " + claim);
+            return REFUSAL;
+          }
+          return seenLost.get() ? REFUSAL : null;
+        };
+    assertRefused("another has taken over", () -> commitSix(write));
+  }
+
+  @Test
+  void aViewIsRefreshedAfterARenameThatWasNotConfirmed() throws Exception {
+    create("");
+    createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1d");
+    StagedWrite write = prepared(new Replaced.All());
+    loseRename(StagingTables.rename(table, write.staging() + "_old"), 1);
+    assertRefused("keeps its old rows", () -> commitSix(write));
+    assertTrue(wasSent("REFRESH MATERIALIZED VIEW"), warnings::toString);
+  }
+
+  @Test
+  void aSecondTryOfARemovalDoesNotCallTheTableUnchanged() throws Exception {
+    create("");
+    StagedWrite write = prepared(new Replaced.Times(THIRD));
+    write.readsTable(TimeRanges.all(), Map.of());
+    // The removal works, but it seems late, and another writer's row hides its effect.
+    gateway.restate =
+        query -> {
+          if (!wasSent(DROP) || !query.equals("SELECT cast(now() AS long)")) {
+            return query;
+          }
+          sql("INSERT INTO {} VALUES ('2026-01-12T05:30', 'c', 1000, '')");
+          return "SELECT " + Long.MAX_VALUE;
+        };
+    String message = assertThrows(SfException.class, () -> commitSix(write)).getMessage();
+    assertEquals(1096L, sumOf(""));
+    assertTrue(message.contains("may lack rows") && message.contains("since that read"), message);
+    assertFalse(message.contains("was not changed"), message);
+  }
+}
