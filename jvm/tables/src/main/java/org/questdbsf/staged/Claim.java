@@ -98,7 +98,7 @@ record Claim(
 
   /** Appends this version to the claim's table. Fails if another write has renamed that table. */
   void update(StagingSql db, String name) throws SqlFailure, InterruptedException {
-    db.repeatable("INSERT INTO %s %s".formatted(identifier(name), row()));
+    db.runRepeatable("INSERT INTO %s %s".formatted(identifier(name), row()));
   }
 
   /**

@@ -14,7 +14,7 @@ import org.slf4j.Logger;
  * duplicates.
  *
  * @param replaced the old rows that the write was to remove
- * @param plan how the write was to be committed; null if it did not get that far
+ * @param mayHaveBackup whether the write chose to back up the old rows
  * @param creates whether the write was to create the user's table, which takes no claim
  * @param committed whether the write has succeeded
  * @param mayGetRows whether killed tasks or lost connections may still deliver rows
@@ -23,7 +23,7 @@ record Cleanup(
     StagingSql db,
     StagingTables names,
     Replaced replaced,
-    Plan plan,
+    boolean mayHaveBackup,
     boolean creates,
     boolean committed,
     boolean mayGetRows) {
@@ -51,7 +51,7 @@ record Cleanup(
         cleanup.drop(names.claimTable());
       }
       if (dropsTables && replaced instanceof Replaced.All) {
-        cleanup.discard(plan == Plan.BACK_UP_AND_REPLACE ? names.backup() : names.copy());
+        cleanup.discard(mayHaveBackup ? names.backup() : names.copy());
       }
       if (dropsTables) {
         dropStaging(cleanup);

@@ -57,7 +57,7 @@ final class Heartbeat {
     long serverMicros = (Long) own.get(0).get(0);
     Object maxUncommittedRows = own.get(0).get(1);
     // Setting a parameter to its present value changes nothing, but logs a transaction.
-    db.repeatable(
+    db.runRepeatable(
         statement("ALTER TABLE %s SET PARAM maxUncommittedRows = ", staging) + maxUncommittedRows);
     return serverMicros;
   }

@@ -14,7 +14,6 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
-import org.questdbsf.staged.server.Views;
 import org.slf4j.Logger;
 
 /**
@@ -41,16 +40,10 @@ import org.slf4j.Logger;
 final class Leftovers {
   private static final Logger LOG = EscapingLogger.of(Leftovers.class);
 
-  /**
-   * When another write's staging table was looked at, and how many transactions its log had then.
-   */
-  private record Seen(long millis, long logged) {}
-
   private final StagingSql db;
   private final StagingTables own;
 
-  /** For each other write, the observation from which its silence is measured. */
-  private final Map<StagingTables, Seen> seen = new LinkedHashMap<>();
+  private final HeartbeatWatch heartbeats;
 
   /** The claims of dead writes whose rows are kept. */
   private final Map<StagingTables, Claim> kept = new LinkedHashMap<>();
@@ -64,6 +57,7 @@ final class Leftovers {
   Leftovers(StagingSql db, StagingTables own) {
     this.db = db;
     this.own = own;
+    this.heartbeats = new HeartbeatWatch(db);
   }
 
   /**
@@ -87,17 +81,17 @@ final class Leftovers {
     foundAny |= !tables.isEmpty();
     List<Claim> live = new ArrayList<>();
     for (StagingTables other : StagingTables.owners(own.table(), tables)) {
-      if (!seen.containsKey(other)) {
-        seen.put(other, observe(other));
+      if (!heartbeats.observed().contains(other)) {
+        heartbeats.observe(other);
       }
       String claimTable = other.claimIn(tables).orElse(null);
       if (claimTable != null) {
-        boolean isDead = watchForDeath(other, claimTable);
+        boolean isDead = heartbeats.watchForDeath(other, claimTable);
         if (isDead) {
           takeOver(other, claimTable);
           return Optional.empty();
         }
-        seen.put(other, observe(other));
+        heartbeats.observe(other);
         Optional<Claim> claim = Claim.load(db, other.claimTable(), other.staging());
         if (claim.isEmpty()) { // released, not yet filled, or renamed by a takeover
           return Optional.empty();
@@ -116,33 +110,11 @@ final class Leftovers {
     return tables;
   }
 
-  private Seen observe(StagingTables other) throws SqlFailure, InterruptedException {
-    return new Seen(db.millis(), db.logged(other.staging()));
-  }
-
-  /**
-   * Blocks until it is clear whether another write is dead. Returns false as soon as its heartbeat
-   * shows or the given table is gone, and true once the silence has lasted too long. An outage
-   * silences every write, so a write always gets the time of two more beats.
-   */
-  private boolean watchForDeath(StagingTables other, String table)
+  private void takeOver(StagingTables other, String claimTable)
       throws SqlFailure, InterruptedException {
-    Seen first = seen.get(other);
-    long millisLeft =
-        Math.max(
-            Heartbeat.SILENCE_MILLIS - (db.millis() - first.millis), 2 * Heartbeat.BEAT_MILLIS);
-    while (true) {
-      long asked = db.millis();
-      boolean hasBeaten = db.logged(other.staging()) != first.logged;
-      if (hasBeaten || db.find(table).isEmpty()) {
-        return false;
-      }
-      // A slow answer counts as one poll at most, so a stalled server makes no write look dead.
-      millisLeft -= StagingSql.POLL_MILLIS + Math.min(db.millis() - asked, StagingSql.POLL_MILLIS);
-      if (millisLeft <= 0) {
-        return true;
-      }
-      db.clock().sleep(StagingSql.POLL_MILLIS);
+    Takeover.Outcome outcome = new Takeover(db, heartbeats, other).run(claimTable);
+    if (outcome == Takeover.Outcome.DROPPED) {
+      dead.add(other);
     }
   }
 
@@ -153,131 +125,6 @@ final class Leftovers {
       kept.put(other, claim.get());
     } else {
       drop(other);
-    }
-  }
-
-  /** Renames a claim's table. Of several writes that try this, only one write gets true. */
-  private boolean tryRename(String claim, String to) throws SqlFailure, InterruptedException {
-    try {
-      db.rows(StagingTables.rename(claim, to));
-      return true;
-    } catch (SqlFailure e) {
-      db.clock().sleep(StagingSql.POLL_MILLIS); // another write's rename may hold the table
-      if (db.find(claim).isPresent()) {
-        throw e;
-      }
-      return false;
-    }
-  }
-
-  /** Takes the claim from a dead write, finishes that write, and then drops or keeps the claim. */
-  private void takeOver(StagingTables other, String claimTable)
-      throws SqlFailure, InterruptedException {
-    String taken = other.nextClaimName(claimTable);
-    // Running inserts read the claim's table, which cannot be renamed meanwhile.
-    db.awaitInsertsFrom(other.staging());
-    boolean wonTakeover = tryRename(claimTable, taken);
-    if (!wonTakeover) {
-      return;
-    }
-    boolean hasWoken = db.logged(other.staging()) != seen.get(other).logged;
-    // Beat on the dead write's behalf, so that no third write takes the claim from this one.
-    Heartbeat heartbeat = new Heartbeat();
-    heartbeat.start(db, other.staging());
-    try {
-      if (hasWoken) {
-        // The write had only stalled. Its new beat allows it to drop partitions until a deadline,
-        // which passes within this time.
-        db.clock().sleep(Heartbeat.SILENCE_MILLIS);
-      }
-      db.awaitInsertsFrom(other.staging());
-      Claim claim = Claim.load(db, taken, other.staging()).orElse(null);
-      boolean removes = claim != null && claim.removes();
-      if (removes) {
-        finish(other, claim, taken);
-      }
-      // A replacement that never began, or had no new rows, owes the target nothing. An append's
-      // claim is always kept, because its outcome is unknown; see requireNotRepeated.
-      boolean tableLacksNoRow = removes && (!claim.begun() || claim.rows().count() == 0);
-      if (tableLacksNoRow) {
-        db.drop(taken);
-        dead.add(other);
-      } else {
-        tryRename(taken, other.kept());
-      }
-    } finally {
-      heartbeat.stop();
-    }
-  }
-
-  /**
-   * Inserts the rows of a dead write into the times which that write has left empty. Nothing is
-   * removed, because other writers may have written there since.
-   */
-  private void finish(StagingTables other, Claim claim, String taken)
-      throws SqlFailure, InterruptedException {
-    TableDescription table = db.find(own.table()).orElse(null);
-    if (table == null) {
-      return;
-    }
-    if (claim.begun()) {
-      // After a server's crash, both tables may still be replaying their logs. findAtFloor
-      // describes a table only once it has all transactions that this write has seen applied.
-      db.awaitApplied(other.staging());
-      db.awaitApplied(table.name());
-      table = db.findAtFloor(table.name()).orElse(table);
-    }
-    boolean isSameTable = claim.identity().equals(table.identity());
-    if (claim.begun() && isSameTable && canFill(table, claim.rows())) {
-      refill(other, claim, table, taken);
-    }
-    // Refresh the materialized views, as the dead write would have. The target is another table if
-    // that write got as far as renaming its staging table into place.
-    boolean changed = claim.begun() || !isSameTable;
-    if (changed || !claim.views().isEmpty()) {
-      new Views(db, table.name(), text -> LOG.warn("{}", text))
-          .revive(claim.views(), changed ? claim.times() : TimeRanges.none(), claim.change());
-    }
-  }
-
-  /** Copies the missing rows, and drops the dead write's rows if all are known to have arrived. */
-  private void refill(StagingTables other, Claim claim, TableDescription table, String taken)
-      throws SqlFailure, InterruptedException {
-    RowCopy copy = new RowCopy(db, claim.rows(), table, taken);
-    long present = db.count(table, claim.times());
-    boolean removalMayHaveRun = present == 0 || present != claim.before();
-    if (removalMayHaveRun) {
-      fill(copy, claim.times());
-    }
-    if (present != 0) {
-      return; // a count could not tell the new rows from those that were there
-    }
-    boolean isApplied = db.awaitApplied(table.name());
-    boolean isRefilled =
-        isApplied && copy.hasArrived(claim.times(), db.count(table, claim.times()));
-    if (isRefilled) {
-      db.discard(other.backup());
-      db.discard(other.staging());
-    }
-  }
-
-  private boolean canFill(TableDescription table, NewRows rows)
-      throws SqlFailure, InterruptedException {
-    boolean hasAllColumns =
-        db.findAtFloor(rows.staging()).filter(staging -> staging.keepsColumnsOf(table)).isPresent();
-    return hasAllColumns && rows.areStaged(db, table);
-  }
-
-  private void fill(RowCopy copy, TimeRanges times) throws SqlFailure, InterruptedException {
-    TableDescription table = copy.into();
-    for (TimeRanges part : copy.rows().parts(times)) {
-      if (db.count(table, part) == 0) {
-        LOG.warn(
-            "An earlier write left table '{}' without rows {}; its new rows are inserted now.",
-            table.name(),
-            part);
-        copy.fill(part);
-      }
     }
   }
 
@@ -347,7 +194,7 @@ final class Leftovers {
     }
     Set<String> tables = listOthersTables();
     Set<String> running = new HashSet<>();
-    for (StagingTables other : seen.keySet()) {
+    for (StagingTables other : heartbeats.observed()) {
       if (kept.containsKey(other)) {
         if (replaced.covers(kept.get(other).times())) {
           drop(other);
@@ -376,7 +223,7 @@ final class Leftovers {
       if (!tables.contains(name) || !isObsolete(name, replaced)) {
         continue;
       }
-      boolean isDead = dead.contains(other) || watchForDeath(other, name);
+      boolean isDead = dead.contains(other) || heartbeats.watchForDeath(other, name);
       if (isDead) {
         LOG.warn(
             "Dropping table '{}', which a dead write to table '{}' has left.", name, own.table());
@@ -397,7 +244,7 @@ final class Leftovers {
   private boolean isObsolete(String name, TimeRanges replaced)
       throws SqlFailure, InterruptedException {
     db.awaitApplied(name); // after a crash, a dropped column may show until the log is replayed
-    TableDescription table = db.findAtFloor(name).orElse(null);
+    TableDescription table = db.findAfterReplay(name).orElse(null);
     if (table == null) {
       return false;
     }

@@ -5,8 +5,8 @@ import java.util.Set;
 /**
  * The ways to commit a staged write, which has collected its new rows in a temporary staging table
  * and must now move them to the user's table. {@link #of} chooses the way, and {@link StagedWrite}
- * carries it out. The "replaced times" are the ranges of the designated timestamp whose old rows
- * must go.
+ * or {@link OverwriteCommit} carries it out. The "replaced times" are the ranges of the designated
+ * timestamp whose old rows must go.
  */
 enum Plan {
   /** There is no row to add, and none to remove. */
@@ -67,6 +67,12 @@ enum Plan {
     IF_NOT_EXISTS,
     /** The statement may have been meant for a table that exists, as a {@code saveAsTable} is. */
     MAY_JOIN
+  }
+
+  static void addIf(Set<Fact> facts, Fact fact, boolean holds) {
+    if (holds) {
+      facts.add(fact);
+    }
   }
 
   /** Chooses the plan. */

@@ -42,7 +42,7 @@ record RowCopy(StagingSql db, NewRows rows, TableDescription into, String claim)
     String insert =
         "INSERT ATOMIC INTO %s (%s) SELECT %s FROM %s"
             .formatted(identifier(into.name()), columns(Sql::identifier), columns(values), source);
-    db.atFloors(insert); // waits for such a replay, and never repeats an insert that may have run
+    db.runAfterReplay(insert); // never repeats an insert that may have run
   }
 
   private String columns(UnaryOperator<String> asSql) {

@@ -1,6 +1,7 @@
 package org.questdbsf.staged;
 
-import java.time.Instant;
+import static org.questdbsf.staged.Plan.addIf;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumSet;
@@ -49,32 +50,34 @@ public final class StagedWrite {
   private final Remains remains = new Remains(); // which temporary tables close() must keep
   private final Heartbeat heartbeat = new Heartbeat();
   private final List<String> notes = new ArrayList<>();
-  private StagingTables names;
-  private Staging staging; // null until the staging table is created, and for a DELETE
+  private Consumer<String> warnings = text -> LOG.warn("{}", text);
 
-  // Null until prepare() has chosen the host.
+  // The request. It changes if a dynamic overwrite finds a table without days, or if a creation
+  // finds that another writer, a rival, has created the table first.
+  private Replaced replaced;
+  private Plan.Aim aim; // follows from `replaced`, unless the write defines the table
+  private TableCreation.Rival rival; // how a creation treats a rival; null for other writes
+
+  // Set by prepare().
   private StagingSql db;
   private Leftovers leftovers; // the temporary tables of other writes to the target
+  private boolean refused; // some host has answered with an error
 
-  // Null until prepare(). Only useTarget() sets these, so all refer to the same table.
-  private TargetTable target;
-  private ReadRows read; // what the job reads from the target itself
-  private Views views;
-  private RangeLock lock;
-  private RangeCommit range; // changes the target in place
+  // Set by useTarget(): in prepare(), and again for a rival's table.
+  private StagingTables names; // until then, with the target's name as the user spelled it
+  private CommitContext context;
 
-  private Consumer<String> warnings = text -> LOG.warn("{}", text);
-  private TableCreation.Rival rival; // what a creation does if its name is taken; else null
-  private Plan.Aim aim; // follows from `replaced`, unless the write defines the table
-  private Plan plan; // null until the commit
-  private Replaced replaced;
-  private Numbering numbering = Numbering.NONE;
-  private FreshIds freshIds; // null unless the tasks generate UUIDs for null keys
+  // Set before the tasks run.
+  private Staging staging; // null until create() or open()
   private boolean isLikeTarget; // an overwrite's staging table has the target's definition
-  private boolean refused; // some host has answered prepare() with an error
+  private Numbering numbering = Numbering.NONE;
   private boolean serverTime; // the rows get their timestamps from the server
-  private boolean committed; // the commit or the DELETE has succeeded
+  private FreshIds freshIds; // null unless the tasks generate UUIDs for null keys
+
+  // How far the write has come, for close().
   private boolean mayGetRows; // killed tasks or lost connections may still deliver rows
+  private OverwriteCommit overwrite; // null unless the commit of an overwrite has begun
+  private boolean committed; // the commit or the DELETE has succeeded
 
   /**
    * Touches no server yet.
@@ -91,8 +94,8 @@ public final class StagedWrite {
       String table,
       Replaced replaced,
       long timeoutMillis,
-      EngineContext context) {
-    this.sql = new SqlOverHttp(servers, context).with(Retry.within(timeoutMillis));
+      EngineContext engine) {
+    this.sql = new SqlOverHttp(servers, engine).with(Retry.within(timeoutMillis));
     this.hosts = servers.endpoints();
     this.timeoutMillis = timeoutMillis;
     setReplaced(replaced);
@@ -116,8 +119,8 @@ public final class StagedWrite {
       String table,
       TableCreation.Rival rival,
       long timeoutMillis,
-      EngineContext context) {
-    StagedWrite write = new StagedWrite(servers, table, new Replaced.All(), timeoutMillis, context);
+      EngineContext engine) {
+    StagedWrite write = new StagedWrite(servers, table, new Replaced.All(), timeoutMillis, engine);
     write.aim = Plan.Aim.CREATE;
     write.rival = rival;
     return write;
@@ -181,7 +184,7 @@ public final class StagedWrite {
       useTarget(creates() ? TargetTable.absent(db, table()) : TargetTable.existing(db, table()));
       // A dynamic overwrite (Touched) replaces the days that get new rows. A table without a
       // visible time column has no days, so all its rows are replaced.
-      if (replaced instanceof Replaced.Touched && DynamicMode.isTimeless(target.table())) {
+      if (replaced instanceof Replaced.Touched && DynamicMode.isTimeless(target().table())) {
         setReplaced(new Replaced.All());
       }
       checkEarly();
@@ -197,19 +200,22 @@ public final class StagedWrite {
   }
 
   private void useTarget(TargetTable found) {
-    target = found;
-    names = new StagingTables(target.name(), staging());
-    read = new ReadRows(db, target);
-    views = new Views(db, table(), this::note);
-    lock = new RangeLock(db, target, names, leftovers);
-    range = new RangeCommit(db, target, names, lock, read, views, remains, this::note);
+    names = new StagingTables(found.name(), staging());
+    ReadRows read = new ReadRows(db, found);
+    Views views = new Views(db, table(), this::note);
+    RangeLock lock = new RangeLock(db, found, names, leftovers);
+    context = new CommitContext(db, found, names, lock, read, views, remains, this::note);
+  }
+
+  private TargetTable target() {
+    return context.target();
   }
 
   /** Refuses, before any task runs, a write that would destroy rows which it does not replace. */
   private void checkEarly() throws SqlFailure, InterruptedException {
-    if (replaced instanceof Replaced.Times times && !target.upserts()) {
+    if (replaced instanceof Replaced.Times times && !target().upserts()) {
       // Without an upsert, whole partitions are dropped. This throws if they hold other rows too.
-      target.partitions().holding(times.ranges(), /* zone= */ null);
+      target().partitions().holding(times.ranges(), /* zone= */ null);
     } else if (aim == Plan.Aim.REPLACE_ALL) {
       TableOverwrite.requireNoneDetached(db, table());
     }
@@ -240,8 +246,9 @@ public final class StagedWrite {
    */
   public void readsTable(TimeRanges times, Map<String, Long> earlier) throws InterruptedException {
     try {
-      leftovers.requireWhole(target, times);
-      read.remember(replaced, replaced instanceof Replaced.All ? TimeRanges.all() : times, earlier);
+      leftovers.requireWhole(target(), times);
+      TimeRanges guarded = replaced instanceof Replaced.All ? TimeRanges.all() : times;
+      context.read().remember(replaced, guarded, earlier);
     } catch (SqlFailure e) {
       throw unchanged(e);
     }
@@ -264,8 +271,8 @@ public final class StagedWrite {
     if (staging == null) {
       remains.set(Remains.Kind.DROP_ALL);
       try {
-        staging = new Staging(db, target, names, statement);
-        isLikeTarget = aim == Plan.Aim.REPLACE_ALL && target.isLike(staging());
+        staging = new Staging(db, target(), names, statement);
+        isLikeTarget = aim == Plan.Aim.REPLACE_ALL && target().isLike(staging());
       } catch (SqlFailure e) {
         throw notStaged(wasAnswered(e), e.getMessage());
       }
@@ -313,7 +320,7 @@ public final class StagedWrite {
   }
 
   private TableDescription definition() {
-    return staging == null ? target.table() : staging.created();
+    return staging == null ? target().table() : staging.created();
   }
 
   /** Readies the staging table for the tasks. */
@@ -354,7 +361,7 @@ public final class StagedWrite {
     addIf(facts, Plan.Fact.NAME_TAKEN, !gotName);
     addIf(facts, Plan.Fact.IF_NOT_EXISTS, rival == TableCreation.Rival.IS_LEFT_ALONE);
     addIf(facts, Plan.Fact.MAY_JOIN, rival != TableCreation.Rival.FAILS_IT);
-    plan = Plan.of(aim, facts);
+    Plan plan = Plan.of(aim, facts);
     String alreadyExists =
         "table '%s' already exists: another writer created it while this statement ran"
             .formatted(table());
@@ -397,88 +404,20 @@ public final class StagedWrite {
     return times;
   }
 
-  private static void addIf(Set<Plan.Fact> facts, Plan.Fact fact, boolean holds) {
-    if (holds) {
-      facts.add(fact);
-    }
-  }
-
   /** Commits a write to a table that exists, and returns the replaced times. */
   private TimeRanges changeTable(NewRows rows) throws SqlFailure, InterruptedException {
-    TimeRanges times = replaced instanceof Replaced.All ? TimeRanges.all() : TimeRanges.none();
-    DynamicMode mode = null;
-    if (replaced instanceof Replaced.Times given) {
-      times = given.ranges();
-      staging.requireWithin(rows, times);
-    } else if (rows.count() > 0 && replaced instanceof Replaced.Touched touched) {
-      mode = new DynamicMode(db, target.table(), touched);
-      times = mode.times(rows.from(target.table(), staging.span()));
+    if (aim != Plan.Aim.ADD_ROWS) {
+      overwrite = new OverwriteCommit(context, aim, staging, rows, heartbeat);
+      return overwrite.run(replaced, freshIds, isLikeTarget);
     }
-    plan = Plan.of(aim, lockAndGatherFacts(times, rows));
-    switch (plan) {
-      case APPEND -> {
-        // A creation that has turned into an append was never promised a single transaction.
-        boolean atomic = rival == null;
-        range.append(staging, rows, leftovers, serverTime, atomic);
-      }
-      case UPSERT -> range.upsert(staging);
-      case FILL, REMOVE_AND_INSERT ->
-          range.replaceTimes(staging, mode == null ? null : mode.mode().days());
-      case BACK_UP_AND_REPLACE -> {
-        overwrite().backUp();
-        range.replaceAllAfterBackup(staging);
-      }
-      case SWAP -> swap(rows);
-      default -> {} // NOTHING; the plans of a creation do not get here
-    }
-    if (mode != null) {
-      warnOfColumn(mode, times);
-    }
-    return times;
-  }
-
-  /** Takes the lock on the replaced times, so that the facts hold until the plan has run. */
-  private Set<Plan.Fact> lockAndGatherFacts(TimeRanges times, NewRows rows)
-      throws SqlFailure, InterruptedException {
     Set<Plan.Fact> facts = EnumSet.noneOf(Plan.Fact.class);
     addIf(facts, Plan.Fact.HAS_NEW_ROWS, rows.count() > 0);
-    if (!times.isEmpty()) {
-      range.lockTimes(times, rows);
-      addIf(facts, Plan.Fact.HAS_OLD_ROWS, range.oldRowCount() > 0);
-      boolean mayUpsert = aim != Plan.Aim.REDEFINE && rows.count() > 0;
-      addIf(facts, Plan.Fact.KEYS_COVER, mayUpsert && range.prepareUpsert(staging, freshIds));
-      addIf(
-          facts, Plan.Fact.SWAP_LOSES_NOTHING, isLikeTarget && target.belongings(views).isEmpty());
+    if (Plan.of(aim, facts) == Plan.APPEND) {
+      // A creation that has turned into an append was never promised a single transaction.
+      boolean atomic = rival == null;
+      new RangeAppend(context).run(staging, rows, leftovers, serverTime, atomic);
     }
-    return facts;
-  }
-
-  private TableOverwrite overwrite() {
-    return new TableOverwrite(db, target, read, names, remains, this::note);
-  }
-
-  private void swap(NewRows rows) throws SqlFailure, InterruptedException {
-    List<String> lostWithOldTable = aim == Plan.Aim.REDEFINE ? target.belongings(views) : List.of();
-    TableDescription finished = staging.finish(rows);
-    List<String> rebuildable = views.before(range.claim().change(), TimeRanges.all());
-    // Store in the claim which views to refresh, in case this write dies during the swap.
-    lock.announce(range.claim().invalidating(rebuildable));
-    heartbeat.stop();
-    overwrite().commit(finished, () -> views.after(rebuildable));
-    if (!lostWithOldTable.isEmpty()) {
-      note(
-          "Table '%s' has a new definition, so a new table has taken its name. That ends %s; set these up again."
-              .formatted(table(), String.join(" and ", lostWithOldTable)));
-    }
-  }
-
-  /** Warns if a dynamic overwrite took its days from a column that the user never chose. */
-  private void warnOfColumn(DynamicMode mode, TimeRanges times) throws InterruptedException {
-    try {
-      mode.warning(times, range.oldRowCount()).ifPresent(this::note);
-    } catch (SqlFailure | SfException e) { // the write has succeeded
-      LOG.warn("Cannot tell who chose the time of table '{}': {}", table(), e.getMessage());
-    }
+    return TimeRanges.none();
   }
 
   /**
@@ -490,24 +429,7 @@ public final class StagedWrite {
   public void delete(boolean savesHistory) throws InterruptedException {
     TimeRanges times = ((Replaced.Times) replaced).ranges();
     try {
-      boolean hasRows = db.count(target.table(), times) > 0;
-      // Even if the times are empty now, a live write may be about to fill them.
-      boolean needsLock = hasRows || !leftovers.recoverAndListLiveClaims().isEmpty();
-      if (needsLock) {
-        remains.set(Remains.Kind.DROP_ALL);
-        boolean hasStaging = target.table().walEnabled() && tryCreateBareStaging();
-        if (hasStaging) {
-          heartbeat.start(db, staging());
-        } else {
-          remains.set(Remains.Kind.NO_CLEANUP);
-          lock.doWithoutClaim();
-        }
-        plan = Plan.of(aim, lockAndGatherFacts(times, NewRows.none(staging())));
-        if (plan == Plan.REMOVE_AND_INSERT) {
-          boolean lacksLowerBound = times.contains(Instant.EPOCH);
-          range.delete(savesHistory && lacksLowerBound);
-        }
-      }
+      new RangeDelete(context, leftovers, heartbeat).run(times, savesHistory);
       sweep(times);
       committed = true;
     } catch (SqlFailure e) {
@@ -517,28 +439,12 @@ public final class StagedWrite {
     }
   }
 
-  /**
-   * Creates an empty staging table, which a DELETE needs only for its heartbeat. Returns false if
-   * the server refuses: a DELETE must also work for a login that may create no table, and on a full
-   * disk.
-   */
-  private boolean tryCreateBareStaging() throws SqlFailure, InterruptedException {
-    try {
-      db.once().create(staging(), names.createBare());
-      return true;
-    } catch (SqlFailure e) {
-      if (!wasAnswered(e)) {
-        throw e;
-      }
-      LOG.info("Deleting from table '{}' without a claim: {}", table(), e.describe());
-      return false;
-    }
-  }
-
+  /** The error for a statement that failed before this write changed the target's rows. */
   private SfException unchanged(SqlFailure e) throws InterruptedException {
+    RangeLock lock = context.lock();
     return lock.wasLost()
         ? lock.lostError(e)
-        : target.unchanged(StagingSql.code(e), e.describe(), e);
+        : target().unchanged(StagingSql.code(e), e.describe(), e);
   }
 
   /** Drops what dead writes have left. Never throws, because this write has succeeded. */
@@ -575,6 +481,7 @@ public final class StagedWrite {
    */
   public void close() {
     heartbeat.stop();
-    new Cleanup(db, names, replaced, plan, creates(), committed, mayGetRows).run(remains);
+    boolean mayHaveBackup = overwrite != null && overwrite.mayHaveBackup();
+    new Cleanup(db, names, replaced, mayHaveBackup, creates(), committed, mayGetRows).run(remains);
   }
 }

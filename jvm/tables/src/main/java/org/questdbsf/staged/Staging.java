@@ -4,18 +4,13 @@ import static org.questdbsf.metadata.Sql.identifier;
 import static org.questdbsf.staged.server.StagingSql.statement;
 
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
@@ -26,11 +21,13 @@ import org.questdbsf.staged.server.TimeRanges;
 /**
  * The staging table of a running write: a temporary table that collects the rows of Spark's tasks
  * before they are moved to the user's table, the target. This class creates it, works out which of
- * its rows are valid, and checks that the target can take them.
+ * its rows are valid, and prepares the tables for the move.
  *
  * <p>Tasks may be retried and rows resent, so the table gets a hidden column, {@link
- * Numbering#COLUMN}, which holds each row's task attempt and its number within the attempt. Only
- * rows of committed attempts are valid, each once.
+ * Numbering#COLUMN}, which never reaches the target. Only rows of committed task attempts are
+ * valid, each once. In the mode {@code ROWS} the column holds a row's attempt and its number within
+ * the attempt. In {@code ATTEMPTS} it holds only the attempt, because the table's keys tell the
+ * rows apart. In {@code NONE} there is no such column, and the rows are not "numbered".
  *
  * <p>Call {@link #addHiddenColumn} before the tasks run, and {@link #awaitRows} after them. Then
  * either the rows are copied into the target, or {@link #finish} makes a table that can take the
@@ -40,8 +37,6 @@ import org.questdbsf.staged.server.TimeRanges;
 final class Staging {
   /** Bounds a transaction, which a server holds in memory during the merge. */
   private static final long TRANSACTION_BYTES = 512L << 20;
-
-  static final String LOST = "the server has lost rows of the staging table";
 
   private final StagingSql db;
   private final StagingTables names;
@@ -56,6 +51,7 @@ final class Staging {
   /** The staging table once all rows are applied; null before {@link #awaitRows}. */
   private TableDescription table;
 
+  /** Set by {@link #addHiddenColumn}, and reset by {@link #retarget} as the column is gone. */
   private Numbering numbering = Numbering.NONE;
 
   /** Whether numbered rows get their timestamps from the server. */
@@ -66,12 +62,9 @@ final class Staging {
 
   /**
    * Whether the table may hold invalid rows or duplicate keys, so that {@link #finish} must copy
-   * the valid rows.
+   * the valid rows. Set by {@link #awaitRows}.
    */
   private boolean needsCopy;
-
-  /** The staged rows of one task attempt, with their first and last stored timestamp. */
-  private record Attempt(Object id, long rows, long first, long last) {}
 
   /**
    * Creates the staging table with the statement {@code create}, or like the target if there is no
@@ -105,7 +98,7 @@ final class Staging {
     numbering = how;
     if (numbering != Numbering.NONE) {
       serverTime = timedByServer;
-      db.repeatable(
+      db.runRepeatable(
           statement("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s LONG", name, Numbering.COLUMN));
       Set<String> keys = new LinkedHashSet<>(created.dedupKeys());
       keys.addAll(List.of(created.designated().orElseThrow(), Numbering.COLUMN));
@@ -122,7 +115,7 @@ final class Staging {
       throws SqlFailure, InterruptedException {
     String list = keys.stream().map(Sql::identifier).collect(Collectors.joining(","));
     String mode = target.skipsKeys() ? "SKIP" : "UPSERT";
-    db.repeatable(
+    db.runRepeatable(
         statement("ALTER TABLE %s DEDUP ", tableName)
             + (keys.isEmpty() ? "DISABLE" : "ENABLE %s KEYS(%s)".formatted(mode, list)));
   }
@@ -136,7 +129,7 @@ final class Staging {
     if (!db.awaitApplied(tableName)) {
       throw target.unchanged("the server did not apply the new rows (see its log)");
     }
-    TableDescription now = db.findAtFloor(tableName).orElse(null);
+    TableDescription now = db.findAfterReplay(tableName).orElse(null);
     // If the staging table is dropped, a task's next row makes the server create another table of
     // that name, which lacks the earlier rows.
     boolean wasRecreated =
@@ -152,48 +145,42 @@ final class Staging {
     table = requireApplied(name);
     Set<Long> committed = sent.tasks().stream().map(Numbering::attempt).collect(Collectors.toSet());
     boolean numbered = numbering != Numbering.NONE;
-    List<Attempt> staged = stagedAttempts(numbered);
-    List<Attempt> valid =
-        staged.stream().filter(attempt -> !numbered || committed.contains(attempt.id())).toList();
-    long count = valid.stream().mapToLong(Attempt::rows).sum();
-    boolean tasksOverlap = extendSpan(valid);
-
-    boolean hasFailedAttempts = valid.size() < staged.size();
-    boolean filtersAttempts =
-        numbered && (sent.repeated() || hasFailedAttempts || count > sent.rows());
-    // The hidden column is a key too, so equal keys of two tasks have not been merged. With the
-    // server's times it differs for every row, so not even those of one task have.
-    boolean mayHaveDuplicateKeys = !created.dedupKeys().isEmpty() && (tasksOverlap || serverTime);
-    needsCopy |= filtersAttempts || mayHaveDuplicateKeys;
-
+    StagedAttempts found = StagedAttempts.read(db, table, numbered, committed);
+    span = found.span();
+    boolean mayHaveInvalidRows =
+        sent.repeated() || found.hasFailedAttempts() || found.validRows() > sent.rows();
+    boolean filtersAttempts = numbered && mayHaveInvalidRows;
+    needsCopy = filtersAttempts || mayHaveDuplicateKeys(found);
     List<Long> attemptFilter = filtersAttempts ? List.copyOf(committed) : List.of();
-    // The server stamps a resent row with a new time, so the row is staged twice. Such rows are
-    // counted again, by a query that takes one copy of each. They are copied in one transaction,
-    // because a cut between the two times would let both copies through.
-    boolean restamped = filtersAttempts && serverTime;
-    if (restamped) {
-      NewRows uncounted = new NewRows(name, attemptFilter, restamped, count, List.of());
-      count = db.count(uncounted.from(table, TimeRanges.all()));
+    if (filtersAttempts && serverTime) {
+      return restampedRows(sent, attemptFilter);
     }
+    long count = found.validRows();
     requireCountMatches(sent, count);
-    List<Instant> cuts = restamped ? List.of() : cuts(count, sent.bytes());
-    return new NewRows(name, attemptFilter, restamped, count, cuts);
+    return new NewRows(
+        name, attemptFilter, /* restamped= */ false, count, cuts(count, sent.bytes()));
   }
 
   /**
-   * Extends {@link #span} over attempts that are sorted by their first time. Returns whether any of
-   * them overlap in time.
+   * The hidden column is a key too, so equal keys of two tasks have not been merged. With the
+   * server's times it differs for every row, so not even those of one task have.
    */
-  private boolean extendSpan(List<Attempt> attempts) {
-    boolean overlap = false;
-    for (Attempt attempt : attempts) {
-      Instant first = TimeRanges.time(attempt.first(), table);
-      Instant endExclusive = TimeRanges.time(attempt.last() + 1, table);
-      overlap |= span.contains(first);
-      Instant start = span.isEmpty() ? first : span.start();
-      span = span.or(TimeRanges.of(start, endExclusive));
-    }
-    return overlap;
+  private boolean mayHaveDuplicateKeys(StagedAttempts found) {
+    return !created.dedupKeys().isEmpty() && (found.tasksOverlap() || serverTime);
+  }
+
+  /**
+   * Selects rows that may be staged twice, because the server gives a resent row a new time. They
+   * are counted again, by a query that takes one copy of each. They are copied in one transaction,
+   * because a cut between the two times would let both copies through.
+   */
+  private NewRows restampedRows(Committed sent, List<Long> attempts)
+      throws SqlFailure, InterruptedException {
+    List<Instant> noCuts = List.of();
+    NewRows uncounted = new NewRows(name, attempts, /* restamped= */ true, /* count= */ 0, noCuts);
+    long count = db.count(uncounted.from(table, TimeRanges.all()));
+    requireCountMatches(sent, count);
+    return new NewRows(name, attempts, /* restamped= */ true, count, noCuts);
   }
 
   private void requireCountMatches(Committed sent, long count) {
@@ -210,23 +197,6 @@ final class Staging {
    */
   private boolean mayHaveFewerRows(Committed sent) {
     return !created.dedupKeys().isEmpty() || sent.mayDrop() || table.ttl().isPresent();
-  }
-
-  /** The attempts that have rows, by their first time. Unnumbered rows count as one attempt. */
-  private List<Attempt> stagedAttempts(boolean numbered) throws SqlFailure, InterruptedException {
-    String time = "s." + identifier(table.designated().orElseThrow());
-    String query =
-        "SELECT %s, count(), cast(min(%s) AS long), cast(max(%s) AS long) FROM %s s"
-            .formatted(numbered ? Numbering.ATTEMPT : "0", time, time, identifier(name));
-    List<Attempt> found = new ArrayList<>();
-    for (List<Object> row : db.readAtFloors(query)) { // waits out a log replay after a crash
-      long rows = (Long) row.get(1);
-      if (rows != 0) {
-        found.add(new Attempt(row.get(0), rows, (Long) row.get(2), (Long) row.get(3)));
-      }
-    }
-    found.sort(Comparator.comparingLong(Attempt::first));
-    return found;
   }
 
   /**
@@ -253,68 +223,9 @@ final class Staging {
     return span;
   }
 
-  /** Refuses to go on if rows have left the staging table's log, as in a power cut. */
-  void requireWhole(NewRows rows) throws SqlFailure, InterruptedException {
-    if (!rows.areStaged(db, table)) {
-      throw target.unchanged(LOST);
-    }
-  }
-
-  /** Refuses rows that are not within the times which the write replaces. */
-  void requireWithin(NewRows rows, TimeRanges times) throws SqlFailure, InterruptedException {
-    long outside = countIn(rows, times.not());
-    if (outside > 0) {
-      throw new SfException(
-          ErrorCode.VALUE_INVALID,
-          ("%s new rows are outside the range that this write replaces, which is %s; the rows run"
-                  + " %s. Table '%s' is unchanged. Filter the rows, or widen the condition.")
-              .formatted(outside, times, span, target.name()));
-    }
-  }
-
-  /** Refuses rows that the target would take and discard, unless their partitions go first. */
-  void requireWritable(NewRows rows, TimeRanges removed) throws SqlFailure, InterruptedException {
-    if (removed.covers(span)) {
-      return;
-    }
-    TimeRanges readOnly = target.partitions().readOnly().and(removed.not()).and(span);
-    long refused = countIn(rows, readOnly);
-    if (refused > 0) {
-      throw new SfException(
-          ErrorCode.VALUE_INVALID,
-          ("%s new rows are in read-only partitions, %s: the server would acknowledge and discard"
-                  + " them. Table '%s' is unchanged. Filter such rows, or make the partitions"
-                  + " writable.")
-              .formatted(refused, readOnly, target.name()));
-    }
-  }
-
-  /**
-   * Refuses rows whose partitions the target's TTL would remove at once. A task cannot check this,
-   * since it sees only its own rows.
-   */
-  void requireUnexpired(NewRows rows, TimeRanges replaced) throws SqlFailure, InterruptedException {
-    TableDescription into = target.table();
-    if (into.ttl().isEmpty() || span.isEmpty()) {
-      return;
-    }
-    Instant newest = db.newest(into, replaced.not()).orElse(Instant.EPOCH);
-    Instant spanEndExclusive = span.edges().get(1);
-    Instant newestStaged = spanEndExclusive.minusNanos(1);
-    TimeRanges expired =
-        target.partitions().expired(Collections.max(List.of(newest, newestStaged)));
-    long refused = countIn(rows, expired);
-    if (refused > 0) {
-      throw new SfException(
-          ErrorCode.VALUE_INVALID,
-          ("%s new rows are older than the table's TTL allows, %s: the server would acknowledge and"
-                  + " discard them. Table '%s' is unchanged. Filter such rows, or raise the TTL.")
-              .formatted(refused, expired, target.name()));
-    }
-  }
-
-  private long countIn(NewRows rows, TimeRanges times) throws SqlFailure, InterruptedException {
-    return times.overlaps(span) ? db.count(rows.from(table, times)) : 0;
+  /** The checks of whether the target can take these rows. Call this after {@link #awaitRows}. */
+  RowChecks checks(NewRows rows) {
+    return new RowChecks(db, target, table, rows, span);
   }
 
   /** Gives the target the columns that the rows have added, and describes the target. */
@@ -329,7 +240,7 @@ final class Staging {
     }
     String tableName = target.table().name();
     for (Map.Entry<String, String> column : added.entrySet()) {
-      db.repeatable(
+      db.runRepeatable(
           statement("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s ", tableName, column.getKey())
               + column.getValue());
     }
@@ -347,7 +258,7 @@ final class Staging {
    * else a copy, in which case the staging table is dropped.
    */
   TableDescription finish(NewRows rows) throws SqlFailure, InterruptedException {
-    requireWhole(rows);
+    checks(rows).requireWhole();
     if (!needsCopy) {
       return numbering == Numbering.NONE ? table : dropHiddenColumn(name);
     }
@@ -382,18 +293,18 @@ final class Staging {
     target = rival;
     numbering = Numbering.NONE;
     if (!finished.name().equals(name)) {
-      db.until(() -> db.find(name).isPresent(), StagingTables.rename(finished.name(), name));
+      db.runUntilDone(() -> db.find(name).isPresent(), StagingTables.rename(finished.name(), name));
     }
     // The rows will be copied by the names of all columns of the target, so add the missing ones.
     for (Map.Entry<String, String> column : rival.table().columns().entrySet()) {
       if (finished.columnType(column.getKey()).isEmpty()) {
-        db.repeatable(
+        db.runRepeatable(
             statement("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s ", name, column.getKey())
                 + column.getValue());
       }
     }
     db.requireApplied(name);
-    table = db.untilSteady(identifier(name), () -> db.require(name));
+    table = db.repeatIfRolledBack(identifier(name), () -> db.require(name));
     return new NewRows(
         name, List.of(), /* restamped= */ false, db.count(table, TimeRanges.all()), rows.cuts());
   }
@@ -401,7 +312,7 @@ final class Staging {
   private TableDescription dropHiddenColumn(String tableName)
       throws SqlFailure, InterruptedException {
     setKeys(tableName, created.dedupKeys());
-    db.until(
+    db.runUntilDone(
         () -> !requireApplied(tableName).columns().containsKey(Numbering.COLUMN),
         statement("ALTER TABLE %s DROP COLUMN %s", tableName, Numbering.COLUMN));
     return requireApplied(tableName);

@@ -127,7 +127,7 @@ public final class TableCreation {
         };
     boolean gotName = true;
     try {
-      db.until(isRenamed, StagingTables.rename(finished.name(), table));
+      db.runUntilDone(isRenamed, StagingTables.rename(finished.name(), table));
     } catch (SqlFailure e) {
       if (answerWasLost.get()) {
         gotName = resolveLostRename(db, finished, table, remains, e);

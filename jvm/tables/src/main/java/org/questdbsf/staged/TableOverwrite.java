@@ -54,19 +54,13 @@ public final class TableOverwrite {
   /** The name of the table with the new rows; null before {@link #commit}. */
   private String staging;
 
-  TableOverwrite(
-      StagingSql db,
-      TargetTable target,
-      ReadRows read,
-      StagingTables names,
-      Remains remains,
-      Consumer<String> notes) {
-    this.remains = remains;
-    this.db = db;
-    this.read = read;
-    this.target = target;
-    this.names = names;
-    this.notes = notes;
+  TableOverwrite(CommitContext context) {
+    this.db = context.db();
+    this.target = context.target();
+    this.read = context.read();
+    this.names = context.names();
+    this.notes = context.notes();
+    this.remains = context.remains();
   }
 
   /**
@@ -158,7 +152,7 @@ public final class TableOverwrite {
                 names.backup(), table.name(), table.designated().orElseThrow())
             + " PARTITION BY %s BYPASS WAL".formatted(table.partitionBy());
     // If the server crashes meanwhile, the copy is made again once the table has replayed its log.
-    db.createFrom(table.name(), names.backup(), () -> db.atFloors(copy));
+    db.createFrom(table.name(), names.backup(), () -> db.runAfterReplay(copy));
   }
 
   /**
@@ -299,7 +293,7 @@ public final class TableOverwrite {
     try {
       boolean isEmpty =
           db.awaitApplied(late)
-              && db.readAtFloors(statement("SELECT 1 FROM %s LIMIT 1", late)).isEmpty();
+              && db.readAfterReplay(statement("SELECT 1 FROM %s LIMIT 1", late)).isEmpty();
       if (isEmpty) {
         db.drop(late);
         return;

@@ -52,8 +52,9 @@ final class TargetTable {
     // still in the write-ahead log. Waiting for the log needs only the name.
     TargetTable nameOnly = absent(db, name);
     nameOnly.requireApplied();
-    // untilSteady repeats the lookup if the server was replaying that log after a crash.
-    return db.untilSteady(Sql.identifier(name), () -> new TargetTable(db, name, db.require(name)));
+    // Repeat the lookup if the server was replaying that log after a crash.
+    return db.repeatIfRolledBack(
+        Sql.identifier(name), () -> new TargetTable(db, name, db.require(name)));
   }
 
   /** A target that the write has yet to create. */
@@ -85,7 +86,7 @@ final class TargetTable {
   }
 
   /** What would be lost if another table took the name of this one, as phrases for a warning. */
-  List<String> belongings(Views views) throws SqlFailure, InterruptedException {
+  List<String> belongings() throws SqlFailure, InterruptedException {
     List<String> found = new ArrayList<>();
     if (db.release().mayHavePolicies()) { // the server may be QuestDB Enterprise
       found.add("its grants");
@@ -97,7 +98,7 @@ final class TargetTable {
     if (clauses.contains("STORAGE POLICY")) {
       found.add("its storage policy");
     }
-    Optional<List<Object>> liveViews = views.live(name);
+    Optional<List<Object>> liveViews = Views.live(db, name);
     if (liveViews.isPresent()) {
       liveViews.get().forEach(view -> found.add("its live view '" + view + "'"));
     } else { // this login may not list them
@@ -118,7 +119,7 @@ final class TargetTable {
   void requireSame() throws SqlFailure, InterruptedException {
     requireApplied();
     boolean altered =
-        db.untilSteady(Sql.identifier(name), () -> isAltered(db.find(name).orElse(null)));
+        db.repeatIfRolledBack(Sql.identifier(name), () -> isAltered(db.find(name).orElse(null)));
     if (altered) {
       throw unchanged(ALTERED);
     }

@@ -48,7 +48,7 @@ public record Checksums(
                 identifier(table.name()));
     Map<Instant, BigInteger> sums = new HashMap<>();
     for (TimeRanges slice : db.slices(table, times, db.count(table, times), SLICE_ROWS)) {
-      for (List<Object> row : db.readAtFloors(query + slice.sql(table))) {
+      for (List<Object> row : db.readAfterReplay(query + slice.sql(table))) {
         BigInteger count = BigInteger.valueOf((Long) row.get(1)).shiftLeft(COUNT_SHIFT);
         BigInteger hashes = new BigInteger(((String) row.get(2)).substring("0x".length()), 16);
         sums.merge(TimeRanges.time((Long) row.get(0), table), count.add(hashes), BigInteger::add);

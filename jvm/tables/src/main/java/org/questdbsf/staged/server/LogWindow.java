@@ -262,7 +262,7 @@ public final class LogWindow {
 
   private Set<Object> readFeeds() throws SqlFailure, InterruptedException {
     return db
-        .readAtFloors(
+        .readAfterReplay(
             "SELECT DISTINCT cast(walId AS long) FROM "
                 + transactionsSql(began.maxTransaction, opened.maxTransaction))
         .stream()
@@ -275,7 +275,7 @@ public final class LogWindow {
     String query =
         "SELECT sequencerTxn, cast(walId AS long), cast(minTimestamp AS long),"
             + " cast(maxTimestamp AS long) FROM ";
-    return db.readAtFloors(query + transactionsSql(opened.maxTransaction, last)).stream()
+    return db.readAfterReplay(query + transactionsSql(opened.maxTransaction, last)).stream()
         .map(row -> new Entry((Long) row.get(0), (Long) row.get(1), times(row.get(2), row.get(3))))
         .toList();
   }

@@ -83,7 +83,7 @@ public record Partitions(StagingSql db, TableDescription table) {
     String query = "SELECT name FROM %s WHERE NOT detached AND NOT attachable AND %s";
     List<String> names =
         db
-            .readAtFloors(
+            .readAfterReplay(
                 query.formatted(StagingSql.call("table_partitions", table.name()), condition))
             .stream()
             .map(row -> (String) row.get(0))

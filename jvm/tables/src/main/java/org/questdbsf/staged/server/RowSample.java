@@ -38,7 +38,7 @@ public record RowSample(TableDescription table, String hash, List<List<Object>> 
   private static RowSample of(StagingSql db, TableDescription table, TimeRanges times, String hash)
       throws SqlFailure, InterruptedException {
     return new RowSample(
-        table, hash, db.readAtFloors(select(table, hash, times) + " LIMIT " + ROWS));
+        table, hash, db.readAfterReplay(select(table, hash, times) + " LIMIT " + ROWS));
   }
 
   private static String select(TableDescription table, String hash, TimeRanges times) {

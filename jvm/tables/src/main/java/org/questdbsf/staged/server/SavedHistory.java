@@ -53,7 +53,7 @@ record SavedHistory(StagingSql db, TableDescription view) {
       exceptSaved = " EXCEPT " + select + identifier(name()) + where;
     }
     // Insert once any such recovery is over, and wait until the saved rows are visible.
-    db.atFloors(insert + select + source + where + exceptSaved);
+    db.runAfterReplay(insert + select + source + where + exceptSaved);
     db.requireApplied(name());
     return rows;
   }
@@ -71,13 +71,14 @@ record SavedHistory(StagingSql db, TableDescription view) {
       }
       String aside = name() + "_" + number;
       // If the answer is lost, the rename is sent again unless the new name exists.
-      db.until(() -> db.find(aside).isPresent(), statement("RENAME TABLE %s TO %s", name(), aside));
+      db.runUntilDone(
+          () -> db.find(aside).isPresent(), statement("RENAME TABLE %s TO %s", name(), aside));
       warnings.accept(
           "Materialized view '%s' has other types than before, so the rows that were saved earlier are now in table '%s'."
               .formatted(view.name(), aside));
     }
     String time = view.designated().orElseThrow();
-    db.repeatable(
+    db.runRepeatable(
         statement(
                 "CREATE TABLE IF NOT EXISTS %s AS (SELECT * FROM %s WHERE false) TIMESTAMP(%s)",
                 name(), view.name(), time)
@@ -85,7 +86,7 @@ record SavedHistory(StagingSql db, TableDescription view) {
     TableDescription saved = db.require(name());
     for (Map.Entry<String, String> column : view.columns().entrySet()) {
       if (!saved.columns().containsKey(column.getKey())) {
-        db.repeatable(
+        db.runRepeatable(
             statement("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s ", name(), column.getKey())
                 + column.getValue());
       }

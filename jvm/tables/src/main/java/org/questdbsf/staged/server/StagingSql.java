@@ -41,10 +41,11 @@ import org.questdbsf.runtime.Wait;
  *
  * <ul>
  *   <li>{@link #rows}, for a quick query that needs no floor, such as a query of metadata.
- *   <li>{@link #readAtFloors}, for a query of a table's rows. A crash meanwhile repeats the query.
- *   <li>{@link #atFloors}, for a change that reads rows and must not run twice.
- *   <li>{@link #repeatable}, for a change that may run twice.
- *   <li>{@link #until}, for a change whose effect can be looked up after a lost answer.
+ *   <li>{@link #readAfterReplay}, for a query of a table's rows. A crash meanwhile repeats the
+ *       query.
+ *   <li>{@link #runAfterReplay}, for a change that reads rows and must not run twice.
+ *   <li>{@link #runRepeatable}, for a change that may run twice.
+ *   <li>{@link #runUntilDone}, for a change whose effect can be looked up after a lost answer.
  *   <li>{@link #sendOnce}, for a caller that waits and retries by itself.
  * </ul>
  *
@@ -93,15 +94,16 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   }
 
   /** Runs a query that reads rows, on tables that are at their floors. */
-  public List<List<Object>> readAtFloors(String query) throws SqlFailure, InterruptedException {
-    return untilSteady(query, () -> atFloors(query));
+  public List<List<Object>> readAfterReplay(String query) throws SqlFailure, InterruptedException {
+    return repeatIfRolledBack(query, () -> runAfterReplay(query));
   }
 
   /**
    * Runs a statement once its tables are at their floors. A change that may have run is not
    * repeated.
    */
-  public List<List<Object>> atFloors(String statement) throws SqlFailure, InterruptedException {
+  public List<List<Object>> runAfterReplay(String statement)
+      throws SqlFailure, InterruptedException {
     for (int attempt = 1; ; attempt++) {
       try {
         return afterReplay(statement, () -> sendOnce(statement));
@@ -163,7 +165,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
    *
    * @param statement is not run, only searched for the quoted names of the tables to check
    */
-  public <T> T untilSteady(String statement, SqlOverHttp.Statements<T> work)
+  public <T> T repeatIfRolledBack(String statement, SqlOverHttp.Statements<T> work)
       throws SqlFailure, InterruptedException {
     while (true) {
       T result = work.run();
@@ -175,7 +177,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   }
 
   /** Runs a change that may run twice, again if its answer is lost. */
-  public void repeatable(String statement) throws SqlFailure, InterruptedException {
+  public void runRepeatable(String statement) throws SqlFailure, InterruptedException {
     SqlOverHttp.Statements<Boolean> neverDone =
         () -> {
           // Wait until the server answers again. Behind a proxy, a restart looks like a series of
@@ -183,14 +185,14 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
           rows("SELECT 1");
           return false;
         };
-    until(neverDone, statement);
+    runUntilDone(neverDone, statement);
   }
 
   /**
    * Runs a change. If the answer is lost, runs the change again unless {@code done} finds its
    * effect.
    */
-  public void until(SqlOverHttp.Statements<Boolean> done, String statement)
+  public void runUntilDone(SqlOverHttp.Statements<Boolean> done, String statement)
       throws SqlFailure, InterruptedException {
     sendUntil(done, () -> rows(statement));
   }
@@ -215,7 +217,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
 
   /** Creates a table under a name that nobody else uses. */
   public void create(String table, String statement) throws SqlFailure, InterruptedException {
-    until(() -> find(table).isPresent(), statement);
+    runUntilDone(() -> find(table).isPresent(), statement);
   }
 
   /** Creates a table with the definition that {@code model} has at its floor. */
@@ -247,7 +249,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   }
 
   public void drop(String table) throws SqlFailure, InterruptedException {
-    repeatable(statement("DROP TABLE IF EXISTS %s", table));
+    runRepeatable(statement("DROP TABLE IF EXISTS %s", table));
   }
 
   /**
@@ -286,11 +288,11 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   }
 
   /** As {@link #find}, with the columns and keys that the table has at its floor. */
-  public Optional<TableDescription> findAtFloor(String table)
+  public Optional<TableDescription> findAfterReplay(String table)
       throws SqlFailure, InterruptedException {
     String name = identifier(table);
     SqlOverHttp.Statements<Optional<TableDescription>> findOnce = () -> once().find(table);
-    return untilSteady(name, () -> afterReplay(name, findOnce));
+    return repeatIfRolledBack(name, () -> afterReplay(name, findOnce));
   }
 
   /** Describes a table, or throws TABLE_MISSING. */
@@ -330,7 +332,8 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
    * applied parts of a log, so ask this after reading the transactions.
    */
   public boolean logReaches(String table, long after) throws SqlFailure, InterruptedException {
-    return readAtFloors("SELECT sequencerTxn FROM " + call("wal_transactions", table) + " LIMIT 1")
+    return readAfterReplay(
+            "SELECT sequencerTxn FROM " + call("wal_transactions", table) + " LIMIT 1")
         .stream()
         .anyMatch(first -> (Long) first.get(0) <= after + 1);
   }
@@ -352,7 +355,13 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
           requireApplied(table.name());
           return sum(sendOnce(query));
         };
-    return untilSteady(query, () -> sql.retried(host, count));
+    return repeatIfRolledBack(query, () -> sql.retried(host, count));
+  }
+
+  /** Counts without waiting for the log to be applied, and so works on a suspended table too. */
+  public long countVisibleNow(TableDescription table, TimeRanges times)
+      throws SqlFailure, InterruptedException {
+    return count(statement("%s WHERE ", table.name()) + times.sql(table));
   }
 
   /**
@@ -367,7 +376,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     String query =
         "SELECT cast(min(%s) AS long), cast(max(%s) AS long),".formatted(time, time)
             + " timestamp_floor('%s', %s) FROM %s".formatted(grain.stride(), time, from);
-    return readAtFloors(query).stream()
+    return readAfterReplay(query).stream()
         .map(
             row ->
                 new Span(
@@ -383,7 +392,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
         statement(
             "SELECT cast(s.%s AS long) FROM %s s WHERE ",
             table.designated().orElseThrow(), table.name());
-    return readAtFloors(query + times.sql(table) + " LIMIT " + row + "," + (row + 1)).stream()
+    return readAfterReplay(query + times.sql(table) + " LIMIT " + row + "," + (row + 1)).stream()
         .findAny()
         .map(found -> TimeRanges.time((Long) found.get(0), table));
   }
@@ -400,7 +409,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     // scans all rows for ranges joined by OR. LIMIT -1 selects the last row.
     for (int i = edges.size() - 2; i >= 0; i -= 2) {
       String range = TimeRanges.of(edges.get(i), edges.get(i + 1)).sql(table);
-      List<List<Object>> last = readAtFloors(query + range + " LIMIT -1) s");
+      List<List<Object>> last = readAfterReplay(query + range + " LIMIT -1) s");
       if (!last.isEmpty()) {
         return Optional.of(TimeRanges.time((Long) last.get(0).get(0), table));
       }
@@ -426,7 +435,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
 
   /** Counts the rows that {@code from}, the text after FROM, selects. */
   public long count(String from) throws SqlFailure, InterruptedException {
-    return sum(readAtFloors("SELECT count() FROM " + from));
+    return sum(readAfterReplay("SELECT count() FROM " + from));
   }
 
   private static long sum(List<List<Object>> counts) {
@@ -456,7 +465,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
 
   /** The partitions in a table's directory that no query sees, and that a drop would delete. */
   public List<Object> detached(String table) throws SqlFailure, InterruptedException {
-    return readAtFloors(
+    return readAfterReplay(
             "SELECT name FROM " + call("table_partitions", table) + " WHERE detached OR attachable")
         .stream()
         .map(row -> row.get(0))

@@ -61,7 +61,7 @@ record ViewBuckets(StagingSql db, TableDescription view, String sql) {
     return start.map(this::at).orElse(TimeRanges.none());
   }
 
-  /** These times, with the whole of each bucket in which a range starts or ends. */
+  /** Extends time ranges over the whole of each stored bucket in which one starts or ends. */
   TimeRanges widened(TimeRanges times) throws SqlFailure, InterruptedException {
     TimeRanges whole = times;
     for (Instant bound : times.bounds()) {
@@ -74,17 +74,22 @@ record ViewBuckets(StagingSql db, TableDescription view, String sql) {
   }
 
   /**
-   * Whether a bucket with rows begins within {@code times}, and lies wholly outside {@code others}.
+   * Whether the view has a row whose bucket lies wholly outside the time ranges {@code covered},
+   * such as those for which the base has partitions.
    *
-   * @param grain a unit of time within which {@code others} has no gap, so that it is enough to
+   * @param searched only buckets that begin in these time ranges are tested
+   * @param grain a unit of time within which {@code covered} has no gap, so that it is enough to
    *     test the first and the last bucket in each unit
    */
-  boolean anyOutside(TimeRanges others, TimeRanges times, PartitionUnit grain)
+  boolean anyOutside(TimeRanges covered, TimeRanges searched, PartitionUnit grain)
       throws SqlFailure, InterruptedException {
-    String from = statement("%s s WHERE ", view.name()) + times.sql(view);
-    return !times.isEmpty()
-        && db.spans(view, from, grain).stream()
-            .flatMap(rows -> Stream.of(rows.first(), rows.last()))
-            .anyMatch(start -> !others.overlaps(at(start)));
+    if (searched.isEmpty()) {
+      return false;
+    }
+    String from = statement("%s s WHERE ", view.name()) + searched.sql(view);
+    // A span has the timestamps of the view's first and last row in one unit.
+    return db.spans(view, from, grain).stream()
+        .flatMap(span -> Stream.of(span.first(), span.last()))
+        .anyMatch(bucketStart -> !covered.overlaps(at(bucketStart)));
   }
 }

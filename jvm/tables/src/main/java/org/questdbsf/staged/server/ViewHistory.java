@@ -152,9 +152,9 @@ record ViewHistory(
         statement("WITH %s AS (SELECT * FROM %s WHERE ", base.name(), base.name())
             + near.sql(base)
             + ") ";
-    List<List<Object>> stored = db.readAtFloors(sums + identifier(view.name()) + where);
+    List<List<Object>> stored = db.readAfterReplay(sums + identifier(view.name()) + where);
     List<List<Object>> computed =
-        db.readAtFloors(with + sums + "(\n" + state.sql() + "\n)" + where);
+        db.readAfterReplay(with + sums + "(\n" + state.sql() + "\n)" + where);
     return computed.isEmpty()
         || !IntStream.range(0, stored.get(0).size())
             .allMatch(i -> isClose(stored.get(0).get(i), computed.get(0).get(i)));

@@ -114,7 +114,7 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
   }
 
   private void refresh(String clause) throws SqlFailure, InterruptedException {
-    db.repeatable(statement("REFRESH MATERIALIZED VIEW %s ", view.name()) + clause);
+    db.runRepeatable(statement("REFRESH MATERIALIZED VIEW %s ", view.name()) + clause);
   }
 
   /**

@@ -1,0 +1,89 @@
+package org.questdbsf.staged;
+
+
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+
+/**
+ * Checks a write's new rows before they are moved from its temporary staging table to the user's
+ * table, the target. Each check only reads, and throws an {@link SfException} that calls the target
+ * unchanged. "Times" are ranges of the designated timestamp.
+ *
+ * @param span the times from the first new row to the last
+ */
+record RowChecks(
+    StagingSql db, TargetTable target, TableDescription staging, NewRows rows, TimeRanges span) {
+  static final String LOST = "the server has lost rows of the staging table";
+
+  /** Refuses to go on if rows have left the staging table's log, as in a power cut. */
+  void requireWhole() throws SqlFailure, InterruptedException {
+    if (!rows.areStaged(db, staging)) {
+      throw target.unchanged(LOST);
+    }
+  }
+
+  /** Refuses rows that are not within the times which the write replaces. */
+  void requireWithin(TimeRanges times) throws SqlFailure, InterruptedException {
+    long outside = countIn(times.not());
+    if (outside > 0) {
+      throw new SfException(
+          ErrorCode.VALUE_INVALID,
+          ("%s new rows are outside the range that this write replaces, which is %s; the rows run"
+                  + " %s. Table '%s' is unchanged. Filter the rows, or widen the condition.")
+              .formatted(outside, times, span, target.name()));
+    }
+  }
+
+  /** Refuses rows for read-only partitions, except those that the write will have removed. */
+  void requireWritable(TimeRanges removed) throws SqlFailure, InterruptedException {
+    if (removed.covers(span)) {
+      return;
+    }
+    TimeRanges readOnly = target.partitions().readOnly().and(removed.not()).and(span);
+    long refused = countIn(readOnly);
+    if (refused > 0) {
+      throw new SfException(
+          ErrorCode.VALUE_INVALID,
+          ("%s new rows are in read-only partitions, %s: the server would acknowledge and discard"
+                  + " them. Table '%s' is unchanged. Filter such rows, or make the partitions"
+                  + " writable.")
+              .formatted(refused, readOnly, target.name()));
+    }
+  }
+
+  /**
+   * Refuses rows whose partitions the target's TTL would remove at once. A task cannot check this,
+   * since it sees only its own rows. The TTL counts back from the newest row that the target will
+   * have, so old rows in the replaced times are left out.
+   */
+  void requireUnexpired(TimeRanges replaced) throws SqlFailure, InterruptedException {
+    TableDescription into = target.table();
+    if (into.ttl().isEmpty() || span.isEmpty()) {
+      return;
+    }
+    Instant newest = db.newest(into, replaced.not()).orElse(Instant.EPOCH);
+    Instant spanEndExclusive = span.end();
+    Instant newestStaged = spanEndExclusive.minusNanos(1);
+    TimeRanges expired =
+        target.partitions().expired(Collections.max(List.of(newest, newestStaged)));
+    long refused = countIn(expired);
+    if (refused > 0) {
+      throw new SfException(
+          ErrorCode.VALUE_INVALID,
+          ("%s new rows are older than the table's TTL allows, %s: the server would acknowledge and"
+                  + " discard them. Table '%s' is unchanged. Filter such rows, or raise the TTL.")
+              .formatted(refused, expired, target.name()));
+    }
+  }
+
+  private long countIn(TimeRanges times) throws SqlFailure, InterruptedException {
+    return times.overlaps(span) ? db.count(rows.from(staging, times)) : 0;
+  }
+}

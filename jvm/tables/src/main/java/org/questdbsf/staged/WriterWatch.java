@@ -1,0 +1,123 @@
+package org.questdbsf.staged;
+
+
+import java.util.function.Consumer;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.server.LogWindow;
+import org.questdbsf.staged.server.LogWindow.Interference;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+
+/**
+ * Notices what other writers do to a table, the target, while a write replaces the rows of some
+ * times. "Times" are ranges of the designated timestamp. Ordinary writers ignore that write's lock,
+ * so it could destroy rows that they have just added. The times where that would be unintended are
+ * "watched": the table's write-ahead log is searched for transactions of others.
+ *
+ * <p>Call {@link #start} just before each try of the change, and the other methods after the
+ * change. One thread at a time.
+ */
+final class WriterWatch {
+  private final StagingSql db;
+  private final TargetTable target;
+  private final ReadRows read; // what the job has read from the target itself
+  private final Consumer<String> notes; // takes warnings for the user
+  private final TimeRanges replaced;
+
+  /** The part of the log since {@link #start}; null if no time is watched. */
+  private LogWindow window;
+
+  /** The length of the table's log at the latest {@link #start}. */
+  private long transactionsBefore;
+
+  WriterWatch(CommitContext context, TimeRanges replaced) {
+    this.db = context.db();
+    this.target = context.target();
+    this.read = context.read();
+    this.notes = context.notes();
+    this.replaced = replaced;
+  }
+
+  /**
+   * Notes the position of the log. If any time is watched, also throws if rows that the job has
+   * read have changed since.
+   */
+  void start(TimeRanges watched) throws SqlFailure, InterruptedException {
+    if (watched.isEmpty()) {
+      transactionsBefore = db.logged(target.name());
+      return;
+    }
+    window = new LogWindow(db, target.table(), read.countsBeforeRead());
+    transactionsBefore = window.opened();
+    read.requireSame(replaced);
+  }
+
+  long transactionsBefore() {
+    return transactionsBefore;
+  }
+
+  /**
+   * Judges whether the upsert has overwritten rows of other writers.
+   *
+   * @param ranOnce false if the upsert may have run twice, so that the log proves nothing
+   */
+  Interference afterUpsert(long oldRows, long newRows, boolean ranOnce)
+      throws SqlFailure, InterruptedException {
+    if (window == null) {
+      return Interference.HARMLESS;
+    }
+    return ranOnce ? window.afterUpsert(replaced, oldRows, newRows) : Interference.UNPROVEN;
+  }
+
+  /** Judges whether rows of other writers have gone with the dropped partitions. */
+  Interference afterRemoval(TimeRanges watched, long droppedRows)
+      throws SqlFailure, InterruptedException {
+    return window == null ? Interference.HARMLESS : window.afterRemoval(watched, droppedRows);
+  }
+
+  /**
+   * Throws unless the new rows are in the table. A surplus of rows is accepted only if another
+   * writer has had a transaction.
+   *
+   * @param ownTransactions how many transactions this write may have made since {@link #start}
+   */
+  void verify(RowCopy copy, int ownTransactions) throws SqlFailure, InterruptedException {
+    TableDescription table = copy.into();
+    long sent = copy.rows().count();
+    long found = db.count(table, replaced);
+    copy.confirm(replaced, found);
+    boolean hasUnexplainedRows =
+        found > sent && db.logged(table.name()) - transactionsBefore <= ownTransactions;
+    if (hasUnexplainedRows || wasRecreated(table)) {
+      throw new SfException(
+          ErrorCode.TABLE_MISMATCH,
+          "another writer has changed them meanwhile (%s rows were inserted, and %s are there)"
+              .formatted(sent, found));
+    }
+  }
+
+  private boolean wasRecreated(TableDescription table) throws SqlFailure, InterruptedException {
+    return !db.require(table.name()).identity().equals(table.identity());
+  }
+
+  /** Throws for a conflict, and warns if one cannot be ruled out. */
+  void failOrWarnOf(Interference interference, TimeRanges watched) {
+    if (interference == Interference.CONFLICT) {
+      throw new SfException(
+          ErrorCode.TABLE_MISMATCH,
+          ("table '%s' has the new rows %s, but another writer changed it between the last check"
+               + " and their replacement, and what it wrote %s may have been removed with the old"
+               + " rows. Let that writer send those rows again.")
+              .formatted(target.name(), replaced, watched));
+    } else if (interference == Interference.UNPROVEN) {
+      notes.accept(
+          ("Others wrote to table '%s' in the moment before its rows %s were replaced. Its counts"
+                  + " show no row of theirs in these times, but only a log that keeps each"
+                  + " transaction's times can prove that; see `questdb-sf manual rerunning`.")
+              .formatted(target.name(), watched));
+    }
+  }
+}
