@@ -1,6 +1,5 @@
 package org.questdbsf.staged;
 
-
 import java.util.function.Consumer;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.Views;

@@ -1,6 +1,5 @@
 package org.questdbsf.staged;
 
-
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.server.TimeRanges;

@@ -1,6 +1,5 @@
 package org.questdbsf.staged;
 
-
 import java.util.List;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;

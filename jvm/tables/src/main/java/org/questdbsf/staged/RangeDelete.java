@@ -1,6 +1,5 @@
 package org.questdbsf.staged;
 
-
 import java.time.Instant;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.net.sql.SqlFailure;

@@ -1,6 +1,5 @@
 package org.questdbsf.staged;
 
-
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;

@@ -21,9 +21,9 @@ final class Remains {
      */
     KEEP_TABLES_AND_CLAIM,
     /**
-     * The staging table is being renamed to replace the user's table, or an upsert is not
-     * confirmed. Only the claim is dropped. The names of the other tables tell a later write how
-     * far the renames came.
+     * The staging table is being renamed to become the user's table, or an upsert is not confirmed.
+     * Only the claim is dropped. The names of the other tables tell a later write how far the
+     * renames came.
      */
     KEEP_TABLES
   }

@@ -1,6 +1,5 @@
 package org.questdbsf.staged;
 
-
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;

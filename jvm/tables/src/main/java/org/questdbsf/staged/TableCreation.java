@@ -25,12 +25,12 @@ import org.slf4j.Logger;
 
 /**
  * Creates a table together with its rows, as for CREATE TABLE AS SELECT. The rows are first written
- * to a temporary staging table. Once that table is finished, {@link #commit} renames it, so the new
+ * to a temporary staging table. Once that table is finished, {@code commit} renames it, so the new
  * table appears with all its rows.
  *
  * <p>The rest of this class deals with a rival: another writer that creates the same table at the
  * same time. {@link #await} waits for a rival that has started earlier. If a rival takes the name
- * first, {@link Rival} says what happens, and {@link #misfit} whether its table can take the rows.
+ * first, {@link Rival} says what happens, and {@code misfit} whether its table can take the rows.
  *
  * <p>Two kinds of write create their table before the rows instead: a dynamic overwrite, so that
  * several jobs can bring their days at once, and a {@code saveAsTable} that buffers rows on disk,

@@ -23,15 +23,15 @@ import org.slf4j.Logger;
 
 /**
  * Replaces all rows of a table, the target, by a swap of two renames. First the target is renamed
- * to {@link StagingTables#old}. Then the staging table, which holds the new rows, gets the target's
+ * to {@code StagingTables.old}. Then the staging table, which holds the new rows, gets the target's
  * name. Renaming copies no row, so it takes no longer for a large table, and unlike TRUNCATE it can
  * be undone.
  *
  * <p>Between the renames the name is free, and a row of another writer makes the server create a
  * table with that name. Such a "late table" is renamed out of the way.
  *
- * <p>{@link #commit} runs the swap, and {@link #recover} repairs one that stopped halfway. {@link
- * #backUp} serves overwrites that cannot swap. An instance serves one call.
+ * <p>{@code commit} runs the swap, and {@link #recover} repairs one that stopped halfway. {@code
+ * backUp} serves overwrites that cannot swap. An instance serves one call.
  */
 public final class TableOverwrite {
   private static final Logger LOG = EscapingLogger.of(TableOverwrite.class);
@@ -64,8 +64,8 @@ public final class TableOverwrite {
   }
 
   /**
-   * Repairs an overwrite that has stopped between its two renames, after giving it {@link
-   * #SWAP_MILLIS} to go on. If the table's name is still free, the old table gets it back. If not,
+   * Repairs an overwrite that has stopped between its two renames, after giving it {@code
+   * SWAP_MILLIS} to go on. If the table's name is still free, the old table gets it back. If not,
    * the name may belong to a late table, whose definition a new write must not copy, so the user
    * must decide.
    *
