@@ -167,7 +167,7 @@ final class OrderKeeper implements BatchOrder.Listener {
     return order.pending(/* forGood= */ false).stream().anyMatch(PendingSlot::hasRows);
   }
 
-  private void logFailure(Exception e) {
+  private void logFailure(Throwable e) {
     LOG.warn("Cannot follow the slots of {}; trying again.", sfDir, e);
   }
 

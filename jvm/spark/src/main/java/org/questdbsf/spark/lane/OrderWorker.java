@@ -31,7 +31,7 @@ final class OrderWorker {
       Runnable scan,
       BooleanSupplier exchange,
       BooleanSupplier anyFrameWaits,
-      Consumer<Exception> onFailure) {}
+      Consumer<Throwable> onFailure) {}
 
   private final Clock clock;
   private final Housekeeper housekeeper;
@@ -99,11 +99,11 @@ final class OrderWorker {
         pause = progressed ? MIN_PAUSE_MILLIS : Math.min(2 * pause, MAX_PAUSE_MILLIS);
         pauseUnlessHurried(steps.anyFrameWaits().getAsBoolean() ? pause : MAX_PAUSE_MILLIS);
       }
-    } catch (InterruptedException | RuntimeException e) {
-      steps.onFailure().accept(e);
+    } catch (InterruptedException | RuntimeException | Error e) {
       synchronized (this) {
         working = false;
       }
+      steps.onFailure().accept(e);
     }
   }
 
