@@ -129,7 +129,8 @@ final class Leftovers {
   }
 
   /** Refuses to let a write read times that a dead write has left with a part of their rows. */
-  void requireWhole(TargetTable target, TimeRanges read) throws SqlFailure, InterruptedException {
+  void requireNoHalfFinishedWrite(TargetTable target, TimeRanges read)
+      throws SqlFailure, InterruptedException {
     for (Claim claim : kept.values()) {
       boolean removesReadRows = claim.removes() && claim.times().overlaps(read);
       if (!removesReadRows) {

@@ -30,8 +30,15 @@ import org.slf4j.Logger;
 /**
  * Runs an overwrite, an atomic append or a table's creation on Spark's driver. The tasks write to a
  * temporary staging table, whose rows reach the user's table, the target, only when all are there.
- * The steps are {@link #prepare}, {@link #numbering}, {@link #open}, {@link #commit} and always
- * {@link #close}. A DELETE needs only {@link #prepare} and {@link #delete}.
+ * The calls come in this order:
+ *
+ * <ol>
+ *   <li>{@link #prepare}. A DELETE then needs only {@link #delete}.
+ *   <li>{@link #create}, if the write brings its own definition of the table.
+ *   <li>{@link #numbering} and {@link #open}, before the tasks run. So do {@link #readsTable} and
+ *       {@link #expectFreshIds}, where they apply.
+ *   <li>{@link #commit}, and in any case {@link #close}.
+ * </ol>
  *
  * <p>"Times" are ranges of the designated timestamp. A write locks its times by a claim, a small
  * table on the server, and shows by a heartbeat that it is alive. If it dies, the next write
@@ -56,7 +63,7 @@ public final class StagedWrite {
   // finds that another writer, a rival, has created the table first.
   private Replaced replaced;
   private Plan.Aim aim; // follows from `replaced`, unless the write defines the table
-  private TableCreation.Rival rival; // how a creation treats a rival; null for other writes
+  private TableCreation.Rival ifTableExists; // null unless the write is a creation
 
   // Set by prepare().
   private StagingSql db;
@@ -75,7 +82,7 @@ public final class StagedWrite {
   private FreshIds freshIds; // null unless the tasks generate UUIDs for null keys
 
   // How far the write has come, for close().
-  private boolean mayGetRows; // killed tasks or lost connections may still deliver rows
+  private boolean lateRowsMayArrive; // killed tasks or lost connections may still deliver rows
   private OverwriteCommit overwrite; // null unless the commit of an overwrite has begun
   private boolean committed; // the commit or the DELETE has succeeded
 
@@ -109,20 +116,23 @@ public final class StagedWrite {
 
   /** A write that creates its table, with the statement that {@link #create} gets. */
   public static StagedWrite creating(
-      ConnectSettings servers, String table, TableCreation.Rival rival, long timeoutMillis) {
-    return creating(servers, table, rival, timeoutMillis, EngineContext.shared());
+      ConnectSettings servers,
+      String table,
+      TableCreation.Rival ifTableExists,
+      long timeoutMillis) {
+    return creating(servers, table, ifTableExists, timeoutMillis, EngineContext.shared());
   }
 
   /** A write that creates its table, with the connections of a given context. */
   public static StagedWrite creating(
       ConnectSettings servers,
       String table,
-      TableCreation.Rival rival,
+      TableCreation.Rival ifTableExists,
       long timeoutMillis,
       EngineContext engine) {
     StagedWrite write = new StagedWrite(servers, table, new Replaced.All(), timeoutMillis, engine);
     write.aim = Plan.Aim.CREATE;
-    write.rival = rival;
+    write.ifTableExists = ifTableExists;
     return write;
   }
 
@@ -241,12 +251,12 @@ public final class StagedWrite {
    * Makes the commit fail if rows that the write reads and replaces change from now on.
    *
    * @param times the times that the write may read
-   * @param earlier for reads that have run already, the fewest transactions that they have seen, by
-   *     the table's identity
+   * @param earlier for each table's identity, its number of transactions at the earliest read that
+   *     has run already
    */
   public void readsTable(TimeRanges times, Map<String, Long> earlier) throws InterruptedException {
     try {
-      leftovers.requireWhole(target(), times);
+      leftovers.requireNoHalfFinishedWrite(target(), times);
       TimeRanges guarded = replaced instanceof Replaced.All ? TimeRanges.all() : times;
       context.read().remember(replaced, guarded, earlier);
     } catch (SqlFailure e) {
@@ -326,7 +336,7 @@ public final class StagedWrite {
   /** Readies the staging table for the tasks. */
   public void open() throws InterruptedException {
     createStaging(/* statement= */ null);
-    mayGetRows = true;
+    lateRowsMayArrive = true;
     try {
       staging.addHiddenColumn(numbering, serverTime);
     } catch (SqlFailure e) {
@@ -341,10 +351,10 @@ public final class StagedWrite {
 
   /** Moves the rows of these tasks to the table. Call this once the rows are acknowledged. */
   public void commit(Committed sent) throws InterruptedException {
-    mayGetRows = sent.repeated();
+    lateRowsMayArrive = sent.repeated();
     try {
       NewRows rows = staging.awaitRows(sent);
-      TimeRanges replacedTimes = creates() ? createTable(rows) : changeTable(rows);
+      TimeRanges replacedTimes = creates() ? commitCreation(rows) : changeTable(rows);
       sweep(replacedTimes);
       committed = true;
     } catch (SqlFailure e) {
@@ -353,14 +363,14 @@ public final class StagedWrite {
   }
 
   /** Commits a write that creates its table, and returns the replaced times. */
-  private TimeRanges createTable(NewRows rows) throws SqlFailure, InterruptedException {
+  private TimeRanges commitCreation(NewRows rows) throws SqlFailure, InterruptedException {
     TableDescription finished = staging.finish(rows);
     heartbeat.stop();
     boolean gotName = TableCreation.commit(db, finished, table(), remains);
     Set<Plan.Fact> facts = EnumSet.noneOf(Plan.Fact.class);
     addIf(facts, Plan.Fact.NAME_TAKEN, !gotName);
-    addIf(facts, Plan.Fact.IF_NOT_EXISTS, rival == TableCreation.Rival.IS_LEFT_ALONE);
-    addIf(facts, Plan.Fact.MAY_JOIN, rival != TableCreation.Rival.FAILS_IT);
+    addIf(facts, Plan.Fact.IF_NOT_EXISTS, ifTableExists == TableCreation.Rival.IS_LEFT_ALONE);
+    addIf(facts, Plan.Fact.MAY_JOIN, ifTableExists != TableCreation.Rival.FAILS_IT);
     Plan plan = Plan.of(aim, facts);
     String alreadyExists =
         "table '%s' already exists: another writer created it while this statement ran"
@@ -390,7 +400,7 @@ public final class StagedWrite {
           "%s, and %s, so nothing was written. Run the write again, which then follows that table."
               .formatted(alreadyExists, misfit.get()));
     }
-    boolean adds = rival == TableCreation.Rival.GETS_THE_ROWS;
+    boolean adds = ifTableExists == TableCreation.Rival.GETS_THE_ROWS;
     setReplaced(adds ? new Replaced.None() : new Replaced.All());
     useTarget(found);
     NewRows own = staging.retarget(found, finished, rows);
@@ -414,7 +424,7 @@ public final class StagedWrite {
     addIf(facts, Plan.Fact.HAS_NEW_ROWS, rows.count() > 0);
     if (Plan.of(aim, facts) == Plan.APPEND) {
       // A creation that has turned into an append was never promised a single transaction.
-      boolean atomic = rival == null;
+      boolean atomic = ifTableExists == null;
       new RangeAppend(context).run(staging, rows, leftovers, serverTime, atomic);
     }
     return TimeRanges.none();
@@ -482,6 +492,7 @@ public final class StagedWrite {
   public void close() {
     heartbeat.stop();
     boolean mayHaveBackup = overwrite != null && overwrite.mayHaveBackup();
-    new Cleanup(db, names, replaced, mayHaveBackup, creates(), committed, mayGetRows).run(remains);
+    new Cleanup(db, names, replaced, mayHaveBackup, creates(), committed, lateRowsMayArrive)
+        .run(remains);
   }
 }

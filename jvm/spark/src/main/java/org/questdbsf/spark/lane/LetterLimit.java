@@ -28,15 +28,17 @@ import org.questdbsf.spark.report.TaskRef;
  * that the task has stored, possibly after the task has ended. A <em>message</em> is one input row;
  * with {@code json_column} it may yield many table rows.
  *
- * <p>The limit counts rows. A limit is normally hard: exceeding it fails the task at once. A
- * stream's default is a soft limit, because the backlog of an outage can have any size. A soft
- * limit fails a task only if most messages of both the task and its batch are bad too. A message
- * counts by the share of its rows that are bad, so neither one huge message nor a few bad rows in
- * each end a stream.
+ * <p>The limit counts rows, and after a shuffle it applies to each upstream task. A stream's
+ * default is a soft limit, because the backlog of an outage can have any size. A soft limit fails a
+ * task only if most messages of both the task and its batch are bad too. A message with one bad row
+ * in ten counts as 0.1 bad messages.
  *
- * <p>A running task cannot apply a soft limit: its bad messages may come first, and a shuffle may
- * bring all bad messages of the batch to one task. So the driver judges when the batch ends. Stored
- * rows that are dropped later are judged by the part of their batch that this executor has written.
+ * <ul>
+ *   <li>A hard limit throws as soon as it is exceeded.
+ *   <li>Under a soft limit, a running task only counts, because its bad messages may come first.
+ *       The driver decides when the batch ends.
+ *   <li>Once the task has ended, the send loop decides by this executor's tasks of that batch.
+ * </ul>
  */
 public final class LetterLimit {
   /**
@@ -230,7 +232,7 @@ public final class LetterLimit {
     return sourceExceeded || refusedRows + droppedRows > limit * sources;
   }
 
-  /** The warning for a task that has passed a soft limit. */
+  /** The warning for a task that has exceeded a soft limit. */
   public static String warning(long limit, String lastError) {
     return ("more than %s rows of a task went to dead_letter_dir. The stream goes on, unless"
             + " most messages of a micro-batch are bad. To stop it at a fixed number, set"

@@ -68,7 +68,7 @@ final class MeteredPool {
   private final EventQueue<SfEvent> events = new EventQueue<>();
 
   /**
-   * The part of the totals that reports have given to some run. Only {@link #takeUnassigned} uses
+   * The part of the totals that reports have given to some run. Only {@link #takeNewCounts} uses
    * it.
    */
   private final MetricValues assigned = new MetricValues();
@@ -238,7 +238,7 @@ final class MeteredPool {
    * Returns how much the counters have grown since the last call, so that only one run gets each
    * count. The caller must hold the monitor of the executor's {@code Reporter}.
    */
-  MetricValues takeUnassigned() {
+  MetricValues takeNewCounts() {
     MetricValues growth = collectTotals().since(assigned);
     assigned.add(growth);
     return growth;

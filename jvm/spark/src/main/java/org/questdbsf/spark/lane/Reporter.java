@@ -44,7 +44,7 @@ import org.slf4j.Logger;
  * has one {@link Snapshot} over all pools of a query, because a stream that restarts with other
  * settings gets a new pool while the old pool may still be sending.
  *
- * <p>A query is reported on while it has a pool. {@link LanePools} decides when an idle pool
+ * <p>A query is reported on while it has a pool. {@code PoolUpkeep} decides when an idle pool
  * closes.
  */
 public final class Reporter {
@@ -145,7 +145,8 @@ public final class Reporter {
   }
 
   /**
-   * Builds a run's report, which takes the queued events.
+   * Builds a run's report. Call this once for each output, because it adds the output to the
+   * executor's totals, and takes the queued events.
    *
    * @param own the run's pool, even if another batch write has used it since
    */
@@ -166,20 +167,12 @@ public final class Reporter {
     Series series = touchSeries(run);
     // Read the slots first. Rows that have left a slot are then sure to be in the counters and in
     // the receipts (the acknowledged transactions), which are read later.
-    List<SlotStatus> survey = surveyOf(own, sources);
-    List<SlotStatus> lanes = collect(sources, MeteredPool::progress);
-    // An adopter's counters must not be newer than its slots' statuses either. So read both again
-    // if the statuses have changed meanwhile. takeUnassigned() returns each count only once.
-    List<SlotStatus> adopted;
-    MetricValues gauges;
-    do {
-      adopted = collect(sources, MeteredPool::adopted);
-      gauges = gauges(sources);
-      sources.forEach(pool -> series.counters.add(pool.takeUnassigned()));
-    } while (!adopted.equals(collect(sources, MeteredPool::adopted)));
+    List<SlotStatus> foundByLastScan = surveyOf(own, sources);
+    List<SlotStatus> inLanes = collect(sources, MeteredPool::progress);
+    Reading reading = readUntilAdoptedSlotsAreStable(sources, series);
     // This number rises even across JVMs, whose executor ids may repeat.
     long snapshotNumber = Lane.nextIncarnation(engine);
-    boolean hasSurvey = survey != null;
+    boolean hasSurvey = foundByLastScan != null;
     boolean hasListing = listed != null;
     Snapshot snapshot =
         new Snapshot(
@@ -187,10 +180,10 @@ public final class Reporter {
             series.run,
             series.id,
             snapshotNumber,
-            gauges.add(series.counters),
+            reading.gauges.add(series.counters),
             worst(collect(sources, MeteredPool::health)),
             own.disk(),
-            Stream.of(lanes, adopted, survey, listed)
+            Stream.of(inLanes, reading.adopted, foundByLastScan, listed)
                 .filter(Objects::nonNull)
                 .flatMap(List::stream)
                 .distinct()
@@ -204,6 +197,25 @@ public final class Reporter {
     boolean sharesOrder = own.order() != null && !TaskSlots.isLocal();
     OrderReport order = sharesOrder ? own.order().report() : null;
     return new TaskReport(output, snapshot, collect(sources, MeteredPool::takeEvents), order);
+  }
+
+  /** The slots that were taken over from earlier senders, and the gauges of the same moment. */
+  private record Reading(List<SlotStatus> adopted, MetricValues gauges) {}
+
+  /**
+   * Moves the pools' new counts to the series. Reads again if an adopted slot has changed
+   * meanwhile, or the report could count a slot as drained before listing it.
+   */
+  private synchronized Reading readUntilAdoptedSlotsAreStable(
+      Set<MeteredPool> sources, Series series) {
+    while (true) {
+      List<SlotStatus> adopted = collect(sources, MeteredPool::adopted);
+      MetricValues gauges = gauges(sources);
+      sources.forEach(pool -> series.counters.add(pool.takeNewCounts()));
+      if (adopted.equals(collect(sources, MeteredPool::adopted))) {
+        return new Reading(adopted, gauges);
+      }
+    }
   }
 
   /**

@@ -211,7 +211,7 @@ final class Destination {
   /** A recovery is no news while the driver or the executor's other lanes still have trouble. */
   private boolean otherConnectionsAreOk(ExecutorId executor) {
     return healthOnDriver.isOk()
-        && query.health.live.stream()
+        && query.health.liveDestinations.stream()
             .filter(other -> other != this && other.links.containsKey(executor))
             .allMatch(other -> other.links.get(executor).health().isOk());
   }

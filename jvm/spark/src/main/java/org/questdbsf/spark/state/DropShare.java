@@ -4,16 +4,18 @@ import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfMetric;
 
 /**
- * Estimates what share of the rows that a query has lately written to one target were dropped.
- * Callers pass each executor's report to {@link #count}, and then call {@link #updateAverages}. The
- * latest rows are those of the last report, but at least {@link #MIN_ROWS}. So the share follows a
- * change of the feed at once, and one bad row is no alarm.
+ * Estimates what share of the rows that a query has lately written to one target were dropped. A
+ * share of over half makes the query unhealthy. Callers pass each executor's report to {@link
+ * #count}, and then call {@link #updateAverages}. The latest rows are those of the last report, but
+ * at least {@link #MIN_ROWS}. So the share follows a change of the feed at once, and one bad row is
+ * no alarm.
  *
  * <p>Rows are dropped in two places, and each has an average of its own. A task drops a row at
  * once, so the tasks' share is exact. A lane, which buffers the tasks' rows and sends them in the
  * background, may drop a row much later, and does not say which task wrote it. So the lanes' rows
  * stay "unjudged", outside the average, until it is certain whether over half of them were dropped.
- * An expired row is one that was dropped as too old for the table's TTL.
+ * With 60 of 100 rows unsent, 30 drops decide nothing: they may be 30 of 40, or 30 of 100. An
+ * expired row is one that was dropped as too old for the table's TTL.
  */
 final class DropShare {
   private static final int MIN_ROWS = 20;
@@ -129,8 +131,9 @@ final class DropShare {
   }
 
   /**
-   * Takes back the drops of an outdated report, which are not of the latest rows. The same increase
-   * must just have gone to {@link #count}, and must include no task's rows.
+   * Takes back the drops of a report that has arrived after a newer report. Those drops are not of
+   * the latest rows. The same increase must just have gone to {@link #count}, and must include no
+   * task's rows.
    */
   void takeBackDrops(MetricValues gain) {
     unjudged.dropped -= gain.get(SfMetric.ROWS_DROPPED);
@@ -153,8 +156,8 @@ final class DropShare {
   }
 
   /**
-   * The latest stretch of rows in which most were dropped. Expired rows are left out once a row was
-   * kept after them.
+   * The current stretch of mostly dropped rows; empty once the share is at most half. Expired rows
+   * are left out once a row was kept after them.
    */
   DropTotals streak() {
     return byTasks.streak.plus(byLanes.streak);

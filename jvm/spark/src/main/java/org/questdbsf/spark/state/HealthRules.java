@@ -40,7 +40,7 @@ final class HealthRules {
   /**
    * The destinations whose lanes count: the newest, and those with running writes or waiting rows.
    */
-  final List<Destination> live;
+  final List<Destination> liveDestinations;
 
   /**
    * The slots with rows that the live destinations know. A slot of another writer is left out while
@@ -81,7 +81,7 @@ final class HealthRules {
   HealthRules(QueryState query, DriverState driver) {
     this.query = query;
     this.now = driver.now;
-    this.live =
+    this.liveDestinations =
         query.destinations.values().stream()
             .filter(destination -> isLive(destination, driver.slots))
             .toList();
@@ -94,12 +94,12 @@ final class HealthRules {
 
     var connections = new ConnectionRules(query, driver);
     this.orphans = Advice.orphaned(slots, query.spec.options());
-    this.lanes = worst(live.stream().map(connections::ofConnections)).or(orphans);
+    this.lanes = worst(liveDestinations.stream().map(connections::ofConnections)).or(orphans);
     Verdict ofQuery = query.stream == null ? query.failure : ofStream(query.stream);
     this.own = lanes.or(ofQuery).or(ofRows());
     List<Destination> inUse =
         query.destinations.values().stream()
-            .filter(destination -> isRecent(destination) || live.contains(destination))
+            .filter(destination -> isRecent(destination) || liveDestinations.contains(destination))
             .toList();
     this.drops = new DropRules(query, inUse);
     this.servers = worst(inUse.stream().map(connections::ofServer));
@@ -115,9 +115,10 @@ final class HealthRules {
     return new WaitRules(query, this, now);
   }
 
-  /** Computes {@link #slots}. Needs {@link #live} to be set. */
+  /** Computes {@link #slots}. Needs {@link #liveDestinations} to be set. */
   private List<WaitingSlot> waitingSlots(DriverState driver) {
-    List<LaneGroup> groups = live.stream().map(destination -> destination.group).toList();
+    List<LaneGroup> groups =
+        liveDestinations.stream().map(destination -> destination.group).toList();
     // A new executor may report another stream's slot as stranded, if it has had no task of that
     // stream yet. The filter leaves such a slot out.
     return driver.slots.of(groups).stream()
@@ -196,7 +197,7 @@ final class HealthRules {
   /** The troubles that no single lane sees: suspended tables, dropped rows and stranded slots. */
   Verdict ofRows() {
     List<Destination> suspended =
-        live.stream()
+        liveDestinations.stream()
             .filter(destination -> destination.group.gauge(SfMetric.SUSPENDED_TABLES, now) > 0)
             .toList();
     List<String> tables =
@@ -205,7 +206,9 @@ final class HealthRules {
             .distinct()
             .toList();
     List<Destination> dropping =
-        live.stream().filter(destination -> destination.drops.share.isMostlyDropped()).toList();
+        liveDestinations.stream()
+            .filter(destination -> destination.drops.share.isMostlyDropped())
+            .toList();
     Verdict ofSuspended =
         trackTrouble(Verdict.State.SUSPENDED, suspended, since -> Advice.suspended(since, tables));
     Verdict ofDropping =

@@ -1,31 +1,21 @@
 package org.questdbsf.spark.state;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Comparator;
-import java.util.EnumMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
-import java.util.stream.Stream;
 import javax.annotation.Nullable;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.spark.options.CommitOn;
-import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.Json;
-import org.questdbsf.spark.report.MetricSum;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
@@ -102,10 +92,16 @@ public record QuerySnapshot(
         query.end,
         query.running || query.hasWaitingRows(),
         query.isCurrent(),
-        query.isSuperseded(),
-        values(
+        query.lanesWereTakenOver(),
+        QueryMetrics.values(
             counters,
-            metric -> gauge(metric, health.live, visibility.slots(), health.verdict, driver.now)),
+            metric ->
+                QueryMetrics.gauge(
+                    metric,
+                    health.liveDestinations,
+                    visibility.slots(),
+                    health.verdict,
+                    driver.now)),
         query.byExecutor.keySet().stream().map(executor -> view(query, executor, driver)).toList(),
         health.verdict,
         visibility);
@@ -120,73 +116,8 @@ public record QuerySnapshot(
         write -> write.settings().config().endpoints().stream().map(Endpoint::toString), ",");
   }
 
-  /** Returns every metric: counters from {@code counters}, and all others from {@code gauge}. */
-  static Map<SfMetric, Long> values(MetricValues counters, ToLongFunction<SfMetric> gauge) {
-    Map<SfMetric, Long> values = new EnumMap<>(SfMetric.class);
-    for (SfMetric metric : SfMetric.values()) {
-      if (metric.kind() == SfMetric.Kind.COUNTER) {
-        values.put(metric, counters.get(metric));
-      } else {
-        values.put(metric, gauge.applyAsLong(metric));
-      }
-    }
-    return Collections.unmodifiableMap(values);
-  }
-
-  /** A gauge of one query or of several. Lanes that destinations share count once. */
-  static long gauge(
-      SfMetric metric,
-      List<Destination> destinations,
-      List<WaitingSlot> slots,
-      Verdict verdict,
-      Moment now) {
-    if (metric == SfMetric.HEALTH_CODE) {
-      return verdict.state().code();
-    } else if (metric == SfMetric.UNDELIVERED_ROWS) {
-      return WaitingSlot.rows(slots, WaitingSlot::isUndelivered);
-    }
-    MetricSum sum = sum(metric, destinations, group -> group.gauge(metric, now));
-    if (metric == SfMetric.OLDEST_UNACKED_MILLIS) {
-      addUnreportedAges(sum, destinations, slots, now);
-    }
-    return sum.value();
-  }
-
-  /**
-   * Adds the waits that no executor reports: those of orphaned slots, and of batches that wait for
-   * a server. For this metric, {@code oldest} keeps the maximum and ignores the place.
-   */
-  private static void addUnreportedAges(
-      MetricSum oldest, List<Destination> destinations, List<WaitingSlot> slots, Moment now) {
-    String anyPlace = "";
-    for (WaitingSlot slot : slots) {
-      if (slot.isOrphaned()) {
-        oldest.add(anyPlace, TimeUnit.NANOSECONDS.toMillis(now.nanos() - slot.sinceNanos()));
-      }
-    }
-    destinations.stream()
-        .flatMap(destination -> Stream.of(destination.heldSince, destination.query.waitsSince))
-        .filter(Objects::nonNull)
-        .forEach(since -> oldest.add(anyPlace, Duration.between(since, now.instant()).toMillis()));
-  }
-
-  private static MetricSum sum(
-      SfMetric metric, List<Destination> destinations, ToLongFunction<LaneGroup> value) {
-    MetricSum sum = new MetricSum(metric);
-    Set<LaneGroup> counted = new HashSet<>();
-    for (Destination destination : destinations) {
-      if (counted.add(destination.group)) {
-        // Groups with one sf_dir see the same slots. MetricSum counts those once for each
-        // directory.
-        String sfDir = destination.newest.spec.options().text(SfOption.SF_DIR).orElse("");
-        sum.add(sfDir, value.applyAsLong(destination.group));
-      }
-    }
-    return sum;
-  }
-
   private static ExecutorView view(QueryState query, ExecutorId executor, DriverState driver) {
-    List<Destination> live = query.health.live;
+    List<Destination> live = query.health.liveDestinations;
     Health worst =
         live.stream()
             .filter(destination -> destination.links.containsKey(executor))
@@ -194,8 +125,10 @@ public record QuerySnapshot(
             .max(Comparator.comparing(Health::kind))
             .orElse(Health.OK);
     ToLongFunction<SfMetric> gauge =
-        metric -> sum(metric, live, group -> group.gauge(metric, executor, driver.now)).value();
-    Map<SfMetric, Long> metrics = values(query.byExecutor.get(executor), gauge);
+        metric ->
+            QueryMetrics.sum(metric, live, group -> group.gauge(metric, executor, driver.now))
+                .value();
+    Map<SfMetric, Long> metrics = QueryMetrics.values(query.byExecutor.get(executor), gauge);
     List<SlotStatus> lanes =
         live.stream()
             .flatMap(destination -> destination.group.openLanes(executor).stream())

@@ -36,7 +36,7 @@ import org.questdbsf.spark.report.Verdict;
  *   <li>A destination is one place that the query writes to. The query has one for each group of
  *       lanes that it uses.
  *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- *       acknowledges them.
+ *       acknowledges them. A survey is an executor's scan for such slots.
  *   <li>A verdict is a health state with its cause and advice. The ledger is a record in a stream's
  *       checkpoint, by which the sink notices lost rows.
  *   <li>{@code await_visible} is the user's call that waits until written rows can be queried. It
@@ -115,9 +115,9 @@ public final class QueryState {
   boolean replaced;
 
   /**
-   * Whether this is a twin. A twin is a hidden second record of a write that a {@code foreachBatch}
-   * makes on another thread. It lets the session's {@code await_visible} wait for that write as for
-   * any batch write.
+   * A write that a {@code foreachBatch} makes on another thread is recorded twice: in its stream,
+   * and as a batch write for the session's {@code await_visible}. That second record is the twin. A
+   * twin announces nothing, and adds nothing to the driver's totals.
    */
   boolean isTwin;
 
@@ -217,7 +217,7 @@ public final class QueryState {
    * Whether a batch write runs, or a stream's write has outlived its micro-batch or its stream. A
    * write on a thread that a {@code foreachBatch} has started can do that.
    */
-  boolean isWriting() {
+  boolean hasWriteOutsideMicroBatch() {
     if (stream == null) {
       return running;
     }
@@ -298,17 +298,11 @@ public final class QueryState {
 
   /** Recomputes the verdict, and tells the handlers, the ledger and Spark what has changed. */
   void publish() {
-    destinations.values().forEach(destination -> drops.updateShare(destination, driver.now));
-    updateHealth();
-    updateWaitsSince();
-    boolean isRunningStream = stream != null && running;
-    if (drops.hasUnexcusedThrow() && isRunningStream && health.drops.goodRowsFlow()) {
-      excuseThrownDrops(); // the feed has recovered
-    }
+    recompute();
     if (newest == null || destinations.isEmpty()) {
-      return; // refused, evicted or restarted
+      return; // refused, restarted, or so old that the driver has forgotten the query
     }
-    if (!isSuperseded() && !isTwin) {
+    if (!lanesWereTakenOver() && !isTwin) {
       announcer.announceChanges();
     }
     if (stream != null) {
@@ -316,6 +310,16 @@ public final class QueryState {
       stream.display.accept(health.verdict);
     }
     releaseIdleDestinations();
+  }
+
+  private void recompute() {
+    destinations.values().forEach(destination -> drops.updateShare(destination, driver.now));
+    updateHealth();
+    updateWaitsSince();
+    boolean isRunningStream = stream != null && running;
+    if (drops.hasUnexcusedThrow() && isRunningStream && health.drops.goodRowsFlow()) {
+      excuseThrownDrops(); // the feed has recovered
+    }
   }
 
   private void updateWaitsSince() {
@@ -329,7 +333,8 @@ public final class QueryState {
   private void releaseIdleDestinations() {
     for (Destination old : List.copyOf(destinations.values())) {
       if (destinations.size() > MAX_IDLE_DESTINATIONS && isIdle(old)) {
-        driver.table.release(destinations.remove(old.group.key));
+        QueryTable allQueries = driver.table;
+        allQueries.release(destinations.remove(old.group.key));
       }
     }
   }
@@ -337,12 +342,13 @@ public final class QueryState {
   /** Only for a stream, since no other query has several destinations. */
   private boolean isIdle(Destination destination) {
     return !health.isRecent(destination)
-        && !health.live.contains(destination) // no running write, waiting rows or trouble
+        && !health.liveDestinations.contains(
+            destination) // no running write, waiting rows or trouble
         && !stream.surveys.destinations().contains(destination);
   }
 
   /** Whether this is an ended batch write, and a later query has taken over its lanes. */
-  boolean isSuperseded() {
+  boolean lanesWereTakenOver() {
     boolean isEndedBatchWrite = !running && stream == null;
     return isEndedBatchWrite && newest != null && newest.destination.superseded;
   }

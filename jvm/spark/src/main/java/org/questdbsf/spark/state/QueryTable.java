@@ -176,7 +176,7 @@ public final class QueryTable {
    * superseded write must stay known while rows wait in its lanes.
    */
   private static boolean isNeededForReports(QueryState query) {
-    if (!query.isSuperseded() || !query.spec.stores()) {
+    if (!query.lanesWereTakenOver() || !query.spec.stores()) {
       return false;
     }
     LaneGroup lanes = query.newest.destination.group;
@@ -250,9 +250,10 @@ public final class QueryTable {
    */
   private static Stream<Destination> watchedDestinations(QueryState query) {
     if (query.stream == null) {
-      return query.health.live.stream();
+      return query.health.liveDestinations.stream();
     }
-    return Stream.concat(query.health.live.stream(), query.stream.surveys.destinations().stream());
+    return Stream.concat(
+        query.health.liveDestinations.stream(), query.stream.surveys.destinations().stream());
   }
 
   /** The lanes of an ended query report under the id of the write that used them last. */
@@ -308,7 +309,7 @@ public final class QueryTable {
     // These slots are named in a stream's checkpoint, and no executor has looked for them yet.
     List<SlotUse> unfound =
         current.stream().flatMap(query -> query.findings().unfound().stream()).toList();
-    return QuerySnapshot.gauge(
+    return QueryMetrics.gauge(
         metric,
         groups.values().stream().flatMap(group -> group.users.stream()).toList(),
         Visibility.withUnfound(driver.slots.of(groups.values()), unfound),

@@ -51,7 +51,8 @@ public record Visibility(
     WaitRules rules = health.waitRules();
     String unknown = null;
     if (!health.surveyed
-        || health.live.stream().anyMatch(destination -> lacksSurvey(destination, table))) {
+        || health.liveDestinations.stream()
+            .anyMatch(destination -> lacksSurvey(destination, table))) {
       unknown = "the executors have not looked at sf_dir";
     } else if (rules.runDropsNow().needsAttention()) {
       // This matters only while tasks run. Otherwise the same drops make the wait hopeless.
@@ -65,7 +66,7 @@ public record Visibility(
         rules.shownVerdict(),
         rules.hopeless(),
         rules.latestRowDrops(),
-        query.isWriting());
+        query.hasWriteOutsideMicroBatch());
   }
 
   private static boolean lacksSurvey(Destination destination, SlotTable table) {

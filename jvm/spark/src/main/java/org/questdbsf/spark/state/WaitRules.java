@@ -34,7 +34,7 @@ final class WaitRules {
    * was already thrown to the write's caller.
    */
   Verdict shownVerdict() {
-    if (query.isSuperseded()) {
+    if (query.lanesWereTakenOver()) {
       return Verdict.OK;
     }
     boolean isFailedBatchWrite = query.stream == null && query.failure.needsAttention();
@@ -49,10 +49,10 @@ final class WaitRules {
     Verdict shown = shownVerdict();
     boolean halted =
         health.lanes.state() == Verdict.State.HALTED
-            && health.live.stream()
+            && health.liveDestinations.stream()
                 .anyMatch(destination -> destination.group.gauge(SfMetric.FAILED_SLOTS, now) > 0);
     boolean failed = query.failure.needsAttention() && shown.state() == Verdict.State.FAILED;
-    boolean ownsHaltedSlot = halted && !query.isSuperseded();
+    boolean ownsHaltedSlot = halted && !query.lanesWereTakenOver();
     if (failed || ownsHaltedSlot) {
       return shown;
     } else if (query.findings().alarm().state() == Verdict.State.LOST) {
@@ -68,7 +68,8 @@ final class WaitRules {
    * but not yet their rows, so the verdict from before those tasks stands until they commit.
    */
   Verdict runDropsAtLastCommit() {
-    boolean tasksRun = health.live.stream().anyMatch(destination -> destination.tasksRun);
+    boolean tasksRun =
+        health.liveDestinations.stream().anyMatch(destination -> destination.tasksRun);
     return tasksRun ? query.drops.verdictBeforeTasks() : runDropsNow();
   }
 
@@ -96,6 +97,6 @@ final class WaitRules {
     if (query.stream != null) {
       return query.stream.restarted;
     }
-    return query.isSuperseded() || query.failure.needsAttention();
+    return query.lanesWereTakenOver() || query.failure.needsAttention();
   }
 }

@@ -19,10 +19,11 @@
  *       of {@code ConnectionRules}. {@code DropRules} judges the dropped rows that {@code
  *       QueryDrops} and {@code DestinationDrops} count, as {@code DropTotals} and a {@code
  *       DropShare}.
- *   <li>Results: {@code QuerySnapshot} is what every display shows, and {@code HealthAnnouncer}
- *       tells of each change. {@code Visibility} and {@code WrittenTables} say what the {@code
- *       await_visible} of a {@code Caller} waits for, and {@code WaitRules} says when it fails.
- *       {@code Confirmation} and {@code EvictedTables} remember what it has yet to see.
+ *   <li>Results: {@code QuerySnapshot}, with its {@code QueryMetrics}, is what every display shows,
+ *       and {@code HealthAnnouncer} tells of each change. {@code Visibility} and {@code
+ *       WrittenTables} say what the {@code await_visible} of a {@code Caller} waits for, and {@code
+ *       WaitRules} says when it fails. {@code Confirmation} and {@code EvictedTables} remember what
+ *       it has yet to see.
  *   <li>The order of batches: {@code WriterOrders} has a {@code WriterOrder} for each writer, with
  *       its {@code UnreportedSlots}.
  * </ol>
