@@ -244,7 +244,8 @@ final class Leftovers {
    */
   private boolean isObsolete(String name, TimeRanges replaced)
       throws SqlFailure, InterruptedException {
-    db.awaitApplied(name); // after a crash, a dropped column may show until the log is replayed
+    // After a crash, a dropped column may show until the log is replayed.
+    boolean showsAllChanges = db.awaitApplied(name);
     TableDescription table = db.findAfterReplay(name).orElse(null);
     if (table == null) {
       return false;
@@ -254,7 +255,7 @@ final class Leftovers {
     }
     boolean isReplacedOrEmpty =
         replaced.equals(TimeRanges.all()) || db.count(table, TimeRanges.all()) == 0;
-    return isReplacedOrEmpty && db.detached(name).isEmpty();
+    return showsAllChanges && isReplacedOrEmpty && db.detached(name).isEmpty();
   }
 
   private void drop(StagingTables other) throws SqlFailure, InterruptedException {

@@ -150,7 +150,9 @@ final class RangeReplacement {
       }
       if (isUnfinished()) {
         // A check before a second try calls the table unchanged, but the first may have worked.
-        throw new SfException(e.code(), failure(target.reasonOf(e), backup), e.getCause());
+        String reason = target.reasonOf(e);
+        Throwable cause = reason.equals(e.detail()) ? e : e.getCause();
+        throw new SfException(e.code(), failure(reason, backup), cause);
       }
       throw e;
     }

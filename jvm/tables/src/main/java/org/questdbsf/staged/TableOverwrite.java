@@ -263,7 +263,8 @@ public final class TableOverwrite {
     notes.accept(
         ("Table '%s' was overwritten, but the result could not be checked (%s). So the old table is"
                 + " kept as '%s'. Before you drop it, make sure that the new rows show, and that it"
-                + " has no detached partition and no last change by another writer that you need.")
+                + " has no detached partition and no last change by another writer that you need."
+                + " The next overwrite may drop it.")
             .formatted(names.table(), why, old));
   }
 

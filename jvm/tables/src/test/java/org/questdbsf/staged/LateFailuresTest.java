@@ -119,6 +119,8 @@ class LateFailuresTest extends WithDays {
     String old = write.staging() + "_old";
     assertEquals(kept, value("SELECT count() FROM tables() WHERE table_name = '" + old + "'"));
     assertEquals(kept, warnings.size(), warnings::toString);
+    commitSix(prepared(new Replaced.All()));
+    assertEquals(kept, value("SELECT count() FROM tables() WHERE table_name = '" + old + "'"));
   }
 
   @Test
