@@ -345,7 +345,7 @@ public final class TaskRows {
                   + " including the tables of earlier tasks.")
               .formatted(Lane.MAX_TASK_TABLES, Lane.MAX_CONNECTION_TABLES));
     }
-    UTF8String copy = UTF8String.fromBytes(name.getBytes());
+    UTF8String copy = name.copy(); // Spark reuses the memory of its rows
     TableBuffer fresh = new TableBuffer(lane.tables().binding(table, settings, /* fault= */ null));
     byTable.put(copy, fresh);
     return fresh;
