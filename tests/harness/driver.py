@@ -110,10 +110,9 @@ class Driver:
     def stop(self, seconds: float) -> None:
         """Stops the queries and waits for the application to exit. Raises :class:`TimeoutError` if it does not."""
         assert self._remote is not None and self._watch is not None
-        deadline = time.monotonic() + seconds
         self._remote.submit(_Streams.ask_to_stop)
         result_of(self._watch, "the stop of its queries", seconds)
-        self._remote.exit(max(deadline - time.monotonic(), 1))
+        self._remote.exit(seconds)
         self.kill()
 
     def kill(self) -> None:

@@ -52,9 +52,14 @@ class RefusedLookupsTest extends WithOwnClock {
   @ValueSource(ints = {429, 503})
   void theConnectionAndItsOksAreKept(int status) throws Exception {
     server.script().like(Release.JULY);
-    try (Sender sender = builder("ack_timeout_millis=900;").build()) {
+    try (Sender sender = builder("ack_timeout_millis=120000;").build()) {
       refuseBeforeOk(sender, status);
       awaitShown(sender, status);
+      for (int skipped = 0; skipped <= 120; skipped += 40) {
+        long pings = server.counters().pings();
+        clock.skipSeconds(40);
+        assertTrueEventually(() -> server.counters().pings() > pings, "a PING");
+      }
       final long fsn = publish(sender, table);
       server.script().httpStatus(0);
       sender.awaitAcked(fsn);

@@ -6,10 +6,11 @@ import java.util.function.Supplier;
 
 /** Waits for what has no event of its own. */
 public final class Await {
-  /** The longest wait of a test. */
+  /** The longest wait for one event. */
   public static final int SECONDS = 30;
 
-  public static final long MILLIS = TimeUnit.SECONDS.toMillis(SECONDS);
+  /** For a whole stream, which may be the first query of its Spark. */
+  public static final long MILLIS = TimeUnit.MINUTES.toMillis(2);
 
   /** The limit of a whole test, which only a hang should reach. */
   public static final int TEST_SECONDS = 300;
@@ -22,10 +23,15 @@ public final class Await {
 
   public static void until(Supplier<String> what, BooleanSupplier condition)
       throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
+    until(what, SECONDS, condition);
+  }
+
+  public static void until(Supplier<String> what, int seconds, BooleanSupplier condition)
+      throws InterruptedException {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - deadline > 0) {
-        throw new AssertionError("not within " + SECONDS + " s: " + what.get());
+        throw new AssertionError("not within " + seconds + " s: " + what.get());
       }
       Thread.sleep(20);
     }

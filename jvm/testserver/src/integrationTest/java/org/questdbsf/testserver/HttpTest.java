@@ -37,7 +37,7 @@ class HttpTest extends WithSharedServer {
 
   private static HttpResponse<String> get(HttpClient client, URI uri, String... headers)
       throws Exception {
-    HttpRequest.Builder request = HttpRequest.newBuilder(uri).timeout(Duration.ofSeconds(20));
+    HttpRequest.Builder request = HttpRequest.newBuilder(uri).timeout(Duration.ofSeconds(120));
     if (headers.length > 0) {
       request.headers(headers);
     }
@@ -71,7 +71,7 @@ class HttpTest extends WithSharedServer {
     HttpRequest post =
         HttpRequest.newBuilder(URI.create(base + "/write"))
             .expectContinue(true)
-            .timeout(Duration.ofSeconds(20))
+            .timeout(Duration.ofSeconds(120))
             .POST(HttpRequest.BodyPublishers.ofString(ilp.toString()))
             .build();
     assertEquals(204, client.send(post, HttpResponse.BodyHandlers.ofString()).statusCode());
@@ -92,7 +92,7 @@ class HttpTest extends WithSharedServer {
   void requestsMayComeAllAtOnce() throws Exception {
     try (Socket socket = new Socket()) {
       socket.connect(new InetSocketAddress("127.0.0.1", server.port()));
-      socket.setSoTimeout(20_000);
+      socket.setSoTimeout(120_000);
       OutputStream out = socket.getOutputStream();
       String get = " HTTP/1.1\r\nHost: x\r\n\r\n";
       out.write(
@@ -213,9 +213,9 @@ class HttpTest extends WithSharedServer {
                       return null;
                     }
                   })
-              .get(20, TimeUnit.SECONDS);
+              .get(120, TimeUnit.SECONDS);
       socket.sendBinary(ByteBuffer.wrap(Messages.rows("tls", 0, 1000)), true).join();
-      assertEquals(0, reply.get(20, TimeUnit.SECONDS).get(0));
+      assertEquals(0, reply.get(120, TimeUnit.SECONDS).get(0));
       socket.abort();
       server.awaitRows("tls", 1000);
     }

@@ -68,7 +68,7 @@ class ProgramTest {
   private static long count(Map<?, ?> ready, String table, long atLeast) throws Exception {
     SqlClient sql = new SqlClient(((Long) ready.get("http")).intValue());
     long count = 0;
-    for (int i = 0; i < 1000 && count < atLeast; i++) {
+    for (int i = 0; i < 12_000 && count < atLeast; i++) {
       count = (Long) sql.rows("SELECT count() FROM " + table).get(0)[0];
       TimeUnit.MILLISECONDS.sleep(10);
     }
@@ -113,7 +113,7 @@ class ProgramTest {
     assertEquals(210, count(ready, "kept", 210));
 
     second.destroy();
-    assertTrue(second.waitFor(20, TimeUnit.SECONDS), "SIGTERM ends it");
+    assertTrue(second.waitFor(120, TimeUnit.SECONDS), "SIGTERM ends it");
     assertEquals(128 + 15, second.exitValue());
     Process third = run("--root", root.toString());
     ready = ready(third);

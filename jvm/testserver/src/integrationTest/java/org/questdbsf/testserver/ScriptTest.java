@@ -47,7 +47,7 @@ class ScriptTest {
 
   @Test
   void acknowledgementsAreDelayedInOrder() throws IOException {
-    server.script().ackDelayMillis(300);
+    server.script().ackDelayMillis(3000);
     try (RawClient client = open()) {
       long start = System.nanoTime();
       client.message(Messages.row("delayed", 1));
@@ -55,7 +55,7 @@ class ScriptTest {
       assertEquals(RawClient.PONG, client.read().opcode(), "a PONG is not delayed");
       client.message(Messages.row("delayed", 2));
       assertEquals(0, client.read().sequence());
-      assertTrue(System.nanoTime() - start >= TimeUnit.MILLISECONDS.toNanos(300));
+      assertTrue(System.nanoTime() - start >= TimeUnit.MILLISECONDS.toNanos(3000));
       server.script().ackDelayMillis(0);
       client.message(new byte[] {1});
       assertEquals(1, client.read().sequence(), "still before the error behind it");

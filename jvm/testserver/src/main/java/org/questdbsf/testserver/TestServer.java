@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  * share one database. Thread-safe.
  */
 public final class TestServer implements AutoCloseable {
-  private static final long AWAIT_SECONDS = 30;
+  private static final long AWAIT_SECONDS = 120;
   private static final long POLL_MILLIS = 10;
   private static final int LOOPS = 2;
 

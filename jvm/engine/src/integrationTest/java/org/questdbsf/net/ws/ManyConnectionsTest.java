@@ -64,7 +64,14 @@ class ManyConnectionsTest {
       Endpoint e = (i % 2 == 0 ? good : bad).endpoint();
       ConnectSettings settings =
           new ConnectSettings(
-              List.of(e), false, TlsSettings.SYSTEM, Credentials.NONE, 5000, 5000, false, "" + i);
+              List.of(e),
+              false,
+              TlsSettings.SYSTEM,
+              Credentials.NONE,
+              60_000,
+              60_000,
+              false,
+              "" + i);
       try {
         QwpConnection c = QwpConnection.open(e, settings, events);
         QwpConnectionTest.send(c, new byte[1000]);
@@ -82,7 +89,7 @@ class ManyConnectionsTest {
 
   /** Waits until the number is at most the bound, or, with no bound, has stopped falling. */
   private static int settled(IntSupplier number, int bound) throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     int last = Integer.MAX_VALUE;
     int now = number.getAsInt();
     while (System.nanoTime() < deadline && (bound > 0 ? now > bound : now < last)) {

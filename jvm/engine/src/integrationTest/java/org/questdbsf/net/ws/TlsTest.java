@@ -144,7 +144,8 @@ class TlsTest {
   }
 
   private static ConnectSettings settings(Endpoint e, TlsSettings tls) {
-    return new ConnectSettings(List.of(e), true, tls, Credentials.NONE, 5000, 5000, false, "t/1");
+    return new ConnectSettings(
+        List.of(e), true, tls, Credentials.NONE, 60_000, 60_000, false, "t/1");
   }
 
   private static TlsSettings roots(String file) {

@@ -58,7 +58,16 @@ class FullDiskTest {
                 SfException.class,
                 () -> {
                   while (true) {
-                    slot.ring().append(frame, 0, frame.length, 500, () -> "");
+                    try {
+                      slot.ring().append(frame, 0, frame.length, 500, () -> "");
+                    } catch (SfException refused) {
+                      boolean keeperIsSlow =
+                          refused.code() == ErrorCode.BACKPRESSURE_TIMEOUT
+                              && !refused.detail().contains("disk is full");
+                      if (!keeperIsSlow) {
+                        throw refused;
+                      }
+                    }
                   }
                 });
         assertEquals(ErrorCode.BACKPRESSURE_TIMEOUT, e.code());

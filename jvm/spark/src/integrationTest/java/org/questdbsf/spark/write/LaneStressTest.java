@@ -136,12 +136,12 @@ class LaneStressTest {
         relay.up();
       }
       for (Thread thread : threads) {
-        thread.join(60_000);
+        thread.join(Await.MILLIS);
         if (thread.isAlive()) {
           wrong.add(thread + " does not end: " + List.of(thread.getStackTrace()));
         }
       }
-      Await.until("no lane", () -> before.containsAll(lanes()));
+      Await.until(() -> "no lane", Await.TEST_SECONDS, () -> before.containsAll(lanes()));
       System.out.println(tasks + " tasks, seed " + SEED);
       assertEquals(List.of(), List.copyOf(wrong));
     }

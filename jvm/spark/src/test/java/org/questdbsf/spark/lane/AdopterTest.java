@@ -102,14 +102,14 @@ class AdopterTest {
         "CREATE TABLE adopted_old (id LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY TTL 2 DAYS"
             + " WAL");
     server.sql("INSERT INTO adopted_old VALUES (0, '2020-01-01')");
-    server.awaitRows("adopted_old", 1);
+    server.awaitApplied("adopted_old");
     executor.borrow(keepingLetters("ended", "127.0.0.1:1", "off")).publishRow("adopted_old");
     executor.pools.closeLanes();
 
     LaneSettings next = keepingLetters("next", "127.0.0.1:" + server.port(), "own");
     executor.pools.of(next);
 
-    Await.until("the drop", () -> executor.value(next, SfMetric.ROWS_DROPPED) == 1);
+    executor.awaitInTime("the drop", () -> executor.value(next, SfMetric.ROWS_DROPPED) == 1);
     assertEquals(1, executor.snapshot(next).metrics().expiredRows());
   }
 
