@@ -18,8 +18,8 @@ DRIVER_FAULTS = (
     fault(
         "other writes evict a failed stream",
         "state/QueryTable",
-        "old.isStream() == query.isStream() && isHistory(old)",
-        "old.isStream() ? old.failure.needsAttention() : isHistory(old)",
+        "old.isStream() == query.isStream() && isEvictable(old)",
+        "old.isStream() ? old.failure.needsAttention() : isEvictable(old)",
     ),
     fault(
         "await_visible forgets the table of an evicted write",
@@ -38,7 +38,7 @@ DRIVER_FAULTS = (
         "await_visible judges dead letters by the latest rows",
         "state/DropRules",
         "if (ofQuery.isMostlyDropped()) {",
-        "if (latest.stream().anyMatch(to -> to.drops.share.isMostlyDropped())) {",
+        "if (currentDestinations.stream().anyMatch(d -> d.drops.recentShare.isMostlyDropped())) {",
     ),
     fault(
         "an adopted backlog counts only with its dropped rows",
@@ -78,11 +78,11 @@ DRIVER_FAULTS = (
     ),
     fault(
         "a stream ignores what other writes know of its server",
-        "state/HealthRules",
-        "own.or(servers)",
-        "own",
+        "state/QueryHealth",
+        "queryVerdict.or(sharedServerVerdict)",
+        "queryVerdict",
     ),
-    fault("an audit fails in silence", "state/HealthRules", ".or(found.audit())", ""),
+    fault("an audit fails in silence", "state/QueryHealth", ".or(found.audit())", ""),
     fault(
         "only the last table of a foreachBatch counts",
         "state/LastWrites",
@@ -98,8 +98,8 @@ DRIVER_FAULTS = (
     fault(
         "await_visible passes a feed that has broken",
         "state/Visibility",
-        "hopeless.or(latestRows)",
-        "hopeless",
+        "fatalVerdict.or(recentDropsVerdict)",
+        "fatalVerdict",
     ),
     fault(
         "a refused login counts as an answer",
@@ -112,7 +112,7 @@ DRIVER_FAULTS = (
         "a stream misses the writes of its other threads",
         "state/DriverState",
         "if (stream == null) {",
-        "if (stream == null || stream.newest != null) {",
+        "if (stream == null || stream.newestWrite != null) {",
     ),
     fault(
         "await_visible fails after a catch-up",

@@ -33,8 +33,6 @@ import org.questdbsf.status.SenderState;
  * <p>Terms:
  *
  * <ul>
- *   <li>A lane is a task's buffer of rows on an executor, with the thread that sends them to
- *       QuestDB.
  *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
  *       acknowledges them. A slot is orphaned once Spark has removed its executor, and stranded if
  *       only an operator can send it.
@@ -67,7 +65,7 @@ public final class Advice {
   }
 
   /**
-   * The verdict on a write whose worst lane, slot or connection has this health.
+   * The verdict on a write whose worst sender, slot or connection has this health.
    *
    * @param where follows the cause, as in {@code " (executor 2)"}; may be empty
    * @param waitsSince when the reconnect timeout began to run; null if no start is known

@@ -42,25 +42,29 @@ final class ConnectionRules {
   Verdict ofConnections(Destination destination) {
     if (!destination.healthOnDriver.isOk()) {
       return Advice.of(
-          destination.healthOnDriver, " (driver)", destination.newest.spec, destination.heldSince);
-    } else if (!destination.reported && !destination.healthAtStart.isOk()) {
+          destination.healthOnDriver,
+          " (driver)",
+          destination.newestWrite.spec,
+          destination.batchHeldSince);
+    } else if (!destination.anyExecutorReported && !destination.healthAtStart.isOk()) {
       return Advice.of(
           destination.healthAtStart,
           /* where= */ "",
-          destination.newest.spec,
+          destination.newestWrite.spec,
           /* waitsSince= */ null);
     }
-    return destination.links.keySet().stream()
-        .filter(executor -> !destination.links.get(executor).health().isOk())
+    return destination.linkByExecutor.keySet().stream()
+        .filter(executor -> !destination.linkByExecutor.get(executor).health().isOk())
         .max(
             Comparator.comparing(
-                executor -> destination.links.get(executor).health(), Health::compareGravity))
+                executor -> destination.linkByExecutor.get(executor).health(),
+                Health::compareGravity))
         .map(executor -> ofExecutor(destination, executor))
         .orElse(Verdict.OK);
   }
 
   private Verdict ofExecutor(Destination destination, ExecutorId executor) {
-    Health health = destination.links.get(executor).health();
+    Health health = destination.linkByExecutor.get(executor).health();
     // An open lane gives up after the reconnect timeout, so the advice names that time. An adopter
     // tries for ever.
     boolean mayTimeOut =
@@ -71,11 +75,11 @@ final class ConnectionRules {
     if (health.isJustDisconnected()) {
       Health known = knownOfServer(destination);
       if (known.compareGravity(health) > 0) {
-        return Advice.of(known, /* where= */ "", destination.newest.spec, waitsSince);
+        return Advice.of(known, /* where= */ "", destination.newestWrite.spec, waitsSince);
       }
     }
     return Advice.of(
-        health, " (executor " + executor.id() + ")", destination.newest.spec, waitsSince);
+        health, " (executor " + executor.id() + ")", destination.newestWrite.spec, waitsSince);
   }
 
   /** A server's known trouble, which concerns a stream only while it has rows to send there. */
@@ -86,9 +90,10 @@ final class ConnectionRules {
     }
     boolean hasWork =
         query.hasUnfinishedBatch()
-            || slots.of(List.of(destination.group)).stream().anyMatch(WaitingSlot::isUndelivered);
+            || slots.waitingSlots(List.of(destination.group)).stream()
+                .anyMatch(WaitingSlot::isUndelivered);
     return hasWork
-        ? Advice.of(known, /* where= */ "", destination.newest.spec, /* waitsSince= */ null)
+        ? Advice.of(known, /* where= */ "", destination.newestWrite.spec, /* waitsSince= */ null)
         : Verdict.OK;
   }
 
@@ -97,6 +102,6 @@ final class ConnectionRules {
    * outdated, because a query checks its server when it begins.
    */
   private Health knownOfServer(Destination destination) {
-    return troubles.of(destination.newest.login, query.began, now);
+    return troubles.healthSince(destination.newestWrite.connectSettings, query.began, now);
   }
 }

@@ -12,13 +12,13 @@ import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.status.SenderState;
 
 /**
- * The driver's record of one place that a query writes to. It tracks the health of the connections
- * from each executor and from the driver, announces outages and recoveries, and counts dropped
- * rows. Only a stream with {@code foreachBatch} has several destinations.
+ * The driver's record of one query's writes that have the same settings. It tracks the health of
+ * their connections from each executor and from the driver, and announces outages and recoveries.
+ * Only a stream with {@code foreachBatch} has several destinations.
  *
  * <p>An outage can be found in three ways, each with its own field: by a write's checks at its
  * start ({@link #healthAtStart}), by the driver later on ({@link #healthOnDriver}), and by an
- * executor ({@link #links}).
+ * executor ({@link #linkByExecutor}).
  *
  * <p>Only the driver's event thread uses this class. Other classes read the fields, but change them
  * only through the methods here, except where a field says so.
@@ -27,8 +27,9 @@ import org.questdbsf.status.SenderState;
  *
  * <ul>
  *   <li>A lane is a task's buffer of rows on an executor, with the thread that sends them to
- *       QuestDB. Writes with equal settings share their lanes, as a {@link LaneGroup}. A
- *       destination is one query's use of such a group.
+ *       QuestDB. Writes with equal settings share their lanes, as a {@link LaneGroup}.
+ *   <li>A write is one {@code save()} or streaming sink. The driver checks the server before the
+ *       write's tasks start.
  *   <li>A run lasts from one start of a query to its stop.
  * </ul>
  */
@@ -36,8 +37,8 @@ final class Destination {
 
   final LaneGroup group;
 
-  /** The executors that have reported. A removed executor has no link. */
-  final Map<ExecutorId, ExecutorLink> links = new TreeMap<>();
+  /** Each executor's connection health, from its first report until Spark removes it. */
+  final Map<ExecutorId, ExecutorLink> linkByExecutor = new TreeMap<>();
 
   /** The query that is responsible for the rows. A stream's next run takes the destination over. */
   QueryState query;
@@ -46,7 +47,7 @@ final class Destination {
    * The write that began last; never null once the first write is registered. After a restart, this
    * may be a write of the stream's previous run.
    */
-  WriteState newest;
+  WriteState newestWrite;
 
   /**
    * How many writes of {@link #query} have begun here and not ended. A restart resets the count.
@@ -57,13 +58,13 @@ final class Destination {
    * The stream's open micro-batch when the newest write began. The write itself learns its batch
    * only later.
    */
-  long batch;
+  long batchOfNewestWrite;
 
   /**
    * Whether a batch's tasks are running. Their rows are counted only when they commit, but lanes
    * may report drops of those rows earlier.
    */
-  boolean tasksRun;
+  boolean hasRunningTasks;
 
   /**
    * Whether a later query of the same kind (stream or batch write) has taken over the lanes. Set by
@@ -71,20 +72,23 @@ final class Destination {
    */
   boolean superseded;
 
-  /** Whether an executor has reported since the start, even if Spark has removed that executor. */
-  boolean reported;
+  /** Whether an executor has reported since {@link #resetHealth}, or has kept its link then. */
+  boolean anyExecutorReported;
 
-  /** The rows and drops of {@link #query}, which does the counting. */
+  /** The counts of written and dropped rows, which {@link #query} updates. */
   DestinationDrops drops = new DestinationDrops();
 
-  /** The outage that a write's checks found at its start; OK once a server has answered. */
+  /**
+   * The outage that a write's checks found at its start; OK once a server has answered. A new link
+   * inherits this health.
+   */
   Health healthAtStart = Health.OK;
 
   /** The driver's last failed attempt, dated from its first failure; OK after an answer. */
   Health healthOnDriver = Health.OK;
 
-  /** Since when the driver delays a batch's tasks to wait for a server; null while it does not. */
-  @Nullable Instant heldSince;
+  /** Since when the driver holds back a batch to wait for a server; null while it does not. */
+  @Nullable Instant batchHeldSince;
 
   Destination(LaneGroup group, QueryState query) {
     this.group = group;
@@ -99,49 +103,49 @@ final class Destination {
   }
 
   void writeBegan(WriteState write) {
-    newest = write;
+    newestWrite = write;
     runningWrites++;
     if (runningWrites == 1) {
       boolean rowsMayWaitOnDisk =
-          write.spec.kind() == WriteSpec.Kind.FOREACH_BATCH && write.spec.stores();
+          write.spec.kind() == WriteSpec.Kind.FOREACH_BATCH && write.spec.commitsOnDisk();
       resetHealth(rowsMayWaitOnDisk);
     }
   }
 
   void usedInBatch(long openBatch) {
-    batch = openBatch;
+    batchOfNewestWrite = openBatch;
   }
 
   void tasksBegan() {
-    tasksRun = true;
+    hasRunningTasks = true;
   }
 
   void tasksEnded() {
-    tasksRun = false;
+    hasRunningTasks = false;
   }
 
   void batchReleased() {
-    heldSince = null;
+    batchHeldSince = null;
   }
 
   void markReported() {
-    reported = true;
+    anyExecutorReported = true;
   }
 
   void forgetExecutor(String id) {
-    links.keySet().removeIf(executor -> executor.id().equals(id));
+    linkByExecutor.keySet().removeIf(executor -> executor.id().equals(id));
   }
 
   /** Records and announces that a write's checks have reached no server. */
   void outageFoundAtStart(WriteState write, Health outage) {
     healthAtStart = outage;
-    boolean isNews = write.query.announcer.recordHealth(write, outage);
+    boolean isNews = write.query.announcer.recordAndCheckIfNew(write, outage);
     if (isNews) {
-      String logged = null;
+      String logSuffix = null; // follows the query's id in the log; null logs nothing
       if (write.spec.kind() == WriteSpec.Kind.FOREACH_BATCH) { // other writes log in their checks
-        logged = Advice.outageAtStart(outage, write.spec);
+        logSuffix = Advice.outageAtStart(outage, write.spec);
       }
-      write.query.announcer.announceLanes(write, /* from= */ null, outage, logged);
+      write.query.announcer.announceHealth(write, /* from= */ null, outage, logSuffix);
     }
   }
 
@@ -153,35 +157,43 @@ final class Destination {
    */
   private void resetHealth(boolean rowsMayWaitOnDisk) {
     if (rowsMayWaitOnDisk) {
-      links.values().removeIf(link -> link.health().isOk() || link.health().equals(healthAtStart));
+      linkByExecutor.values().removeIf(link -> link.health().isOk() || hasInheritedHealth(link));
     } else {
-      links.clear();
+      linkByExecutor.clear();
     }
-    reported = !links.isEmpty();
+    anyExecutorReported = !linkByExecutor.isEmpty();
     healthAtStart = Health.OK;
     healthOnDriver = Health.OK;
-    heldSince = null;
+    batchHeldSince = null;
+  }
+
+  private boolean hasInheritedHealth(ExecutorLink link) {
+    return link.health().equals(healthAtStart);
   }
 
   /** Updates an executor's health from its newest snapshot and its counters' increase. */
-  void report(Snapshot snapshot, MetricValues gain) {
+  void updateHealth(Snapshot snapshot, MetricValues increase) {
     ExecutorLink link =
-        links.computeIfAbsent(snapshot.executor(), key -> new ExecutorLink(healthAtStart));
-    long answers = ExecutorLink.answersIn(gain);
-    link.recordReport(snapshot, answers);
+        linkByExecutor.computeIfAbsent(snapshot.executor(), key -> new ExecutorLink(healthAtStart));
+    long serverAnswers = ExecutorLink.answersIn(increase);
+    link.recordReport(snapshot, serverAnswers);
     Health health = snapshot.health();
-    // An executor without lanes says "ok" too, so a recovery needs an answer of a server.
-    boolean silentSinceStart = !link.hasAnswers() && !healthAtStart.isOk();
-    if (health.isOk() && (silentSinceStart || link.isSilentSinceOutage(snapshot))) {
+    if (health.isOk() && isRecoveryUnproven(link, snapshot)) {
       return;
     }
     if (health.kind() != link.health().kind()) {
       announceChange(snapshot.executor(), health);
     }
     link.setHealth(health);
-    if (answers > 0 && health.isOk()) {
+    if (serverAnswers > 0 && health.isOk()) {
       endOutagesOfIdleDestinations();
     }
+  }
+
+  /** An executor without lanes says "ok" too, so only a server's answer proves a recovery. */
+  private boolean isRecoveryUnproven(ExecutorLink link, Snapshot snapshot) {
+    boolean outageAtStartMayLast = !link.hasServerAnswered() && !healthAtStart.isOk();
+    return outageAtStartMayLast || link.isSilentSinceOutage(snapshot);
   }
 
   /**
@@ -191,8 +203,13 @@ final class Destination {
   private void endOutagesOfIdleDestinations() {
     query.destinations.values().stream()
         .filter(other -> other.runningWrites == 0)
-        .filter(other -> other.newest.login.endpoints().equals(newest.login.endpoints()))
+        .filter(this::hasSameAddress)
         .forEach(Destination::endOutageAtStart);
+  }
+
+  private boolean hasSameAddress(Destination other) {
+    var address = newestWrite.connectSettings.endpoints();
+    return other.newestWrite.connectSettings.endpoints().equals(address);
   }
 
   private void announceChange(ExecutorId from, Health health) {
@@ -200,11 +217,11 @@ final class Destination {
     if (isPartialRecovery) {
       return;
     }
-    boolean isNews = query.announcer.recordHealth(newest, health);
+    boolean isNews = query.announcer.recordAndCheckIfNew(newestWrite, health);
     if (isNews) {
-      String logged =
+      String logSuffix =
           ", executor %s on %s: health is %s".formatted(from.id(), from.host(), health.text());
-      query.announcer.announceLanes(newest, from, health, logged);
+      query.announcer.announceHealth(newestWrite, from, health, logSuffix);
     }
   }
 
@@ -212,8 +229,8 @@ final class Destination {
   private boolean otherConnectionsAreOk(ExecutorId executor) {
     return healthOnDriver.isOk()
         && query.health.liveDestinations.stream()
-            .filter(other -> other != this && other.links.containsKey(executor))
-            .allMatch(other -> other.links.get(executor).health().isOk());
+            .filter(other -> other != this && other.linkByExecutor.containsKey(executor))
+            .allMatch(other -> other.linkByExecutor.get(executor).health().isOk());
   }
 
   /**
@@ -223,16 +240,17 @@ final class Destination {
   void writeEnded() {
     runningWrites--;
     boolean answered =
-        links.values().stream().anyMatch(link -> link.hasAnswers() && link.health().isOk());
+        linkByExecutor.values().stream()
+            .anyMatch(link -> link.hasServerAnswered() && link.health().isOk());
     if (runningWrites == 0 && answered) {
       endOutageAtStart();
     }
   }
 
-  /** Also ends that outage in the links which began with it, and have had no other health since. */
+  /** Clears {@link #healthAtStart}, here and in the links that inherited it. */
   private void endOutageAtStart() {
-    links.values().stream()
-        .filter(link -> link.health().equals(healthAtStart))
+    linkByExecutor.values().stream()
+        .filter(this::hasInheritedHealth)
         .forEach(link -> link.setHealth(Health.OK));
     healthAtStart = Health.OK;
   }
@@ -240,62 +258,63 @@ final class Destination {
   /**
    * Records that the driver has failed to reach a server, and announces the first such failure.
    *
-   * @param holdsBatch whether the driver delays a batch meanwhile; the failure then gets an event,
-   *     but no log line from here
+   * @param holdsBatch whether the driver holds back a batch meanwhile; the failure then gets an
+   *     event, but no log line from here
    */
-  void driverFailed(Health health, boolean holdsBatch) {
+  void driverFailedToConnect(Health health, boolean holdsBatch) {
     if (healthOnDriver.isOk()) {
-      String logged = holdsBatch ? null : ", driver: health is " + health.text();
-      query.announcer.announceLanes(newest, /* from= */ null, health, logged);
+      String logSuffix = holdsBatch ? null : ", driver: health is " + health.text();
+      query.announcer.announceHealth(newestWrite, /* from= */ null, health, logSuffix);
     }
     if (holdsBatch) {
-      heldSince = health.since();
+      batchHeldSince = health.since();
     }
     // The driver may have found the outage long before this batch.
     Instant since = healthOnDriver.isOk() ? health.since() : healthOnDriver.since();
-    healthOnDriver =
-        new Health(
-            health.kind(),
-            since,
-            health.cause(),
-            health.causeKind(),
-            health.host(),
-            health.attempts());
+    healthOnDriver = withSince(health, since);
+  }
+
+  private static Health withSince(Health health, Instant since) {
+    return new Health(
+        health.kind(), since, health.cause(), health.causeKind(), health.host(), health.attempts());
   }
 
   /** Ends the outages that the driver has found, and announces the recovery. */
-  void serverAnswered() {
-    boolean heldForOutage = heldSince != null && !healthOnDriver.isOk();
+  void serverAnsweredDriver() {
+    // The driver counts its attempts only while it holds back a batch, and its successes likewise.
+    boolean heldForOutage = batchHeldSince != null && !healthOnDriver.isOk();
     boolean wasConnectedBefore = healthAtStart.isOk(); // a first connection is no reconnect
     if (heldForOutage && wasConnectedBefore) {
       query.count(
-          newest, /* executor= */ null, new MetricValues().add(SfMetric.RECONNECTS_SUCCEEDED, 1));
+          newestWrite,
+          /* executor= */ null,
+          new MetricValues().add(SfMetric.RECONNECTS_SUCCEEDED, 1));
     }
     final boolean recovered = !healthOnDriver.isOk() || !healthAtStart.isOk();
     endOutageAtStart();
     healthOnDriver = Health.OK;
-    heldSince = null;
+    batchHeldSince = null;
     if (recovered) {
-      query.announcer.outageEnded(newest);
+      query.announcer.outageEnded(newestWrite);
       query.updateHealth();
-      query.announcer.announceLanes(
-          newest,
+      query.announcer.announceHealth(
+          newestWrite,
           /* from= */ null,
           Health.OK,
-          ": QuestDB answers; health is " + query.health.verdict.health());
+          ": QuestDB answers; health is " + query.health.shownVerdict.health());
     }
   }
 
   /** Whether an executor is reconnecting. Before any report, the checks at the start decide. */
   boolean isReconnecting() {
-    if (!reported) {
+    if (!anyExecutorReported) {
       return !healthAtStart.isOk();
     }
-    return links.values().stream()
+    return linkByExecutor.values().stream()
         .anyMatch(link -> link.health().kind() == SenderState.Kind.RECONNECTING);
   }
 
-  boolean hasAnswers() {
-    return links.values().stream().anyMatch(ExecutorLink::hasAnswers);
+  boolean hasServerAnswered() {
+    return linkByExecutor.values().stream().anyMatch(ExecutorLink::hasServerAnswered);
   }
 }

@@ -14,44 +14,44 @@ import org.questdbsf.spark.report.MetricValues;
 final class DestinationDrops {
 
   /** Excusing does not change this share. */
-  final DropShare share = new DropShare();
+  final DropShare recentShare = new DropShare();
 
   private DropTotals totals = DropTotals.NONE;
 
   /** The bad rows when {@code await_visible} last threw; 0 once they are excused. */
-  private long badRowsAtLastThrow;
+  private long badRowsAtFailedWait;
 
   DropTotals totals() {
     return totals;
   }
 
   /** Takes an increase of a write's counters. */
-  void count(MetricValues gain) {
-    share.count(gain);
-    totals = totals.plus(DropTotals.of(gain));
+  void count(MetricValues increase) {
+    recentShare.count(increase);
+    totals = totals.plus(DropTotals.of(increase));
   }
 
   /** Adds unsent rows that tasks of earlier queries have committed. */
-  void addBacklog(long rows) {
-    share.addBacklog(rows);
+  void addCommittedBacklog(long rows) {
+    recentShare.addBacklog(rows);
     totals = totals.plusRows(rows);
   }
 
   /** Adds unsent rows that an executor has found on disk. */
-  void addFoundBacklog(long rows) {
-    share.addFoundBacklog(rows);
+  void addAdoptedBacklog(long rows) {
+    recentShare.addAdoptedBacklog(rows);
     totals = totals.plusRows(rows);
   }
 
   /** Records that {@code await_visible} has thrown for the drops so far. */
-  void recordThrow() {
-    badRowsAtLastThrow = totals.bad();
+  void recordFailedWait() {
+    badRowsAtFailedWait = totals.bad();
   }
 
-  /** Excuses the bad rows up to the last {@link #recordThrow}, and all expired rows. */
-  void excuseThrown() {
-    totals = totals.withoutBad(badRowsAtLastThrow).withoutExpired();
-    badRowsAtLastThrow = 0;
+  /** Excuses the bad rows up to the last {@link #recordFailedWait}, and all expired rows. */
+  void excuseDropsOfFailedWait() {
+    totals = totals.withoutBad(badRowsAtFailedWait).withoutExpired();
+    badRowsAtFailedWait = 0;
   }
 
   void excuseBadRows(long count) {

@@ -27,7 +27,7 @@ import org.questdbsf.status.SenderState;
 
 /**
  * The Spark driver's record of all queries that write to QuestDB: their counters, health and
- * undelivered rows. Most public methods record one event. One thread calls them, within {@link
+ * undelivered rows. Most public methods make one update. One thread calls them, within {@link
  * #apply}, which then recomputes the verdict (health state, cause and advice) of each changed
  * query.
  *
@@ -36,32 +36,33 @@ import org.questdbsf.status.SenderState;
  *       if it uses the sink, and many if it uses {@code foreachBatch}.
  *   <li>A lane buffers and sends a task's rows on an executor. Writes with equal settings share a
  *       group of lanes, and a destination is one query's use of such a group.
- *   <li>A slot is a lane's directory below {@code sf_dir}. A write that "stores" commits once its
- *       rows are there. A survey is an executor's report of the slots in which it has found unsent
- *       rows.
+ *   <li>A slot is a lane's directory below {@code sf_dir}. A survey is an executor's report of the
+ *       slots in which it has found unsent rows.
  *   <li>The ledger is a record in a stream's checkpoint, by which the sink notices lost rows.
- *   <li>{@code await_visible} is the user's call that waits until written rows can be queried.
+ *   <li>{@code await_visible} is the user's call that waits until written rows can be queried. It
+ *       covers the writes of its {@link Caller}: a Spark Connect client, or the whole application.
  * </ul>
  *
  * <p>{@code write.query} is the query that made a write, and {@code write.destination.query} is the
  * one that is now responsible for its rows. They differ only after a stream has restarted.
  */
 public final class DriverState {
-  /** An older executor keeps its part in the totals, but is no longer listed. */
+  /** So many removed executors stay listed. The counts of the others remain in the totals. */
   private static final int MAX_REMOVED_EXECUTORS = 256;
 
   /** Receives what the state announces. No method may wait. */
   public interface Output {
-    /** Takes the part of a warning that follows the query's id. */
-    void log(String queryId, String rest);
+    /** Logs a warning. The text brings its own separator, such as ": ". */
+    void log(String queryId, String textAfterId);
 
     void fire(SfEvent event);
 
+    /** A query was forgotten, after its restart or to bound memory. */
     void evicted(QueryState query);
   }
 
   final Output output;
-  final QueryTable table = new QueryTable(this);
+  final QueryTable queryTable = new QueryTable(this);
 
   /**
    * The sums over all queries, including evicted queries. A {@linkplain #batchWriteBegan twin} adds
@@ -72,10 +73,10 @@ public final class DriverState {
   final SlotTable slots = new SlotTable(this::markOwnersChanged);
   final ServerTroubles servers = new ServerTroubles();
 
-  /** The time of the event that is being applied. The state reads no clock. */
+  /** The time of the update that is being applied. The state reads no clock. */
   Moment now = new Moment(Instant.EPOCH, 0);
 
-  /** The id of the current Spark application; null until an event has named it. */
+  /** The id of the current Spark application; null until an update has named it. */
   @Nullable String application;
 
   /** Keeps later batches from overtaking earlier ones that still wait in slots. */
@@ -84,37 +85,37 @@ public final class DriverState {
   /** The ids of the executors that Spark has removed, the oldest first. */
   private final Set<String> removedExecutors = new LinkedHashSet<>();
 
-  private final LatestEvents events = new LatestEvents(table);
+  private final LatestEvents events = new LatestEvents(queryTable);
   private final ReportMerger merger = new ReportMerger(this, slots);
 
-  /** The queries that the current event has changed. */
+  /** The queries that the current update has changed. */
   private final Set<QueryState> changed = new LinkedHashSet<>();
 
   public DriverState(Output output) {
     this.output = output;
   }
 
-  /** Applies an event, judges each query that the event has changed, and returns its result. */
-  public <T> T apply(Function<DriverState, T> event, Moment time) {
+  /** Applies an update, judges each query that the update has changed, and returns its result. */
+  public <T> T apply(Function<DriverState, T> update, Moment time) {
     now = time;
-    T result = event.apply(this);
-    List<QueryState> toPublish = List.copyOf(changed);
+    T result = update.apply(this);
+    List<QueryState> toRefresh = List.copyOf(changed);
     changed.clear();
-    toPublish.forEach(QueryState::publish);
+    toRefresh.forEach(QueryState::refreshAndAnnounce);
     return result;
   }
 
-  /** Has {@link #apply} judge the query again when the current event ends. */
+  /** Has {@link #apply} judge the query again when the current update ends. */
   void markChanged(QueryState query) {
     changed.add(query);
   }
 
   private void markOwnersChanged(LaneGroup group) {
-    group.owners().forEach(owner -> markChanged(owner.query));
+    group.responsibleUsers().forEach(owner -> markChanged(owner.query));
   }
 
   public QueryTable queries() {
-    return table;
+    return queryTable;
   }
 
   public WriterOrders orders() {
@@ -128,13 +129,13 @@ public final class DriverState {
       removedExecutors.clear();
       events.clear();
       orders.clear();
-      table.applicationChanged();
+      queryTable.applicationChanged();
     }
   }
 
   /**
    * Begins a run of a stream, which takes over the lanes of its previous run. Call {@link
-   * #writeBegan} in the same event.
+   * #writeBegan} in the same update.
    *
    * @param display gets each verdict, and must not wait
    */
@@ -146,14 +147,14 @@ public final class DriverState {
       Consumer<Verdict> display) {
     var stream = new StreamState(ledger, findings, display, now);
     var query = new QueryState(this, first, name, stream, Caller.APPLICATION);
-    QueryState previous = table.queries.get(first.queryId());
+    QueryState previous = queryTable.queries.get(first.queryId());
     if (previous != null) {
       query.takeOverFrom(previous);
     }
-    return table.add(first.queryId(), query);
+    return queryTable.add(first.queryId(), query);
   }
 
-  /** Registers a write: the sink or a write of a stream, or else a query of its own. */
+  /** Registers a write in {@code stream}, or as a new query if {@code stream} is null. */
   public WriteState writeBegan(@Nullable QueryState stream, WriteSpec spec) {
     return register(stream, spec, Caller.APPLICATION);
   }
@@ -166,7 +167,7 @@ public final class DriverState {
    * judged like any batch write, but is not listed and announces nothing.
    */
   public WriteState batchWriteBegan(@Nullable QueryState stream, WriteSpec spec, Caller caller) {
-    table.excuseThrownFailures(caller);
+    queryTable.clearThrownFailures(caller); // await_visible does not repeat them after a new write
     WriteState ofSession = register(/* stream= */ null, spec.asBatchWrite(), caller);
     if (stream == null) {
       return ofSession;
@@ -179,23 +180,20 @@ public final class DriverState {
 
   /**
    * Records the streams whose {@code foreachBatch} may have made this batch write: each was in a
-   * micro-batch, and had registered no write.
+   * micro-batch, and had registered no write. A wait for such a stream may cover this write.
    */
   public void beganDuring(WriteState write, List<String> streamIds) {
     write.query.confirmation.setPossibleStreams(streamIds);
   }
 
-  /**
-   * Records a new write in its stream, or in a new query of the caller if {@code stream} is null.
-   */
   private WriteState register(@Nullable QueryState stream, WriteSpec spec, Caller caller) {
     // Read this first: adding a query may evict the earlier write with the same id.
-    final WriteState previousRun = table.writes.get(spec.run().queryId());
+    final WriteState previousRun = queryTable.writes.get(spec.writeId());
     QueryState query = stream;
     if (query == null) {
-      query = table.add(spec.queryId(), QueryState.withoutStream(this, spec, caller));
+      query = queryTable.add(spec.queryId(), QueryState.withoutStream(this, spec, caller));
     }
-    LaneGroup group = table.groups.computeIfAbsent(spec.lanesKey(), LaneGroup::new);
+    LaneGroup group = queryTable.groups.computeIfAbsent(spec.lanesKey(), LaneGroup::new);
     Destination destination = query.getOrAddDestination(group);
     if (spec.kind() == WriteSpec.Kind.SINK) {
       slots.forgetSurveys(group); // the new run may send other slots, or look elsewhere
@@ -204,21 +202,22 @@ public final class DriverState {
     group.usedBy(destination);
 
     WriteState write = new WriteState(spec, query, destination, previousRun);
-    table.writes.put(write.id(), write);
+    queryTable.writes.put(write.id(), write);
     destination.writeBegan(write);
     query.writeBegan(write);
     markChanged(query);
     if (stream != null) {
-      query.stream.add(write);
+      query.stream.writeBegan(write);
       destination.usedInBatch(query.stream.openBatch);
     }
     // await_visible must ask about the table from now on. The exception is a foreachBatch that
     // stores nothing: its user may catch a failed write, so the table counts only after a commit.
-    boolean awaitsTableBeforeCommit = spec.kind() != WriteSpec.Kind.FOREACH_BATCH || spec.stores();
+    boolean awaitsTableBeforeCommit =
+        spec.kind() != WriteSpec.Kind.FOREACH_BATCH || spec.commitsOnDisk();
     if (awaitsTableBeforeCommit) {
       write.addOwnTableToAwait();
     }
-    table.closeTroublesBefore(query);
+    queryTable.markQueriesReplacedBy(query);
     return write;
   }
 
@@ -233,7 +232,7 @@ public final class DriverState {
       String message,
       @Nullable String outage,
       CauseKind causeKind) {
-    write.begun = true;
+    write.passedChecks = true;
     write.spec = spec;
     Destination destination = write.destination;
     markChanged(destination.query);
@@ -256,16 +255,16 @@ public final class DriverState {
   /** Lists a write that was refused at its start. Its caller gets the error; no event fires. */
   public void writeRefused(WriteSpec spec, String cause) {
     QueryState query =
-        table.add(
-            QueryTable.REFUSED + spec.queryId(),
+        queryTable.add(
+            QueryTable.REFUSED_KEY_PREFIX + spec.queryId(),
             QueryState.withoutStream(this, spec, Caller.APPLICATION));
     query.setFailure(Advice.failed(now.instant(), cause, query.isStream()));
-    table.closeTroublesBefore(query);
-    table.queryEnded(query, event(SfEvent.Kind.FAILED, spec.queryId(), cause));
-    events.keep(query.end);
+    queryTable.markQueriesReplacedBy(query);
+    queryTable.queryEnded(query, event(SfEvent.Kind.FAILED, spec.queryId(), cause));
+    events.keep(query.endEvent);
   }
 
-  /** A write of a {@code foreachBatch} was refused at its start. */
+  /** Records in its stream that a {@code foreachBatch} write was refused. */
   public void writeRefused(QueryState query, WriteSpec spec, long batch, String cause) {
     markChanged(query);
     query.stream.lastWrites.ended(
@@ -275,8 +274,7 @@ public final class DriverState {
   /** The tasks of a micro-batch or of a batch write are about to start. */
   public void batchBegan(WriteState write, long batch) {
     write.batch = batch;
-    Verdict dropsSoFar = write.query.health.waitRules().runDropsAtLastCommit();
-    write.query.drops.keepVerdictBeforeTasks(dropsSoFar);
+    write.query.freezeDropVerdict();
     write.destination.tasksBegan();
     markChanged(write.query);
     StreamState stream = write.query.stream;
@@ -290,11 +288,11 @@ public final class DriverState {
   public void tasksCommitted(
       WriteState write, List<TaskReport> reports, Collection<String> tables) {
     StreamState stream = write.query.stream;
-    if (stream != null && !write.spec.isStaged()) { // staged: written through a staging table
+    if (stream != null && !write.spec.usesStagingTable()) {
       stream.ledger.tasksCommitted(write, reports);
     }
     write.destination.tasksEnded();
-    if (!reports.isEmpty()) { // await_visible skips a table that a foreachBatch failed to write
+    if (!reports.isEmpty()) { // once a task has committed, await_visible must ask about its tables
       write.addTablesToAwait(/* hosts= */ List.of(), tables);
       write.addOwnTableToAwait();
     }
@@ -302,13 +300,14 @@ public final class DriverState {
     markChanged(write.destination.query);
     boolean wroteRows = reports.stream().anyMatch(report -> report.output().rows() > 0);
     if (wroteRows && !write.destination.healthOnDriver.isOk()) {
-      write.destination.serverAnswered(); // tasks that wrote rows count as an answer
+      write.destination.serverAnsweredDriver(); // tasks that wrote rows count as an answer
     }
   }
 
   /** Takes a report from between two commits. */
   public void reported(TaskReport report) {
-    WriteState write = table.writes.get(report.snapshot().run().queryId());
+    String writeId = report.snapshot().run().queryId();
+    WriteState write = queryTable.writes.get(writeId);
     if (write != null && write.destination.group.users.contains(write.destination)) {
       merger.merge(write, report);
     } else {
@@ -322,25 +321,25 @@ public final class DriverState {
   public void serverTried(ConnectSettings login, Health found) {
     boolean troublesChanged = servers.recordAttempt(login, found, now);
     if (troublesChanged) {
-      table.active().stream().filter(QueryState::isStream).forEach(changed::add);
+      queryTable.active().stream().filter(QueryState::isStream).forEach(changed::add);
     }
   }
 
   /** Adds to a counter of the driver itself. */
   public void counted(String writeId, SfMetric metric, long value) {
-    WriteState write = table.writes.get(writeId);
+    WriteState write = queryTable.writes.get(writeId);
     if (write != null) {
       write.destination.query.count(
           write, /* executor= */ null, new MetricValues().add(metric, value));
     }
   }
 
-  /** The driver has failed to reach a server, and delays a batch if {@code holdsBatch}. */
+  /** The driver could not connect to a server, and holds back a batch if {@code holdsBatch}. */
   public void driverFailed(WriteState write, Health health, boolean holdsBatch) {
     markChanged(write.destination.query);
-    write.destination.driverFailed(health, holdsBatch);
-    if (holdsBatch) { // otherwise the driver may merely lack a route
-      serverTried(write.login, health);
+    write.destination.driverFailedToConnect(health, holdsBatch);
+    if (holdsBatch) { // otherwise executors may still reach the server, so tell no other stream
+      serverTried(write.connectSettings, health);
     }
     counted(write.id(), SfMetric.RECONNECT_ATTEMPTS, holdsBatch ? 1 : 0);
   }
@@ -354,9 +353,9 @@ public final class DriverState {
 
   /** The driver, or an executor that the driver asked, has reached a server. */
   public void serverAnswered(WriteState write) {
-    serverTried(write.login, Health.OK);
+    serverTried(write.connectSettings, Health.OK);
     markChanged(write.destination.query);
-    write.destination.serverAnswered();
+    write.destination.serverAnsweredDriver();
   }
 
   public boolean isReconnecting(WriteState write) {
@@ -365,16 +364,16 @@ public final class DriverState {
 
   /** Tells {@link #orders} which executors run. The map has their hosts by executor id. */
   public void executorsAre(String writeId, Map<String, String> executors) {
-    WriteState write = table.writes.get(writeId);
+    WriteState write = queryTable.writes.get(writeId);
     if (write != null) {
-      orders.expect(write, executors);
+      orders.updateExecutors(write, executors);
     }
   }
 
   /** Drops an executor's gauges and health. Its counters and its waiting rows stay. */
   public void executorRemoved(String id) {
     orders.executorRemoved(id);
-    for (LaneGroup group : table.groups.values()) {
+    for (LaneGroup group : queryTable.groups.values()) {
       slots.orphan(group, id, now);
       group.forgetExecutor(id);
       markOwnersChanged(group);
@@ -383,10 +382,10 @@ public final class DriverState {
     if (removedExecutors.size() > MAX_REMOVED_EXECUTORS) {
       String oldest = removedExecutors.iterator().next();
       removedExecutors.remove(oldest);
-      for (QueryState query : table.queries.values()) {
+      for (QueryState query : queryTable.queries.values()) {
         query.byExecutor.keySet().removeIf(executor -> executor.id().equals(oldest));
       }
-      table.writes.values().forEach(write -> write.forgetExecutor(oldest));
+      queryTable.writes.values().forEach(write -> write.forgetExecutor(oldest));
     }
   }
 
@@ -403,7 +402,7 @@ public final class DriverState {
   /** A trigger has ended. Clears the waiting reads, since a dead executor never ends its own. */
   public void triggerEnded(QueryState query) {
     markChanged(query);
-    query.stream.reads.clear();
+    query.stream.blockedReads.clear();
     query.stream.inBatch = false;
   }
 
@@ -417,17 +416,19 @@ public final class DriverState {
 
   /** A read of a stream waits for its server, or has stopped waiting. */
   public void readWaited(ReadWait read) {
-    QueryState query = table.queries.get(read.streamId());
+    QueryState query = queryTable.queries.get(read.streamId());
     if (query != null && query.running) {
       markChanged(query);
-      query.stream.readWaited(read);
+      query.stream.readHealthChanged(read);
     }
   }
 
   /** The job that asks executors to survey {@code sf_dir} has ended. They ran on these hosts. */
   public void lookEnded(WriteSpec spec, Collection<String> hosts) {
-    WriteState write = table.writes.get(spec.run().queryId());
-    if (write != null && write.query.stream != null && write.spec.run().equals(spec.run())) {
+    WriteState write = queryTable.writes.get(spec.writeId());
+    boolean isCurrentRunOfStream =
+        write != null && write.query.stream != null && write.spec.run().equals(spec.run());
+    if (isCurrentRunOfStream) {
       markChanged(write.query);
       write.query.stream.surveys.jobEnded(spec, hosts);
     }
@@ -436,7 +437,9 @@ public final class DriverState {
   /** Takes what a ledger has found, and logs when its checks of the server begin to fail. */
   public void ledgerFound(QueryState query, Findings findings) {
     Verdict audit = findings.audit();
-    if (audit.state() == Verdict.State.UNKNOWN && query.findings().audit().equals(Verdict.OK)) {
+    boolean auditsBeganToFail =
+        audit.state() == Verdict.State.UNKNOWN && query.findings().audit().equals(Verdict.OK);
+    if (auditsBeganToFail) {
       output.log(query.spec.queryId(), ": it is " + audit.health());
     }
     markChanged(query);
@@ -446,13 +449,13 @@ public final class DriverState {
   /** A later run of the stream has been started, and has not written yet. */
   public void streamRestarted(QueryState query) {
     markChanged(query);
-    query.stream.restarted = true;
+    query.stream.nextRunHasStarted = true;
   }
 
-  /** A stream no longer runs. Spark announces that later. Takes OK unless the stream has failed. */
+  /** A stream has stopped, which Spark announces later. The failure is OK for a normal stop. */
   public void streamStopped(QueryState query, Verdict failure) {
     markChanged(query);
-    query.stream.reads.clear();
+    query.stream.blockedReads.clear();
     query.stop();
     query.setFailure(query.failure.or(failure));
   }
@@ -462,14 +465,15 @@ public final class DriverState {
     String id = query.spec.queryId();
     if (failure == null) {
       streamStopped(query, Verdict.OK);
-      table.queryEnded(query, event(SfEvent.Kind.ENDED, id, "stopped"));
+      queryTable.queryEnded(query, event(SfEvent.Kind.ENDED, id, "stopped"));
     } else {
       streamStopped(query, Advice.failed(now.instant(), failure, /* isStream= */ true));
-      table.queryEnded(query, event(SfEvent.Kind.FAILED, id, failure));
+      queryTable.queryEnded(query, event(SfEvent.Kind.FAILED, id, failure));
       query.announcer.announce(query.failure);
     }
     if (query.spec.kind() == WriteSpec.Kind.SINK) {
-      announceEnd(query.newest, query.end.kind(), query.end.message(), /* summary= */ null);
+      announceEnd(
+          query.newestWrite, query.endEvent.kind(), query.endEvent.message(), /* summary= */ null);
     } else {
       logWaitingRows(id, query.health.slots);
     }
@@ -494,20 +498,20 @@ public final class DriverState {
     }
     if (end.kind() == SfEvent.Kind.FAILED) {
       write.failure = Advice.failed(end.at(), end.message(), query.isStream());
-      query.drops.excuseFailedWrite(write);
+      query.drops.excuseDropsOfFailedWrite(write);
     }
     if (query.stream == null) {
       query.setFailure(write.failure);
-      table.queryEnded(query, end);
+      queryTable.queryEnded(query, end);
     } else {
       query.stream.writeEnded(write);
-      table.streamWriteEnded(write);
+      queryTable.streamWriteEnded(write);
     }
   }
 
   private SfEvent announceEnd(
       WriteState write, SfEvent.Kind kind, String cause, @Nullable WriteSummary summary) {
-    List<WaitingSlot> waiting = slots.of(List.of(write.destination.group));
+    List<WaitingSlot> waiting = slots.waitingSlots(List.of(write.destination.group));
     long rows = WaitingSlot.rows(waiting, WaitingSlot::isUndelivered);
     Map<String, Long> bySlot = WaitingSlot.byPlace(waiting, WaitingSlot::isUndelivered);
     if (write.spec.kind() != WriteSpec.Kind.FOREACH_BATCH) {
@@ -528,7 +532,7 @@ public final class DriverState {
             /* error= */ null,
             summary);
     events.keep(end);
-    if (write.begun) { // handlers hear of an end only if they have heard of the start
+    if (write.passedChecks) { // handlers hear of an end only if they have heard of the start
       output.fire(end);
     }
     return end;
@@ -565,21 +569,21 @@ public final class DriverState {
 
   /** Judges a query again, announces any change, and returns a copy of its metrics and health. */
   public QuerySnapshot snapshot(QueryState query) {
-    query.publish(); // time alone can change a verdict
+    query.refreshAndAnnounce(); // time alone can change a verdict
     changed.remove(query);
     return QuerySnapshot.of(query, query.counters, this);
   }
 
   /** The snapshot of a write's query, with the counters of that write alone. */
   public QuerySnapshot snapshot(WriteState write) {
-    write.query.publish();
+    write.query.refreshAndAnnounce();
     changed.remove(write.query);
     return QuerySnapshot.of(write.query, write.counters, this);
   }
 
   /** Returns what a write's query has counted since the last call, and its undelivered rows. */
   public MetricValues takeForSqlTab(WriteState write) {
-    MetricValues gain = write.query.takeGainForSqlTab();
-    return gain.add(SfMetric.UNDELIVERED_ROWS, snapshot(write).get(SfMetric.UNDELIVERED_ROWS));
+    MetricValues increase = write.query.takeIncreaseForSqlTab();
+    return increase.add(SfMetric.UNDELIVERED_ROWS, snapshot(write).get(SfMetric.UNDELIVERED_ROWS));
   }
 }

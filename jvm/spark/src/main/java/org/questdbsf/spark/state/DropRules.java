@@ -6,17 +6,16 @@ import org.questdbsf.spark.report.Verdict;
 /**
  * Decides when so many rows were dropped that {@code await_visible}, the user's wait for written
  * rows, must throw. A run lasts from a query's start to its stop, and a destination is one target
- * of the query, with its counts of rows. There are two cases:
+ * of the query, with its counts of rows. An expired row was dropped as too old for the table's TTL.
+ * There are two cases:
  *
  * <ul>
- *   <li>{@link #ofRun}: over half of a run's rows were dropped, or over half of one table's rows.
- *   <li>{@link #ofLatestRows}: over half of a stream's latest rows were dropped. The drops must
- *       also reach {@link #MIN_STREAK}, or the expired rows must outnumber all kept rows.
+ *   <li>{@link #ofRun}: over half of a run's rows were dropped, or over half of one table's rows. A
+ *       stream's expired rows are left out here.
+ *   <li>{@link #ofLatestRows}: a stream's streak, its latest stretch of mostly dropped rows, is too
+ *       long. That takes {@link #MIN_STREAK} drops, or more expired rows than the destination has
+ *       kept.
  * </ul>
- *
- * <p>Two kinds of drops are forgiven. A stream's expired rows, which are older than the table's
- * TTL, stop counting once current rows follow. Other dropped rows for which the wait has thrown
- * stop counting once {@link #goodRowsFlow}.
  */
 final class DropRules {
   /** Fewer dropped rows at the end of a good run are no sign of a broken feed. */
@@ -25,7 +24,7 @@ final class DropRules {
   private final QueryState query;
 
   /** The destinations that have the latest rows of each table. */
-  private final List<Destination> latest;
+  private final List<Destination> currentDestinations;
 
   /**
    * Picks the destinations to judge from those in use. One whose newest write has failed is left
@@ -33,18 +32,18 @@ final class DropRules {
    */
   DropRules(QueryState query, List<Destination> inUse) {
     this.query = query;
-    this.latest =
+    this.currentDestinations =
         inUse.stream()
-            .filter(destination -> !destination.newest.failure.needsAttention())
+            .filter(destination -> !destination.newestWrite.hasFailed())
             .filter(destination -> inUse.stream().noneMatch(later -> replaces(later, destination)))
             .toList();
   }
 
   /** A {@code foreachBatch} gets a new destination when a table's columns change. */
   private static boolean replaces(Destination later, Destination earlier) {
-    return later.batch > earlier.batch
+    return later.batchOfNewestWrite > earlier.batchOfNewestWrite
         && later.drops.totals().rows() > 0
-        && later.newest.spec.table().equals(earlier.newest.spec.table());
+        && later.newestWrite.spec.tableKey().equals(earlier.newestWrite.spec.tableKey());
   }
 
   /** The verdict on the totals of the run. */
@@ -54,11 +53,11 @@ final class DropRules {
       return dropping(ofQuery, ofQuery.describe());
     }
     // One table of a foreachBatch may lose all its rows while the others outnumber them.
-    for (Destination destination : latest) {
+    for (Destination destination : currentDestinations) {
       DropTotals rows = counted(destination.drops.totals());
       // A write through a staging table is judged only as part of the totals above.
-      if (!destination.newest.spec.isStaged() && rows.isMostlyDropped()) {
-        return dropping(rows, rows.describe() + query.forTable(destination));
+      if (!destination.newestWrite.spec.usesStagingTable() && rows.isMostlyDropped()) {
+        return dropping(rows, rows.describe() + query.tableSuffix(destination));
       }
     }
     return Verdict.OK;
@@ -69,19 +68,23 @@ final class DropRules {
     return query.isStream() ? totals.withoutExpired() : totals;
   }
 
-  /** The verdict on a stream's latest rows. Rows that still wait may change the verdict. */
+  /** The verdict on a stream's latest rows. Unacknowledged rows may change the verdict. */
   Verdict ofLatestRows() {
-    for (Destination destination : latest) {
-      // The streak is the latest stretch of rows in which most were dropped.
-      DropTotals streak = destination.drops.share.streak();
-      boolean moreExpiredThanKept =
-          streak.expired() > Math.max(0, destination.drops.totals().kept());
+    if (!query.isStream()) {
+      return Verdict.OK;
+    }
+    for (Destination destination : currentDestinations) {
+      DropTotals streak = destination.drops.recentShare.streak();
+      // Drops may be reported before their rows are counted, so kept() can be negative.
+      long kept = Math.max(0, destination.drops.totals().kept());
+      boolean moreExpiredThanKept = streak.expired() > kept;
       boolean many = streak.dropped() >= MIN_STREAK || moreExpiredThanKept;
-      if (query.isStream() && streak.isMostlyDropped() && many) {
+      // A moving average decides where the streak begins, so check its exact counts too.
+      if (streak.isMostlyDropped() && many) {
         return dropping(
             streak,
             "%s of the latest %s rows%s"
-                .formatted(streak.dropped(), streak.rows(), query.forTable(destination)));
+                .formatted(streak.dropped(), streak.rows(), query.tableSuffix(destination)));
       }
     }
     return Verdict.OK;
@@ -89,16 +92,17 @@ final class DropRules {
 
   /** Whether every table that has had rows keeps at least half of its latest rows. */
   boolean goodRowsFlow() {
-    return !latest.isEmpty() && latest.stream().allMatch(DropRules::isEmptyOrKeepsRows);
+    return !currentDestinations.isEmpty()
+        && currentDestinations.stream().allMatch(DropRules::isEmptyOrKeepsRows);
   }
 
   private static boolean isEmptyOrKeepsRows(Destination destination) {
     boolean keepsRows =
-        destination.drops.totals().kept() > 0 && !destination.drops.share.isMostlyDropped();
+        destination.drops.totals().kept() > 0 && !destination.drops.recentShare.isMostlyDropped();
     return destination.drops.totals().rows() == 0 || keepsRows;
   }
 
-  private Verdict dropping(DropTotals rows, String words) {
-    return query.drops.droppingVerdict(query.began.instant(), words, rows);
+  private Verdict dropping(DropTotals rows, String howManyText) {
+    return query.drops.droppingVerdict(query.began.instant(), howManyText, rows);
   }
 }

@@ -6,16 +6,15 @@ import org.questdbsf.spark.report.SfMetric;
 /**
  * Estimates what share of the rows that a query has lately written to one target were dropped. A
  * share of over half makes the query unhealthy. Callers pass each executor's report to {@link
- * #count}, and then call {@link #updateAverages}. The latest rows are those of the last report, but
- * at least {@link #MIN_ROWS}. So the share follows a change of the feed at once, and one bad row is
- * no alarm.
+ * #count}, and then call {@link #updateAverages}. The share covers the last report. A report of
+ * under {@link #MIN_ROWS} rows is blended with earlier ones, so that one bad row raises no alarm.
  *
  * <p>Rows are dropped in two places, and each has an average of its own. A task drops a row at
  * once, so the tasks' share is exact. A lane, which buffers the tasks' rows and sends them in the
  * background, may drop a row much later, and does not say which task wrote it. So the lanes' rows
  * stay "unjudged", outside the average, until it is certain whether over half of them were dropped.
- * With 60 of 100 rows unsent, 30 drops decide nothing: they may be 30 of 40, or 30 of 100. An
- * expired row is one that was dropped as too old for the table's TTL.
+ * Say that 40 of 100 rows are finished (acknowledged or dropped), with 30 drops. The final share
+ * may then be anything from 30% to 90%.
  */
 final class DropShare {
   private static final int MIN_ROWS = 20;
@@ -34,19 +33,22 @@ final class DropShare {
     /** The rows since the share was last at most a half. */
     DropTotals streak = DropTotals.NONE;
 
-    void add(long dropped, long expired, long total) {
+    void add(DropTotals rows) {
+      long total = rows.rows();
+      long dropped = rows.dropped();
       if (total > 0) {
         seen += total;
         // MIN_ROWS rows or more replace the share. Fewer rows move it in proportion.
         double weight = Math.min(1, (double) total / Math.min(seen, MIN_ROWS));
         share += weight * ((double) dropped / total - share);
-        var rows = new DropTotals(total, dropped, expired);
         if (dropped > 0) {
           lastDrops = rows;
         }
         streak = share > 0.5 ? streak.plus(rows) : DropTotals.NONE;
         if (dropped < total) {
-          streak = streak.withoutExpired(); // the feed has caught up with the TTL
+          // A backfill may begin with rows that are too old for the table's TTL (expired). Once a
+          // row is kept, those are no sign of a fault.
+          streak = streak.withoutExpired();
         }
       }
     }
@@ -60,6 +62,8 @@ final class DropShare {
   private static final class Unjudged {
     long rows;
     long dropped;
+
+    /** The dropped rows that were too old for the table's TTL. */
     long expired;
 
     /**
@@ -67,13 +71,13 @@ final class DropShare {
      *
      * @param unfinished how many of the rows are still to be sent
      */
-    void moveIfCertain(Average average, long unfinished, boolean tasksRun) {
+    void moveIfCertain(Average average, long unfinished, boolean hasRunningTasks) {
       long finished = rows - unfinished;
-      // At most half, even if all drops are among the finished rows.
-      boolean surelyAtMostHalf = 2 * dropped <= finished;
-      // Over half, even if every unfinished row is kept. Running tasks have uncounted rows.
-      boolean surelyMost = !tasksRun && 2 * dropped > rows;
-      if (finished > 0 && (surelyAtMostHalf || surelyMost)) {
+      // This holds even if all drops are among the finished rows.
+      boolean finishedAreMostlyKept = 2 * dropped <= finished;
+      // This holds even if every unfinished row is kept. Running tasks have uncounted rows.
+      boolean allAreMostlyDropped = !hasRunningTasks && 2 * dropped > rows;
+      if (finished > 0 && (finishedAreMostlyKept || allAreMostlyDropped)) {
         move(average, finished);
       }
     }
@@ -85,7 +89,7 @@ final class DropShare {
     private void move(Average average, long movedRows) {
       long movedDrops = Math.min(dropped, movedRows);
       long movedExpired = Math.min(expired, movedDrops);
-      average.add(movedDrops, movedExpired, movedRows);
+      average.add(new DropTotals(movedRows, movedDrops, movedExpired));
       rows -= movedRows;
       dropped = Math.min(dropped - movedDrops, rows);
       expired = Math.min(expired - movedExpired, dropped);
@@ -99,21 +103,21 @@ final class DropShare {
   /** What tasks have counted since the last {@link #updateAverages}. */
   private DropTotals newInTasks = DropTotals.NONE;
 
-  /** The rows from {@link #addFoundBacklog} that are taken to be unsent. */
-  private long unsentFoundRows;
+  /** The rows from {@link #addAdoptedBacklog} that are taken to be unsent. */
+  private long unsentAdoptedRows;
 
   /** Takes the increase of the counters that one report has brought. */
-  void count(MetricValues gain) {
+  void count(MetricValues increase) {
     // Tasks have dropped the rows that they were offered and did not write. Lanes have dropped the
     // rest of ROWS_DROPPED. Expired rows are put down to the tasks first.
-    long offered = gain.get(SfMetric.ROWS_OFFERED);
-    long written = gain.get(SfMetric.ROWS_WRITTEN);
+    long offered = increase.get(SfMetric.ROWS_OFFERED);
+    long written = increase.get(SfMetric.ROWS_WRITTEN);
     long droppedByTasks = offered - written;
-    long expiredInTasks = Math.min(droppedByTasks, gain.expiredRows());
+    long expiredInTasks = Math.min(droppedByTasks, increase.expiredRows());
     newInTasks = newInTasks.plus(new DropTotals(offered, droppedByTasks, expiredInTasks));
     unjudged.rows += written;
-    unjudged.dropped += gain.get(SfMetric.ROWS_DROPPED) - droppedByTasks;
-    unjudged.expired += gain.expiredRows() - expiredInTasks;
+    unjudged.dropped += increase.get(SfMetric.ROWS_DROPPED) - droppedByTasks;
+    unjudged.expired += increase.expiredRows() - expiredInTasks;
   }
 
   /** Adds unsent rows that earlier queries have left, since the lanes may drop those too. */
@@ -122,37 +126,36 @@ final class DropShare {
   }
 
   /**
-   * As {@link #addBacklog}, for rows that an executor has found on disk. No commit tracks their
-   * progress, so they all count as unsent until no found rows are being sent.
+   * As {@link #addBacklog}, for rows that an executor has adopted: found on disk and begun to send.
+   * No commit tracks their progress, so they all count as unsent until all of them are sent.
    */
-  void addFoundBacklog(long rows) {
-    unsentFoundRows += rows;
+  void addAdoptedBacklog(long rows) {
+    unsentAdoptedRows += rows;
     addBacklog(rows);
   }
 
   /**
-   * Takes back the drops of a report that has arrived after a newer report. Those drops are not of
-   * the latest rows. The same increase must just have gone to {@link #count}, and must include no
-   * task's rows.
+   * Undoes {@link #count} for the drops of an outdated report without a task's rows. Those drops
+   * are of older rows.
    */
-  void takeBackDrops(MetricValues gain) {
-    unjudged.dropped -= gain.get(SfMetric.ROWS_DROPPED);
+  void takeBackDrops(MetricValues increase) {
+    unjudged.dropped -= increase.get(SfMetric.ROWS_DROPPED);
   }
 
   /**
    * Moves the counted rows into the averages.
    *
    * @param waiting the rows of committed tasks that the server has not acknowledged
-   * @param sendsFoundRows whether rows that were found on disk are still being sent
-   * @param tasksRun whether tasks are running, whose rows are not counted until they commit
+   * @param sendsAdoptedRows whether adopted rows are still being sent
+   * @param hasRunningTasks whether tasks are running, whose rows are not counted until they commit
    */
-  void updateAverages(long waiting, boolean sendsFoundRows, boolean tasksRun) {
-    byTasks.add(newInTasks.dropped(), newInTasks.expired(), newInTasks.rows());
+  void updateAverages(long waiting, boolean sendsAdoptedRows, boolean hasRunningTasks) {
+    byTasks.add(newInTasks);
     newInTasks = DropTotals.NONE;
-    if (!sendsFoundRows) {
-      unsentFoundRows = 0;
+    if (!sendsAdoptedRows) {
+      unsentAdoptedRows = 0;
     }
-    unjudged.moveIfCertain(byLanes, waiting + unsentFoundRows, tasksRun);
+    unjudged.moveIfCertain(byLanes, waiting + unsentAdoptedRows, hasRunningTasks);
   }
 
   /**
@@ -170,6 +173,7 @@ final class DropShare {
 
   /** From 0 to 100. */
   long percent() {
+    // A row is kept only if it survives both the task and the lane.
     double keptShare = (1 - byTasks.share) * (1 - byLanes.share);
     return Math.round(100 * (1 - keptShare));
   }

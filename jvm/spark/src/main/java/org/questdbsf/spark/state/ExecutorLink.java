@@ -43,8 +43,8 @@ final class ExecutorLink {
   }
 
   /** The number of a server's answers in an increase of the counters. */
-  static long answersIn(MetricValues gain) {
-    return ANSWERS.stream().mapToLong(gain::get).sum();
+  static long answersIn(MetricValues increase) {
+    return ANSWERS.stream().mapToLong(increase::get).sum();
   }
 
   Health health() {
@@ -70,7 +70,7 @@ final class ExecutorLink {
     }
   }
 
-  boolean hasAnswers() {
+  boolean hasServerAnswered() {
     return answers > 0;
   }
 

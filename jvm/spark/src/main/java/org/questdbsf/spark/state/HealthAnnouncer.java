@@ -25,8 +25,10 @@ import org.questdbsf.status.SenderState;
  *       acknowledges them. A slot is orphaned once Spark has removed its executor, and stranded if
  *       only an operator can send it.
  *   <li>A verdict is a health state with its cause and advice. {@code query.health} has several:
- *       {@code lanes} covers connections and slots, {@code own} adds the query's other troubles,
- *       and {@code verdict} adds the outages that only other queries have found.
+ *       {@code orphanVerdict} covers orphaned slots, {@code laneVerdict} adds connections, {@code
+ *       queryVerdict} adds the query's other troubles, and {@code shownVerdict} adds the outages
+ *       that only other writes have found. A verdict's {@code health()} is its text.
+ *   <li>A query has one write, or many if it uses {@code foreachBatch}.
  * </ul>
  */
 final class HealthAnnouncer {
@@ -42,16 +44,16 @@ final class HealthAnnouncer {
   private Set<String> announcedOrphans = Set.of();
 
   /** The announced trouble that is not a trouble of the lanes; null if there is none. */
-  @Nullable private Verdict.State announcedTrouble;
+  @Nullable private Verdict.State announcedNonLaneTrouble;
 
-  /** Whether a health event has followed the last {@link #announceVerdict}. */
-  private boolean eventFollowedVerdict;
+  /** Whether a health event has followed the last {@link #announceNonLaneTrouble}. */
+  private boolean otherEventSinceTroubleCheck;
 
   /** Whether the last health event said "reconnecting". */
   private boolean lastEventWasOutage;
 
   /** Whether the last health event told of an outage that only other writes had found. */
-  private boolean lastEventWasForeignOutage;
+  private boolean lastEventWasOutageOfOthers;
 
   HealthAnnouncer(QueryState query, DriverState driver) {
     this.query = query;
@@ -62,29 +64,34 @@ final class HealthAnnouncer {
   void announceChanges() {
     announceOrphans();
     warnOfStrandedSlots();
-    announceVerdict();
-    announceServers();
+    announceNonLaneTrouble();
+    announceOutageFoundByOthers();
   }
 
   private void announceOrphans() {
-    Map<String, Long> orphans = WaitingSlot.byPlace(query.health.slots, WaitingSlot::isOrphaned);
-    if (!announcedOrphans.containsAll(orphans.keySet())) {
-      String text = query.health.orphans.health();
-      announce(query.health.orphans, ": health is " + text + ". All slots: " + orphans);
-    } else if (orphans.isEmpty() && !announcedOrphans.isEmpty()) {
-      String text = query.health.verdict.health();
-      announce(query.health.verdict, ": the orphaned slots are drained; health is " + text);
+    Map<String, Long> rowsByOrphanedSlot =
+        WaitingSlot.byPlace(query.health.slots, WaitingSlot::isOrphaned);
+    boolean hasNewOrphan = !announcedOrphans.containsAll(rowsByOrphanedSlot.keySet());
+    if (hasNewOrphan) {
+      String text = query.health.orphanVerdict.health();
+      announce(
+          query.health.orphanVerdict, ": health is " + text + ". All slots: " + rowsByOrphanedSlot);
+    } else if (rowsByOrphanedSlot.isEmpty() && !announcedOrphans.isEmpty()) {
+      String text = query.health.shownVerdict.health();
+      announce(query.health.shownVerdict, ": the orphaned slots are drained; health is " + text);
     }
-    announcedOrphans = orphans.keySet();
+    announcedOrphans = rowsByOrphanedSlot.keySet();
   }
 
   /** Warns once of each stranded slot, and again if the slot is stranded anew. */
   private void warnOfStrandedSlots() {
-    Set<String> warned = query.newest.destination.group.warnedSlots;
+    // Lanes outlive a query, so later writes that share them do not repeat the warning.
+    LaneGroup lanes = query.newestWrite.destination.group;
+    Set<String> warned = lanes.warnedSlots;
     warned.retainAll(query.health.stranded.stream().map(WaitingSlot::place).toList());
     for (WaitingSlot slot : query.health.stranded) {
       if (warned.size() < MAX_WARNED_SLOTS && warned.add(slot.place())) {
-        driver.warn(query.newest.id(), Advice.strandedWarning(slot));
+        driver.warn(query.newestWrite.id(), Advice.strandedWarning(slot));
       }
     }
   }
@@ -93,30 +100,32 @@ final class HealthAnnouncer {
    * Announces the start or end of a trouble such as a suspended table or dropped rows. Troubles of
    * lanes, and the query's failure, are announced by the code that records them.
    */
-  private void announceVerdict() {
-    Verdict verdict = query.health.own;
-    if (verdict.state() != Verdict.State.FAILED) {
-      Verdict.State before = announcedTrouble;
-      boolean troubleBeyondLanes = verdict.needsAttention() && !verdict.equals(query.health.lanes);
-      announcedTrouble = troubleBeyondLanes ? verdict.state() : null;
-      // A later event, such as an executor's "ok", would look like the end of a trouble that lasts.
-      // So the trouble is announced again.
-      boolean hiddenByLaterEvent = announcedTrouble != null && eventFollowedVerdict;
-      if (announcedTrouble != before || hiddenByLaterEvent) {
-        announce(verdict);
-      }
-      eventFollowedVerdict = false;
+  private void announceNonLaneTrouble() {
+    Verdict ofQuery = query.health.queryVerdict;
+    if (ofQuery.state() == Verdict.State.FAILED) {
+      return;
     }
+    Verdict.State before = announcedNonLaneTrouble;
+    boolean troubleBeyondLanes =
+        ofQuery.needsAttention() && !ofQuery.equals(query.health.laneVerdict);
+    announcedNonLaneTrouble = troubleBeyondLanes ? ofQuery.state() : null;
+    // A later event, such as an executor's "ok", would look like the end of a trouble that lasts.
+    // So the trouble is announced again.
+    boolean hiddenByLaterEvent = announcedNonLaneTrouble != null && otherEventSinceTroubleCheck;
+    if (announcedNonLaneTrouble != before || hiddenByLaterEvent) {
+      announce(ofQuery);
+    }
+    otherEventSinceTroubleCheck = false; // this method's own event does not count
   }
 
   /** Announces an outage that only other writes have found, and the end of that outage. */
-  private void announceServers() {
-    boolean othersFoundOutage = !query.health.verdict.equals(query.health.own);
+  private void announceOutageFoundByOthers() {
+    boolean othersFoundOutage = !query.health.shownVerdict.equals(query.health.queryVerdict);
     if (othersFoundOutage && !lastEventWasOutage) {
-      announce(query.health.verdict);
-      lastEventWasForeignOutage = true;
-    } else if (lastEventWasForeignOutage && !query.health.verdict.needsAttention()) {
-      announce(query.health.verdict);
+      announce(query.health.shownVerdict);
+      lastEventWasOutageOfOthers = true;
+    } else if (lastEventWasOutageOfOthers && !query.health.shownVerdict.needsAttention()) {
+      announce(query.health.shownVerdict);
     }
   }
 
@@ -125,8 +134,8 @@ final class HealthAnnouncer {
     announce(verdict, ": health is " + verdict.health() + advice);
   }
 
-  private void announce(Verdict verdict, String logged) {
-    emitHealth(query.newest, /* from= */ null, verdict.state(), verdict.health(), logged);
+  private void announce(Verdict verdict, String logSuffix) {
+    emitHealth(query.newestWrite, /* from= */ null, verdict.state(), verdict.health(), logSuffix);
   }
 
   /**
@@ -134,28 +143,28 @@ final class HealthAnnouncer {
    * It returns false only for an outage that a write of the same {@code foreachBatch} has
    * announced.
    */
-  boolean recordHealth(WriteState write, Health found) {
+  boolean recordAndCheckIfNew(WriteState write, Health found) {
     if (query.spec.kind() == WriteSpec.Kind.FOREACH_BATCH
         && found.kind() == SenderState.Kind.RECONNECTING) {
-      return announcedOutages.add(write.login.endpoints());
+      return announcedOutages.add(write.connectSettings.endpoints());
     }
     outageEnded(write);
     return true;
   }
 
   void outageEnded(WriteState write) {
-    announcedOutages.remove(write.login.endpoints());
+    announcedOutages.remove(write.connectSettings.endpoints());
   }
 
   /**
    * Announces the health of an executor, or of the driver's connection.
    *
    * @param from null for the driver
-   * @param logged the log line after the query's id; null to log nothing
+   * @param logSuffix the log line after the query's id; null to log nothing
    */
-  void announceLanes(
-      WriteState write, @Nullable ExecutorId from, Health found, @Nullable String logged) {
-    emitHealth(write, from, Verdict.State.of(found.kind()), found.text(), logged);
+  void announceHealth(
+      WriteState write, @Nullable ExecutorId from, Health found, @Nullable String logSuffix) {
+    emitHealth(write, from, Verdict.State.of(found.kind()), found.text(), logSuffix);
   }
 
   private void emitHealth(
@@ -163,16 +172,15 @@ final class HealthAnnouncer {
       @Nullable ExecutorId from,
       Verdict.State state,
       String text,
-      @Nullable String logged) {
-    // A twin is a hidden second record of a stream's write. The stream announces for both.
-    if (query.isTwin) {
-      return;
+      @Nullable String logSuffix) {
+    if (query.duplicatesStreamWrite) {
+      return; // the stream announces for both
     }
-    eventFollowedVerdict = true;
-    lastEventWasForeignOutage = false;
+    otherEventSinceTroubleCheck = true;
+    lastEventWasOutageOfOthers = false;
     lastEventWasOutage = state == Verdict.State.RECONNECTING;
-    if (logged != null) {
-      driver.output.log(query.spec.queryId(), logged);
+    if (logSuffix != null) {
+      driver.output.log(query.spec.queryId(), logSuffix);
     }
     driver.emit(
         new SfEvent(

@@ -70,7 +70,7 @@ final class LaneGroup {
   }
 
   /** Keeps a snapshot, and returns true, unless a newer snapshot has overtaken it. */
-  boolean keepIfNewest(Snapshot snapshot, Moment now) {
+  boolean storeIfNewest(Snapshot snapshot, Moment now) {
     LastReport last = reports.get(snapshot.executor());
     if (last != null && snapshot.number() < last.snapshot.number()) {
       return false;
@@ -81,7 +81,7 @@ final class LaneGroup {
   }
 
   /** The users that are still responsible for the rows in the lanes. */
-  List<Destination> owners() {
+  List<Destination> responsibleUsers() {
     return users.stream().filter(user -> user.query.running || !user.superseded).toList();
   }
 

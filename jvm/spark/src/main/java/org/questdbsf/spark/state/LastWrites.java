@@ -14,7 +14,8 @@ final class LastWrites {
   private record Outcome(long write, long batch, Verdict failure) {}
 
   /**
-   * By {@link WriteSpec#table}. An outcome is forgotten when a write ends two micro-batches later.
+   * By {@link WriteSpec#tableKey}. An outcome is forgotten when a write ends two micro-batches
+   * later.
    */
   private final Map<List<String>, Outcome> byTable = new LinkedHashMap<>();
 
@@ -27,14 +28,14 @@ final class LastWrites {
   void ended(WriteSpec write, long batch, Verdict failure) {
     byTable.values().removeIf(old -> old.batch < batch - 1);
     byTable.merge(
-        write.table(),
+        write.tableKey(),
         new Outcome(write.run().number(), batch, failure),
         (known, next) -> next.write < known.write ? known : next);
   }
 
   /** The first failure in the micro-batches before {@code batch}; OK if there is none. */
   Verdict failureBefore(long batch) {
-    return HealthRules.worst(
+    return QueryHealth.worst(
         byTable.values().stream().filter(last -> last.batch < batch).map(Outcome::failure));
   }
 }

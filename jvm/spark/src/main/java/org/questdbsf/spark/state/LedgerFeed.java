@@ -93,7 +93,7 @@ final class LedgerFeed {
    */
   void tasksCommitted(WriteState write, List<TaskReport> reports) {
     slotsOfBatch.clear();
-    if (!write.spec.stores()) {
+    if (!write.spec.commitsOnDisk()) {
       return;
     }
     for (TaskReport report : reports) {
@@ -158,7 +158,7 @@ final class LedgerFeed {
     Map<String, SlotUse> inUse = new TreeMap<>(slotsOfBatch);
     waiting.stream()
         .filter(WaitingSlot::isOwn)
-        .forEach(slot -> inUse.put(slot.place(), slot.use()));
+        .forEach(slot -> inUse.put(slot.place(), slot.ledgerEntry()));
     boolean changed =
         firstUndelivered != deliveredBefore || !slotsInUse.equals(Set.copyOf(inUse.values()));
     if (changed) {

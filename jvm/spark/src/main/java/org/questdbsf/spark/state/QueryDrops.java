@@ -16,13 +16,13 @@ import org.questdbsf.spark.report.Verdict;
 /**
  * Counts the rows of one query and how many were dropped, so that the user can be warned when most
  * are. Each destination has counts of its own, which this class keeps in step with the query's
- * totals.
+ * totals. It also excuses drops of which the user has been told, and keeps what the warning quotes.
  *
  * <p>Terms:
  *
  * <ul>
  *   <li>A query is a batch write, or one run of a stream from start to stop. A destination is one
- *       place that the query writes to.
+ *       place that the query writes to, through one group of senders.
  *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
  *       acknowledges them. An executor adopts a slot that was left behind, in order to send its
  *       rows. Such a backlog may be dropped too, so its rows count in the totals.
@@ -46,9 +46,13 @@ final class QueryDrops {
 
   private DropTotals totals = DropTotals.NONE;
 
-  /** The totals when {@code await_visible} last threw; null if no such drops await an excuse. */
-  @Nullable private DropTotals totalsAtLastThrow;
+  /**
+   * The totals when {@code await_visible} last threw; null before that, and once its drops are
+   * excused.
+   */
+  @Nullable private DropTotals totalsAtFailedWait;
 
+  /** The health state for the drops up to the start of the running tasks. */
   private Verdict verdictBeforeTasks = Verdict.OK;
 
   /** The last write that dropped rows, or else the first write. Advice quotes its options. */
@@ -69,10 +73,14 @@ final class QueryDrops {
 
   /** Adds the committed rows that earlier queries have left unsent at a destination. */
   void addBacklogOf(Destination destination) {
-    List<WaitingSlot> waiting = slots.of(List.of(destination.group));
-    long rows = WaitingSlot.rows(waiting, WaitingSlot::isCommitted);
-    destination.drops.addBacklog(rows);
+    List<WaitingSlot> waiting = waitingSlotsOf(destination);
+    long rows = WaitingSlot.rows(waiting, WaitingSlot::holdsCommittedRows);
+    destination.drops.addCommittedBacklog(rows);
     totals = totals.plusRows(rows);
+  }
+
+  private List<WaitingSlot> waitingSlotsOf(Destination destination) {
+    return slots.waitingSlots(List.of(destination.group));
   }
 
   /**
@@ -83,45 +91,37 @@ final class QueryDrops {
   void addAdopted(Destination destination, SlotProgress.Adoption adoption, long rows) {
     Set<String> counted = adoptions.computeIfAbsent(adoption, key -> new HashSet<>());
     boolean isNewToQuery = counted.isEmpty();
-    if (isNewToQuery && !slots.isCommitted(adoption, destinations.keySet())) {
+    if (isNewToQuery && !slots.wasCommittedBy(adoption, destinations.keySet())) {
       totals = totals.plusRows(rows);
     }
     String key = destination.group.key;
     boolean isNewToDestination = counted.add(key);
-    if (isNewToDestination && !slots.isCommitted(adoption, Set.of(key))) {
-      destination.drops.addFoundBacklog(rows);
+    if (isNewToDestination && !slots.wasCommittedBy(adoption, Set.of(key))) {
+      destination.drops.addAdoptedBacklog(rows);
     }
   }
 
-  /** Takes an increase of a write's counters. */
-  void count(WriteState write, MetricValues gain) {
-    write.destination.drops.count(gain);
-    totals = totals.plus(DropTotals.of(gain));
-    if (gain.get(SfMetric.ROWS_DROPPED) > 0) {
+  /** Adds what a write's counters have grown by since its last report. */
+  void count(WriteState write, MetricValues increase) {
+    write.destination.drops.count(increase);
+    totals = totals.plus(DropTotals.of(increase));
+    if (increase.get(SfMetric.ROWS_DROPPED) > 0) {
       lastDropper = write.spec;
-    }
-  }
-
-  /** If an event is about dropped rows, keeps its message from the error code on as the reason. */
-  void noteDrop(SfEvent event) {
-    boolean droppedFrame = event.error() != null && event.error().policy().equals("DROP");
-    if (event.kind() == SfEvent.Kind.DEAD_LETTER || droppedFrame) {
-      String message = event.message();
-      lastDropReason =
-          FailureCause.codeIn(message)
-              .map(code -> message.substring(message.indexOf(code + ": ")))
-              .orElse(message);
     }
   }
 
   /** Updates the dropped share of a destination's latest rows. */
   void updateShare(Destination destination, Moment now) {
-    List<WaitingSlot> waiting = slots.of(List.of(destination.group));
-    long committedRows = WaitingSlot.rows(waiting, WaitingSlot::isCommitted);
-    boolean sendsFoundRows =
-        destination.group.gauge(SfMetric.DRAINERS_ACTIVE, now) > 0
-            || waiting.stream().anyMatch(slot -> slot.isUndelivered() && !slot.isCommitted());
-    destination.drops.share.updateAverages(committedRows, sendsFoundRows, destination.tasksRun);
+    List<WaitingSlot> waiting = waitingSlotsOf(destination);
+    long committedRows = WaitingSlot.rows(waiting, WaitingSlot::holdsCommittedRows);
+    boolean isSendingAdoptedSlot = destination.group.gauge(SfMetric.DRAINERS_ACTIVE, now) > 0;
+    boolean sendsAdoptedRows =
+        isSendingAdoptedSlot
+            || waiting.stream()
+                .anyMatch(slot -> slot.isUndelivered() && !slot.holdsCommittedRows());
+    // Unsent rows may yet be dropped, so the share must know of them.
+    destination.drops.recentShare.updateAverages(
+        committedRows, sendsAdoptedRows, destination.hasRunningTasks);
   }
 
   /**
@@ -138,40 +138,53 @@ final class QueryDrops {
   }
 
   /** Records that {@code await_visible} has thrown for the drops so far. */
-  void recordThrow() {
-    totalsAtLastThrow = totals;
-    destinations.values().forEach(destination -> destination.drops.recordThrow());
+  void recordFailedWait() {
+    totalsAtFailedWait = totals;
+    destinations.values().forEach(destination -> destination.drops.recordFailedWait());
   }
 
-  boolean hasUnexcusedThrow() {
-    return totalsAtLastThrow != null;
+  boolean hasDropsOfFailedWait() {
+    return totalsAtFailedWait != null;
   }
 
   /**
-   * Excuses the bad rows up to the last throw, and all expired rows. Requires {@link
-   * #hasUnexcusedThrow}.
+   * Excuses the bad rows that the failed wait has reported, and all expired rows. Called once a
+   * stream keeps its rows again, or the caller of a batch write writes again. Requires {@link
+   * #hasDropsOfFailedWait}.
    */
-  void excuseThrown() {
-    totals = totals.withoutBad(totalsAtLastThrow.bad()).withoutExpired();
-    destinations.values().forEach(destination -> destination.drops.excuseThrown());
-    totalsAtLastThrow = null;
+  void excuseDropsOfFailedWait() {
+    totals = totals.withoutBad(totalsAtFailedWait.bad()).withoutExpired();
+    destinations.values().forEach(destination -> destination.drops.excuseDropsOfFailedWait());
+    totalsAtFailedWait = null;
     verdictBeforeTasks = Verdict.OK;
   }
 
   /** Excuses the bad rows of a failed write, because its caller has already had an error. */
-  void excuseFailedWrite(WriteState failed) {
+  void excuseDropsOfFailedWrite(WriteState failed) {
     long badRows = DropTotals.of(failed.counters).bad();
     totals = totals.withoutBad(badRows);
     failed.destination.drops.excuseBadRows(badRows);
     verdictBeforeTasks = Verdict.OK;
   }
 
+  /** Remembers why rows were dropped. Cuts off any text before the error code. */
+  void noteDrop(SfEvent event) {
+    boolean droppedFrame = event.error() != null && event.error().policy().equals("DROP");
+    if (event.kind() == SfEvent.Kind.DEAD_LETTER || droppedFrame) {
+      String message = event.message();
+      lastDropReason =
+          FailureCause.codeIn(message)
+              .map(code -> message.substring(message.indexOf(code + ": ")))
+              .orElse(message);
+    }
+  }
+
   /**
    * Builds the health state that tells the user of these drops, with the last reason and advice.
    *
-   * @param words begins the message, as in "80% of the latest rows"
+   * @param messageStart begins the message, as in "80% of the latest rows"
    */
-  Verdict droppingVerdict(Instant since, String words, DropTotals rows) {
-    return Advice.dropping(since, words, rows, lastDropReason, lastDropper);
+  Verdict droppingVerdict(Instant since, String messageStart, DropTotals rows) {
+    return Advice.dropping(since, messageStart, rows, lastDropReason, lastDropper);
   }
 }

@@ -20,6 +20,7 @@ import org.questdbsf.spark.report.Verdict;
 /**
  * Computes a query's metrics from the executors' last reports. A destination is one place that the
  * query writes to, and a slot is a directory with rows that wait on an executor's disk.
+ * Destinations may share one {@link LaneGroup} (a set of senders), which counts once.
  */
 final class QueryMetrics {
   private QueryMetrics() {}
@@ -37,7 +38,7 @@ final class QueryMetrics {
     return Collections.unmodifiableMap(values);
   }
 
-  /** A gauge of one query or of several. Lanes that destinations share count once. */
+  /** A gauge of one query or of several. */
   static long gauge(
       SfMetric metric,
       List<Destination> destinations,
@@ -49,14 +50,17 @@ final class QueryMetrics {
     } else if (metric == SfMetric.UNDELIVERED_ROWS) {
       return WaitingSlot.rows(slots, WaitingSlot::isUndelivered);
     }
-    MetricSum sum = sum(metric, destinations, group -> group.gauge(metric, now));
+    MetricSum sum = sumOverDistinctGroups(metric, destinations, group -> group.gauge(metric, now));
     if (metric == SfMetric.OLDEST_UNACKED_MILLIS) {
       return Math.max(sum.value(), longestUnreportedWaitMillis(destinations, slots, now));
     }
     return sum.value();
   }
 
-  /** No executor reports how long a lost executor's slot waits, or a batch without a server. */
+  /**
+   * The longest wait that only the driver knows of: of rows in a lost executor's slot, of a batch
+   * that the driver holds back, or of an unfinished batch that waits for a server.
+   */
   private static long longestUnreportedWaitMillis(
       List<Destination> destinations, List<WaitingSlot> slots, Moment now) {
     long longest = 0;
@@ -66,9 +70,9 @@ final class QueryMetrics {
       }
     }
     for (Destination destination : destinations) {
-      long heldByDriver = millisSince(destination.heldSince, now);
-      long unfinished = millisSince(destination.query.waitsSince, now);
-      longest = Math.max(longest, Math.max(heldByDriver, unfinished));
+      long heldByDriver = millisSince(destination.batchHeldSince, now);
+      long waitingForServer = millisSince(destination.query.waitingForServerSince, now);
+      longest = Math.max(longest, Math.max(heldByDriver, waitingForServer));
     }
     return longest;
   }
@@ -77,14 +81,14 @@ final class QueryMetrics {
     return start == null ? 0 : Duration.between(start, now.instant()).toMillis();
   }
 
-  static MetricSum sum(
+  static MetricSum sumOverDistinctGroups(
       SfMetric metric, List<Destination> destinations, ToLongFunction<LaneGroup> value) {
     MetricSum sum = new MetricSum(metric);
     Set<LaneGroup> counted = new HashSet<>();
     for (Destination destination : destinations) {
       if (counted.add(destination.group)) {
         // Groups with one sf_dir see the same slots, which MetricSum counts once.
-        String sfDir = destination.newest.spec.options().text(SfOption.SF_DIR).orElse("");
+        String sfDir = destination.newestWrite.spec.options().text(SfOption.SF_DIR).orElse("");
         sum.add(sfDir, value.applyAsLong(destination.group));
       }
     }

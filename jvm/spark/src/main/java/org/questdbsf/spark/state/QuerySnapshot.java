@@ -40,7 +40,7 @@ import org.questdbsf.spark.report.Verdict;
  * @param target the table, or the column that names the table
  * @param servers as {@code host:port}; absent for a write that was refused at its start
  * @param end absent until Spark has announced the end
- * @param isActive whether rows may still move, as they do from disk after the end
+ * @param isActive whether the query runs, or still has unsent rows on disk
  * @param isCurrent whether the query is active, or has ended in a trouble that users should still
  *     see
  * @param superseded whether a later write has taken over the lanes and their backlog
@@ -78,8 +78,16 @@ public record QuerySnapshot(
    * @param counters those of the whole query, or of one of its writes
    */
   static QuerySnapshot of(QueryState query, MetricValues counters, DriverState driver) {
-    HealthRules health = query.health;
+    QueryHealth health = query.health;
     Visibility visibility = Visibility.of(query, driver.slots);
+    ToLongFunction<SfMetric> gauge =
+        metric ->
+            QueryMetrics.gauge(
+                metric,
+                health.liveDestinations,
+                visibility.slots(),
+                health.shownVerdict,
+                driver.now);
     return new QuerySnapshot(
         query.spec.queryId(),
         query.isStream(),
@@ -89,30 +97,23 @@ public record QuerySnapshot(
         query.spec.options().commitOn(),
         query.began.instant(),
         query.running,
-        query.end,
+        query.endEvent,
         query.running || query.hasWaitingRows(),
         query.isCurrent(),
-        query.lanesWereTakenOver(),
-        QueryMetrics.values(
-            counters,
-            metric ->
-                QueryMetrics.gauge(
-                    metric,
-                    health.liveDestinations,
-                    visibility.slots(),
-                    health.verdict,
-                    driver.now)),
+        query.isSuperseded(),
+        QueryMetrics.values(counters, gauge),
         query.byExecutor.keySet().stream().map(executor -> view(query, executor, driver)).toList(),
-        health.verdict,
+        health.shownVerdict,
         visibility);
   }
 
   @Nullable
   private static String serversOf(QueryState query) {
-    if (query.newest == null) {
+    boolean refusedAtStart = query.newestWrite == null;
+    if (refusedAtStart) {
       return null;
     }
-    return query.names(
+    return query.joinOverWrites(
         write -> write.settings().config().endpoints().stream().map(Endpoint::toString), ",");
   }
 
@@ -120,13 +121,14 @@ public record QuerySnapshot(
     List<Destination> live = query.health.liveDestinations;
     Health worst =
         live.stream()
-            .filter(destination -> destination.links.containsKey(executor))
-            .map(destination -> destination.links.get(executor).health())
-            .max(Comparator.comparing(Health::kind))
+            .filter(destination -> destination.linkByExecutor.containsKey(executor))
+            .map(destination -> destination.linkByExecutor.get(executor).health())
+            .max(Comparator.comparing(Health::kind)) // kinds are ordered from best to worst
             .orElse(Health.OK);
     ToLongFunction<SfMetric> gauge =
         metric ->
-            QueryMetrics.sum(metric, live, group -> group.gauge(metric, executor, driver.now))
+            QueryMetrics.sumOverDistinctGroups(
+                    metric, live, group -> group.gauge(metric, executor, driver.now))
                 .value();
     Map<SfMetric, Long> metrics = QueryMetrics.values(query.byExecutor.get(executor), gauge);
     List<SlotStatus> lanes =
@@ -145,14 +147,15 @@ public record QuerySnapshot(
     return WaitingSlot.byPlace(visibility.slots(), WaitingSlot::isUndelivered);
   }
 
-  /** Whether tasks commit before the server has their rows. */
+  /** Whether tasks commit before the server has their rows, or rows still wait on disk. */
   public boolean stores() {
     return commitOn == CommitOn.STORE || get(SfMetric.UNDELIVERED_ROWS) > 0;
   }
 
   /** Whether the verdict needs attention. A lost connection matters only while rows may move. */
   public boolean isIll() {
-    return verdict.needsAttention() && (isActive || !verdict.state().isOfConnection());
+    boolean isConnectionProblem = verdict.state().isOfConnection();
+    return verdict.needsAttention() && (isActive || !isConnectionProblem);
   }
 
   /** When the query ended; when its verdict began if Spark has not announced the end yet. */
@@ -182,7 +185,7 @@ public record QuerySnapshot(
     return metrics;
   }
 
-  /** The JSON behind Python's {@code counters}, which the tab's JSON also has. */
+  /** The JSON for Python's {@code counters} and for the Spark UI's tab. */
   public ObjectNode counters() {
     ObjectNode json = Json.object();
     ObjectNode total = json.putObject("total");
@@ -210,7 +213,7 @@ public record QuerySnapshot(
       bySlot.put(lane.slot(), json.put("unacked_frames", lane.unackedFrames()));
     }
     for (WaitingSlot slot : visibility.slots()) {
-      boolean leftByExecutor = slot.isCommitted() || slot.isOrphaned();
+      boolean leftByExecutor = slot.holdsCommittedRows() || slot.isOrphaned();
       if (slot.executor().equals(executor.id) && leftByExecutor) {
         String state = slot.isOrphaned() ? "orphaned" : "closed";
         ObjectNode json = bySlot.computeIfAbsent(slot.slot(), key -> lane(key, state));

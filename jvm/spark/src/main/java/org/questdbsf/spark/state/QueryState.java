@@ -22,8 +22,8 @@ import org.questdbsf.spark.report.Verdict;
 
 /**
  * The driver's mutable record of one query: a batch write, or one run of a stream (from start to
- * stop) with all its writes. It sums the counters and dropped rows, and {@link #publish} recomputes
- * and announces the health.
+ * stop) with all its writes. It sums the counters and dropped rows, and {@link #refreshAndAnnounce}
+ * recomputes and announces the health.
  *
  * <p>Only the driver's event thread uses this class, so nothing is locked. Other classes read the
  * fields, but assign them only through the methods here.
@@ -36,22 +36,24 @@ import org.questdbsf.spark.report.Verdict;
  *   <li>A destination is one place that the query writes to. The query has one for each group of
  *       lanes that it uses.
  *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- *       acknowledges them. A survey is an executor's scan for such slots.
- *   <li>A verdict is a health state with its cause and advice. The ledger is a record in a stream's
- *       checkpoint, by which the sink notices lost rows.
- *   <li>{@code await_visible} is the user's call that waits until written rows can be queried. It
- *       throws if most rows were dropped. Those drops are later excused: they stop counting, so
- *       that they do not fail every later wait.
+ *       acknowledges them.
+ *   <li>A refused query has failed validation before any write began.
+ *   <li>The ledger is a record in a stream's checkpoint, by which the sink notices lost rows.
+ *   <li>{@code await_visible} is the user's call that waits until written rows can be queried.
  * </ul>
  */
 public final class QueryState {
   private static final int MAX_NAMES = 5;
 
-  /** Beyond so many, destinations without recent writes or trouble are dropped. */
+  /** Beyond so many, destinations without recent writes or trouble are forgotten. */
   private static final int MAX_IDLE_DESTINATIONS = 16;
 
   /** Nothing restarts a batch write, so its final trouble is shown only for so long. */
   private static final Duration BATCH_TROUBLE_TTL = Duration.ofHours(1);
+
+  private final DriverState driver;
+
+  // Identity.
 
   final Moment began;
 
@@ -63,8 +65,50 @@ public final class QueryState {
   /** Null for a batch write, and for a stream that was refused at its start. */
   @Nullable final StreamState stream;
 
+  /** Whose {@code await_visible} covers this batch write; the application for any other query. */
+  final Caller caller;
+
+  /**
+   * A write that a {@code foreachBatch} makes on another thread is recorded twice: in its stream,
+   * and as a batch write for the session's {@code await_visible}. That second record, the twin,
+   * announces nothing, and adds nothing to the driver's totals.
+   */
+  boolean duplicatesStreamWrite;
+
+  // Writes.
+
   /** By the key of their lanes. Empty after a refusal, and once the stream's next run has begun. */
   final Map<String, Destination> destinations = new LinkedHashMap<>();
+
+  final WrittenTables tables = new WrittenTables();
+
+  /** Whether {@code await_visible} is done with a batch write. Unused for a stream. */
+  final Confirmation confirmation = new Confirmation();
+
+  /** Describes the newest write, as that write was registered. */
+  WriteSpec spec;
+
+  /** The write that began last; null if the query was refused at its start. */
+  @Nullable WriteState newestWrite;
+
+  // Lifecycle.
+
+  /** Never becomes true again, because a restarted stream gets a new state. */
+  boolean running = true;
+
+  /** When {@link #running} became false; meaningless until then. */
+  private long stoppedNanos;
+
+  /** Null until the end is announced, which for a stream may be some time after its stop. */
+  @Nullable SfEvent endEvent;
+
+  /** The error that has ended the query; OK if there is none. */
+  Verdict failure = Verdict.OK;
+
+  /** Whether a later query with this name and target has begun, as with a new checkpoint. */
+  boolean hasSuccessor;
+
+  // Counters.
 
   /** The sums over all writes and executors, with the driver's own counts. */
   final MetricValues counters = new MetricValues();
@@ -77,59 +121,25 @@ public final class QueryState {
    */
   final Map<ExecutorId, MetricValues> byExecutor = new TreeMap<>();
 
+  final QueryDrops drops;
+
+  // Health.
+
+  final HealthAnnouncer announcer;
+
   /**
    * Since when the query has had a suspended table, mostly dropped rows, or slots that nothing
-   * sends. {@link HealthRules} adds and removes the entries.
+   * sends. {@link QueryHealth} adds and removes the entries.
    */
   final Map<Verdict.State, Instant> troubleSince = new EnumMap<>(Verdict.State.class);
 
-  final WrittenTables tables = new WrittenTables();
-  final HealthAnnouncer announcer;
-  final QueryDrops drops;
-
-  /** Who has made a batch write; the application for any other query. */
-  final Caller caller;
-
-  /** Whether {@code await_visible} is done with a batch write. Unused for a stream. */
-  final Confirmation confirmation = new Confirmation();
-
-  /** Describes the newest write, as that write was registered. */
-  WriteSpec spec;
-
-  /** The write that began last; null if the query was refused at its start. */
-  @Nullable WriteState newest;
-
-  /** Never becomes true again, because a restarted stream gets a new state. */
-  boolean running = true;
-
-  /** When {@link #running} became false; meaningless until then. */
-  private long stoppedNanos;
-
-  /** Null until the end is announced, which for a stream may be some time after its stop. */
-  @Nullable SfEvent end;
-
-  /** The error that has ended the query; OK if there is none. */
-  Verdict failure = Verdict.OK;
-
-  /** Whether a later query with this name and target has begun, as with a new checkpoint. */
-  boolean replaced;
-
-  /**
-   * A write that a {@code foreachBatch} makes on another thread is recorded twice: in its stream,
-   * and as a batch write for the session's {@code await_visible}. That second record is the twin. A
-   * twin announces nothing, and adds nothing to the driver's totals.
-   */
-  boolean isTwin;
-
   /** Since when an unfinished batch has waited for a server; null while no batch waits. */
-  @Nullable Instant waitsSince;
+  @Nullable Instant waitingForServerSince;
 
   /**
    * The result of the last {@link #updateHealth}, which follows each event that changes the query.
    */
-  HealthRules health;
-
-  private final DriverState driver;
+  QueryHealth health;
 
   QueryState(
       DriverState driver,
@@ -162,25 +172,29 @@ public final class QueryState {
   }
 
   void writeBegan(WriteState write) {
-    newest = write;
+    newestWrite = write;
     spec = write.spec;
   }
 
   void markAsTwin() {
-    isTwin = true;
+    duplicatesStreamWrite = true;
   }
 
   void setFailure(Verdict failure) {
     this.failure = failure;
   }
 
-  /** Sets {@link #replaced} if this query had stopped when an equivalent one began. */
+  boolean hasFailed() {
+    return failure.needsAttention();
+  }
+
+  /** Sets {@link #hasSuccessor} if this query had stopped when an equivalent one began. */
   void markIfReplacedBy(QueryState later) {
     boolean stoppedBefore = !running && stoppedNanos - later.began.nanos() <= 0;
-    if (replaced || later == this || !stoppedBefore) {
+    if (hasSuccessor || later == this || !stoppedBefore) {
       return;
     }
-    replaced =
+    hasSuccessor =
         isStream() == later.isStream()
             && Objects.equals(name, later.name)
             && target().equals(later.target());
@@ -189,7 +203,7 @@ public final class QueryState {
   /** Stops the query if it still runs, and records the event that announces its end. */
   void ended(SfEvent event) {
     stop();
-    end = event;
+    endEvent = event;
     updateHealth();
   }
 
@@ -210,7 +224,7 @@ public final class QueryState {
     }
     return stream.inBatch
         || !stream.runningWrites.isEmpty()
-        || destinations.values().stream().anyMatch(destination -> destination.tasksRun);
+        || destinations.values().stream().anyMatch(destination -> destination.hasRunningTasks);
   }
 
   /**
@@ -233,7 +247,7 @@ public final class QueryState {
   /** Takes over the destinations of this stream's previous run. */
   void takeOverFrom(QueryState previous) {
     for (Destination destination : previous.destinations.values()) {
-      inherit(destination);
+      attach(destination);
     }
     // The waiting rows may be for tables that this run never writes to.
     if (spec.kind() == WriteSpec.Kind.FOREACH_BATCH && previous.hasWaitingRows()) {
@@ -244,13 +258,13 @@ public final class QueryState {
 
   Destination getOrAddDestination(LaneGroup group) {
     if (!destinations.containsKey(group.key)) {
-      inherit(new Destination(group, this));
+      attach(new Destination(group, this));
     }
     return destinations.get(group.key);
   }
 
-  /** Takes over a destination, and the rows that earlier queries have left in its lanes. */
-  private void inherit(Destination destination) {
+  /** Makes a destination this query's, with any rows that earlier queries left in its lanes. */
+  private void attach(Destination destination) {
     destinations.put(destination.group.key, destination);
     destination.assignTo(this);
     drops.addBacklogOf(destination);
@@ -261,96 +275,103 @@ public final class QueryState {
    *
    * @param executor null for what the driver itself has counted
    */
-  void count(WriteState write, @Nullable ExecutorId executor, MetricValues gain) {
-    write.counters.add(gain);
-    counters.add(gain);
-    if (!isTwin) { // the stream counts the same rows
-      driver.counters.add(gain);
+  void count(WriteState write, @Nullable ExecutorId executor, MetricValues increase) {
+    write.counters.add(increase);
+    counters.add(increase);
+    if (!duplicatesStreamWrite) { // the stream counts the same rows
+      driver.counters.add(increase);
     }
     if (executor != null) {
-      byExecutor.computeIfAbsent(executor, key -> new MetricValues()).add(gain);
+      byExecutor.computeIfAbsent(executor, key -> new MetricValues()).add(increase);
     }
-    drops.count(write, gain);
-    if (stream != null && gain.get(SfMetric.RECONNECTS_SUCCEEDED) > 0) {
+    drops.count(write, increase);
+    if (stream != null && increase.get(SfMetric.RECONNECTS_SUCCEEDED) > 0) {
       stream.ledger.reconnected();
     }
   }
 
   /** Returns by how much the counters have risen since the last call. */
-  MetricValues takeGainForSqlTab() {
-    MetricValues gain = counters.since(shownInSqlTab);
-    shownInSqlTab.add(gain);
-    return gain;
+  MetricValues takeIncreaseForSqlTab() {
+    MetricValues increase = counters.since(shownInSqlTab);
+    shownInSqlTab.add(increase);
+    return increase;
   }
 
-  /** Excuses the drops for which {@code await_visible} has thrown, if there are any. */
+  /**
+   * Stops counting the drops for which {@code await_visible} has thrown, so that they do not fail
+   * every later wait.
+   */
   void excuseThrownDrops() {
-    if (drops.hasUnexcusedThrow()) {
-      drops.excuseThrown();
+    if (drops.hasDropsOfFailedWait()) {
+      drops.excuseDropsOfFailedWait();
       updateHealth();
     }
   }
 
+  /** Counts are partial while tasks run, so the last commit's verdict on drops stands meanwhile. */
+  void freezeDropVerdict() {
+    drops.keepVerdictBeforeTasks(health.waitRules().totalDropsVerdictAtLastCommit());
+  }
+
   /** Recomputes {@link #health}. Announces nothing. */
   void updateHealth() {
-    health = new HealthRules(this, driver);
+    health = new QueryHealth(this, driver);
   }
 
   /** Recomputes the verdict, and tells the handlers, the ledger and Spark what has changed. */
-  void publish() {
-    recompute();
-    if (newest == null || destinations.isEmpty()) {
+  void refreshAndAnnounce() {
+    updateDropsHealthAndWait();
+    if (newestWrite == null || destinations.isEmpty()) {
       return; // refused, restarted, or so old that the driver has forgotten the query
     }
-    if (!lanesWereTakenOver() && !isTwin) {
+    if (!isSuperseded() && !duplicatesStreamWrite) {
       announcer.announceChanges();
     }
     if (stream != null) {
       stream.updateLedger(health.slots, health.surveyed);
-      stream.display.accept(health.verdict);
+      stream.display.accept(health.shownVerdict);
     }
     releaseIdleDestinations();
   }
 
-  private void recompute() {
+  private void updateDropsHealthAndWait() {
     destinations.values().forEach(destination -> drops.updateShare(destination, driver.now));
     updateHealth();
-    updateWaitsSince();
+    updateWaitingForServerSince();
     boolean isRunningStream = stream != null && running;
-    if (drops.hasUnexcusedThrow() && isRunningStream && health.drops.goodRowsFlow()) {
+    if (drops.hasDropsOfFailedWait() && isRunningStream && health.drops.goodRowsFlow()) {
       excuseThrownDrops(); // the feed has recovered
     }
   }
 
-  private void updateWaitsSince() {
+  private void updateWaitingForServerSince() {
     if (!health.batchWaits()) {
-      waitsSince = null;
-    } else if (waitsSince == null) {
-      waitsSince = driver.now.instant();
+      waitingForServerSince = null;
+    } else if (waitingForServerSince == null) {
+      waitingForServerSince = driver.now.instant();
     }
   }
 
   private void releaseIdleDestinations() {
     for (Destination old : List.copyOf(destinations.values())) {
       if (destinations.size() > MAX_IDLE_DESTINATIONS && isIdle(old)) {
-        QueryTable allQueries = driver.table;
-        allQueries.release(destinations.remove(old.group.key));
+        driver.queryTable.release(destinations.remove(old.group.key));
       }
     }
   }
 
   /** Only for a stream, since no other query has several destinations. */
   private boolean isIdle(Destination destination) {
+    boolean hasWorkOrTrouble = health.liveDestinations.contains(destination);
     return !health.isRecent(destination)
-        && !health.liveDestinations.contains(
-            destination) // no running write, waiting rows or trouble
+        && !hasWorkOrTrouble
         && !stream.surveys.destinations().contains(destination);
   }
 
   /** Whether this is an ended batch write, and a later query has taken over its lanes. */
-  boolean lanesWereTakenOver() {
+  boolean isSuperseded() {
     boolean isEndedBatchWrite = !running && stream == null;
-    return isEndedBatchWrite && newest != null && newest.destination.superseded;
+    return isEndedBatchWrite && newestWrite != null && newestWrite.destination.superseded;
   }
 
   /** Whether rows wait in slots, and no later query has taken over the responsibility for them. */
@@ -360,10 +381,11 @@ public final class QueryState {
   }
 
   /**
-   * Whether rows may still move, or the query has ended in a trouble that users should still see.
+   * Whether the query is still worth showing: it runs, has waiting rows, or has ended in a trouble
+   * that still matters.
    */
   boolean isCurrent() {
-    Verdict verdict = health.verdict;
+    Verdict verdict = health.shownVerdict;
     if (running || hasWaitingRows()) {
       return true;
     }
@@ -371,7 +393,7 @@ public final class QueryState {
     boolean endedInTrouble = verdict.needsAttention() && !verdict.state().isOfConnection();
     boolean expired =
         !isStream() && driver.now.nanos() - stoppedNanos >= BATCH_TROUBLE_TTL.toNanos();
-    return endedInTrouble && !replaced && !expired;
+    return endedInTrouble && !hasSuccessor && !expired;
   }
 
   /**
@@ -379,11 +401,12 @@ public final class QueryState {
    * staging table needs no such wait, because it waits for its rows before it returns.
    */
   boolean isUnconfirmed() {
-    boolean isAcceptedBatchWrite = !isStream() && newest != null;
-    if (!isAcceptedBatchWrite || confirmation.isConfirmed() || spec.isStaged()) {
+    boolean isAcceptedBatchWrite = !isStream() && newestWrite != null;
+    if (!isAcceptedBatchWrite || confirmation.isConfirmed() || spec.usesStagingTable()) {
       return false;
     }
-    return !failure.needsAttention() || hasWaitingRows();
+    // A failed write is awaited only while its rows remain in slots.
+    return !hasFailed() || hasWaitingRows();
   }
 
   /**
@@ -392,16 +415,16 @@ public final class QueryState {
    */
   private void followMoves() {
     List<WriteState> writes =
-        destinations.values().stream().map(destination -> destination.newest).toList();
+        destinations.values().stream().map(destination -> destination.newestWrite).toList();
     List<WriteState> current = writes.stream().filter(write -> write.query == this).toList();
     List<WriteState> ofEarlierRuns = writes.stream().filter(write -> write.query != this).toList();
     for (WriteState earlier : ofEarlierRuns) {
-      List<Endpoint> address = earlier.login.endpoints();
-      if (current.stream().noneMatch(write -> write.login.endpoints().equals(address))) {
+      List<Endpoint> address = earlier.connectSettings.endpoints();
+      if (current.stream().noneMatch(write -> write.connectSettings.endpoints().equals(address))) {
         current.stream()
             .filter(write -> Moves.replaces(write.spec.settings(), earlier.spec.settings()))
             .findFirst()
-            .ifPresent(write -> tables.move(address, write.login));
+            .ifPresent(write -> tables.move(address, write.connectSettings));
       }
     }
   }
@@ -413,30 +436,37 @@ public final class QueryState {
    */
   List<WrittenTables.OnServer> refreshWrittenTables() {
     followMoves();
-    for (WrittenTables.OnServer server : tables.copyAll()) {
-      tables.add(server.login(), /* hosts= */ List.of(), findings().tables());
-    }
+    addLedgerTablesToEveryServer();
     // A batch write without rows needs no wait, unless a host has acknowledged rows of its lanes.
     boolean wrote = isStream() || counters.get(SfMetric.ROWS_WRITTEN) > 0;
     return tables.copyAll().stream().filter(server -> wrote || !server.hosts().isEmpty()).toList();
   }
 
+  private void addLedgerTablesToEveryServer() {
+    for (WrittenTables.OnServer server : tables.copyAll()) {
+      tables.add(server.login(), /* hosts= */ List.of(), findings().tables());
+    }
+  }
+
+  /** The names of the tables, or of the columns that name them, for display and comparison. */
   String target() {
     if (destinations.size() <= 1) {
       return spec.options().target();
     }
-    return names(write -> Stream.of(write.options().target()), ", ");
+    return joinOverWrites(write -> Stream.of(write.options().target()), ", ");
   }
 
   /** Names a destination in a message, if the query has several. */
-  String forTable(Destination destination) {
-    return destinations.size() == 1 ? "" : " for " + destination.newest.spec.options().target();
+  String tableSuffix(Destination destination) {
+    return destinations.size() == 1
+        ? ""
+        : " for " + destination.newestWrite.spec.options().target();
   }
 
   /** Lists a property of all destinations, for display. */
-  String names(Function<WriteSpec, Stream<String>> property, String separator) {
+  String joinOverWrites(Function<WriteSpec, Stream<String>> property, String separator) {
     Stream<WriteSpec> writes =
-        destinations.values().stream().map(destination -> destination.newest.spec);
+        destinations.values().stream().map(destination -> destination.newestWrite.spec);
     List<String> names =
         Stream.concat(writes, Stream.of(spec)).flatMap(property).distinct().toList();
     if (names.size() <= MAX_NAMES) {

@@ -22,10 +22,14 @@ import org.questdbsf.spark.report.SfMetric;
  * The driver's registry of queries and their writes. It looks them up for reports, displays and
  * waits, and evicts old ones so that memory stays bounded.
  *
- * <p>A query is current, and stays, while it runs, has rows waiting on disk, or has ended in a
- * trouble that users should still see. A later query with the same name and target closes that
- * trouble. Ended queries that nothing needs are history, and only history is evicted for lack of
- * room.
+ * <p>A query is a stream or one batch write. A {@code foreachBatch} stream has many writes.
+ *
+ * <ul>
+ *   <li>An active query runs, or has rows waiting on disk.
+ *   <li>A current query is active, or has ended with a problem that users should still see. A later
+ *       query with the same name and target replaces it. All other queries are history.
+ *   <li>An evictable query is not current, and no report or wait needs it.
+ * </ul>
  *
  * <p>Only the driver's event thread uses this class. {@link DriverState} adds to {@link #writes}
  * and {@link #groups} when a write begins, and only this class removes entries.
@@ -40,7 +44,7 @@ import org.questdbsf.spark.report.SfMetric;
  *       QuestDB. Writes with equal settings share a group of lanes. A destination is one query's
  *       use of such a group. A batch write is superseded once a later one has taken over its lanes.
  *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- *       acknowledges them. A write that "stores" commits once its rows are there.
+ *       acknowledges them. A survey is an executor's scan for such slots.
  * </ul>
  */
 public final class QueryTable {
@@ -52,16 +56,18 @@ public final class QueryTable {
   private static final int MAX_LISTED_HISTORY = 20;
 
   /**
-   * The prefix of a refused write's key. Only the Spark UI and the health gauge show such a write.
+   * Marks a write that the connector refused at its start. Only the Spark UI and the health gauge
+   * show such a write.
    */
-  static final String REFUSED = "refused ";
+  static final String REFUSED_KEY_PREFIX = "refused ";
 
   /**
    * What {@code await_visible} has yet to see of batch writes.
    *
    * @param table null for all tables
    * @param evicted the tables of writes that have left the history
-   * @param evictions the number of such writes so far
+   * @param evictions the number of such writes when this copy was made, so that later ones are not
+   *     confirmed with it
    * @param isKnown whether any batch write went to the table
    */
   public record Unconfirmed(
@@ -97,13 +103,16 @@ public final class QueryTable {
 
   /** Adds a query, and evicts the earlier run or refused start with the same key. */
   QueryState add(String key, QueryState query) {
-    Stream.of(key, REFUSED + key).map(queries::get).filter(Objects::nonNull).forEach(this::evict);
+    Stream.of(key, REFUSED_KEY_PREFIX + key)
+        .map(queries::get)
+        .filter(Objects::nonNull)
+        .forEach(this::evict);
     queries.put(key, query);
     return query;
   }
 
   /** Marks the stopped queries with the same name and target as replaced by this one. */
-  void closeTroublesBefore(QueryState later) {
+  void markQueriesReplacedBy(QueryState later) {
     for (QueryState earlier : queries.values()) {
       earlier.markIfReplacedBy(later);
     }
@@ -112,17 +121,17 @@ public final class QueryTable {
   /** Records a query's end, and evicts the oldest history of its kind beyond the limit. */
   void queryEnded(QueryState query, SfEvent end) {
     query.ended(end);
-    // A stream may have restarted before Spark announces its end.
     if (queries.containsValue(query)) {
       endedQueries.add(query);
     } else {
+      // The stream has restarted, so add() has already evicted this run. Let the output forget it.
       driver.output.evicted(query);
     }
-    List<QueryState> history =
+    List<QueryState> evictable =
         endedQueries.stream()
-            .filter(old -> old.isStream() == query.isStream() && isHistory(old))
+            .filter(old -> old.isStream() == query.isStream() && isEvictable(old))
             .toList();
-    history.subList(0, Math.max(0, history.size() - MAX_HISTORY)).forEach(this::evict);
+    evictable.subList(0, Math.max(0, evictable.size() - MAX_HISTORY)).forEach(this::evict);
   }
 
   /**
@@ -132,7 +141,7 @@ public final class QueryTable {
   void streamWriteEnded(WriteState write) {
     if (endedWrites.add(write) && endedWrites.size() > MAX_HISTORY) {
       for (WriteState old : endedWrites) {
-        boolean isNewestOfRunningQuery = old.query.running && old.query.newest == old;
+        boolean isNewestOfRunningQuery = old.query.running && old.query.newestWrite == old;
         if (!old.isReportedOn() && !isNewestOfRunningQuery) {
           endedWrites.remove(old);
           writes.remove(old.id(), old);
@@ -158,17 +167,20 @@ public final class QueryTable {
   }
 
   /** Whether an ended query may be evicted, because no report, display or wait needs the query. */
-  private boolean isHistory(QueryState query) {
+  private boolean isEvictable(QueryState query) {
     if (!isOfThisApplication(query)) {
       return !query.hasWaitingRows();
     }
 
-    // A write for which the next await_visible must throw stays, or that error would be lost.
-    boolean failsWait =
-        query.isUnconfirmed()
-            && !query.replaced
-            && query.health.waitRules().hopeless().needsAttention();
+    boolean failsWait = nextWaitMustFail(query);
     return !query.isCurrent() && !isNeededForReports(query) && !failsWait;
+  }
+
+  /** Such a write must stay, or {@code await_visible} would not throw its error. */
+  private static boolean nextWaitMustFail(QueryState query) {
+    return query.isUnconfirmed()
+        && !query.hasSuccessor
+        && query.health.waitRules().fatalVerdict().needsAttention();
   }
 
   /**
@@ -176,12 +188,12 @@ public final class QueryTable {
    * superseded write must stay known while rows wait in its lanes.
    */
   private static boolean isNeededForReports(QueryState query) {
-    if (!query.lanesWereTakenOver() || !query.spec.stores()) {
+    if (!query.isSuperseded() || !query.spec.commitsOnDisk()) {
       return false;
     }
-    LaneGroup lanes = query.newest.destination.group;
-    return query.newest.isReportedOn()
-        && lanes.owners().stream().anyMatch(owner -> owner.query.hasWaitingRows());
+    LaneGroup lanes = query.newestWrite.destination.group;
+    return query.newestWrite.isReportedOn()
+        && lanes.responsibleUsers().stream().anyMatch(owner -> owner.query.hasWaitingRows());
   }
 
   private void evict(QueryState query) {
@@ -190,9 +202,9 @@ public final class QueryTable {
     }
     queries.values().remove(query);
     endedQueries.remove(query);
-    // A restarted stream has no destinations left. Its write stays, for the next run to continue.
-    if (query.newest != null && !query.destinations.isEmpty()) {
-      writes.remove(query.newest.id(), query.newest);
+    boolean handedToNextRun = query.destinations.isEmpty();
+    if (query.newestWrite != null && !handedToNextRun) {
+      writes.remove(query.newestWrite.id(), query.newestWrite);
     }
     query.destinations.values().forEach(this::release);
     driver.output.evicted(query);
@@ -201,10 +213,10 @@ public final class QueryTable {
   /** Keeps an evicted write's tables, about which a later {@code await_visible} must still ask. */
   private void keepTablesOf(QueryState query) {
     evictedTables.add(query.caller, query.refreshWrittenTables());
-    if (query.spec.stores()) {
+    if (query.spec.commitsOnDisk()) {
       // The rows may still wait in lanes that the caller's later batch writes have taken over.
       // Those writes get the tables too, so that a wait for one table covers their lanes.
-      query.newest.destination.group.owners().stream()
+      query.newestWrite.destination.group.responsibleUsers().stream()
           .filter(heir -> !heir.query.isStream() && heir.query.caller.equals(query.caller))
           .forEach(heir -> heir.query.tables.addAll(query.refreshWrittenTables()));
     }
@@ -224,8 +236,7 @@ public final class QueryTable {
   boolean anyStreamSends(String slot) {
     return queries.values().stream()
         .filter(query -> query.running && query.stream != null)
-        .flatMap(query -> query.stream.surveys.destinations().stream())
-        .anyMatch(destination -> destination.newest.spec.sends(slot));
+        .anyMatch(query -> query.stream.isSentByThisRun(slot));
   }
 
   /** The query with this id, or the query of the write with this id. */
@@ -234,7 +245,7 @@ public final class QueryTable {
     return Optional.ofNullable(write != null ? write.query : queries.get(id));
   }
 
-  /** The writes under whose ids the lanes of some queries report. */
+  /** Executors label their reports with a write's id. Returns those writes for some queries. */
   public List<WriteSpec> reporters(Collection<QueryState> some) {
     return some.stream()
         .flatMap(QueryTable::watchedDestinations)
@@ -259,9 +270,9 @@ public final class QueryTable {
   /** The lanes of an ended query report under the id of the write that used them last. */
   private static WriteState reporterOf(Destination destination) {
     if (destination.query.running || destination.group.users.isEmpty()) {
-      return destination.newest;
+      return destination.newestWrite;
     }
-    return destination.group.users.getLast().newest;
+    return destination.group.users.getLast().newestWrite;
   }
 
   /** The application's current queries and some history, the newest first. */
@@ -271,8 +282,8 @@ public final class QueryTable {
     Map<String, QueryState> listed = new LinkedHashMap<>();
     int room = withHistory ? MAX_LISTED_HISTORY : 0;
     for (QueryState query : newestFirst) {
-      // A twin is a second record of a write that is already listed with its stream.
-      if (!isOfThisApplication(query) || query.isTwin) {
+      // A duplicate is already listed with its stream.
+      if (!isOfThisApplication(query) || query.duplicatesStreamWrite) {
         continue;
       }
       if (!query.isCurrent()) {
@@ -304,7 +315,7 @@ public final class QueryTable {
       return driver.counters.get(metric);
     }
     // Time alone can change health, and with it which queries are current. So refresh, then list.
-    listed(/* withHistory= */ false).forEach(QueryState::publish);
+    listed(/* withHistory= */ false).forEach(QueryState::refreshAndAnnounce);
     List<QueryState> current = listed(/* withHistory= */ false);
     // These slots are named in a stream's checkpoint, and no executor has looked for them yet.
     List<SlotUse> unfound =
@@ -312,10 +323,12 @@ public final class QueryTable {
     return QueryMetrics.gauge(
         metric,
         groups.values().stream().flatMap(group -> group.users.stream()).toList(),
-        Visibility.withUnfound(driver.slots.of(groups.values()), unfound),
-        HealthRules.worst(current.stream().map(query -> query.health.verdict)),
+        Visibility.plusSlotsOnlyInLedger(driver.slots.waitingSlots(groups.values()), unfound),
+        QueryHealth.worst(current.stream().map(query -> query.health.shownVerdict)),
         driver.now);
   }
+
+  // What await_visible has yet to see, and what it has thrown.
 
   /** A caller's batch writes to one table, or to all tables. */
   public Unconfirmed unconfirmed(Caller caller, @Nullable String table) {
@@ -323,7 +336,7 @@ public final class QueryTable {
         queries.values().stream()
             .filter(this::isOfThisApplication)
             .filter(query -> !query.isStream() && caller.covers(query.caller))
-            .filter(query -> !query.tables.copy(table).isEmpty())
+            .filter(query -> query.tables.includes(table))
             .toList();
     List<WrittenTables.OnServer> evicted = evictedTables.copy(caller, table);
     return new Unconfirmed(
@@ -342,15 +355,15 @@ public final class QueryTable {
         .toList();
   }
 
-  /** {@code await_visible} has thrown for the dropped rows of a query. */
+  /** Records that {@code await_visible} has thrown for the dropped rows of a query. */
   public void dropsWereRaised(QueryState query) {
-    query.drops.recordThrow();
+    query.drops.recordFailedWait();
   }
 
-  /** {@code await_visible} has thrown because a login may not ask about its tables. */
+  /** Records that {@code await_visible} has thrown because a login may not ask about its tables. */
   public void refusalWasRaised(List<QueryState> awaited, ConnectSettings refused) {
     for (QueryState query : awaited) {
-      ConnectSettings login = query.newest.login;
+      ConnectSettings login = query.newestWrite.connectSettings;
       boolean sameServers = login.endpoints().equals(refused.endpoints());
       if (sameServers && login.credentials().equals(refused.credentials())) {
         query.confirmation.recordRefusedLogin();
@@ -362,7 +375,7 @@ public final class QueryTable {
    * Once a caller writes again, the drops and refused logins for which {@code await_visible} has
    * already thrown no longer fail that caller's waits.
    */
-  void excuseThrownFailures(Caller caller) {
+  void clearThrownFailures(Caller caller) {
     for (QueryState query : queries.values()) {
       if (!query.isStream() && query.caller.equals(caller)) {
         query.confirmation.giveUpIfLoginWasRefused();
@@ -371,7 +384,7 @@ public final class QueryTable {
     }
   }
 
-  /** {@code await_visible} has seen the rows. */
+  /** Records that {@code await_visible} has seen the rows. */
   public void confirmed(Unconfirmed seen) {
     seen.queries.forEach(query -> query.confirmation.confirm());
     evictedTables.confirm(seen.caller, seen.table, seen.evictions);

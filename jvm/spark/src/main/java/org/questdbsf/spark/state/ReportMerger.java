@@ -14,7 +14,8 @@ import org.questdbsf.status.SenderState;
 
 /**
  * Merges an executor's report into the driver's state: counters, health, receipts and slots. A
- * report comes with a task's commit, or between commits.
+ * report comes with a task's commit, or between commits. It has the executor's running totals
+ * (snapshot) and, at a commit, the task's own counts (output).
  *
  * <p>Terms:
  *
@@ -23,12 +24,9 @@ import org.questdbsf.status.SenderState;
  *       QuestDB. Writes with equal settings share a group of lanes. A destination is one query's
  *       use of such a group.
  *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- *       acknowledges them. A write that "stores" commits once its rows are there. An executor
- *       adopts a slot that was left behind, in order to send its rows.
+ *       acknowledges them. An executor adopts a slot that was left behind, in order to send its
+ *       rows.
  *   <li>A receipt names the host, table and transaction of rows that QuestDB has acknowledged.
- *   <li>A twin is a hidden second record of a write that a {@code foreachBatch} makes on another
- *       thread. It lets the session's {@code await_visible} wait for that write as for any batch
- *       write.
  * </ul>
  */
 final class ReportMerger {
@@ -45,28 +43,33 @@ final class ReportMerger {
    */
   void merge(WriteState write, TaskReport report) {
     Snapshot snapshot = report.snapshot();
-    MetricValues gain = write.advanceCounters(snapshot);
-    report.output().addTo(gain);
-    count(write, report, gain);
+    MetricValues increase = write.advanceCounters(snapshot);
+    report.output().addTo(increase);
+    count(write, report, increase);
     // The report also says which batches are undelivered, so that later ones can wait for them.
-    driver.orders().take(report);
+    driver.orders().recordTaskReport(report);
 
     boolean executorRemoved = driver.isRemoved(snapshot.executor());
-    updateLanes(write, report, gain, executorRemoved);
-    updateDestinations(write, snapshot, gain, executorRemoved);
+    updateLanes(write, report, increase, executorRemoved);
+    updateDestinations(write, snapshot, increase, executorRemoved);
     updateSlots(write, report, executorRemoved);
     report.events().forEach(driver::emit);
   }
 
-  /** Adds the report's counts to the write's query, and to the query of the write's twin. */
-  private void count(WriteState write, TaskReport report, MetricValues gain) {
+  /**
+   * Adds the report's counts to the write's query. A write that {@code foreachBatch} makes on
+   * another thread is recorded twice: in its stream, and as a batch write (its twin), so that
+   * {@code await_visible} finds it. Both get the counts.
+   */
+  private void count(WriteState write, TaskReport report, MetricValues increase) {
     List<WriteState> writes = write.twin == null ? List.of(write) : List.of(write, write.twin);
     Map<SlotProgress.Adoption, Long> adoptions = slots.recordAdoptions(report.snapshot());
     for (WriteState counting : writes) {
       Destination destination = counting.destination;
       QueryState query = destination.query;
       driver.markChanged(query);
-      query.count(counting, report.snapshot().executor(), gain);
+      query.count(counting, report.snapshot().executor(), increase);
+      // Adopted rows count as input when the share of dropped rows is computed.
       adoptions.forEach((adoption, rows) -> query.drops.addAdopted(destination, adoption, rows));
       report.events().forEach(query.drops::noteDrop);
     }
@@ -74,55 +77,57 @@ final class ReportMerger {
 
   /** Only the newest report of a running executor says how the lanes are now. */
   private void updateLanes(
-      WriteState write, TaskReport report, MetricValues gain, boolean executorRemoved) {
+      WriteState write, TaskReport report, MetricValues increase, boolean executorRemoved) {
     Snapshot snapshot = report.snapshot();
     LaneGroup group = write.destination.group;
     Health before = group.health(snapshot.executor());
     boolean isBetweenCommits = report.output().equals(TaskReport.Output.NONE);
-    boolean isNewest = !executorRemoved && group.keepIfNewest(snapshot, driver.now);
-    if (isNewest) {
-      shareServerHealth(write, before, snapshot.health(), gain);
-      // "Surveyed" means that the snapshot names every slot in which unsent rows were found.
-      if (snapshot.surveyed()) {
+    boolean accepted = !executorRemoved && group.storeIfNewest(snapshot, driver.now);
+    if (accepted) {
+      shareServerHealth(write, before, snapshot.health(), increase);
+      boolean listsAllUnsentSlots = snapshot.surveyed();
+      if (listsAllUnsentSlots) {
         slots.recordSurvey(group, snapshot);
       }
     } else if (isBetweenCommits) {
-      // This outdated report brings no task's rows, so its drops are of older rows. They stay in
-      // the counters, but must not raise the dropped share of the latest rows.
-      write.destination.drops.share.takeBackDrops(gain);
+      // count() has added this report's drops to the recent dropped share. But the report is
+      // outdated and brings no task's rows, so the drops are of older rows.
+      write.destination.drops.recentShare.takeBackDrops(increase);
     }
   }
 
   /**
-   * Tells all streams of a new failure to reach the server, or of an answer. An unchanged health is
-   * no new failure: a lane repeats it while it pauses between two attempts.
+   * Tells all streams that the server has just failed or just answered. An unchanged health is no
+   * new failure: a lane repeats it while it pauses between two attempts.
    */
-  private void shareServerHealth(WriteState write, Health before, Health found, MetricValues gain) {
-    boolean failed = found.kind() == SenderState.Kind.RECONNECTING && !found.equals(before);
-    long answers = gain.get(SfMetric.FRAMES_ACKED) + gain.get(SfMetric.RECONNECTS_SUCCEEDED);
-    boolean answered = found.isOk() && answers > 0;
+  private void shareServerHealth(
+      WriteState write, Health before, Health after, MetricValues increase) {
+    boolean failed = after.kind() == SenderState.Kind.RECONNECTING && !after.equals(before);
+    long answers =
+        increase.get(SfMetric.FRAMES_ACKED) + increase.get(SfMetric.RECONNECTS_SUCCEEDED);
+    boolean answered = after.isOk() && answers > 0;
     if (failed || answered) {
-      driver.serverTried(write.login, found);
+      driver.serverTried(write.connectSettings, after);
     }
   }
 
   private void updateDestinations(
-      WriteState write, Snapshot snapshot, MetricValues gain, boolean executorRemoved) {
+      WriteState write, Snapshot snapshot, MetricValues increase, boolean executorRemoved) {
     LaneGroup group = write.destination.group;
     Set<Destination> concerned = new LinkedHashSet<>(List.of(write.destination));
-    if (write.spec.stores()) {
+    if (write.spec.commitsOnDisk()) {
       // Stored rows of several queries can wait in one lane, which reports only to its last user.
-      concerned.addAll(group.owners());
+      concerned.addAll(group.responsibleUsers());
     }
     for (Destination destination : concerned) {
       driver.markChanged(destination.query);
       destination.markReported();
       if (!executorRemoved) {
         // Health comes from the executor's newest snapshot, which may not be this one.
-        destination.report(group.reports.get(snapshot.executor()).snapshot(), gain);
+        destination.updateHealth(group.reports.get(snapshot.executor()).snapshot(), increase);
       }
       // A staged write's receipts are for its temporary staging table, not for the user's table.
-      if (!write.spec.isStaged()) {
+      if (!write.spec.usesStagingTable()) {
         takeReceipts(write, destination, snapshot);
       }
     }
@@ -131,7 +136,8 @@ final class ReportMerger {
   /** Notes the receipts' tables for {@code await_visible}, and passes the receipts to a stream. */
   private void takeReceipts(WriteState write, Destination destination, Snapshot snapshot) {
     if (!snapshot.receipts().isEmpty()) {
-      WriteState writer = destination == write.destination ? write : destination.newest;
+      // Other queries that share the lanes record the tables on their newest write.
+      WriteState writer = destination == write.destination ? write : destination.newestWrite;
       writer.addTablesToAwait(
           snapshot.receipts().stream().map(Receipt::host).toList(),
           snapshot.receipts().stream().map(Receipt::table).toList());
@@ -145,7 +151,7 @@ final class ReportMerger {
   private void updateSlots(WriteState write, TaskReport report, boolean executorRemoved) {
     Snapshot snapshot = report.snapshot();
     LaneGroup group = write.destination.group;
-    if (write.spec.stores()) {
+    if (write.spec.commitsOnDisk()) {
       slots.commit(group, report, write.batch, driver.now);
     }
     if (executorRemoved) {
@@ -154,12 +160,12 @@ final class ReportMerger {
     }
     slots.releaseDelivered(snapshot);
 
-    // "Listed" means that the snapshot names every directory in sf_dir, even empty ones, so that a
-    // stream can notice vanished slots. A listing for an earlier run is ignored, because it may
-    // have been made before those slots were created.
+    // A listing for an earlier run is ignored, because it may be older than the slots it lacks.
+    // A restart hands the destination to the new run, while the write keeps the old one.
     QueryState query = write.destination.query;
     boolean isOfCurrentRun = snapshot.run().equals(write.spec.run()) && query == write.query;
-    if (snapshot.listed() && query.stream != null && isOfCurrentRun) {
+    boolean listsAllDirectories = snapshot.listed();
+    if (listsAllDirectories && query.stream != null && isOfCurrentRun) {
       query.stream.checkForVanishedSlots(write, snapshot, slots);
     }
   }

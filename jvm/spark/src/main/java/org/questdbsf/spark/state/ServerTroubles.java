@@ -7,8 +7,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import javax.annotation.Nullable;
 import org.questdbsf.error.CauseKind;
 import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.net.Credentials;
 import org.questdbsf.net.TlsSettings;
 import org.questdbsf.runtime.LruMap;
 import org.questdbsf.spark.report.Health;
@@ -16,9 +18,6 @@ import org.questdbsf.spark.report.Health;
 /**
  * Remembers which servers cannot be reached or refuse a login, so that one query's finding can show
  * in the health of others. Each failed attempt renews such a trouble, and an answer ends it.
- *
- * <p>A server has three kinds of key in one map: for a failed attempt to connect, for a refused
- * login (which concerns only those credentials), and for a connection that was just lost.
  */
 final class ServerTroubles {
   private static final int MAX_TROUBLES = 256;
@@ -26,13 +25,26 @@ final class ServerTroubles {
   /** A trouble that no attempt has renewed for so long is no longer known to last. */
   private static final long TTL_NANOS = TimeUnit.MINUTES.toNanos(2);
 
+  private enum Kind {
+    CONNECT_FAILED,
+    LOGIN_REFUSED,
+    /** Kept apart, so that it does not overwrite a failed attempt, whose cause says more. */
+    CONNECTION_LOST
+  }
+
+  /** Only a refused login has credentials, since it does not concern other logins. */
+  private record Key(Kind kind, List<Object> server, @Nullable Credentials credentials) {}
+
   private record Trouble(Health health, long atNanos) {}
 
   /** The newest trouble under each key that {@link #keyOf} makes. */
-  private final Map<List<Object>, Trouble> troubles = new LruMap<>(MAX_TROUBLES);
+  private final Map<Key, Trouble> troubles = new LruMap<>(MAX_TROUBLES);
 
-  /** A write with a wrong proxy or certificate says nothing about writes with other settings. */
-  private static List<Object> serverKey(ConnectSettings settings) {
+  /**
+   * Includes the TLS and proxy settings, because a failure with wrong ones says nothing about other
+   * writes.
+   */
+  private static List<Object> serverOf(ConnectSettings settings) {
     TlsSettings tls = settings.tlsSettings();
     // Unlike List.of, Arrays.asList allows nulls.
     return Arrays.asList(
@@ -45,27 +57,28 @@ final class ServerTroubles {
         settings.tiers());
   }
 
-  private static List<Object> loginKey(ConnectSettings settings) {
-    return List.of(serverKey(settings), settings.credentials());
+  private static Key connectFailedKey(ConnectSettings settings) {
+    return new Key(Kind.CONNECT_FAILED, serverOf(settings), /* credentials= */ null);
   }
 
-  /**
-   * Wraps the server key to make a distinct key. A lost connection must not overwrite a failed
-   * attempt, whose cause says more.
-   */
-  private static List<Object> connectionKey(ConnectSettings settings) {
-    return List.of(serverKey(settings));
+  private static Key loginRefusedKey(ConnectSettings settings) {
+    return new Key(Kind.LOGIN_REFUSED, serverOf(settings), settings.credentials());
   }
 
-  private static List<Object> keyOf(ConnectSettings settings, Health found) {
+  private static Key connectionLostKey(ConnectSettings settings) {
+    return new Key(Kind.CONNECTION_LOST, serverOf(settings), /* credentials= */ null);
+  }
+
+  private static Key keyOf(ConnectSettings settings, Health found) {
     if (found.causeKind() == CauseKind.LOGIN) {
-      return loginKey(settings);
+      return loginRefusedKey(settings);
     }
-    return found.isJustDisconnected() ? connectionKey(settings) : serverKey(settings);
+    return found.isJustDisconnected() ? connectionLostKey(settings) : connectFailedKey(settings);
   }
 
   /**
-   * Takes an attempt that has failed, or OK for an answer. Returns whether anything has changed.
+   * Records a failed attempt, or clears the server's troubles if {@code found} is OK. Returns
+   * whether anything has changed.
    */
   boolean recordAttempt(ConnectSettings settings, Health found, Moment now) {
     if (found.isOk()) {
@@ -74,7 +87,11 @@ final class ServerTroubles {
       }
       return troubles
           .keySet()
-          .removeAll(List.of(serverKey(settings), loginKey(settings), connectionKey(settings)));
+          .removeAll(
+              List.of(
+                  connectFailedKey(settings),
+                  loginRefusedKey(settings),
+                  connectionLostKey(settings)));
     }
 
     troubles.put(keyOf(settings, found), new Trouble(found, now.nanos()));
@@ -85,19 +102,21 @@ final class ServerTroubles {
    * The newest failed attempt with these settings after some moment, or else a connection that was
    * lost since then. OK if neither is known. Also forgets the expired troubles.
    */
-  Health of(ConnectSettings settings, Moment after, Moment now) {
+  Health healthSince(ConnectSettings settings, Moment after, Moment now) {
     if (troubles.isEmpty()) {
       return Health.OK;
     }
     troubles.values().removeIf(trouble -> now.nanos() - trouble.atNanos > TTL_NANOS);
     Comparator<Trouble> failedAttemptsFirst =
-        Comparator.comparing(trouble -> trouble.health.isJustDisconnected());
+        Comparator.comparing(trouble -> trouble.health.isJustDisconnected()); // false sorts first
+    Comparator<Trouble> newestFirst =
+        Comparator.comparingLong(trouble -> now.nanos() - trouble.atNanos);
     return Stream.of(
-            troubles.get(loginKey(settings)),
-            troubles.get(serverKey(settings)),
-            troubles.get(connectionKey(settings)))
+            troubles.get(loginRefusedKey(settings)),
+            troubles.get(connectFailedKey(settings)),
+            troubles.get(connectionLostKey(settings)))
         .filter(trouble -> trouble != null && trouble.atNanos - after.nanos() >= 0)
-        .min(failedAttemptsFirst.thenComparingLong(trouble -> now.nanos() - trouble.atNanos))
+        .min(failedAttemptsFirst.thenComparing(newestFirst))
         .map(Trouble::health)
         .orElse(Health.OK);
   }

@@ -28,7 +28,7 @@ final class SlotProgress {
 
   /**
    * Bounds the maps that remember a slot's progress, which may be reported before the task's
-   * commit. If an entry is evicted, the next report releases the rows.
+   * commit. Eviction is safe: the rows count as waiting until the next report.
    */
   private static final int MAX_PROGRESS = 16_384;
 
@@ -41,7 +41,8 @@ final class SlotProgress {
    * Identifies a backlog that adopters send, so that its rows count once even if several adopters
    * take turns.
    *
-   * @param drainedBelow the incarnation at which the slot was last drained
+   * @param drainedBelow the incarnation at which the slot was last drained. It changes only when
+   *     the slot is emptied, so all adopters of one backlog get the same key
    */
   record Adoption(Place place, long drainedBelow) {}
 
@@ -58,8 +59,8 @@ final class SlotProgress {
   /** All lanes of the slot with a lower incarnation than this have had their rows delivered. */
   private final Map<Place, Long> drainedBelow = new LruMap<>(MAX_PROGRESS);
 
-  /** The adoptions that reports have shown, with their rows. */
-  private final Map<LaneKey, Long> adoptions = new LruMap<>(MAX_PROGRESS);
+  /** The adopters that reports have shown. Only the keys are used. */
+  private final Map<LaneKey, Long> seenAdopters = new LruMap<>(MAX_PROGRESS);
 
   void recordAcknowledged(LaneKey lane, long fsn) {
     ackedFsns.merge(lane, fsn, Math::max);
@@ -76,18 +77,21 @@ final class SlotProgress {
   }
 
   /**
-   * Records a snapshot's adoptions, and returns the rows of those that are new or not yet drained.
+   * Records a snapshot's adoptions. Returns the row count of each adoption that is new or is still
+   * being sent.
    */
   Map<Adoption, Long> recordAdoptions(Snapshot snapshot) {
-    Map<Adoption, Long> open = new HashMap<>();
+    Map<Adoption, Long> rowsByAdoption = new HashMap<>();
     for (SlotStatus slot : snapshot.slots(SlotStatus.State.ADOPTED)) {
       LaneKey key = LaneKey.of(snapshot, slot.slot(), slot.incarnation());
       long drained = drainedBelow.getOrDefault(key.place, NEVER_DRAINED);
-      boolean isNew = adoptions.put(key, slot.rows()) == null;
-      if (isNew || drained < slot.incarnation()) {
-        open.put(new Adoption(key.place, drained), slot.rows());
+      boolean isNew = seenAdopters.put(key, slot.rows()) == null;
+      // An adopter with incarnation n sends the rows of the lanes below n.
+      boolean isStillDraining = drained < slot.incarnation();
+      if (isNew || isStillDraining) {
+        rowsByAdoption.put(new Adoption(key.place, drained), slot.rows());
       }
     }
-    return open;
+    return rowsByAdoption;
   }
 }

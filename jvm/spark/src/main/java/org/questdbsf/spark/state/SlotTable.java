@@ -41,9 +41,11 @@ import org.questdbsf.spark.state.SlotProgress.Place;
  *       acknowledges them. It is drained when all its rows are delivered.
  *   <li>A lane writes tasks' rows to one slot and sends them. Writes with equal settings share a
  *       group of lanes. Slots are reused, and each use has a higher number, its incarnation.
+ *   <li>A {@link Place} is a host and a slot's path. A {@link LaneKey} adds the incarnation.
  *   <li>A frame is a group of rows that is acknowledged as a whole. The FSN is its sequence number.
- *   <li>A survey is an executor's report of the slots in which it has found unsent rows. An adopter
- *       is the background sender with which an executor drains slots that were left behind.
+ *   <li>A {@link Snapshot} is an executor's report. It is a survey if it includes a scan of the
+ *       disk for unsent rows. An adopter is the background sender with which an executor drains
+ *       slots that were left behind.
  *   <li>A slot is orphaned when Spark removes its executor. Nobody reports on the slot then, so its
  *       rows stay until an executor with the same disk shows the slot as drained.
  * </ul>
@@ -53,16 +55,21 @@ final class SlotTable {
   /** No acknowledgement reaches this FSN, so such rows stay until their slot is drained. */
   private static final long UNKNOWN_FSN = Long.MAX_VALUE;
 
-  /** The rows of one task, in frames up to this FSN. */
-  private record Commit(long fsn, long rows, long atNanos, long batch) {}
+  /** Rows that one task has committed, or that a survey has found in one slot. */
+  private record PendingRows(long lastFsn, long rows, long atNanos, long batch) {
+    static PendingRows foundBySurvey(SlotStatus slot, Moment now) {
+      return new PendingRows(UNKNOWN_FSN, slot.rows(), now.nanos(), WaitingSlot.FOUND);
+    }
+  }
 
   /**
-   * One lane's unacknowledged commits. An outage adds a commit for each batch, so avoid scanning
-   * the queue.
+   * One lane's unacknowledged rows. An outage adds an element for each batch, so avoid scanning the
+   * queue.
    */
   private static final class Entry {
-    /** The lowest FSN first. An entry leaves the table with its last commit. */
-    final Queue<Commit> commits = new PriorityQueue<>(Comparator.comparingLong(Commit::fsn));
+    /** The lowest FSN first. An entry leaves the table when this is empty. */
+    final Queue<PendingRows> pending =
+        new PriorityQueue<>(Comparator.comparingLong(PendingRows::lastFsn));
 
     final LaneGroup group;
     final LaneKey key;
@@ -71,31 +78,31 @@ final class SlotTable {
     /** Identifies the executor's {@code sf_dir} across hosts; null if unknown. */
     @Nullable final String disk;
 
-    /** Always the sum of the rows of {@link #commits}. */
+    /** Always the sum of the rows of {@link #pending}. */
     long rows;
 
-    /** How much older than its commit the oldest frame was when the slot was orphaned. */
-    long extraAgeNanos;
+    /** How long before its commit the oldest frame was written; 0 until the slot is orphaned. */
+    long writeToCommitNanos;
 
     /** Null while the executor runs. */
     @Nullable Instant orphanedAt;
 
-    Entry(LaneGroup group, LaneKey key, Snapshot writer) {
+    Entry(LaneGroup group, LaneKey key, Snapshot snapshot) {
       this.group = group;
       this.key = key;
-      this.executor = writer.executor();
-      this.disk = writer.disk();
+      this.executor = snapshot.executor();
+      this.disk = snapshot.disk();
     }
 
     WaitingSlot view() {
-      Commit oldest = commits.element();
+      PendingRows oldest = pending.element();
       return new WaitingSlot(
           executor,
           disk,
           key.place().slot(),
           rows,
           oldest.batch,
-          oldest.atNanos - extraAgeNanos,
+          oldest.atNanos - writeToCommitNanos,
           orphanedAt,
           /* stranding= */ null);
     }
@@ -133,45 +140,47 @@ final class SlotTable {
           group,
           key,
           report.snapshot(),
-          new Commit(part.lastFsn(), part.rows(), now.nanos(), batch));
+          new PendingRows(part.lastFsn(), part.rows(), now.nanos(), batch));
     }
   }
 
-  private void add(LaneGroup group, LaneKey key, Snapshot writer, Commit commit) {
+  private void add(LaneGroup group, LaneKey key, Snapshot snapshot, PendingRows added) {
     Entry entry =
         entriesAt(key.place()).stream()
             .filter(known -> known.key.equals(key))
             .findAny()
             .orElse(null);
     if (entry == null) {
-      entry = new Entry(group, key, writer);
+      entry = new Entry(group, key, snapshot);
       byPlace.computeIfAbsent(key.place(), place -> new ArrayList<>()).add(entry);
       byGroup.computeIfAbsent(group, lanes -> new LinkedHashSet<>()).add(entry);
     }
-    entry.commits.add(commit);
-    entry.rows += commit.rows;
+    entry.pending.add(added);
+    entry.rows += added.rows;
     trim(entry);
   }
 
   /**
-   * Records which slots a snapshot shows adopters sending. Returns the rows of those that are new
-   * or not yet drained.
+   * Records which slots a snapshot shows adopters sending. Returns the row count of each adoption
+   * that is new or is still being sent.
    */
   Map<Adoption, Long> recordAdoptions(Snapshot snapshot) {
     return progress.recordAdoptions(snapshot);
   }
 
-  /** Whether the adopted rows are known from commits of one of these groups. */
-  boolean isCommitted(Adoption adoption, Set<String> groupKeys) {
+  /** Whether tasks of these groups have committed the rows in the adopted slot. */
+  boolean wasCommittedBy(Adoption adoption, Set<String> groupKeys) {
     return entriesAt(adoption.place()).stream()
-        .anyMatch(entry -> groupKeys.contains(entry.group.key) && entry.view().isCommitted());
+        .anyMatch(
+            entry -> groupKeys.contains(entry.group.key) && entry.view().holdsCommittedRows());
   }
 
-  /** Releases the rows that a snapshot of any age shows as delivered. */
+  /** Releases the rows that a snapshot shows as delivered. Snapshots may arrive out of order. */
   void releaseDelivered(Snapshot snapshot) {
     for (SlotStatus slot : snapshot.slots()) {
       LaneKey key = LaneKey.of(snapshot, slot.slot(), slot.incarnation());
-      if (slot.isLane()) {
+      boolean isUsedByLane = slot.isLane();
+      if (isUsedByLane) {
         progress.recordAcknowledged(key, slot.ackedFsn());
       } else if (slot.state() == SlotStatus.State.DRAINED) {
         progress.recordDrained(key.place(), slot.incarnation());
@@ -179,33 +188,40 @@ final class SlotTable {
         continue; // no other state shows a delivery
       }
       entriesAt(key.place()).forEach(this::trim);
-      // A lane takes only an empty slot, so a later lane also proves that an orphan is drained.
-      removeIf(
-          orphans,
-          orphan ->
-              isSameSlot(orphan, snapshot, slot) && orphan.key.incarnation() < slot.incarnation());
+      removeOrphansOfEarlierUse(snapshot, slot);
     }
+  }
+
+  /**
+   * A lane takes only an empty slot, so a later lane also proves that an orphan is drained.
+   * Incarnations follow the wall clock, so those of two executors can be compared.
+   */
+  private void removeOrphansOfEarlierUse(Snapshot snapshot, SlotStatus slot) {
+    removeIf(
+        orphans,
+        orphan ->
+            isSameSlot(orphan, snapshot, slot) && orphan.key.incarnation() < slot.incarnation());
   }
 
   /**
    * Whether a reported slot is the entry's: the same directory on the same host. An orphan also
    * matches by its disk, which a new pod may have mounted on another host.
    */
-  private static boolean isSameSlot(Entry entry, Snapshot from, SlotStatus slot) {
+  private static boolean isSameSlot(Entry entry, Snapshot snapshot, SlotStatus slot) {
     boolean moved =
-        entry.orphanedAt != null && entry.disk != null && entry.disk.equals(from.disk());
+        entry.orphanedAt != null && entry.disk != null && entry.disk.equals(snapshot.disk());
     return entry.key.place().slot().equals(slot.slot())
-        && (moved || entry.executor.host().equals(from.executor().host()));
+        && (moved || entry.executor.host().equals(snapshot.executor().host()));
   }
 
-  /** Removes an entry's delivered commits, and the entry itself if no commit is left. */
+  /** Removes an entry's delivered rows, and the entry itself if none are left. */
   private void trim(Entry entry) {
     long acked = progress.deliveredThrough(entry.key);
     long before = entry.rows;
-    while (!entry.commits.isEmpty() && entry.commits.peek().fsn <= acked) {
-      entry.rows -= entry.commits.remove().rows;
+    while (!entry.pending.isEmpty() && entry.pending.peek().lastFsn <= acked) {
+      entry.rows -= entry.pending.remove().rows;
     }
-    if (entry.commits.isEmpty()) {
+    if (entry.pending.isEmpty()) {
       remove(entry);
     } else if (entry.rows < before) {
       onChange.accept(entry.group);
@@ -217,12 +233,19 @@ final class SlotTable {
   }
 
   private void remove(Entry entry) {
-    byPlace.get(entry.key.place()).remove(entry);
-    byPlace.remove(entry.key.place(), List.of()); // only if the list is now empty
-    byGroup.get(entry.group).remove(entry);
-    byGroup.remove(entry.group, Set.of()); // likewise
+    removeFromIndex(byPlace, entry.key.place(), entry);
+    removeFromIndex(byGroup, entry.group, entry);
     orphans.remove(entry);
     onChange.accept(entry.group);
+  }
+
+  private static <K> void removeFromIndex(
+      Map<K, ? extends Collection<Entry>> index, K key, Entry entry) {
+    Collection<Entry> entries = index.get(key);
+    entries.remove(entry);
+    if (entries.isEmpty()) {
+      index.remove(key);
+    }
   }
 
   /**
@@ -272,23 +295,22 @@ final class SlotTable {
   private void keepFoundRows(LaneGroup group, Snapshot survey, Moment now) {
     for (SlotStatus slot : survey.slots(SlotStatus.State.WAITING)) {
       if (!isCounted(group, survey, slot)) {
-        var found = new Commit(UNKNOWN_FSN, slot.rows(), now.nanos(), WaitingSlot.FOUND);
-        // An executor draws the numbers of snapshots and incarnations from one counter.
+        var found = PendingRows.foundBySurvey(slot, now);
+        // The real incarnation is unknown. The survey's number comes from the same counter, so it
+        // is above every earlier use of the slot and below every later one.
         long incarnation = survey.number();
         add(group, LaneKey.of(survey, slot.slot(), incarnation), survey, found);
       }
     }
   }
 
-  /**
-   * A frame is written before its task commits. The executor's last report says how long before.
-   */
+  /** Dates an orphan from when its oldest frame was written, by its executor's last report. */
   private static void keepAgeOfOldestFrame(LaneGroup group, Entry entry) {
     LaneGroup.LastReport last = group.reports.get(entry.executor);
     if (last != null) {
       long ageMillis = last.snapshot().metrics().get(SfMetric.OLDEST_UNACKED_MILLIS);
       long writtenAtNanos = last.atNanos() - TimeUnit.MILLISECONDS.toNanos(ageMillis);
-      entry.extraAgeNanos = Math.max(0, entry.commits.element().atNanos - writtenAtNanos);
+      entry.writeToCommitNanos = Math.max(0, entry.pending.element().atNanos - writtenAtNanos);
     }
   }
 
@@ -302,9 +324,9 @@ final class SlotTable {
   /**
    * The slots with rows of some groups: the entries, and what only surveys have found. That
    * includes stranded slots, which only an operator can send. A slot that several executors have
-   * found counts once, with the lowest number of rows.
+   * found counts once, with the lowest number of rows, since that number falls as the slot drains.
    */
-  List<WaitingSlot> of(Collection<LaneGroup> groups) {
+  List<WaitingSlot> waitingSlots(Collection<LaneGroup> groups) {
     List<WaitingSlot> slots = new ArrayList<>();
     Map<String, WaitingSlot> found = new TreeMap<>();
     for (LaneGroup group : groups) {
@@ -327,10 +349,11 @@ final class SlotTable {
           slot.state() == SlotStatus.State.WAITING
               && groups.stream().noneMatch(group -> isCounted(group, survey, slot));
       if (slot.state() == SlotStatus.State.STRANDED || waitsUncounted) {
-        WaitingSlot rows =
-            WaitingSlot.found(
+        WaitingSlot waiting =
+            WaitingSlot.withoutCommit(
                 survey.executor(), survey.disk(), slot.slot(), slot.rows(), slot.stranding());
-        found.merge(rows.place() + " " + slot.state(), rows, fewerRows);
+        String placeAndState = waiting.place() + " " + slot.state();
+        found.merge(placeAndState, waiting, fewerRows);
       }
     }
   }

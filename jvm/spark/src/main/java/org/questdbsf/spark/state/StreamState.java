@@ -35,13 +35,11 @@ import org.questdbsf.spark.report.Verdict;
  * are not private, as the events of Spark and the ledger arrive.
  */
 final class StreamState {
-  /**
-   * As the first undelivered batch, this keeps the ledger from advancing: no batch is before it.
-   */
+  /** Reported as the first undelivered batch when no batch may count as delivered. */
   private static final long NOTHING_DELIVERED = 0;
 
-  /** The reads that wait for their server now, by reader. */
-  final Map<String, ReadWait> reads = new HashMap<>();
+  /** This stream's reads from QuestDB that wait for their server, by reader id. */
+  final Map<String, ReadWait> blockedReads = new HashMap<>();
 
   /** Shows each new health verdict to the user. Must not block. */
   final Consumer<Verdict> display;
@@ -50,8 +48,9 @@ final class StreamState {
   Findings findings;
 
   /** Whether a later run has been started, which takes over at its first write. */
-  boolean restarted;
+  boolean nextRunHasStarted;
 
+  /** The outcome of the latest {@code foreachBatch} write to each table. */
   final LastWrites lastWrites = new LastWrites();
 
   /** The writes of a {@code foreachBatch} that have not ended. */
@@ -76,7 +75,7 @@ final class StreamState {
     this.began = began;
   }
 
-  void add(WriteState write) {
+  void writeBegan(WriteState write) {
     if (write.spec.kind() == WriteSpec.Kind.FOREACH_BATCH) {
       runningWrites.add(write);
     }
@@ -87,7 +86,7 @@ final class StreamState {
 
   /** Records that the tasks of a micro-batch are about to start. */
   void batchBegan(long batch) {
-    reads.clear();
+    blockedReads.clear();
     openBatch = Math.max(openBatch, batch);
   }
 
@@ -98,25 +97,30 @@ final class StreamState {
     lastWrites.ended(write.spec, Math.min(write.batch, openBatch), write.failure);
   }
 
-  void readWaited(ReadWait read) {
+  void readHealthChanged(ReadWait read) {
     if (read.health().isOk()) {
-      reads.remove(read.reader());
+      blockedReads.remove(read.reader());
     } else {
-      reads.merge(read.reader(), read, ReadWait::continuedBy);
+      blockedReads.merge(read.reader(), read, ReadWait::continuedBy);
     }
   }
 
   /**
-   * Returns a slot of another {@code sender_id} marked as the stream's own, if the ledger says that
-   * an earlier run used it and no write of this run will send it. Its rows then count as this
-   * stream's unsent rows. Any other slot is returned unchanged.
+   * An earlier run may have used another {@code sender_id}. If the ledger lists such a slot and no
+   * write of this run will send it, returns it marked as this stream's own, or else unchanged.
    */
   WaitingSlot asOwnIfLeftByEarlierRun(WaitingSlot slot) {
-    boolean leftByEarlierRun =
-        !slot.isOwn()
-            && findings.earlierSlots().stream().anyMatch(slot.use()::isSameOrMoved)
-            && surveys.destinations().stream().noneMatch(to -> to.newest.spec.sends(slot.slot()));
+    boolean leftByEarlierRun = !slot.isOwn() && isInLedger(slot) && !isSentByThisRun(slot.slot());
     return leftByEarlierRun ? slot.asOwn() : slot;
+  }
+
+  private boolean isInLedger(WaitingSlot slot) {
+    return findings.earlierSlots().stream().anyMatch(slot.ledgerEntry()::isSameOrMoved);
+  }
+
+  boolean isSentByThisRun(String slotPath) {
+    return surveys.destinations().stream()
+        .anyMatch(destination -> destination.newestWrite.spec.adoptsSlot(slotPath));
   }
 
   /**
@@ -132,13 +136,12 @@ final class StreamState {
 
   private boolean hasVanished(WaitingSlot slot, SeenSlots seen) {
     boolean isOfEarlierRun = slot.sinceNanos() - began.nanos() < 0;
-    return isOfEarlierRun && seen.misses(slot.use(), began.instant().toEpochMilli());
+    // A directory that was created since the run began is a new slot, so the old one is gone.
+    long runBeganMillis = began.instant().toEpochMilli();
+    return isOfEarlierRun && seen.misses(slot.ledgerEntry(), runBeganMillis);
   }
 
-  /**
-   * Records that Spark has committed a batch, and tells the ledger once where it and the next
-   * begin.
-   */
+  /** Spark has committed a batch. Gives the ledger the start of this batch and of the next. */
   void committed(BatchStart batch, BatchStart next) {
     ledger.batchCommitted(batch, next);
     openBatch = Math.max(openBatch, next.batch());
@@ -153,13 +156,17 @@ final class StreamState {
     long firstUndelivered = surveyed ? openBatch : NOTHING_DELIVERED;
     for (WaitingSlot slot : waiting) {
       if (slot.isOwn()) {
-        // A slot that is known only from a survey has batch -1, so no batch counts as delivered.
+        // A slot that is known only from a survey has WaitingSlot.FOUND, below every batch.
         firstUndelivered = Math.min(firstUndelivered, slot.batch());
-      } else if (findings.alarm().state() == Verdict.State.UNKNOWN) {
-        // The ledger has not been read, so this slot may yet turn out to be an earlier run's.
+      } else if (isLedgerUnread()) {
+        // This slot may yet turn out to be an earlier run's.
         firstUndelivered = Math.min(firstUndelivered, NOTHING_DELIVERED);
       }
     }
     ledger.reportDelivery(firstUndelivered, waiting);
+  }
+
+  private boolean isLedgerUnread() {
+    return findings.alarm().state() == Verdict.State.UNKNOWN;
   }
 }

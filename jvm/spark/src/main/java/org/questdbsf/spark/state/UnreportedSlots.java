@@ -17,7 +17,7 @@ import org.questdbsf.spark.report.OrderView.Entry;
  * the same disk. Times are nanoseconds of the driver's monotonic clock.
  */
 final class UnreportedSlots {
-  /** Losses of executors are numbered in rising order, above this value. */
+  /** Each loss of an executor gets a rising sequence number above this value. */
   private static final long NO_LOSS = 0;
 
   private static final int MAX_UNREPORTED = 64;
@@ -40,9 +40,11 @@ final class UnreportedSlots {
   /**
    * A slot, or a placeholder for all slots of a host or executor.
    *
-   * @param loss the number of its executor's loss; {@link #NO_LOSS} for another origin
+   * @param entry the slot as executors see it: host, disk and pending batches
+   * @param lossSequence the sequence number given when its executor was lost; {@link #NO_LOSS} for
+   *     another origin
    */
-  record Slot(Entry entry, Origin origin, long loss, long deadline) {
+  record Slot(Entry entry, Origin origin, long lossSequence, long deadline) {
     boolean isAwaitedAt(long now) {
       return now - deadline < 0;
     }
@@ -65,8 +67,9 @@ final class UnreportedSlots {
   }
 
   /** Adds a lost executor's slots. Beyond the limit, forgets the oldest slots of any origin. */
-  void addOfLostExecutor(List<Entry> entries, long loss, long deadline) {
-    entries.forEach(entry -> slots.add(new Slot(entry, Origin.LOST_EXECUTOR, loss, deadline)));
+  void addOfLostExecutor(List<Entry> entries, long lossSequence, long deadline) {
+    entries.forEach(
+        entry -> slots.add(new Slot(entry, Origin.LOST_EXECUTOR, lossSequence, deadline)));
     slots.subList(0, Math.max(0, slots.size() - MAX_UNREPORTED)).clear();
   }
 
@@ -77,9 +80,10 @@ final class UnreportedSlots {
 
   /** Removes the slots on the reporter's disk, if it has scanned that disk since their loss. */
   void removeCoveredBy(OrderReport report) {
+    long lastLossBeforeScan = report.losses();
     slots.removeIf(
         slot ->
-            report.losses() >= slot.loss
+            lastLossBeforeScan >= slot.lossSequence
                 && slot.entry.isOn(report.executor().host(), report.disk()));
   }
 

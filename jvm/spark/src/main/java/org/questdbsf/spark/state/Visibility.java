@@ -13,7 +13,8 @@ import org.questdbsf.spark.report.Verdict;
 /**
  * Tells {@code await_visible}, the user's wait for written rows, whether QuestDB has acknowledged a
  * query's rows. The wait fails on a {@link #failure}, and goes on while there is an {@link
- * #obstacle}. Times are those of the driver's monotonic clock.
+ * #obstacle}. After that, the wait itself asks the server whether the rows are visible. Times are
+ * those of the driver's monotonic clock.
  *
  * <p>Terms:
  *
@@ -29,79 +30,94 @@ import org.questdbsf.spark.report.Verdict;
  *
  * @param slots includes the slots that the ledger expects, and that no executor has found yet
  * @param surveyed whether the rows that earlier runs have left on the executors' disks are known
- * @param unknown why the wait must go on even if no known slot has rows; null if it need not
+ * @param reasonToKeepWaiting why the wait must go on even if no known slot has rows; null if it
+ *     need not
  * @param lanes the verdict on connections and slots alone
  * @param verdict the verdict that the error of a wait shows
- * @param hopeless the trouble that waiting cannot cure; OK if there is none
- * @param latestRows not OK if many of the latest rows were dropped
+ * @param fatalVerdict the trouble that waiting cannot cure; OK if there is none
+ * @param recentDropsVerdict not OK if many of the latest rows were dropped
  * @param writing whether a batch write runs, or a stream's write has outlived its micro-batch
  */
 public record Visibility(
     List<WaitingSlot> slots,
     boolean surveyed,
-    @Nullable String unknown,
+    @Nullable String reasonToKeepWaiting,
     Verdict lanes,
     Verdict verdict,
-    Verdict hopeless,
-    Verdict latestRows,
+    Verdict fatalVerdict,
+    Verdict recentDropsVerdict,
     boolean writing) {
 
-  static Visibility of(QueryState query, SlotTable table) {
-    HealthRules health = query.health;
+  /** The executor id of a slot that only the ledger names. */
+  private static final String NO_EXECUTOR = "";
+
+  static Visibility of(QueryState query, SlotTable slotTable) {
+    QueryHealth health = query.health;
     WaitRules rules = health.waitRules();
-    String unknown = null;
-    if (!health.surveyed
-        || health.liveDestinations.stream()
-            .anyMatch(destination -> lacksSurvey(destination, table))) {
-      unknown = "the executors have not looked at sf_dir";
-    } else if (rules.runDropsNow().needsAttention()) {
-      // This matters only while tasks run. Otherwise the same drops make the wait hopeless.
-      unknown = "the share of dropped rows is not known until the running tasks commit";
+    String reasonToKeepWaiting = null;
+    if (awaitsSurvey(health, slotTable)) {
+      reasonToKeepWaiting = "the executors have not looked at sf_dir";
+    } else if (rules.totalDropsVerdictNow().needsAttention()) {
+      // Too many drops so far, but running tasks may still add good rows. Without running tasks,
+      // failure() ends the wait before this text is used.
+      reasonToKeepWaiting = "the share of dropped rows is not known until the running tasks commit";
     }
     return new Visibility(
-        withUnfound(health.slots, query.findings().unfound()),
+        plusSlotsOnlyInLedger(health.slots, query.findings().unfound()),
         health.surveyed,
-        unknown,
-        health.lanes,
+        reasonToKeepWaiting,
+        health.laneVerdict,
         rules.shownVerdict(),
-        rules.hopeless(),
-        rules.latestRowDrops(),
+        rules.fatalVerdict(),
+        rules.recentDropsVerdict(),
         query.hasWriteOutsideMicroBatch());
   }
 
-  private static boolean lacksSurvey(Destination destination, SlotTable table) {
-    return destination.newest.spec.hasSlots() && table.surveyedHosts(destination.group).isEmpty();
+  /** {@code health.surveyed} is not enough: for a batch write, it is true without any survey. */
+  private static boolean awaitsSurvey(QueryHealth health, SlotTable slotTable) {
+    return !health.surveyed
+        || health.liveDestinations.stream()
+            .anyMatch(destination -> lacksSurvey(destination, slotTable));
+  }
+
+  private static boolean lacksSurvey(Destination destination, SlotTable slotTable) {
+    return destination.newestWrite.spec.hasSlots()
+        && slotTable.surveyedHosts(destination.group).isEmpty();
   }
 
   /** Adds to the known slots those that only a ledger names. */
-  static List<WaitingSlot> withUnfound(List<WaitingSlot> known, List<SlotUse> unfound) {
+  static List<WaitingSlot> plusSlotsOnlyInLedger(List<WaitingSlot> known, List<SlotUse> unfound) {
     Set<String> places = WaitingSlot.byPlace(known, WaitingSlot::isUndelivered).keySet();
     Stream<WaitingSlot> expected = unfound.stream().map(Visibility::withoutExecutor);
     return Stream.concat(known.stream(), expected.filter(slot -> !places.contains(slot.place())))
         .toList();
   }
 
-  /** An empty executor id marks a slot that no executor has found. */
   private static WaitingSlot withoutExecutor(SlotUse slot) {
-    ExecutorId nobody = new ExecutorId(slot.host(), "");
-    return WaitingSlot.found(nobody, slot.disk(), slot.slot(), slot.rows(), /* stranding= */ null);
+    ExecutorId nobody = new ExecutorId(slot.host(), NO_EXECUTOR);
+    return WaitingSlot.withoutCommit(
+        nobody, slot.disk(), slot.slot(), slot.rows(), /* stranding= */ null);
+  }
+
+  private static boolean hasExecutor(WaitingSlot slot) {
+    return !slot.executor().id().equals(NO_EXECUTOR);
   }
 
   /** Picks a verdict from each query, and returns the worst. */
   public static Verdict worst(List<QuerySnapshot> queries, Function<Visibility, Verdict> which) {
-    return HealthRules.worst(queries.stream().map(QuerySnapshot::visibility).map(which));
+    return QueryHealth.worst(queries.stream().map(QuerySnapshot::visibility).map(which));
   }
 
   /** What fails a wait for the rows that were committed by this time; OK if nothing does. */
-  public Verdict failure(long nanos) {
+  public Verdict failure(long cutoffNanos) {
     // Rows that still wait may lower the dropped share, so it counts only once they are sent.
-    return hasRowsBefore(nanos) ? hopeless : hopeless.or(latestRows);
+    return hasOwnSlotBefore(cutoffNanos) ? fatalVerdict : fatalVerdict.or(recentDropsVerdict);
   }
 
   /** Why the rows that were committed by this time are not known to be acknowledged. */
-  public Optional<String> obstacle(long nanos) {
-    if (!hasRowsBefore(nanos)) {
-      return Optional.ofNullable(unknown);
+  public Optional<String> obstacle(long cutoffNanos) {
+    if (!hasOwnSlotBefore(cutoffNanos)) {
+      return Optional.ofNullable(reasonToKeepWaiting);
     }
     long rows = WaitingSlot.rows(slots, WaitingSlot::isOwn);
     if (rows > 0) {
@@ -111,19 +127,18 @@ public record Visibility(
     return Optional.of("the executors have not looked at sf_dir");
   }
 
-  private boolean hasRowsBefore(long nanos) {
-    return slots.stream().anyMatch(slot -> slot.isOwn() && slot.isBefore(nanos));
+  private boolean hasOwnSlotBefore(long cutoffNanos) {
+    return slots.stream().anyMatch(slot -> slot.isOwn() && slot.isBefore(cutoffNanos));
   }
 
   /** The rows from before this time that an executor can send. */
-  public long sendableRowsBefore(long nanos) {
+  public long sendableRowsBefore(long cutoffNanos) {
     return WaitingSlot.rows(
-        slots,
-        slot -> slot.isUndelivered() && !slot.executor().id().isEmpty() && slot.isBefore(nanos));
+        slots, slot -> slot.isUndelivered() && hasExecutor(slot) && slot.isBefore(cutoffNanos));
   }
 
-  /** Whether rows wait whose commits the driver has seen. */
+  /** Whether any waiting rows come from a commit that the driver saw. */
   public boolean hasCommittedRows() {
-    return slots.stream().anyMatch(WaitingSlot::isCommitted);
+    return slots.stream().anyMatch(WaitingSlot::holdsCommittedRows);
   }
 }

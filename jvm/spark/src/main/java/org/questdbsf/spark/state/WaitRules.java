@@ -11,7 +11,7 @@ import org.questdbsf.spark.report.Verdict;
  *
  * <ul>
  *   <li>A verdict is a health state with its cause and advice. {@code a.or(b)} is the worse of two
- *       verdicts. {@code health.lanes} is the verdict on connections and slots alone.
+ *       verdicts. {@code health.laneVerdict} is the verdict on connections and slots alone.
  *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
  *       acknowledges them. It is stranded if only an operator can send it. The query's "own" slots
  *       are all but the stranded slots of other writers.
@@ -20,10 +20,10 @@ import org.questdbsf.spark.report.Verdict;
  */
 final class WaitRules {
   private final QueryState query;
-  private final HealthRules health;
+  private final QueryHealth health;
   private final Moment now;
 
-  WaitRules(QueryState query, HealthRules health, Moment now) {
+  WaitRules(QueryState query, QueryHealth health, Moment now) {
     this.query = query;
     this.health = health;
     this.now = now;
@@ -34,69 +34,77 @@ final class WaitRules {
    * was already thrown to the write's caller.
    */
   Verdict shownVerdict() {
-    if (query.lanesWereTakenOver()) {
+    if (query.isSuperseded()) {
       return Verdict.OK;
     }
-    boolean isFailedBatchWrite = query.stream == null && query.failure.needsAttention();
-    return isFailedBatchWrite ? health.lanes : health.verdict;
+    boolean isFailedBatchWrite = query.stream == null && query.hasFailed();
+    return isFailedBatchWrite ? health.laneVerdict : health.shownVerdict;
   }
 
   /**
    * The trouble that fails {@code await_visible} at once, because waiting cannot cure it: a failed
    * query or slot, lost or stranded rows, or too many drops. OK if there is none.
    */
-  Verdict hopeless() {
+  Verdict fatalVerdict() {
     Verdict shown = shownVerdict();
-    boolean halted =
-        health.lanes.state() == Verdict.State.HALTED
-            && health.liveDestinations.stream()
-                .anyMatch(destination -> destination.group.gauge(SfMetric.FAILED_SLOTS, now) > 0);
-    boolean failed = query.failure.needsAttention() && shown.state() == Verdict.State.FAILED;
-    boolean ownsHaltedSlot = halted && !query.lanesWereTakenOver();
-    if (failed || ownsHaltedSlot) {
+    // The failure of a batch write is not shown, so it does not fail the wait.
+    boolean showsFailure = query.hasFailed() && shown.state() == Verdict.State.FAILED;
+    if (showsFailure || ownsFailedSlot()) {
       return shown;
-    } else if (query.findings().alarm().state() == Verdict.State.LOST) {
-      return query.findings().alarm();
-    } else if (health.stranded.stream().anyMatch(WaitingSlot::isOwn)) {
-      return shown.or(health.ofRows());
     }
-    return runDropsAtLastCommit();
+    Verdict ledgerAlarm = query.findings().alarm();
+    if (ledgerAlarm.state() == Verdict.State.LOST) {
+      return ledgerAlarm;
+    }
+    if (health.stranded.stream().anyMatch(WaitingSlot::isOwn)) {
+      Verdict strandedOrWorse = health.ofRows();
+      return shown.or(strandedOrWorse);
+    }
+    return totalDropsVerdictAtLastCommit();
+  }
+
+  /** A halted sender is fatal only if an executor also reports a slot as failed. */
+  private boolean ownsFailedSlot() {
+    return health.laneVerdict.state() == Verdict.State.HALTED
+        && health.liveDestinations.stream()
+            .anyMatch(destination -> destination.group.gauge(SfMetric.FAILED_SLOTS, now) > 0)
+        && !query.isSuperseded();
   }
 
   /**
    * The verdict on all drops since the query began. The totals may have the drops of running tasks
    * but not yet their rows, so the verdict from before those tasks stands until they commit.
    */
-  Verdict runDropsAtLastCommit() {
-    boolean tasksRun =
-        health.liveDestinations.stream().anyMatch(destination -> destination.tasksRun);
-    return tasksRun ? query.drops.verdictBeforeTasks() : runDropsNow();
+  Verdict totalDropsVerdictAtLastCommit() {
+    boolean hasRunningTasks =
+        health.liveDestinations.stream().anyMatch(destination -> destination.hasRunningTasks);
+    return hasRunningTasks ? query.drops.verdictBeforeTasks() : totalDropsVerdictNow();
   }
 
-  Verdict runDropsNow() {
+  Verdict totalDropsVerdictNow() {
     return mayJudgeDrops() ? health.drops.ofRun() : Verdict.OK;
   }
 
-  Verdict latestRowDrops() {
+  Verdict recentDropsVerdict() {
     return mayJudgeDrops() ? health.drops.ofLatestRows() : Verdict.OK;
   }
 
   /**
-   * The totals are complete once the disks are surveyed for rows of earlier runs, and the rows
-   * found there, for which the driver saw no commit, are sent.
+   * Drops can be judged only after executors have scanned their disks for rows of earlier runs, and
+   * have sent those rows.
    */
   private boolean mayJudgeDrops() {
-    if (isClosed() || !health.surveyed) {
+    if (dropsNoLongerMatter() || !health.surveyed) {
       return false;
     }
-    return health.slots.stream().noneMatch(slot -> slot.isOwn() && !slot.isCommitted());
+    return health.slots.stream().noneMatch(slot -> slot.isOwn() && !slot.holdsCommittedRows());
   }
 
   /** Whether a later query has taken over, or the caller of a batch write has had its error. */
-  private boolean isClosed() {
+  private boolean dropsNoLongerMatter() {
     if (query.stream != null) {
-      return query.stream.restarted;
+      return query.stream.nextRunHasStarted;
     }
-    return query.lanesWereTakenOver() || query.failure.needsAttention();
+    return query.isSuperseded() || query.hasFailed();
   }
 }

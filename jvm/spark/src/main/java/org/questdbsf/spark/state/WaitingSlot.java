@@ -41,7 +41,7 @@ public record WaitingSlot(
   /**
    * Rows that are known from a scan of the disk or from a checkpoint, and not from a task's commit.
    */
-  static WaitingSlot found(
+  static WaitingSlot withoutCommit(
       ExecutorId executor,
       @Nullable String disk,
       String slot,
@@ -65,7 +65,7 @@ public record WaitingSlot(
     return executor.host() + ":" + slot;
   }
 
-  boolean isCommitted() {
+  boolean holdsCommittedRows() {
     return batch != FOUND;
   }
 
@@ -73,11 +73,15 @@ public record WaitingSlot(
    * Whether the oldest rows were committed by this time. Found rows count as older than any time.
    */
   boolean isBefore(long nanos) {
-    return !isCommitted() || sinceNanos - nanos <= 0;
+    return !holdsCommittedRows() || sinceNanos - nanos <= 0;
   }
 
   boolean isOrphaned() {
     return orphanedAt != null;
+  }
+
+  boolean isStranded() {
+    return stranding != null;
   }
 
   /** Whether the rows count towards {@code undelivered_rows}, which stranded rows do not. */
@@ -100,7 +104,7 @@ public record WaitingSlot(
   }
 
   /** This slot as a stream's checkpoint records it. */
-  SlotUse use() {
+  SlotUse ledgerEntry() {
     return new SlotUse(executor.host(), disk, slot, rows);
   }
 }

@@ -20,9 +20,10 @@ import org.questdbsf.spark.report.TaskReport;
  * A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
  * acknowledges them.
  *
- * @param run the id under which executors report on the write
+ * @param run labels the executors' reports; its {@code queryId} is the {@link #writeId}
  * @param queryId the id that users ask for; in {@code foreachBatch}, the stream's id
- * @param settings absent for a write that was refused at its start
+ * @param settings absent for a write that was refused at its start, on which {@link #slotFamily},
+ *     {@link #lanesKey} and {@link #adoptsSlot} must not be called
  * @param lanes fetches reports on the write's lanes; only code outside this package calls it
  */
 public record WriteSpec(
@@ -52,43 +53,49 @@ public record WriteSpec(
     /** Returns the report of this JVM's lanes, which exist only in local mode. */
     Optional<TaskReport> report(LaneSettings settings);
 
-    /** Has executors look at {@code sf_dir} and report; on a cluster, by a job. Blocking. */
+    /** Asks the executors to scan {@code sf_dir}. On a cluster this runs a Spark job. Blocking. */
     default List<TaskReport> look(LaneSettings settings) throws InterruptedException {
       return List.of();
     }
   }
 
   public static WriteSpec of(String queryId, Kind kind, LaneSettings settings, Lanes lanes) {
-    RunId run = new RunId(settings.queryId(), settings.run());
+    String writeId = settings.queryId();
+    RunId run = new RunId(writeId, settings.run());
     return new WriteSpec(run, queryId, kind, settings.options(), settings, lanes);
+  }
+
+  /** The write's own id, also within a {@code foreachBatch}. */
+  String writeId() {
+    return run.queryId();
   }
 
   public boolean hasSlots() {
     return options.isSet(SfOption.SF_DIR);
   }
 
-  /** Identifies the write's slots, by {@code sf_dir} and {@code sender_id}. */
+  /** A key for the write's slots: {@code sf_dir} and {@code sender_id}. */
   public List<String> slotFamily() {
     return List.of(options.get(SfOption.SF_DIR), settings.senderId());
   }
 
-  /** Identifies the table, whatever the write's other options. */
-  List<String> table() {
+  /** A key for the table (address and name), whatever the write's other options. */
+  List<String> tableKey() {
     return List.of(options.text(SfOption.ADDR).orElse(""), Names.fold(options.target()));
   }
 
   /** This write as a query of its own, under its own id instead of its stream's. */
   WriteSpec asBatchWrite() {
-    return new WriteSpec(run, run.queryId(), Kind.BATCH, options, settings, lanes);
+    return new WriteSpec(run, writeId(), Kind.BATCH, options, settings, lanes);
   }
 
   /** Whether tasks commit once their rows are on disk, before a server has the rows. */
-  boolean stores() {
+  boolean commitsOnDisk() {
     return options.commitOn().onDisk();
   }
 
   /** Whether the rows go to a staging table first, from which they are copied to the target. */
-  boolean isStaged() {
+  boolean usesStagingTable() {
     return settings != null && settings.staged() != null;
   }
 
@@ -100,7 +107,7 @@ public record WriteSpec(
   /**
    * Whether this write's executors send the rows that were left behind in the slot with this path.
    */
-  boolean sends(String slot) {
+  boolean adoptsSlot(String slot) {
     Path path = Path.of(slot).normalize();
     boolean adopts = hasSlots() && !options.is(SfOption.DRAIN_ORPHANS, "off");
     return adopts

@@ -33,7 +33,7 @@ public final class WriteState {
   /** An executor's cumulative counters, as of the snapshot with this number. */
   private record Series(MetricValues counters, long number) {}
 
-  /** The query that made the write. After a restart, the destination belongs to a later query. */
+  /** The query that made the write. After a restart, it differs from {@code destination.query}. */
   final QueryState query;
 
   /** Where the rows go, with the health of the connections. */
@@ -44,14 +44,14 @@ public final class WriteState {
   /** Each executor's series by their ids, which grow. The runs of a sink share this map. */
   private final Map<ExecutorId, NavigableMap<Long, Series>> series;
 
-  final ConnectSettings login;
+  final ConnectSettings connectSettings;
   WriteSpec spec;
 
   /** The micro-batch whose tasks began last. */
   long batch = WriteSpec.NO_BATCH;
 
-  /** Whether the write has passed its checks. A stream without input has not. */
-  boolean begun;
+  /** False until the table and settings are checked, which a stream does at its first input. */
+  boolean passedChecks;
 
   Verdict failure = Verdict.OK;
 
@@ -63,30 +63,32 @@ public final class WriteState {
   @Nullable WriteState twin;
 
   /**
-   * Creates the record of a write that begins.
-   *
-   * @param previousRun the same sink's write before a restart, or null. Its series are kept,
-   *     because an executor continues them until it gets a task of the new run
+   * {@code previousRun} is the same sink's write before a restart, or null. Its series are kept,
+   * because an executor continues them until it gets a task of the new run.
    */
   WriteState(
       WriteSpec spec, QueryState query, Destination destination, @Nullable WriteState previousRun) {
     this.spec = spec;
-    this.login = spec.settings().config().connectSettings();
+    this.connectSettings = spec.settings().config().connectSettings();
     this.query = query;
     this.destination = destination;
     this.series = previousRun == null ? new HashMap<>() : previousRun.series;
   }
 
   String id() {
-    return spec.run().queryId();
+    return spec.writeId();
+  }
+
+  boolean hasFailed() {
+    return failure.needsAttention();
   }
 
   /**
    * Notes tables and hosts that {@code await_visible}, the user's wait for written rows, must ask
-   * about.
+   * about. The hosts are those that have acknowledged rows; empty if none is known yet.
    */
   void addTablesToAwait(Collection<Endpoint> hosts, Collection<String> tables) {
-    destination.query.tables.add(login, hosts, tables);
+    destination.query.tables.add(connectSettings, hosts, tables);
     if (twin != null) {
       twin.addTablesToAwait(hosts, tables);
     }
@@ -120,8 +122,8 @@ public final class WriteState {
     // This is the first snapshot of its series. If it is of another run, its counts so far are not
     // this write's, and only later increases count.
     boolean isOfThisRun = snapshot.run().equals(spec.run());
-    MetricValues baseline = isOfThisRun ? new MetricValues() : current;
-    return current.since(baseline);
+    MetricValues zero = new MetricValues();
+    return isOfThisRun ? current.since(zero) : zero;
   }
 
   void forgetExecutor(String executorId) {
@@ -131,6 +133,7 @@ public final class WriteState {
   /** Whether the newest report of some executor has this write's id. */
   boolean isReportedOn() {
     return destination.group.reports.values().stream()
-        .anyMatch(last -> last.snapshot().run().queryId().equals(id()));
+        .map(last -> last.snapshot().run().queryId())
+        .anyMatch(writeId -> writeId.equals(id()));
   }
 }

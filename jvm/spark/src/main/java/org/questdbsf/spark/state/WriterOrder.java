@@ -30,18 +30,17 @@ import org.questdbsf.spark.state.UnreportedSlots.Origin;
  * <ul>
  *   <li>A writer is all writes with the same {@code sf_dir}, {@code sender_id} and target server.
  *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- *       acknowledges them. A frame is a group of such rows.
+ *       acknowledges them.
  *   <li>A {@link Stamp} is a batch's position in the order.
  *   <li>A slot is in reach while its rows can be expected to be sent. Later rows wait for such a
  *       slot. They overtake a slot that is out of reach, with a warning.
  *   <li>The plugin is the optional {@code SfPlugin}, by which executors report each change at once.
- *       Their reports are then "live".
  * </ul>
  *
  * <p>With the plugin, a slot is in reach while its executor keeps reporting. A lost executor's
  * slots stay in reach for {@link PendingSlot#PATIENCE_MILLIS}, in which another executor may find
- * them on its disk. Without the plugin, reports travel only with tasks, so waiting would slow a
- * healthy stream for good. Nothing waits then, and the view has only slots that lag, for a warning.
+ * them on its disk. Without the plugin, reports arrive only with tasks, too late to wait for. So
+ * executors never wait, and the view lists the slots that are held up only for warnings.
  */
 final class WriterOrder {
   private static final long REACH_TIMEOUT_NANOS =
@@ -51,18 +50,18 @@ final class WriterOrder {
    * How long a batch write waits for a new host's report. The time is short, because only executors
    * that get a task scan their disks, and an idle host would never report.
    */
-  private static final long TASKS_BEGIN_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long BATCH_WRITE_HOST_WAIT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  /** An executor's newest report, when it came, and whether its frames were held up. */
-  private record LastReport(OrderReport report, long at, boolean lags) {
-    /** Without the plugin, only slots that lag are shown. */
+  /** An executor's newest report, when it came, and whether its rows were held up. */
+  private record LastReport(OrderReport report, long at, boolean isHeldUp) {
+    /** Without the plugin, only slots that are held up are shown. */
     boolean showsSlots() {
-      return report.live() || lags;
+      return viaPlugin(report) || isHeldUp;
     }
   }
 
   private final LongSupplier nanoTime;
-  private final LongSupplier numbers;
+  private final LongSupplier nextSequence;
   private final Map<String, LastReport> reports = new HashMap<>(); // by executor id
 
   /** The slots that may have rows although no running executor reports on them. */
@@ -71,8 +70,7 @@ final class WriterOrder {
   private Map<String, String> hosts = new HashMap<>(); // at the last batch, by executor id
 
   /**
-   * The batch of which executors may have frames that they have not reported; null if there is
-   * none.
+   * The batch of which executors may have rows that they have not reported; null if there is none.
    */
   @Nullable private Stamp unsettled;
 
@@ -80,18 +78,18 @@ final class WriterOrder {
   private boolean hasPlugin;
 
   /**
-   * The number of the latest loss of an executor; 0 before any loss. Each view carries it, and a
-   * report names the loss after which its executor has scanned the disk. The number only grows.
+   * Each loss of an executor gets a sequence number, and this is the latest; 0 before any. Views
+   * carry it and reports echo it, to prove that their disk scan came after the loss.
    */
-  private long lastLoss;
+  private long lastLossSequence;
 
   /**
-   * The counter {@code numbers} must survive this object's eviction, because executors remember the
-   * numbers of views and losses.
+   * The counter {@code nextSequence} must survive this object's eviction, because executors
+   * remember the numbers of views and losses.
    */
-  WriterOrder(LongSupplier nanoTime, LongSupplier numbers) {
+  WriterOrder(LongSupplier nanoTime, LongSupplier nextSequence) {
     this.nanoTime = nanoTime;
-    this.numbers = numbers;
+    this.nextSequence = nextSequence;
   }
 
   /**
@@ -100,32 +98,35 @@ final class WriterOrder {
    *
    * @param executors their hosts by executor id; if empty, the known executors are kept
    * @param allWillScan whether each executor is about to be asked to scan its disk
-   * @param unfound slots in which an earlier application has left rows
+   * @param leftByEarlierApplication slots in which an earlier application has left rows
    */
-  void expect(Map<String, String> executors, boolean allWillScan, Collection<SlotUse> unfound) {
+  void updateExecutors(
+      Map<String, String> executors,
+      boolean allWillScan,
+      Collection<SlotUse> leftByEarlierApplication) {
     if (!executors.isEmpty()) {
       Set.copyOf(hosts.keySet()).stream()
           .filter(id -> !executors.containsKey(id))
-          .forEach(this::lost);
+          .forEach(this::executorLost);
       awaitNewHosts(executors.values(), allWillScan);
       hosts = new HashMap<>(executors);
     }
-    awaitEarlierSlots(unfound);
+    awaitEarlierSlots(leftByEarlierApplication);
   }
 
   private void awaitNewHosts(Collection<String> current, boolean allWillScan) {
     for (String host : Set.copyOf(current)) {
       if (!hosts.containsValue(host)) {
-        long patience = allWillScan ? REACH_TIMEOUT_NANOS : TASKS_BEGIN_NANOS;
+        long patience = allWillScan ? REACH_TIMEOUT_NANOS : BATCH_WRITE_HOST_WAIT_NANOS;
         addUnreported(
             placeholder(host, /* disk= */ null, "the slots of " + host), patience, Origin.NEW_HOST);
       }
     }
   }
 
-  private void awaitEarlierSlots(Collection<SlotUse> unfound) {
+  private void awaitEarlierSlots(Collection<SlotUse> leftByEarlierApplication) {
     List<Entry> left =
-        unfound.stream()
+        leftByEarlierApplication.stream()
             .map(slot -> placeholder(slot.host(), slot.disk(), slot.host() + ":" + slot.slot()))
             .toList();
     unreported.retainOfEarlierApplication(left);
@@ -134,7 +135,16 @@ final class WriterOrder {
 
   /** An entry for slots with unknown rows and no executor. All batches wait for it. */
   private static Entry placeholder(String host, String disk, String name) {
-    return new Entry(new ExecutorId(host, ""), disk, /* tended= */ false, PendingSlot.unseen(name));
+    var unknownExecutor = new ExecutorId(host, "");
+    return withoutSender(unknownExecutor, disk, PendingSlot.unseen(name));
+  }
+
+  private static Entry withoutSender(ExecutorId executor, String disk, PendingSlot slot) {
+    return new Entry(executor, disk, /* tended= */ false, slot);
+  }
+
+  private static boolean viaPlugin(OrderReport report) {
+    return report.live();
   }
 
   /** Makes later rows wait for an entry for so long, unless a report already covers its disk. */
@@ -146,16 +156,16 @@ final class WriterOrder {
   }
 
   /** Records the batch whose tasks run from now on. */
-  void begins(Stamp batch) {
+  void batchBegan(Stamp batch) {
     unsettled = batch;
   }
 
-  /** Records that a batch has committed without a failed task, so that all its frames are known. */
-  void settled(Stamp batch) {
+  /** Records that a batch has committed without a failed task, so that all its rows are known. */
+  void batchCommitted(Stamp batch) {
     if (batch.equals(unsettled)) {
       unsettled = null;
     }
-    // Remove the entries that lost() has added for unreported frames of this batch.
+    // Remove the entries that stand for lost executors' unreported rows of this batch.
     unreported.removeIf(entry -> entry.slot().spans().equals(anyRows(batch)));
   }
 
@@ -164,22 +174,25 @@ final class WriterOrder {
     return List.of(Span.anyTime(batch, /* table= */ null));
   }
 
-  /** Takes a report; {@code lags} says whether the executor's frames were held up at that time. */
-  void take(OrderReport report, boolean lags) {
+  /**
+   * Takes a report; {@code isHeldUp} says whether the executor's rows were held up at that time.
+   */
+  void recordReport(OrderReport report, boolean isHeldUp) {
     String id = report.executor().id();
     LastReport last = reports.get(id);
-    hasPlugin |= report.live();
+    hasPlugin |= viaPlugin(report);
     if (last == null || report.number() > last.report.number()) {
-      reports.put(id, new LastReport(report, nanoTime.getAsLong(), lags));
+      reports.put(id, new LastReport(report, nanoTime.getAsLong(), isHeldUp));
       unreported.removeCoveredBy(report);
     }
-    if (!hosts.isEmpty() && !hosts.containsKey(id)) {
+    boolean executorsAreKnown = !hosts.isEmpty();
+    if (executorsAreKnown && !hosts.containsKey(id)) {
       hosts.put(id, report.executor().host()); // the next batch finds out if the executor is lost
     }
   }
 
   /** Keeps the slots of a removed executor until another executor reports on the same disk. */
-  void lost(String id) {
+  void executorLost(String id) {
     LastReport last = reports.remove(id);
     String host = hosts.remove(id);
     if (last == null && host == null) {
@@ -189,37 +202,43 @@ final class WriterOrder {
     String disk = last == null ? null : last.report.disk();
     List<Entry> entries = new ArrayList<>();
     if (last != null && last.showsSlots()) {
-      entries.addAll(entries(last.report, /* running= */ false));
+      entries.addAll(entries(last.report, /* executorRuns= */ false));
     }
     entries.removeIf(entry -> !entry.slot().hasRows());
-    // The executor may have written frames of the running batch after its last report.
+    // The executor may have written rows of the running batch after its last report.
     if (unsettled != null) {
-      String name = "the slots of executor %s on %s".formatted(id, executor.host());
-      var possibleRows =
-          new PendingSlot(name, anyRows(unsettled), unsettled, /* unreachable= */ null);
-      entries.add(new Entry(executor, disk, /* tended= */ false, possibleRows));
+      entries.add(withoutSender(executor, disk, possibleRowsOf(unsettled, id, executor.host())));
     }
-    lastLoss = numbers.getAsLong();
+    lastLossSequence = nextSequence.getAsLong();
     long until = nanoTime.getAsLong() + REACH_TIMEOUT_NANOS;
-    unreported.addOfLostExecutor(entries, lastLoss, until);
+    unreported.addOfLostExecutor(entries, lastLossSequence, until);
   }
 
-  /**
-   * Makes an entry named {@code host:slot} for each slot of a report. An entry is "tended" if its
-   * executor runs, and is sending the slot (which is then open) or is about to.
-   */
-  private static List<Entry> entries(OrderReport report, boolean running) {
+  private static PendingSlot possibleRowsOf(Stamp batch, String executorId, String host) {
+    String name = "the slots of executor %s on %s".formatted(executorId, host);
+    return new PendingSlot(name, anyRows(batch), batch, /* unreachable= */ null);
+  }
+
+  /** Makes an entry for each slot of a report. */
+  private static List<Entry> entries(OrderReport report, boolean executorRuns) {
     List<Entry> entries = new ArrayList<>();
-    for (List<PendingSlot> slots : List.of(report.open(), report.closed())) {
-      for (PendingSlot slot : slots) {
-        String nameWithHost = report.executor().host() + ":" + slot.slot();
-        PendingSlot named = slot.as(nameWithHost, slot.unreachable());
-        boolean inReach = report.live() && slot.unreachable() == null;
-        boolean sends = report.open().contains(slot) || inReach;
-        entries.add(new Entry(report.executor(), report.disk(), running && sends, named));
-      }
+    for (PendingSlot slot : report.open()) {
+      entries.add(entryOf(report, slot, executorRuns));
+    }
+    for (PendingSlot slot : report.closed()) {
+      entries.add(entryOf(report, slot, executorRuns));
     }
     return entries;
+  }
+
+  private static Entry entryOf(OrderReport report, PendingSlot slot, boolean executorRuns) {
+    String nameWithHost = report.executor().host() + ":" + slot.slot();
+    String whyOutOfReach = slot.unreachable();
+    PendingSlot renamed = slot.as(nameWithHost, whyOutOfReach);
+    boolean willBeSent = viaPlugin(report) && whyOutOfReach == null;
+    boolean isBeingSent = report.open().contains(slot);
+    boolean hasSender = executorRuns && (isBeingSent || willBeSent);
+    return new Entry(report.executor(), report.disk(), hasSender, renamed);
   }
 
   /**
@@ -231,8 +250,8 @@ final class WriterOrder {
     for (LastReport last : reports.values()) {
       if (last.showsSlots()) {
         String why = whyOutOfReach(last, now);
-        entries(last.report, /* running= */ true)
-            .forEach(entry -> slots.add(unreachable(entry, why)));
+        entries(last.report, /* executorRuns= */ true)
+            .forEach(entry -> slots.add(markIfOutOfReach(entry, why)));
       }
     }
     for (UnreportedSlots.Slot missing : unreported.all()) {
@@ -240,17 +259,17 @@ final class WriterOrder {
       if (hasPlugin && missing.isAwaitedAt(now)) {
         slots.add(missing.entry());
       } else if (why != null) {
-        slots.add(unreachable(missing.entry(), why));
+        slots.add(markIfOutOfReach(missing.entry(), why));
       }
     }
     boolean anyExecutorWaits = reports.values().stream().anyMatch(last -> last.report.waits());
-    return new OrderView(numbers.getAsLong(), lastLoss, anyExecutorWaits, slots);
+    return new OrderView(nextSequence.getAsLong(), lastLossSequence, anyExecutorWaits, slots);
   }
 
   /** Null if the slots of the report are in reach. */
   @Nullable
   private static String whyOutOfReach(LastReport last, long now) {
-    if (!last.report.live()) {
+    if (!viaPlugin(last.report)) {
       return "executors learn of each other's progress only with"
           + " spark.plugins=org.questdbsf.spark.SfPlugin";
     }
@@ -258,12 +277,13 @@ final class WriterOrder {
   }
 
   /** Returns a copy that is marked as out of reach, or the entry itself if {@code why} is null. */
-  private static Entry unreachable(Entry entry, @Nullable String why) {
+  private static Entry markIfOutOfReach(Entry entry, @Nullable String why) {
     if (why == null) {
       return entry;
     }
-    PendingSlot slot = entry.slot();
-    return new Entry(entry.executor(), entry.disk(), entry.tended(), slot.as(slot.slot(), why));
+    String name = entry.slot().slot();
+    PendingSlot outOfReach = entry.slot().as(name, why);
+    return new Entry(entry.executor(), entry.disk(), entry.tended(), outOfReach);
   }
 
   /** Whether no rows are known or suspected to wait, so that this object may be forgotten. */

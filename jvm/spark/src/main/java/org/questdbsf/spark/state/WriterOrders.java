@@ -24,7 +24,7 @@ import org.questdbsf.spark.report.TaskReport;
  */
 public final class WriterOrders {
   /** Beyond so many writers, those without undelivered rows are forgotten. */
-  private static final int MAX_IDLE = 256;
+  private static final int MAX_WRITERS_BEFORE_EVICTION = 256;
 
   /** A healthy executor delivers buffered rows sooner than this. */
   private static final long LAG_MILLIS = 1000;
@@ -36,10 +36,10 @@ public final class WriterOrders {
       new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
 
   /**
-   * Numbers the views and the losses of executors, for all writers. Never reset, because executors
-   * compare the numbers.
+   * One rising sequence for all views and all events of a lost executor. Never reset, because
+   * executors compare the numbers.
    */
-  private long numbers;
+  private long lastSequence;
 
   /** The time of the last stamp in microseconds, which grows even if the clock is set back. */
   private long lastStampMicros;
@@ -53,14 +53,14 @@ public final class WriterOrders {
   }
 
   private WriterOrder getOrCreate(String writer) {
-    if (writers.size() > MAX_IDLE && !writers.containsKey(writer)) {
+    if (writers.size() > MAX_WRITERS_BEFORE_EVICTION && !writers.containsKey(writer)) {
       writers.values().stream()
           .filter(WriterOrder::isEmpty)
           .findFirst()
           .ifPresent(writers.values()::remove);
     }
     return writers.computeIfAbsent(
-        writer, key -> new WriterOrder(() -> time.get().nanos(), () -> ++numbers));
+        writer, key -> new WriterOrder(() -> time.get().nanos(), () -> ++lastSequence));
   }
 
   private WriterOrder getOrCreate(LaneSettings settings) {
@@ -68,11 +68,15 @@ public final class WriterOrders {
   }
 
   /**
-   * Tells a write's order which executors run (hosts by id), and where earlier runs have left rows.
+   * Tells this write's {@link WriterOrder} which executors run, and where earlier runs have left
+   * rows.
    */
-  void expect(WriteState write, Map<String, String> executors) {
+  void updateExecutors(WriteState write, Map<String, String> hostByExecutorId) {
     getOrCreate(write.spec.settings())
-        .expect(executors, write.query.isStream(), write.query.findings().unfound());
+        .updateExecutors(
+            hostByExecutorId,
+            /* allWillScan= */ write.query.isStream(),
+            write.query.findings().unfound());
   }
 
   /**
@@ -89,9 +93,9 @@ public final class WriterOrders {
     long batch = write.batch == WriteSpec.NO_BATCH ? -1 : write.batch;
     Stamp stamp = new Stamp(driverBegan, lastStampMicros, batch);
     if (isLocal) {
-      return new BatchPlace(stamp, /* earlier= */ null);
+      return new BatchPlace(stamp, /* earlier= */ null); // no view of earlier batches
     }
-    getOrCreate(settings).begins(stamp);
+    getOrCreate(settings).batchBegan(stamp);
     return new BatchPlace(stamp, getOrCreate(settings).view());
   }
 
@@ -100,18 +104,19 @@ public final class WriterOrders {
    * Does nothing for a batch without a place, or in local mode.
    */
   public void settled(LaneSettings settings, BatchPlace place) {
-    if (place != null && place.earlier() != null) {
-      getOrCreate(settings).settled(place.stamp());
+    boolean isPlacedOnCluster = place != null && place.earlier() != null;
+    if (isPlacedOnCluster) {
+      getOrCreate(settings).batchCommitted(place.stamp());
     }
   }
 
-  void take(TaskReport report) {
+  void recordTaskReport(TaskReport report) {
     Snapshot snapshot = report.snapshot();
     if (report.order() != null) {
-      boolean lags =
+      boolean isHeldUp =
           !snapshot.health().isOk()
               || snapshot.metrics().get(SfMetric.OLDEST_UNACKED_MILLIS) >= LAG_MILLIS;
-      getOrCreate(report.order().writer()).take(report.order(), lags);
+      getOrCreate(report.order().writer()).recordReport(report.order(), isHeldUp);
     }
   }
 
@@ -121,11 +126,11 @@ public final class WriterOrders {
    */
   public OrderView exchange(OrderReport report) {
     WriterOrder order = getOrCreate(report.writer());
-    order.take(report, /* lags= */ false);
+    order.recordReport(report, /* isHeldUp= */ false); // matters only without the plugin
     return order.view();
   }
 
   void executorRemoved(String id) {
-    writers.values().forEach(order -> order.lost(id));
+    writers.values().forEach(order -> order.executorLost(id));
   }
 }

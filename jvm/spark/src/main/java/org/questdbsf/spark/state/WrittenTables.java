@@ -83,6 +83,11 @@ public final class WrittenTables {
     return copy(/* table= */ null);
   }
 
+  /** Whether this table was written, or any table if {@code table} is null. */
+  boolean includes(@Nullable String table) {
+    return !copy(table).isEmpty();
+  }
+
   /** Copies the entries of one table, or of all tables if {@code table} is null. */
   List<OnServer> copy(@Nullable String table) {
     return servers.values().stream()

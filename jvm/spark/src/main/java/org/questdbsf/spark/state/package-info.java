@@ -4,7 +4,7 @@
  * <p>Reading order:
  *
  * <ol>
- *   <li>Events: {@link org.questdbsf.spark.state.DriverState} applies each event at a {@code
+ *   <li>Updates: {@link org.questdbsf.spark.state.DriverState} applies each update at a {@code
  *       Moment}. {@code ReportMerger} takes the executors' reports, and {@code LatestEvents} keeps
  *       what was announced.
  *   <li>Queries: {@code QueryTable} holds and evicts each {@code QueryState}, which is a query as
@@ -15,7 +15,7 @@
  *   <li>What queries share: {@code SlotTable} knows each {@code WaitingSlot} with rows on disk,
  *       {@code SlotProgress} knows what was delivered, and {@code ServerTroubles} knows which
  *       servers are away.
- *   <li>Verdicts: {@code HealthRules} judges a query in the words of {@code Advice}, with the help
+ *   <li>Verdicts: {@code QueryHealth} judges a query in the words of {@code Advice}, with the help
  *       of {@code ConnectionRules}. {@code DropRules} judges the dropped rows that {@code
  *       QueryDrops} and {@code DestinationDrops} count, as {@code DropTotals} and a {@code
  *       DropShare}.
@@ -28,7 +28,7 @@
  *       its {@code UnreportedSlots}.
  * </ol>
  *
- * <p>Threads: one thread applies all events. Other threads hold a {@code WriteState} or a {@code
+ * <p>Threads: one thread applies all updates. Other threads hold a {@code WriteState} or a {@code
  * QueryState} only as a handle, and can call none of its methods.
  *
  * <p>Must not depend on: Spark, locks, threads, clocks, files or servers.

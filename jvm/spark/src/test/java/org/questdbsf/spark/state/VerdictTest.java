@@ -63,7 +63,7 @@ class VerdictTest {
     new Reports("1").at(0, 3).found(adopted).drained("slot", 2).to(first);
     assertEquals(100, second.value(SfMetric.ROWS_DROPPED));
     assertEquals(Verdict.OK, second.verdict());
-    assertEquals(Verdict.OK, second.snapshot().visibility().hopeless());
+    assertEquals(Verdict.OK, second.snapshot().visibility().fatalVerdict());
   }
 
   @Test
@@ -79,7 +79,7 @@ class VerdictTest {
         .with(SfMetric.ROWS_DROPPED, 1000)
         .wrote(20)
         .to(write);
-    assertEquals(State.DROPPING, write.snapshot().visibility().hopeless().state());
+    assertEquals(State.DROPPING, write.snapshot().visibility().fatalVerdict().state());
   }
 
   @Test
@@ -112,7 +112,7 @@ class VerdictTest {
     assertEquals(State.OK, after(sending.with(SfMetric.ROWS_DROPPED, 100).wrote(90)));
     assertEquals(
         State.OK, after(new Reports("1").at(0, 2).found(adopted).with(SfMetric.ROWS_DROPPED, 100)));
-    assertEquals(Verdict.OK, write.snapshot().visibility().hopeless());
+    assertEquals(Verdict.OK, write.snapshot().visibility().fatalVerdict());
     SlotStatus unfit = SlotStatus.adopted("/sf/unfit", 2, 500);
     assertEquals(
         State.DROPPING,
@@ -124,10 +124,15 @@ class VerdictTest {
     after(new Reports("1").dropped(0, 1000));
     assertEquals(State.OK, after(new Reports("1").dropped(20, 0)));
     assertTrue(
-        write.snapshot().visibility().hopeless().cause().startsWith("1000 of the run's 1020 rows"));
+        write
+            .snapshot()
+            .visibility()
+            .fatalVerdict()
+            .cause()
+            .startsWith("1000 of the run's 1020 rows"));
     after(new Reports("1").dropped(5000, 0));
     assertEquals(State.DROPPING, after(new Reports("1").dropped(0, 30)));
-    assertEquals(Verdict.OK, write.snapshot().visibility().hopeless());
+    assertEquals(Verdict.OK, write.snapshot().visibility().fatalVerdict());
   }
 
   @Test
@@ -230,7 +235,8 @@ class VerdictTest {
     String refusal = "HTTP 401"; // the kind decides, whatever the words are
     TestDriver.Write neighbour = driver.begin(Planned.stream("neighbour"));
     neighbour.apply((state, its) -> state.streamIsInBatch(its.query, true));
-    write.apply((state, own) -> state.serverTried(own.login, reconnecting(refusal, kind, 1)));
+    write.apply(
+        (state, own) -> state.serverTried(own.connectSettings, reconnecting(refusal, kind, 1)));
 
     driver.clock.pass(1);
     after(new Reports("1").at(0, 1).health(reconnecting("connection lost", 0)));
@@ -248,8 +254,9 @@ class VerdictTest {
   @Test
   void aLostConnectionShowsIfAnAnswerHasOutdatedTheFailedAttempts() {
     write.apply(
-        (state, own) -> state.serverTried(own.login, reconnecting("HTTP 401", CauseKind.LOGIN, 1)));
-    write.apply((state, own) -> state.serverTried(own.login, Health.OK));
+        (state, own) ->
+            state.serverTried(own.connectSettings, reconnecting("HTTP 401", CauseKind.LOGIN, 1)));
+    write.apply((state, own) -> state.serverTried(own.connectSettings, Health.OK));
     after(new Reports("1").health(reconnecting("connection lost", 0)));
     assertEquals("connection lost (executor 1)", write.verdict().cause());
   }

@@ -45,47 +45,47 @@ class WriterOrderTest {
   @Test
   void aSlotIsAwaitedWhileItsExecutorReports() {
     OrderReport overtaken = report(A, 0, true);
-    order.take(report(A, 0, true, SLOT), false);
-    order.take(overtaken, false);
+    order.recordReport(report(A, 0, true, SLOT), false);
+    order.recordReport(overtaken, false);
     assertEquals(List.of("a:/sf/s-0"), seen());
     exhaustPatience();
     assertEquals(List.of("a:/sf/s-0: its executor does not answer"), seen());
-    order.take(report(A, 0, true), false);
+    order.recordReport(report(A, 0, true), false);
     assertEquals(List.of(), seen());
   }
 
   @Test
   void aLostExecutorsSlotsStayUntilAnotherHasReadTheirDisk() {
-    order.take(report(A, 0, true, SLOT), false);
-    order.begins(BATCH);
-    order.lost(A.id());
+    order.recordReport(report(A, 0, true, SLOT), false);
+    order.batchBegan(BATCH);
+    order.executorLost(A.id());
     assertEquals(List.of("a:/sf/s-0", "the slots of executor 1 on a"), seen());
     exhaustPatience();
     ExecutorId sibling = new ExecutorId("a", "3");
-    order.take(report(sibling, 0, true), false);
+    order.recordReport(report(sibling, 0, true), false);
     assertEquals("a:/sf/s-0: its executor is lost", seen().get(0));
-    order.take(report(sibling, order.view().losses(), true), false);
+    order.recordReport(report(sibling, order.view().losses(), true), false);
     assertEquals(List.of(), seen());
   }
 
   @Test
   void anExecutorThatIsLostWithoutRowsOrTasksLeavesNothing() {
-    order.take(report(A, 0, true), false);
-    order.begins(BATCH);
-    order.lost(A.id());
-    order.settled(BATCH);
+    order.recordReport(report(A, 0, true), false);
+    order.batchBegan(BATCH);
+    order.executorLost(A.id());
+    order.batchCommitted(BATCH);
     assertEquals(List.of(), seen());
   }
 
   @Test
   void aHostIsAwaitedUntilItHasLookedAndNamedOnlyIfItHasRows() {
-    order.expect(
+    order.updateExecutors(
         Map.of("1", "a", "2", "b"),
         true,
         List.of(
             new SlotUse("gone", null, "/sf/s-0", 1), new SlotUse("old pod", "b", "/sf/s-1", 1)));
-    order.take(report(B, 0, true), false);
-    order.take(report(A, -1, true), false);
+    order.recordReport(report(B, 0, true), false);
+    order.recordReport(report(A, -1, true), false);
     assertEquals(List.of("the slots of a", "gone:/sf/s-0"), seen());
     exhaustPatience();
     assertEquals(List.of("gone:/sf/s-0: no executor has found that disk"), seen());
@@ -93,10 +93,10 @@ class WriterOrderTest {
 
   @Test
   void withoutThePluginNothingWaitsAndOnlyASlotThatLagsIsNamed() {
-    order.expect(Map.of("1", "a", "2", "b", "3", "c"), true, List.of());
-    order.take(report(A, 0, false, SLOT), false);
+    order.updateExecutors(Map.of("1", "a", "2", "b", "3", "c"), true, List.of());
+    order.recordReport(report(A, 0, false, SLOT), false);
     assertEquals(List.of(), seen());
-    order.take(report(A, 0, false, SLOT), true);
+    order.recordReport(report(A, 0, false, SLOT), true);
     assertEquals(1, seen().stream().filter(slot -> slot.contains("spark.plugins")).count());
   }
 }

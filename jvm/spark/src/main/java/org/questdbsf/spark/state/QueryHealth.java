@@ -10,9 +10,17 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * Computes the health of one query at one moment. The constructor derives the verdicts that users
- * see, and a new instance is made after each change of the query. Making one also updates two
- * things in the query: which surveys are done, and since when each trouble has lasted.
+ * The health of one query at one moment. The constructor derives the verdicts that users see, and a
+ * new instance is made after each change of the query. Making one also updates two things in the
+ * query: which surveys are done, and since when each trouble has lasted.
+ *
+ * <p>Each verdict is the worst of its parts:
+ *
+ * <pre>
+ * laneVerdict  = connections, orphanVerdict
+ * queryVerdict = laneVerdict, failures, the ledger's findings, ofRows()
+ * shownVerdict = queryVerdict, and sharedServerVerdict unless the query has its own trouble
+ * </pre>
  *
  * <p>Terms:
  *
@@ -32,19 +40,20 @@ import org.questdbsf.spark.report.Verdict;
  *       compare the ledger with the server.
  * </ul>
  */
-final class HealthRules {
+final class QueryHealth {
   private static final Verdict RESTARTED = Verdict.unknown("until the restarted stream writes");
   private static final Verdict NOT_SURVEYED =
       Verdict.unknown("until the executors have looked at sf_dir");
 
   /**
-   * The destinations whose lanes count: the newest, and those with running writes or waiting rows.
+   * The destinations whose lanes count: the newest, those with running writes, waiting rows or
+   * suspended tables, and recently used ones that still have trouble.
    */
   final List<Destination> liveDestinations;
 
   /**
-   * The slots with rows that the live destinations know. A slot of another writer is left out while
-   * some stream sends that slot.
+   * The slots with unsent rows in the live destinations' lanes. A slot of another writer is left
+   * out while some stream sends that slot.
    */
   final List<WaitingSlot> slots;
 
@@ -57,53 +66,54 @@ final class HealthRules {
   final boolean surveyed;
 
   /** The verdict on the slots of removed executors. */
-  final Verdict orphans;
+  final Verdict orphanVerdict;
 
   /** The verdict on connections and slots alone. */
-  final Verdict lanes;
+  final Verdict laneVerdict;
 
   /** The verdict without what other writes have found. */
-  final Verdict own;
+  final Verdict queryVerdict;
 
-  /** What any query has found of the servers that a stream has work for. */
-  final Verdict servers;
+  /** The connection state of this stream's servers, as any query last saw it. */
+  final Verdict sharedServerVerdict;
 
-  /**
-   * What users see: {@link #own}, joined by {@link #servers} unless the query has its own trouble.
-   */
-  final Verdict verdict;
+  /** What users see. */
+  final Verdict shownVerdict;
 
+  /** Judges the rows that were dropped. */
   final DropRules drops;
 
   private final QueryState query;
   private final Moment now;
 
-  HealthRules(QueryState query, DriverState driver) {
+  QueryHealth(QueryState query, DriverState driver) {
     this.query = query;
     this.now = driver.now;
     this.liveDestinations =
         query.destinations.values().stream()
             .filter(destination -> isLive(destination, driver.slots))
             .toList();
-    this.slots = waitingSlots(driver);
-    this.stranded = slots.stream().filter(slot -> !slot.isUndelivered()).toList();
+    this.slots = waitingSlots(liveDestinations, driver);
+    this.stranded = slots.stream().filter(WaitingSlot::isStranded).toList();
     if (query.stream != null) {
       query.stream.surveys.update(driver.slots);
     }
     this.surveyed = query.stream == null || query.stream.surveys.areDone();
 
     var connections = new ConnectionRules(query, driver);
-    this.orphans = Advice.orphaned(slots, query.spec.options());
-    this.lanes = worst(liveDestinations.stream().map(connections::ofConnections)).or(orphans);
-    Verdict ofQuery = query.stream == null ? query.failure : ofStream(query.stream);
-    this.own = lanes.or(ofQuery).or(ofRows());
-    List<Destination> inUse =
+    this.orphanVerdict = Advice.orphaned(slots, query.spec.options());
+    this.laneVerdict =
+        worst(liveDestinations.stream().map(connections::ofConnections)).or(orphanVerdict);
+    Verdict failuresAndFindings = query.stream == null ? query.failure : ofStream(query.stream);
+    this.queryVerdict = laneVerdict.or(failuresAndFindings).or(ofRows());
+    List<Destination> liveOrRecent =
         query.destinations.values().stream()
             .filter(destination -> isRecent(destination) || liveDestinations.contains(destination))
             .toList();
-    this.drops = new DropRules(query, inUse);
-    this.servers = worst(inUse.stream().map(connections::ofServer));
-    this.verdict = own.needsAttention() ? own : own.or(servers);
+    this.drops = new DropRules(query, liveOrRecent);
+    this.sharedServerVerdict = worst(liveOrRecent.stream().map(connections::ofServer));
+    this.shownVerdict =
+        queryVerdict.needsAttention() ? queryVerdict : queryVerdict.or(sharedServerVerdict);
   }
 
   static Verdict worst(Stream<Verdict> verdicts) {
@@ -115,24 +125,22 @@ final class HealthRules {
     return new WaitRules(query, this, now);
   }
 
-  /** Computes {@link #slots}. Needs {@link #liveDestinations} to be set. */
-  private List<WaitingSlot> waitingSlots(DriverState driver) {
-    List<LaneGroup> groups =
-        liveDestinations.stream().map(destination -> destination.group).toList();
+  private List<WaitingSlot> waitingSlots(List<Destination> live, DriverState driver) {
+    List<LaneGroup> groups = live.stream().map(destination -> destination.group).toList();
     // A new executor may report another stream's slot as stranded, if it has had no task of that
     // stream yet. The filter leaves such a slot out.
-    return driver.slots.of(groups).stream()
-        .filter(slot -> slot.isOwn() || !driver.table.anyStreamSends(slot.slot()))
+    return driver.slots.waitingSlots(groups).stream()
+        .filter(slot -> slot.isOwn() || !driver.queryTable.anyStreamSends(slot.slot()))
         .map(slot -> query.stream == null ? slot : query.stream.asOwnIfLeftByEarlierRun(slot))
         .toList();
   }
 
-  private boolean isLive(Destination destination, SlotTable table) {
-    if (destination.newest == query.newest || destination.runningWrites > 0) {
+  private boolean isLive(Destination destination, SlotTable slotTable) {
+    if (destination.newestWrite == query.newestWrite || destination.runningWrites > 0) {
       return true;
     }
     LaneGroup group = destination.group;
-    List<WaitingSlot> waiting = table.of(List.of(group));
+    List<WaitingSlot> waiting = slotTable.waitingSlots(List.of(group));
     boolean ownRowsWait = waiting.stream().anyMatch(WaitingSlot::isOwn);
     if (ownRowsWait || group.gauge(SfMetric.SUSPENDED_TABLES, now) > 0) {
       return true;
@@ -142,36 +150,34 @@ final class HealthRules {
       return false;
     }
     return !waiting.isEmpty()
-        || destination.drops.share.isMostlyDropped()
+        || destination.drops.recentShare.isMostlyDropped()
         || group.gauge(SfMetric.UNACKED_FRAMES, now) > 0;
   }
 
-  /**
-   * Whether this run of a stream wrote there in its newest write's micro-batch or the batch before.
-   */
+  /** Whether this run wrote to the destination in its newest write's batch or the one before. */
   boolean isRecent(Destination destination) {
-    return destination.newest.query == query
+    return destination.newestWrite.query == query
         && query.stream != null
-        && destination.batch >= query.newest.destination.batch - 1;
+        && destination.batchOfNewestWrite >= query.newestWrite.destination.batchOfNewestWrite - 1;
   }
 
-  /** Whether a batch cannot end before a server answers. */
+  /** Whether an unfinished batch is blocked by a connection problem. */
   boolean batchWaits() {
+    // Each verdict is tested, because a worse trouble can hide that problem in a combined one.
     return query.hasUnfinishedBatch()
-        && Stream.of(lanes, own, servers).anyMatch(part -> part.state().isOfConnection());
+        && Stream.of(laneVerdict, queryVerdict, sharedServerVerdict)
+            .anyMatch(part -> part.state().isOfConnection());
   }
 
   private Verdict ofStream(StreamState stream) {
     Findings found = stream.findings;
-    if (stream.restarted) {
+    if (stream.nextRunHasStarted) {
       return RESTARTED.or(found.alarm());
     }
     boolean sinkAwaitsSurvey = !surveyed && query.spec.kind() == WriteSpec.Kind.SINK;
     // "Unfound" slots are named in the ledger, and no executor has looked for them yet.
     boolean searching = !found.unfound().isEmpty() || sinkAwaitsSurvey;
-    boolean serverWasTried =
-        query.newest.begun || found.audited() || query.newest.destination.hasAnswers();
-    boolean untried = !serverWasTried && slots.stream().noneMatch(WaitingSlot::isUndelivered);
+    boolean untried = hasNothingToJudgeYet(found);
     // A foreachBatch may catch a write's error and go on. After a stop, the open micro-batch is
     // left out, because the stop itself interrupts its writes.
     long firstIgnoredBatch = query.running ? Long.MAX_VALUE : stream.openBatch;
@@ -180,11 +186,24 @@ final class HealthRules {
         .failure
         .or(caught)
         .or(found.alarm())
-        .or(worst(stream.reads.values().stream().map(Advice::of)))
+        .or(ofSources(stream))
         .or(ofSuspendedTables(found))
         .or(found.audit())
         .or(searching ? NOT_SURVEYED : Verdict.OK)
         .or(untried ? Verdict.NO_ROWS_YET : Verdict.OK);
+  }
+
+  private boolean hasNothingToJudgeYet(Findings found) {
+    boolean serverWasTried =
+        query.newestWrite.passedChecks
+            || found.audited()
+            || query.newestWrite.destination.hasServerAnswered();
+    return !serverWasTried && slots.stream().allMatch(WaitingSlot::isStranded);
+  }
+
+  /** The verdict on a stream's reads, if QuestDB is also its source. */
+  private static Verdict ofSources(StreamState stream) {
+    return worst(stream.blockedReads.values().stream().map(Advice::of));
   }
 
   private static Verdict ofSuspendedTables(Findings found) {
@@ -202,12 +221,13 @@ final class HealthRules {
             .toList();
     List<String> tables =
         suspended.stream()
-            .flatMap(destination -> destination.newest.spec.options().text(SfOption.TABLE).stream())
+            .flatMap(
+                destination -> destination.newestWrite.spec.options().text(SfOption.TABLE).stream())
             .distinct()
             .toList();
     List<Destination> dropping =
         liveDestinations.stream()
-            .filter(destination -> destination.drops.share.isMostlyDropped())
+            .filter(destination -> destination.drops.recentShare.isMostlyDropped())
             .toList();
     Verdict ofSuspended =
         trackTrouble(Verdict.State.SUSPENDED, suspended, since -> Advice.suspended(since, tables));
@@ -233,7 +253,9 @@ final class HealthRules {
 
   private Verdict dropping(Instant since, Destination destination) {
     String rows =
-        destination.drops.share.percent() + "% of the latest rows" + query.forTable(destination);
-    return query.drops.droppingVerdict(since, rows, destination.drops.share.lastDrops());
+        destination.drops.recentShare.percent()
+            + "% of the latest rows"
+            + query.tableSuffix(destination);
+    return query.drops.droppingVerdict(since, rows, destination.drops.recentShare.lastDrops());
   }
 }
