@@ -31,10 +31,10 @@ import org.questdbsf.staged.server.Views;
  * 0.4.0 of this connector stores and reads only the text, so its layout must not change.
  *
  * @param identity tells the target from other tables that have had its name
- * @param removes whether the write removes old rows; false for an append
+ * @param removesRows whether the write removes old rows; false for an append
  * @param times the claimed ranges of the designated timestamp
- * @param before how many rows the target had in these times; for a replacement, 0 until {@link
- *     #asBegun}
+ * @param rowCountBefore how many rows the target had in these times; for a replacement, 0 until
+ *     {@link #asBegun}
  * @param rows which rows of the staging table are to be inserted
  * @param views the materialized views that may get a full refresh after the change
  * @param alone whether the claim also keeps out writes that replace other times
@@ -42,9 +42,9 @@ import org.questdbsf.staged.server.Views;
  */
 record Claim(
     String identity,
-    boolean removes,
+    boolean removesRows,
     TimeRanges times,
-    long before,
+    long rowCountBefore,
     NewRows rows,
     List<String> views,
     boolean alone,
@@ -55,21 +55,22 @@ record Claim(
   static Claim toReplace(TableDescription table, TimeRanges times, NewRows rows, boolean alone) {
     return new Claim(
         table.identity(),
-        /* removes= */ true,
+        /* removesRows= */ true,
         times,
-        /* before= */ 0,
+        /* rowCountBefore= */ 0,
         rows,
         /* views= */ List.of(),
         alone,
         /* begun= */ false);
   }
 
-  static Claim toAppend(TableDescription table, TimeRanges times, long before, NewRows rows) {
+  static Claim toAppend(
+      TableDescription table, TimeRanges times, long rowCountBefore, NewRows rows) {
     return new Claim(
         table.identity(),
-        /* removes= */ false,
+        /* removesRows= */ false,
         times,
-        before,
+        rowCountBefore,
         rows,
         /* views= */ List.of(),
         /* alone= */ false,
@@ -79,7 +80,7 @@ record Claim(
   /** Returns the version to store just before the write removes the old rows. */
   Claim asBegun(long oldRowCount, List<String> viewsToRefresh) {
     return new Claim(
-        identity, removes, times, oldRowCount, rows, viewsToRefresh, alone, /* begun= */ true);
+        identity, removesRows, times, oldRowCount, rows, viewsToRefresh, alone, /* begun= */ true);
   }
 
   /**
@@ -87,8 +88,9 @@ record Claim(
    * That never leaves a partly filled table, so {@code begun} stays as it is, but it invalidates
    * the views.
    */
-  Claim invalidating(List<String> viewsToRefresh) {
-    return new Claim(identity, removes, times, before, rows, viewsToRefresh, alone, begun);
+  Claim withViewsToRebuild(List<String> viewsToRefresh) {
+    return new Claim(
+        identity, removesRows, times, rowCountBefore, rows, viewsToRefresh, alone, begun);
   }
 
   /** Creates the claim's table under this name. */
@@ -110,9 +112,9 @@ record Claim(
         Stream.<Object>of(
                 FORMAT,
                 identity,
-                removes,
+                removesRows,
                 times.edges(),
-                before,
+                rowCountBefore,
                 rows.attempts(),
                 rows.restamped(),
                 rows.count(),
@@ -162,9 +164,9 @@ record Claim(
       throw new IllegalArgumentException("not format " + FORMAT);
     }
     String identity = fields[1];
-    boolean removes = Boolean.parseBoolean(fields[2]);
+    boolean removesRows = Boolean.parseBoolean(fields[2]);
     TimeRanges times = new TimeRanges(list(fields[3], Instant::parse));
-    long before = Long.parseLong(fields[4]);
+    long rowCountBefore = Long.parseLong(fields[4]);
     List<Long> attempts = list(fields[5], Long::valueOf);
     boolean restamped = Boolean.parseBoolean(fields[6]);
     long count = Long.parseLong(fields[7]);
@@ -173,12 +175,12 @@ record Claim(
     List<String> views = list(fields[9], view -> view);
     // A claim of 0.4.0 lacks the last two columns, so its removal must be assumed to have begun.
     boolean alone = false;
-    boolean begun = removes;
+    boolean begun = removesRows;
     if (row.size() > 1) {
       alone = (Boolean) row.get(1);
       begun = (Boolean) row.get(2);
     }
-    return new Claim(identity, removes, times, before, rows, views, alone, begun);
+    return new Claim(identity, removesRows, times, rowCountBefore, rows, views, alone, begun);
   }
 
   private static <T> List<T> list(String field, Function<String, T> parse) {
@@ -192,12 +194,12 @@ record Claim(
 
   /** Whether the two writes must not run at once. */
   boolean excludes(Claim other) {
-    boolean bothRemove = removes && other.removes;
+    boolean bothRemove = removesRows && other.removesRows;
     boolean eitherRunsAlone = alone || other.alone;
     if (bothRemove && eitherRunsAlone) {
       return true;
     }
-    boolean eitherRemoves = removes || other.removes;
+    boolean eitherRemoves = removesRows || other.removesRows;
     return eitherRemoves && times.overlaps(other.times);
   }
 }

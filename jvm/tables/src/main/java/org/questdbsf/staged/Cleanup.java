@@ -15,46 +15,47 @@ import org.slf4j.Logger;
  *
  * @param replaced the old rows that the write was to remove
  * @param mayHaveBackup whether the write chose to back up the old rows
- * @param creates whether the write was to create the user's table, which takes no claim
+ * @param createsTarget whether the write was to create the user's table, which takes no claim
  * @param committed whether the write has succeeded
- * @param mayGetRows whether killed tasks or lost connections may still deliver rows
+ * @param lateRowsPossible whether killed tasks or lost connections may still deliver rows
  */
 record Cleanup(
     StagingSql db,
     StagingTables names,
     Replaced replaced,
     boolean mayHaveBackup,
-    boolean creates,
+    boolean createsTarget,
     boolean committed,
-    boolean mayGetRows) {
+    boolean lateRowsPossible) {
   private static final Logger LOG = EscapingLogger.of(StagedWrite.class);
   private static final int DROP_ATTEMPTS = 10;
   private static final long DROP_PAUSE_MILLIS = 1500;
 
   /**
-   * Drops the tables, except those that {@code remains} says a failed write must keep. Works on an
-   * interrupted thread too, and only logs a failed statement.
+   * Drops the tables, except those that {@code cleanupPolicy} says a failed write must keep. Works
+   * on an interrupted thread too, and only logs a failed statement.
    */
-  void run(Remains remains) {
-    boolean dropsTables = remains.kind() == Remains.Kind.DROP_ALL;
-    boolean dropsClaim = dropsTables || remains.kind() == Remains.Kind.KEEP_TABLES;
-    if (!dropsClaim) {
+  void run(CleanupPolicy cleanupPolicy) {
+    boolean dropsTables = cleanupPolicy.kind() == CleanupPolicy.Kind.DROP_TEMPORARY_TABLES;
+    boolean dropsOnlyClaim = cleanupPolicy.kind() == CleanupPolicy.Kind.KEEP_TABLES;
+    if (!dropsTables && !dropsOnlyClaim) {
       return;
     }
-    remains.set(Remains.Kind.NO_CLEANUP); // a second call does nothing
+    cleanupPolicy.set(CleanupPolicy.Kind.NO_CLEANUP); // a second call does nothing
     boolean interrupted = Thread.interrupted();
     // A claim that stays makes the next write believe that this one died. So after a success the
     // cleanup waits out a restart of the server, and otherwise it gives up soon.
-    StagingSql cleanup = committed && !interrupted ? db : db.briefly();
+    StagingSql sql = committed && !interrupted ? db : db.withShortRetries();
     try {
-      if (!creates) {
-        cleanup.drop(names.claimTable());
+      if (!createsTarget) {
+        sql.drop(names.claimTable());
       }
       if (dropsTables && replaced instanceof Replaced.All) {
-        cleanup.discard(mayHaveBackup ? names.backup() : names.copy());
+        // A write has a backup or a copy, never both.
+        sql.dropWithRecordedTypes(mayHaveBackup ? names.backup() : names.copy());
       }
       if (dropsTables) {
-        dropStaging(cleanup);
+        dropStaging(sql);
       }
     } catch (SqlFailure | InterruptedException e) {
       StagingSql.keepInterrupt(e);
@@ -71,10 +72,10 @@ record Cleanup(
   }
 
   /** Drops repeatedly, because late rows of killed tasks make the server recreate the table. */
-  private void dropStaging(StagingSql cleanup) throws SqlFailure, InterruptedException {
+  private void dropStaging(StagingSql sql) throws SqlFailure, InterruptedException {
     for (int i = 0; i < DROP_ATTEMPTS; i++) {
-      boolean existed = cleanup.discard(names.staging());
-      if (!existed || !mayGetRows) {
+      boolean existed = sql.dropWithRecordedTypes(names.staging());
+      if (!existed || !lateRowsPossible) {
         return;
       }
       db.clock().sleep(DROP_PAUSE_MILLIS);

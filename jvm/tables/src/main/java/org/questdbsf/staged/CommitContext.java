@@ -11,9 +11,9 @@ import org.questdbsf.staged.server.Views;
  *
  * @param names the names of the write's temporary tables
  * @param lock keeps other staged writes from the time ranges that this one changes
- * @param read what the job has read from the target itself
+ * @param lostUpdateCheck guards what the job has read from the target itself
  * @param views the target's materialized views
- * @param remains which temporary tables the cleanup must keep after a failure
+ * @param cleanupPolicy which temporary tables the cleanup must keep after a failure
  * @param notes takes warnings for the user
  */
 record CommitContext(
@@ -21,7 +21,7 @@ record CommitContext(
     TargetTable target,
     StagingTables names,
     RangeLock lock,
-    ReadRows read,
+    LostUpdateCheck lostUpdateCheck,
     Views views,
-    Remains remains,
+    CleanupPolicy cleanupPolicy,
     Consumer<String> notes) {}

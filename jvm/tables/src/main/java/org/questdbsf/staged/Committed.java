@@ -10,8 +10,8 @@ import java.util.List;
  * @param tasks Spark's ids of the task attempts that were committed
  * @param mayDrop whether the options let bad rows be set aside as dead letters, so that fewer than
  *     {@code rows} may arrive
- * @param repeated whether a task was retried or a batch of rows was resent, so that duplicates may
- *     be staged or still arrive
+ * @param hadRetries whether a task was retried or a batch of rows was resent, so that duplicates
+ *     may be staged or still arrive
  */
 public record Committed(
-    List<Long> tasks, long rows, long bytes, boolean mayDrop, boolean repeated) {}
+    List<Long> tasks, long rows, long bytes, boolean mayDrop, boolean hadRetries) {}

@@ -52,7 +52,7 @@ record DynamicMode(StagingSql db, TableDescription table, Replaced.Touched mode)
         switch (grain) {
           case DAY -> this::dayOf;
           case HOUR -> this::hourOf;
-          default -> partitions::around;
+          default -> partitions::partitionAt;
         };
     // A span has the first and the last new row of one day, hour or shorter partition in UTC. It
     // may straddle two local periods, so both of its ends are mapped.
@@ -65,15 +65,15 @@ record DynamicMode(StagingSql db, TableDescription table, Replaced.Touched mode)
   }
 
   private TimeRanges hourOf(Instant time) {
-    Instant start = time.atZone(mode.days()).truncatedTo(ChronoUnit.HOURS).toInstant();
+    Instant start = time.atZone(mode.zone()).truncatedTo(ChronoUnit.HOURS).toInstant();
     return TimeRanges.of(start, start.plus(1, ChronoUnit.HOURS));
   }
 
   private TimeRanges dayOf(Instant time) {
-    LocalDate day = LocalDate.ofInstant(time, mode.days());
+    LocalDate day = LocalDate.ofInstant(time, mode.zone());
     return TimeRanges.of(
-        day.atStartOfDay(mode.days()).toInstant(),
-        day.plusDays(1).atStartOfDay(mode.days()).toInstant());
+        day.atStartOfDay(mode.zone()).toInstant(),
+        day.plusDays(1).atStartOfDay(mode.zone()).toInstant());
   }
 
   /**

@@ -15,8 +15,8 @@ record FreshIds(String column, long highHalf) {
   private static final int HIGH_HALF_CHARS = 18;
 
   /** Returns the SQL for a column of the staging table, with null in place of each fresh id. */
-  String original(String name) {
-    String value = NewRows.value(name);
+  String sqlRestoringNulls(String name) {
+    String value = NewRows.columnSql(name);
     if (!name.equalsIgnoreCase(column)) {
       return value;
     }

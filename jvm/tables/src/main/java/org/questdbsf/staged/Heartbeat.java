@@ -35,7 +35,7 @@ final class Heartbeat {
     stop();
     CountDownLatch end = new CountDownLatch(1);
     stopped = end;
-    Threads.daemon("questdb-sf-heartbeat", () -> run(db.once(), staging, end)).start();
+    Threads.daemon("questdb-sf-heartbeat", () -> run(db.withoutRetries(), staging, end)).start();
   }
 
   void stop() {

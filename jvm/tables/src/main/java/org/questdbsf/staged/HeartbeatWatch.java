@@ -18,7 +18,7 @@ final class HeartbeatWatch {
   /**
    * When another write's staging table was looked at, and how many transactions its log had then.
    */
-  private record Seen(long millis, long logged) {}
+  private record Seen(long millis, long transactionCount) {}
 
   private final StagingSql db;
 
@@ -36,31 +36,36 @@ final class HeartbeatWatch {
 
   /** Measures a write's silence from now on. */
   void observe(StagingTables other) throws SqlFailure, InterruptedException {
-    seen.put(other, new Seen(db.millis(), db.logged(other.staging())));
+    seen.put(other, new Seen(db.nowMillis(), db.transactionCount(other.staging())));
   }
 
   /** Whether a write's log has changed since it was last observed. */
   boolean hasBeaten(StagingTables other) throws SqlFailure, InterruptedException {
-    return db.logged(other.staging()) != seen.get(other).logged;
+    return db.transactionCount(other.staging()) != seen.get(other).transactionCount;
   }
 
   /**
    * Blocks until it is clear whether another write is dead. Returns false as soon as its heartbeat
-   * shows or the given table is gone, and true once the silence has lasted too long. An outage
-   * silences every write, so a write always gets the time of two more beats.
+   * shows, and true once the silence has lasted too long. That takes at least two beat intervals,
+   * because the silence so far may have been a server outage.
+   *
+   * @param tableOfWrite one of that write's tables, such as its claim. If it disappears, someone is
+   *     still at work, and the result is false.
    */
-  boolean watchForDeath(StagingTables other, String table) throws SqlFailure, InterruptedException {
+  boolean waitAndSeeIfDead(StagingTables other, String tableOfWrite)
+      throws SqlFailure, InterruptedException {
     Seen first = seen.get(other);
     long millisLeft =
         Math.max(
-            Heartbeat.SILENCE_MILLIS - (db.millis() - first.millis), 2 * Heartbeat.BEAT_MILLIS);
+            Heartbeat.SILENCE_MILLIS - (db.nowMillis() - first.millis), 2 * Heartbeat.BEAT_MILLIS);
     while (true) {
-      long asked = db.millis();
-      if (hasBeaten(other) || db.find(table).isEmpty()) {
+      long asked = db.nowMillis();
+      if (hasBeaten(other) || db.find(tableOfWrite).isEmpty()) {
         return false;
       }
       // A slow answer counts as one poll at most, so a stalled server makes no write look dead.
-      millisLeft -= StagingSql.POLL_MILLIS + Math.min(db.millis() - asked, StagingSql.POLL_MILLIS);
+      long queryMillis = Math.min(db.nowMillis() - asked, StagingSql.POLL_MILLIS);
+      millisLeft -= queryMillis + StagingSql.POLL_MILLIS; // the queries, and the sleep below
       if (millisLeft <= 0) {
         return true;
       }

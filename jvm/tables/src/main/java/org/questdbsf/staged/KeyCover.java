@@ -43,7 +43,7 @@ record KeyCover(StagingSql db, TableDescription table, TableDescription staging,
    * @param values maps a column's name to the SQL of the value that the upsert would store
    * @return false also if the keys cannot be compared
    */
-  boolean holds(TimeRanges times, long old, UnaryOperator<String> values)
+  boolean coversOldKeys(TimeRanges times, long old, UnaryOperator<String> values)
       throws SqlFailure, InterruptedException {
     // The upsert must be one transaction. "Restamped" rows were resent and got a second timestamp
     // from the server, so their copies may lie in different slices.
@@ -60,11 +60,11 @@ record KeyCover(StagingSql db, TableDescription table, TableDescription staging,
       String sharedKeys =
           "(SELECT %s FROM %s s WHERE %s INTERSECT SELECT %s FROM %s)"
               .formatted(
-                  keys(NewRows::value),
+                  keys(NewRows::columnSql),
                   identifier(table.name()),
                   slice.sql(table),
                   keys(values),
-                  rows.from(table, slice));
+                  rows.stagingFromClause(table, slice));
       if (isTooLarge(slice) || count(sharedKeys) != oldInSlice) {
         return false;
       }
@@ -89,12 +89,14 @@ record KeyCover(StagingSql db, TableDescription table, TableDescription staging,
 
   /** How many different keys the new rows of a slice have, or {@link #UNCOUNTED}. */
   long countKeys(TimeRanges slice) throws SqlFailure, InterruptedException {
-    return isTooLarge(slice) ? UNCOUNTED : countKeys(slice, NewRows::value);
+    return isTooLarge(slice) ? UNCOUNTED : countKeys(slice, NewRows::columnSql);
   }
 
   private long countKeys(TimeRanges slice, UnaryOperator<String> values)
       throws SqlFailure, InterruptedException {
-    return count("(SELECT DISTINCT %s FROM %s)".formatted(keys(values), rows.from(table, slice)));
+    return count(
+        "(SELECT DISTINCT %s FROM %s)"
+            .formatted(keys(values), rows.stagingFromClause(table, slice)));
   }
 
   private String keys(UnaryOperator<String> values) {
@@ -111,7 +113,7 @@ record KeyCover(StagingSql db, TableDescription table, TableDescription staging,
    */
   private long count(String from) throws SqlFailure, InterruptedException {
     try {
-      return db.count(from);
+      return db.countFrom(from);
     } catch (SqlFailure e) {
       if (e.serverMessage() == null || e.isTableMissing()) {
         throw e;

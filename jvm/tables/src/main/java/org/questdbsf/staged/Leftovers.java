@@ -46,7 +46,7 @@ final class Leftovers {
   private final HeartbeatWatch heartbeats;
 
   /** The claims of dead writes whose rows are kept. */
-  private final Map<StagingTables, Claim> kept = new LinkedHashMap<>();
+  private final Map<StagingTables, Claim> keptClaims = new LinkedHashMap<>();
 
   /** The writes whose claims were taken over and dropped. */
   private final Set<StagingTables> dead = new HashSet<>();
@@ -73,31 +73,33 @@ final class Leftovers {
   }
 
   /**
-   * Looks once at each other write, and returns the live claims. Empty if the pass must be
-   * repeated: the tables have changed meanwhile, or another write is finishing a dead write.
+   * Looks once at each other write, and returns the live claims. Returns {@code Optional.empty()}
+   * if the pass must be repeated: the tables have changed meanwhile, or another write is finishing
+   * a dead write. A pass blocks until each claim's holder has beaten or is found dead.
    */
   private Optional<List<Claim>> recoveryPass() throws SqlFailure, InterruptedException {
     Set<String> tables = listOthersTables();
     foundAny |= !tables.isEmpty();
     List<Claim> live = new ArrayList<>();
-    for (StagingTables other : StagingTables.owners(own.table(), tables)) {
+    for (StagingTables other : StagingTables.groupByWrite(own.target(), tables)) {
       if (!heartbeats.observed().contains(other)) {
         heartbeats.observe(other);
       }
-      String claimTable = other.claimIn(tables).orElse(null);
-      if (claimTable != null) {
-        boolean isDead = heartbeats.watchForDeath(other, claimTable);
+      String currentClaimName = other.claimIn(tables).orElse(null);
+      if (currentClaimName != null) {
+        boolean isDead = heartbeats.waitAndSeeIfDead(other, currentClaimName);
         if (isDead) {
-          takeOver(other, claimTable);
+          takeOver(other, currentClaimName);
           return Optional.empty();
         }
-        heartbeats.observe(other);
-        Optional<Claim> claim = Claim.load(db, other.claimTable(), other.staging());
+        heartbeats.observe(other); // so that the next pass waits for a new beat
+        String originalClaimName = other.claimTable();
+        Optional<Claim> claim = Claim.load(db, originalClaimName, other.staging());
         if (claim.isEmpty()) { // released, not yet filled, or renamed by a takeover
           return Optional.empty();
         }
         live.add(claim.get());
-      } else if (tables.contains(other.kept()) && !kept.containsKey(other)) {
+      } else if (tables.contains(other.keptClaimTable()) && !keptClaims.containsKey(other)) {
         loadKept(other);
       }
     }
@@ -105,14 +107,15 @@ final class Leftovers {
   }
 
   private Set<String> listOthersTables() throws SqlFailure, InterruptedException {
-    Set<String> tables = StagingTables.list(db.sql(), db.host(), own.table()).keySet();
-    tables.removeIf(name -> name.equalsIgnoreCase(own.table()) || name.startsWith(own.staging()));
+    Set<String> tables =
+        StagingTables.listTargetAndTemporaryTables(db.sql(), db.host(), own.target()).keySet();
+    tables.removeIf(name -> name.equalsIgnoreCase(own.target()) || name.startsWith(own.staging()));
     return tables;
   }
 
-  private void takeOver(StagingTables other, String claimTable)
+  private void takeOver(StagingTables other, String currentClaimName)
       throws SqlFailure, InterruptedException {
-    Takeover.Outcome outcome = new Takeover(db, heartbeats, other).run(claimTable);
+    Takeover.Outcome outcome = new Takeover(db, heartbeats, other).run(currentClaimName);
     if (outcome == Takeover.Outcome.DROPPED) {
       dead.add(other);
     }
@@ -120,9 +123,9 @@ final class Leftovers {
 
   /** Remembers a kept claim, unless the user has given up the kept rows by dropping their table. */
   private void loadKept(StagingTables other) throws SqlFailure, InterruptedException {
-    Optional<Claim> claim = Claim.load(db, other.kept(), other.staging());
+    Optional<Claim> claim = Claim.load(db, other.keptClaimTable(), other.staging());
     if (claim.isPresent() && db.find(other.staging()).isPresent()) {
-      kept.put(other, claim.get());
+      keptClaims.put(other, claim.get());
     } else {
       drop(other);
     }
@@ -131,15 +134,16 @@ final class Leftovers {
   /** Refuses to let a write read times that a dead write has left with a part of their rows. */
   void requireNoHalfFinishedWrite(TargetTable target, TimeRanges read)
       throws SqlFailure, InterruptedException {
-    for (Claim claim : kept.values()) {
-      boolean removesReadRows = claim.removes() && claim.times().overlaps(read);
+    for (Claim claim : keptClaims.values()) {
+      boolean removesReadRows = claim.removesRows() && claim.times().overlaps(read);
       if (!removesReadRows) {
         continue;
       }
       long present = db.count(target.table(), claim.times());
-      boolean isAllOldOrAllNew = present == claim.before() || present == claim.rows().count();
+      boolean isAllOldOrAllNew =
+          present == claim.rowCountBefore() || present == claim.rows().count();
       if (!isAllOldOrAllNew) {
-        throw target.unchanged(
+        throw target.abortedWrite(
             ("this write reads the table, whose rows %s may be incomplete, because an earlier write"
                  + " stopped while it replaced them. Its new rows are in table '%s'. Copy what is"
                  + " missing, and drop that table")
@@ -156,16 +160,16 @@ final class Leftovers {
    */
   void requireNotRepeated(Claim append, TableDescription table, boolean serverTime)
       throws SqlFailure, InterruptedException {
-    for (StagingTables other : List.copyOf(kept.keySet())) {
-      Claim claim = kept.get(other);
+    for (StagingTables other : List.copyOf(keptClaims.keySet())) {
+      Claim claim = keptClaims.get(other);
       boolean hasSameCount = claim.rows().count() == append.rows().count();
       boolean timesMayMatch = serverTime || claim.times().equals(append.times());
-      boolean looksTheSame = !claim.removes() && hasSameCount && timesMayMatch;
+      boolean looksTheSame = !claim.removesRows() && hasSameCount && timesMayMatch;
       if (!looksTheSame) {
         continue;
       }
       long present = db.count(table, claim.times());
-      boolean mayBeCommitted = present != claim.before();
+      boolean mayBeCommitted = present != claim.rowCountBefore();
       boolean wouldDoubleRows = serverTime || table.dedupKeys().isEmpty();
       if (mayBeCommitted && wouldDoubleRows) {
         throw new SfException(
@@ -177,7 +181,7 @@ final class Leftovers {
                     claim.rows().count(),
                     claim.times(),
                     table.name(),
-                    claim.before(),
+                    claim.rowCountBefore(),
                     present,
                     other.staging()));
       }
@@ -196,13 +200,14 @@ final class Leftovers {
     Set<String> tables = listOthersTables();
     Set<String> running = new HashSet<>();
     for (StagingTables other : heartbeats.observed()) {
-      if (kept.containsKey(other)) {
-        if (replaced.covers(kept.get(other).times())) {
+      if (keptClaims.containsKey(other)) {
+        if (replaced.covers(keptClaims.get(other).times())) {
           drop(other);
         }
         continue;
       }
-      boolean hasClaim = other.claimIn(tables).isPresent() || tables.contains(other.kept());
+      boolean hasClaim =
+          other.claimIn(tables).isPresent() || tables.contains(other.keptClaimTable());
       if (hasClaim) {
         continue;
       }
@@ -220,15 +225,15 @@ final class Leftovers {
   private Set<String> sweepUnclaimed(StagingTables other, Set<String> tables, TimeRanges replaced)
       throws SqlFailure, InterruptedException {
     Set<String> running = new HashSet<>();
-    for (String name : List.of(other.old(), other.backup(), other.copy(), other.staging())) {
+    for (String name : other.dataTables()) {
       if (!tables.contains(name) || !isObsolete(name, replaced)) {
         continue;
       }
-      boolean isDead = dead.contains(other) || heartbeats.watchForDeath(other, name);
+      boolean isDead = dead.contains(other) || heartbeats.waitAndSeeIfDead(other, name);
       if (isDead) {
         LOG.warn(
-            "Dropping table '{}', which a dead write to table '{}' has left.", name, own.table());
-        db.discard(name);
+            "Dropping table '{}', which a dead write to table '{}' has left.", name, own.target());
+        db.dropWithRecordedTypes(name);
       } else {
         running.add(name);
       }
@@ -237,10 +242,10 @@ final class Leftovers {
   }
 
   /**
-   * Whether nobody needs the rows of a leftover table. A staging table loses its column {@link
-   * Numbering#COLUMN} before it gets the target's name, so a table with that column has only staged
-   * rows. Any other table may hold rows of other writers, or detached partitions that a drop would
-   * delete.
+   * Whether nobody needs the rows of a leftover table. That is so if it still has the column {@link
+   * Numbering#COLUMN}, and so was never the target. Any other table may hold rows of other writers.
+   * It must be fully applied and have no detached partitions, and be empty unless the whole target
+   * was just replaced.
    */
   private boolean isObsolete(String name, TimeRanges replaced)
       throws SqlFailure, InterruptedException {
@@ -259,11 +264,12 @@ final class Leftovers {
   }
 
   private void drop(StagingTables other) throws SqlFailure, InterruptedException {
-    if (kept.containsKey(other)) {
-      db.discard(other.backup());
+    // Without a loaded claim, nothing shows that the backup's rows were replaced, so it stays.
+    if (keptClaims.containsKey(other)) {
+      db.dropWithRecordedTypes(other.backup());
     }
-    db.discard(other.staging());
-    db.drop(other.kept());
-    kept.remove(other);
+    db.dropWithRecordedTypes(other.staging());
+    db.drop(other.keptClaimTable());
+    keptClaims.remove(other);
   }
 }

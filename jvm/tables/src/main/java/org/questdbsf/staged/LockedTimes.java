@@ -33,7 +33,7 @@ record LockedTimes(Claim claim, long oldRowCount) {
     if (context.views().exist()) {
       return true;
     }
-    boolean readsWhatItReplaces = !context.read().within(times).isEmpty();
+    boolean readsWhatItReplaces = !context.lostUpdateCheck().within(times).isEmpty();
     return readsWhatItReplaces || !context.target().partitions().cutBy(times).isEmpty();
   }
 }

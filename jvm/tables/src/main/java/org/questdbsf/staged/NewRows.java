@@ -31,11 +31,15 @@ record NewRows(
     return new NewRows(staging, List.of(), /* restamped= */ false, /* count= */ 0, List.of());
   }
 
+  NewRows withCount(long newCount) {
+    return new NewRows(staging, attempts, restamped, newCount, cuts);
+  }
+
   /**
    * Returns the SQL after FROM that selects these rows within some times. The alias of the staging
    * table is {@code s}.
    */
-  String from(TableDescription table, TimeRanges times) {
+  String stagingFromClause(TableDescription table, TimeRanges times) {
     String committed = "";
     if (!attempts.isEmpty()) {
       String list = attempts.stream().map(String::valueOf).collect(Collectors.joining(","));
@@ -49,8 +53,8 @@ record NewRows(
     return statement("%s s WHERE ", staging) + times.sql(table) + committed + latestCopyOnly;
   }
 
-  /** A column of {@link #from}, in SQL. */
-  static String value(String column) {
+  /** A column of {@link #stagingFromClause}, in SQL. */
+  static String columnSql(String column) {
     return "s." + identifier(column);
   }
 
@@ -63,7 +67,9 @@ record NewRows(
    * Whether the staging table still has all these rows. Always true if the table has a TTL, because
    * a count cannot tell expired rows from lost ones.
    */
-  boolean areStaged(StagingSql db, TableDescription table) throws SqlFailure, InterruptedException {
-    return table.ttl().isPresent() || db.count(from(table, TimeRanges.all())) >= count;
+  boolean areAllStillStaged(StagingSql db, TableDescription table)
+      throws SqlFailure, InterruptedException {
+    return table.ttl().isPresent()
+        || db.countFrom(stagingFromClause(table, TimeRanges.all())) >= count;
   }
 }

@@ -2,6 +2,7 @@ package org.questdbsf.staged;
 
 import static org.questdbsf.staged.Plan.addIf;
 
+import java.time.ZoneId;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -15,34 +16,45 @@ import org.questdbsf.staged.server.Views;
 import org.slf4j.Logger;
 
 /**
- * Commits an overwrite whose new rows are all in its temporary staging table: finds the times to
- * replace in the user's table, the target, locks them, chooses a {@link Plan}, and runs it. "Times"
- * are ranges of the designated timestamp. The plans are:
+ * Commits an overwrite whose new rows are all in its temporary staging table: finds the time ranges
+ * to replace in the user's table, the target, locks them, chooses a {@link Plan}, and runs it. The
+ * first plan that applies is chosen:
  *
  * <ul>
- *   <li>an upsert, if the new rows have all deduplication keys of the old ones;
- *   <li>a replacement in place, which drops any old rows' partitions and inserts the new rows;
- *   <li>a swap, which renames the staging table to replace the target.
+ *   <li>{@code UPSERT}, if the definition stays and every old row has a new row with the same key
+ *       values.
+ *   <li>{@code SWAP}, if the definition changes, or if all rows are replaced and nothing, such as
+ *       grants, would be lost with the old table. The staging table is renamed to replace it.
+ *   <li>{@code BACK_UP_AND_REPLACE}, if all rows are replaced. They are copied to a backup table,
+ *       and then replaced in place.
+ *   <li>{@code REMOVE_AND_INSERT}, if the ranges have old rows. Their partitions are dropped.
+ *   <li>{@code FILL}, if there are only new rows to insert.
  * </ul>
  *
  * <p>An instance serves one call of {@link #run}.
  */
 final class OverwriteCommit {
+  // The steps of a write log under its name.
   private static final Logger LOG = EscapingLogger.of(StagedWrite.class);
 
   private final CommitContext context;
   private final StagingSql db;
   private final TargetTable target;
   private final Views views; // the target's materialized views
-  private final Plan.Aim aim;
+  private final Plan.Aim aim; // REDEFINE if the overwrite also changes the table's definition
   private final Staging staging;
   private final NewRows rows;
   private final Heartbeat heartbeat; // writes to the staging table, so a swap must stop it
 
-  // Only lockAndPlan() sets these three.
   private Plan plan = Plan.NOTHING;
-  private LockedTimes locked; // stays null if no time is replaced
-  private RangeUpsert upsert; // stays null if no upsert can replace the old rows
+
+  /**
+   * A plan, with what it needs to run.
+   *
+   * @param locked null if no time range is replaced
+   * @param upsert null if no upsert can replace the old rows
+   */
+  private record Decision(Plan plan, LockedTimes locked, RangeUpsert upsert) {}
 
   OverwriteCommit(
       CommitContext context, Plan.Aim aim, Staging staging, NewRows rows, Heartbeat heartbeat) {
@@ -69,37 +81,46 @@ final class OverwriteCommit {
    */
   TimeRanges run(Replaced replaced, FreshIds freshIds, boolean isLikeTarget)
       throws SqlFailure, InterruptedException {
-    TimeRanges times = replaced instanceof Replaced.All ? TimeRanges.all() : TimeRanges.none();
-    DynamicMode mode = null; // set for a dynamic overwrite, which replaces the days with new rows
-    if (replaced instanceof Replaced.Times given) {
+    TimeRanges times = TimeRanges.none();
+    // These two are set only for a dynamic overwrite, which replaces the days with new rows.
+    DynamicMode dynamic = null;
+    ZoneId dayZone = null;
+    if (replaced instanceof Replaced.All) {
+      times = TimeRanges.all();
+    } else if (replaced instanceof Replaced.Times given) {
       times = given.ranges();
       staging.checks(rows).requireWithin(times);
     } else if (rows.count() > 0 && replaced instanceof Replaced.Touched touched) {
-      mode = new DynamicMode(db, target.table(), touched);
-      times = mode.times(rows.from(target.table(), staging.span()));
+      dynamic = new DynamicMode(db, target.table(), touched);
+      dayZone = touched.zone();
+      times = dynamic.times(rows.stagingFromClause(target.table(), staging.span()));
     }
-    lockAndPlan(times, freshIds, isLikeTarget);
+    Decision decision = lockAndPlan(times, freshIds, isLikeTarget);
+    plan = decision.plan();
+    LockedTimes locked = decision.locked();
     switch (plan) {
-      case UPSERT -> upsert.run();
+      case UPSERT -> decision.upsert().run();
       case FILL, REMOVE_AND_INSERT ->
-          new RangeReplacement(context, locked)
-              .replaceTimes(staging, mode == null ? null : mode.mode().days());
+          new RangeReplacement(context, locked).replaceTimes(staging, dayZone);
       case BACK_UP_AND_REPLACE -> {
         new TableOverwrite(context).backUp();
         new RangeReplacement(context, locked).replaceAllAfterBackup(staging);
       }
-      case SWAP -> swap();
+      case SWAP -> swap(locked.claim());
       default -> {} // NOTHING; the plans of a creation or an append do not get here
     }
-    if (mode != null) {
-      warnOfColumn(mode, times);
+    if (dynamic != null) {
+      long removedRows = locked == null ? 0 : locked.oldRowCount();
+      warnOfColumn(dynamic, times, removedRows);
     }
     return times;
   }
 
-  /** Takes the lock on the replaced times, so that the facts hold until the plan has run. */
-  private void lockAndPlan(TimeRanges times, FreshIds freshIds, boolean isLikeTarget)
+  /** Locks the ranges first, so that no other staged write changes what the plan is chosen from. */
+  private Decision lockAndPlan(TimeRanges times, FreshIds freshIds, boolean isLikeTarget)
       throws SqlFailure, InterruptedException {
+    LockedTimes locked = null;
+    RangeUpsert upsert = null;
     Set<Plan.Fact> facts = EnumSet.noneOf(Plan.Fact.class);
     addIf(facts, Plan.Fact.HAS_NEW_ROWS, rows.count() > 0);
     if (!times.isEmpty()) {
@@ -109,21 +130,19 @@ final class OverwriteCommit {
       if (mayUpsert) {
         upsert = RangeUpsert.ifPossible(context, locked, staging, freshIds).orElse(null);
       }
-      addIf(facts, Plan.Fact.KEYS_COVER, upsert != null);
-      // Belongings, such as grants, would end with the old table.
-      addIf(facts, Plan.Fact.SWAP_LOSES_NOTHING, isLikeTarget && target.belongings().isEmpty());
+      addIf(facts, Plan.Fact.CAN_UPSERT, upsert != null);
+      addIf(facts, Plan.Fact.SWAP_LOSES_NOTHING, isLikeTarget && target.lostOnSwap().isEmpty());
     }
-    plan = Plan.of(aim, facts);
+    return new Decision(Plan.of(aim, facts), locked, upsert);
   }
 
-  private void swap() throws SqlFailure, InterruptedException {
-    List<String> lostWithOldTable = aim == Plan.Aim.REDEFINE ? target.belongings() : List.of();
+  private void swap(Claim claim) throws SqlFailure, InterruptedException {
+    List<String> lostWithOldTable = aim == Plan.Aim.REDEFINE ? target.lostOnSwap() : List.of();
     TableDescription finished = staging.finish(rows);
-    List<String> rebuildable = views.before(locked.claim().change(), TimeRanges.all());
-    // Store in the lock's record which views to refresh, in case this write dies during the swap.
-    context.lock().announce(locked.claim().invalidating(rebuildable));
+    List<String> rebuildable = views.findRebuildable(claim.change(), TimeRanges.all());
+    context.lock().saveClaim(claim.withViewsToRebuild(rebuildable));
     heartbeat.stop();
-    new TableOverwrite(context).commit(finished, () -> views.after(rebuildable));
+    new TableOverwrite(context).commit(finished, () -> views.refreshAfterChange(rebuildable));
     if (!lostWithOldTable.isEmpty()) {
       context
           .notes()
@@ -134,10 +153,10 @@ final class OverwriteCommit {
   }
 
   /** Warns if a dynamic overwrite took its days from a column that the user never chose. */
-  private void warnOfColumn(DynamicMode mode, TimeRanges times) throws InterruptedException {
+  private void warnOfColumn(DynamicMode dynamic, TimeRanges times, long removedRows)
+      throws InterruptedException {
     try {
-      long removed = locked == null ? 0 : locked.oldRowCount();
-      mode.warning(times, removed).ifPresent(context.notes());
+      dynamic.warning(times, removedRows).ifPresent(context.notes());
     } catch (SqlFailure | SfException e) { // the write has succeeded
       LOG.warn("Cannot tell who chose the time of table '{}': {}", target.name(), e.getMessage());
     }

@@ -55,7 +55,7 @@ enum Plan {
     /** The replaced times have rows. */
     HAS_OLD_ROWS,
     /** The table upserts, and the new rows have all keys of the old ones. */
-    KEYS_COVER,
+    CAN_UPSERT,
     /**
      * The staging table has the table's definition, and the table has nothing that would end with
      * it, such as grants or live views.
@@ -66,7 +66,7 @@ enum Plan {
     /** The statement accepts a table that exists. */
     IF_NOT_EXISTS,
     /** The statement may have been meant for a table that exists, as a {@code saveAsTable} is. */
-    MAY_JOIN
+    MAY_USE_EXISTING
   }
 
   static void addIf(Set<Fact> facts, Fact fact, boolean holds) {
@@ -75,7 +75,6 @@ enum Plan {
     }
   }
 
-  /** Chooses the plan. */
   static Plan of(Aim aim, Set<Fact> facts) {
     return switch (aim) {
       case CREATE -> toCreate(facts);
@@ -93,11 +92,11 @@ enum Plan {
     if (facts.contains(Fact.IF_NOT_EXISTS)) {
       return GIVE_WAY;
     }
-    return facts.contains(Fact.MAY_JOIN) ? JOIN : REFUSE;
+    return facts.contains(Fact.MAY_USE_EXISTING) ? JOIN : REFUSE;
   }
 
   private static Plan toReplaceTimes(Set<Fact> facts) {
-    if (canUpsert(facts)) {
+    if (choosesUpsert(facts)) {
       return UPSERT;
     }
     if (facts.contains(Fact.HAS_OLD_ROWS)) {
@@ -107,15 +106,15 @@ enum Plan {
   }
 
   private static Plan toReplaceAll(Set<Fact> facts) {
-    if (canUpsert(facts)) {
+    if (choosesUpsert(facts)) {
       return UPSERT;
     }
     return facts.contains(Fact.SWAP_LOSES_NOTHING) ? SWAP : BACK_UP_AND_REPLACE;
   }
 
-  private static boolean canUpsert(Set<Fact> facts) {
+  private static boolean choosesUpsert(Set<Fact> facts) {
     return facts.contains(Fact.HAS_OLD_ROWS)
         && facts.contains(Fact.HAS_NEW_ROWS)
-        && facts.contains(Fact.KEYS_COVER);
+        && facts.contains(Fact.CAN_UPSERT);
   }
 }

@@ -20,16 +20,16 @@ import org.questdbsf.staged.server.TimeRanges;
 final class RangeAppend {
   private final StagingSql db;
   private final TargetTable target;
-  private final StagingTables names; // of the write's temporary tables
+  private final StagingTables temporaryTables;
   private final RangeLock lock;
-  private final Remains remains; // which temporary tables the cleanup must keep after a failure
+  private final CleanupPolicy cleanupPolicy;
 
   RangeAppend(CommitContext context) {
     this.db = context.db();
     this.target = context.target();
-    this.names = context.names();
+    this.temporaryTables = context.names();
     this.lock = context.lock();
-    this.remains = context.remains();
+    this.cleanupPolicy = context.cleanupPolicy();
   }
 
   /**
@@ -41,22 +41,25 @@ final class RangeAppend {
    */
   void run(Staging staging, NewRows rows, Leftovers leftovers, boolean serverTime, boolean atomic)
       throws SqlFailure, InterruptedException {
-    TableDescription found = target.table();
+    TableDescription targetBefore = target.table();
     TimeRanges times = staging.span();
-    Claim claim = lock.take(() -> Claim.toAppend(found, times, db.count(found, times), rows));
-    leftovers.requireNotRepeated(claim, found, serverTime);
-    staging.checks(rows).requireUnexpired(/* replaced= */ TimeRanges.none());
-    staging.checks(rows).requireWritable(/* removed= */ TimeRanges.none());
-    TableDescription table = staging.widenTarget();
+    Claim claim =
+        lock.take(() -> Claim.toAppend(targetBefore, times, db.count(targetBefore, times), rows));
+    leftovers.requireNotRepeated(claim, targetBefore, serverTime);
+    staging.checks(rows).requireWithinTtl(/* replaced= */ TimeRanges.none());
+    staging.checks(rows).requireNoReadOnlyPartition(/* removed= */ TimeRanges.none());
+    TableDescription widenedTarget = staging.addMissingColumnsToTarget();
     List<TimeRanges> parts = atomic ? List.of(TimeRanges.all()) : rows.parts(TimeRanges.all());
-    RowCopy copy = new RowCopy(db, rows, table, names.claimTable());
-    staging.checks(rows).requireWhole();
-    long transactionsBefore = db.logged(table.name());
-    // The rows are counted again under the lock. With dedup keys, new rows may replace old rows and
-    // the count need not grow, so the baseline is 0.
-    long baseline = table.dedupKeys().isEmpty() ? db.countVisibleNow(table, times) : 0;
+    // Each insert reads the claim's table, and so fails if another write has taken the lock.
+    RowCopy copy = new RowCopy(db, rows, widenedTarget, temporaryTables.claimTable());
+    staging.checks(rows).requireAllStillStaged();
+    long transactionsBefore = db.transactionCount(widenedTarget.name());
+    // The count in the claim predates the lock, so count again. With dedup keys, any old row may
+    // be replaced.
+    long oldRowsThatStay =
+        widenedTarget.dedupKeys().isEmpty() ? db.countVisibleNow(widenedTarget, times) : 0;
     sendAppend(copy, parts);
-    confirmAppend(copy, times, transactionsBefore, baseline);
+    confirmAppend(copy, times, transactionsBefore, oldRowsThatStay);
   }
 
   /**
@@ -65,14 +68,15 @@ final class RangeAppend {
    */
   private void sendAppend(RowCopy copy, List<TimeRanges> parts)
       throws SqlFailure, InterruptedException {
-    TableDescription table = copy.into();
+    TableDescription table = copy.destination();
     NewRows rows = copy.rows();
     int done = 0;
     try {
       for (; done < parts.size(); done++) {
-        copy.send(parts.get(done), NewRows::value);
+        copy.send(parts.get(done));
       }
     } catch (SqlFailure | InterruptedException | SfException e) {
+      // send() throws an SfException only if its insert has not run.
       if (done == 0 && e instanceof SfException unsent) {
         throw unsent;
       }
@@ -80,12 +84,13 @@ final class RangeAppend {
         throw refused;
       }
       StagingSql.keepInterrupt(e);
-      remains.set(Remains.Kind.KEEP_TABLES_AND_CLAIM);
+      cleanupPolicy.set(CleanupPolicy.Kind.KEEP_TABLES_AND_CLAIM);
       if (parts.size() > 1) {
         throw new SfException(
             ErrorCode.OUTCOME_UNKNOWN,
             "table '%s' may have only a part of the new rows, because adding those %s failed (%s). Table '%s' keeps them all. Copy what is missing, and drop that table."
-                .formatted(table.name(), parts.get(done), e.getMessage(), names.staging()),
+                .formatted(
+                    table.name(), parts.get(done), e.getMessage(), temporaryTables.staging()),
             e);
       }
       throw new SfException(
@@ -94,7 +99,7 @@ final class RangeAppend {
                + " (%s). The table gets all %s rows or none, and nothing was repeated. When"
                + " query_activity() no longer lists the insert, compare the table with table '%s',"
                + " which keeps the rows, and drop that one.")
-              .formatted(table.name(), e.getMessage(), rows.count(), names.staging()),
+              .formatted(table.name(), e.getMessage(), rows.count(), temporaryTables.staging()),
           e);
     }
   }
@@ -104,23 +109,25 @@ final class RangeAppend {
    * since the rows show once the table is resumed.
    *
    * @param transactionsBefore the length of the table's write-ahead log before the inserts
-   * @param baseline how many rows of these times are known not to be new ones
+   * @param oldRowsThatStay how many rows of these times are known not to be new ones
    */
   private void confirmAppend(
-      RowCopy copy, TimeRanges times, long transactionsBefore, long baseline) {
+      RowCopy copy, TimeRanges times, long transactionsBefore, long oldRowsThatStay) {
     try {
       copy.requireLogged(transactionsBefore);
       boolean isApplied = db.awaitApplied(target.name());
       if (isApplied) {
-        copy.confirm(times, db.countVisibleNow(copy.into(), times) - baseline);
+        copy.requireNoneMissing(
+            times, db.countVisibleNow(copy.destination(), times) - oldRowsThatStay);
       }
     } catch (SqlFailure | InterruptedException | SfException e) {
       StagingSql.keepInterrupt(e);
-      remains.set(Remains.Kind.KEEP_TABLES_AND_CLAIM);
+      cleanupPolicy.set(CleanupPolicy.Kind.KEEP_TABLES_AND_CLAIM);
       throw new SfException(
           ErrorCode.OUTCOME_UNKNOWN,
           "the append of %s rows to table '%s' is not confirmed (%s). Compare the table with table '%s', which keeps the rows, and drop that one."
-              .formatted(copy.rows().count(), target.name(), e.getMessage(), names.staging()),
+              .formatted(
+                  copy.rows().count(), target.name(), e.getMessage(), temporaryTables.staging()),
           e);
     }
   }

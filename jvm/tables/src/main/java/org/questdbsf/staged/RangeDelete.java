@@ -1,19 +1,20 @@
 package org.questdbsf.staged;
 
 import java.time.Instant;
+import java.util.List;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.server.TimeRanges;
 import org.slf4j.Logger;
 
 /**
- * Runs a DELETE of some times, which are ranges of a table's designated timestamp. It works like an
- * overwrite without new rows, and takes the same lock.
+ * Deletes the rows in given ranges of a table's designated timestamp. It works like an overwrite
+ * without new rows, and takes the same lock.
  *
  * <p>The lock is a claim, a small table on the server. Its holder shows that it is alive by a
- * heartbeat, which logs transactions in a temporary staging table. A DELETE without such a table
- * stores no claim: it waits for other writes, but they do not wait for it. The caller stops the
- * heartbeat and drops the tables.
+ * heartbeat, which logs transactions in a temporary staging table. If the user's table has no
+ * write-ahead log, or the staging table cannot be created, the DELETE stores no claim: it waits for
+ * other writes, but they do not wait for it. The caller stops the heartbeat and drops the tables.
  *
  * @param leftovers finds the claims of other writes, and finishes the work of dead ones
  */
@@ -28,17 +29,19 @@ record RangeDelete(CommitContext context, Leftovers leftovers, Heartbeat heartbe
    */
   void run(TimeRanges times, boolean savesHistory) throws SqlFailure, InterruptedException {
     boolean hasRows = context.db().count(context.target().table(), times) > 0;
-    // Even if the times have no rows now, a live write may be about to fill them.
-    boolean needsLock = hasRows || !leftovers.recoverAndListLiveClaims().isEmpty();
-    if (!needsLock) {
-      return;
+    if (!hasRows) {
+      List<Claim> liveClaims = leftovers.recoverAndListLiveClaims();
+      if (liveClaims.isEmpty()) {
+        return; // no live write is about to fill the ranges
+      }
     }
     startHeartbeatOrDoWithoutClaim();
     if (times.isEmpty()) {
-      return;
+      return; // the condition matches no time, so there is nothing to lock
     }
     LockedTimes locked = LockedTimes.take(context, times, NewRows.none(context.names().staging()));
     if (locked.oldRowCount() > 0) {
+      // QuestDB has no designated timestamp before 1970.
       boolean lacksLowerBound = times.contains(Instant.EPOCH);
       new RangeReplacement(context, locked).delete(savesHistory && lacksLowerBound);
     }
@@ -46,13 +49,13 @@ record RangeDelete(CommitContext context, Leftovers leftovers, Heartbeat heartbe
 
   private void startHeartbeatOrDoWithoutClaim() throws SqlFailure, InterruptedException {
     // Ask for a cleanup first, because the table may be created although the answer is lost.
-    context.remains().set(Remains.Kind.DROP_ALL);
+    context.cleanupPolicy().set(CleanupPolicy.Kind.DROP_TEMPORARY_TABLES);
     boolean hasStaging = context.target().table().walEnabled() && tryCreateBareStaging();
     if (hasStaging) {
       heartbeat.start(context.db(), context.names().staging());
     } else {
-      context.remains().set(Remains.Kind.NO_CLEANUP);
-      context.lock().doWithoutClaim();
+      context.cleanupPolicy().set(CleanupPolicy.Kind.NO_CLEANUP);
+      context.lock().disableStoredClaim();
     }
   }
 
@@ -64,13 +67,13 @@ record RangeDelete(CommitContext context, Leftovers leftovers, Heartbeat heartbe
   private boolean tryCreateBareStaging() throws SqlFailure, InterruptedException {
     StagingTables names = context.names();
     try {
-      context.db().once().create(names.staging(), names.createBare());
+      context.db().withoutRetries().create(names.staging(), names.createBare());
       return true;
     } catch (SqlFailure e) {
       if (e.httpStatus() == 0) { // no response, and so no refusal
         throw e;
       }
-      LOG.info("Deleting from table '{}' without a claim: {}", names.table(), e.describe());
+      LOG.info("Deleting from table '{}' without a claim: {}", names.target(), e.describe());
       return false;
     }
   }

@@ -15,19 +15,18 @@ import org.questdbsf.staged.server.StagingSql;
  * ranges, and shows that it is alive by a {@link Heartbeat}. A rival is a live write whose claim
  * conflicts with this one. {@link StagedWrite#close} releases the lock by dropping the claim.
  *
- * <p>Claims conflict if their times overlap, unless both are appends. Two writes that replace
- * different times also take turns if either reads what it replaces or has a bound inside a
- * partition, or if the table has materialized views.
+ * <p>Claims conflict if their ranges overlap, unless both are appends. Some overwrites and DELETEs
+ * also keep out those of other ranges; {@link LockedTimes} says which.
  *
  * <p>If the heartbeat stops, another write takes over by renaming the claim's table. The holder may
  * only have stalled, so the server must refuse whatever the holder sends after that. An insert
  * reads the claim's table, and fails if that table is gone. A DROP PARTITION can read no table, so
- * it gets a deadline from {@link #announceRemoval} instead, which passes before anybody may take
- * over.
+ * it gets a deadline from {@link #saveClaimBeforeDrop} instead, which passes before anybody may
+ * take over.
  *
- * <p>Two cases have less protection. A DELETE that cannot create tables stores no claim, and so has
- * only the deadline. A table without a write-ahead log or without partitions is truncated, which
- * takes no deadline.
+ * <p>Two cases have less protection. A DELETE may store no claim, as when its login may not create
+ * tables, and then has only the deadline. TRUNCATE, which is used for a table without a write-ahead
+ * log or without partitions, cannot carry a deadline.
  *
  * <p>One thread at a time.
  */
@@ -45,11 +44,8 @@ final class RangeLock {
   /** Whether the claim is kept in a table, where other writes can see it. */
   private boolean storesClaim = true;
 
-  /**
-   * Whether the lock was taken with a stored claim. Stays true after a takeover; see {@link
-   * #wasLost}.
-   */
-  private boolean held;
+  /** Stays true after a takeover; see {@link #wasLost}. */
+  private boolean acquiredWithClaim;
 
   RangeLock(StagingSql db, TargetTable target, StagingTables names, Leftovers leftovers) {
     this.db = db;
@@ -59,7 +55,7 @@ final class RangeLock {
   }
 
   /** Hides this lock from other writes. This write still waits for their locks. */
-  void doWithoutClaim() {
+  void disableStoredClaim() {
     storesClaim = false;
   }
 
@@ -67,19 +63,19 @@ final class RangeLock {
    * Waits for the lock. Each write stores its claim before looking for rivals, so of two rivals at
    * least one gives way: it drops its claim, waits, and tries again.
    *
-   * @param wanted builds the claim anew for each try, because a claim may hold a row count
+   * @param buildClaim builds the claim anew for each try, because a claim may hold a row count
    */
-  Claim take(SqlOverHttp.Statements<Claim> wanted) throws SqlFailure, InterruptedException {
-    Wait wait = db.poll();
+  Claim take(SqlOverHttp.Statements<Claim> buildClaim) throws SqlFailure, InterruptedException {
+    Wait wait = db.newWait();
     while (true) {
-      claim = wanted.run();
+      claim = buildClaim.run();
       if (storesClaim) {
         claim.store(db, names.claimTable());
       }
-      List<Claim> rivals = findRivals();
+      List<Claim> rivals = recoverDeadAndFindRivals();
       if (rivals.isEmpty()) {
-        held = storesClaim;
-        target.requireSame(); // the table may have been altered meanwhile
+        acquiredWithClaim = storesClaim;
+        target.requireSameDefinition(); // the table may have been altered meanwhile
         return claim;
       }
       if (storesClaim) {
@@ -101,20 +97,20 @@ final class RangeLock {
       if (!wantSameTimes) {
         wait.extend(); // only waiting for the same times counts towards the timeout
       } else if (wait.isOver()) {
-        throw target.unchanged("another write is still replacing its rows " + claim.times());
+        throw target.abortedWrite("another write is still replacing its rows " + claim.times());
       }
       db.clock().sleep(ThreadLocalRandom.current().nextLong(MAX_PAUSE_MILLIS));
-      rivals = findRivals();
+      rivals = recoverDeadAndFindRivals();
     }
   }
 
   /** Returns the conflicting claims of live writes, after finishing the work of dead ones. */
-  private List<Claim> findRivals() throws SqlFailure, InterruptedException {
+  private List<Claim> recoverDeadAndFindRivals() throws SqlFailure, InterruptedException {
     return leftovers.recoverAndListLiveClaims().stream().filter(claim::excludes).toList();
   }
 
   /** Tells the next write what is about to be done, in case this write dies. */
-  void announce(Claim next) throws SqlFailure, InterruptedException {
+  void saveClaim(Claim next) throws SqlFailure, InterruptedException {
     claim = next;
     if (storesClaim) {
       claim.update(db, names.claimTable());
@@ -128,20 +124,22 @@ final class RangeLock {
    *
    * @param wasLate whether an earlier try of the statement has missed its deadline
    */
-  long announceRemoval(Claim removal, boolean wasLate) throws SqlFailure, InterruptedException {
+  long saveClaimBeforeDrop(Claim removal, boolean wasLate) throws SqlFailure, InterruptedException {
+    // Without a stored claim nobody has waited for this write, so a retry could remove their rows.
     if (wasLate && !storesClaim) {
       throw new SfException(
           ErrorCode.CONNECT_FAILED, "the removal came too late, and others may have written since");
     }
-    long beat = storesClaim ? Heartbeat.beat(db, names.staging()) : db.nowMicros();
-    announce(removal);
-    return beat + Removal.LEASE_MICROS;
+    long beatMicros = storesClaim ? Heartbeat.beat(db, names.staging()) : db.nowMicros();
+    saveClaim(removal);
+    // The lease is shorter than the silence that allows a takeover.
+    return beatMicros + Removal.LEASE_MICROS;
   }
 
   /** Whether another write is known to have taken over. */
   boolean wasLost() throws InterruptedException {
     try {
-      return held && db.once().find(names.claimTable()).isEmpty();
+      return acquiredWithClaim && db.withoutRetries().find(names.claimTable()).isEmpty();
     } catch (SqlFailure unknown) {
       return false;
     }
@@ -154,7 +152,7 @@ final class RangeLock {
         ("this write to table '%s' was silent for more than %s seconds, so another has taken over,"
                 + " and the server has refused what this one sent afterwards. Unless that other"
                 + " write was its retry, run it again.")
-            .formatted(names.table(), Heartbeat.SILENCE_MILLIS / 1000),
+            .formatted(names.target(), Heartbeat.SILENCE_MILLIS / 1000),
         cause);
   }
 }

@@ -13,30 +13,29 @@ import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.staged.server.Views;
 
 /**
- * Replaces or deletes the rows of some times in place: drops the partitions that hold them, and
- * then inserts any new rows in separate transactions. "Times" are ranges of the designated
- * timestamp. The new rows come from a temporary staging table, and go to the user's table, the
- * target.
+ * Replaces or deletes the rows in given time ranges in place: drops the partitions that hold them,
+ * and then inserts any new rows in separate transactions. The new rows come from a temporary
+ * staging table, and go to the user's table, the target.
  *
  * <p>Between the drop and the last insert the target lacks rows. A failure there keeps the staging
  * table and the claim, the lock's record on the server, from which the next write can finish.
  *
- * <p>The caller holds the lock, but ordinary writers ignore it. So the times where the drop could
- * destroy their rows unintentionally are "watched" for their transactions. An instance serves one
- * call.
+ * <p>The caller holds the lock, but ordinary writers ignore it. So two kinds of range are "watched"
+ * for their rows: those that the job has read, and the parts of the dropped partitions outside the
+ * claim. An instance serves one call.
  */
 final class RangeReplacement {
   private final StagingSql db;
   private final TargetTable target;
-  private final StagingTables names; // of the write's temporary tables
+  private final StagingTables temporaryTables;
   private final RangeLock lock;
-  private final ReadRows read; // what the job has read from the target itself
+  private final LostUpdateCheck lostUpdateCheck;
   private final Views views; // the target's materialized views
-  private final Remains remains; // which temporary tables the cleanup must keep after a failure
+  private final CleanupPolicy cleanupPolicy;
   private final WriterWatch watch;
   private final long oldRowCount; // in the claimed times, once the lock was held
 
-  /** Has the times and the new rows. {@link #replace} marks it as begun before any change. */
+  /** Has the times and the new rows. It is marked as begun before any change. */
   private Claim claim;
 
   /**
@@ -47,11 +46,11 @@ final class RangeReplacement {
   RangeReplacement(CommitContext context, LockedTimes locked) {
     this.db = context.db();
     this.target = context.target();
-    this.names = context.names();
+    this.temporaryTables = context.names();
     this.lock = context.lock();
-    this.read = context.read();
+    this.lostUpdateCheck = context.lostUpdateCheck();
     this.views = context.views();
-    this.remains = context.remains();
+    this.cleanupPolicy = context.cleanupPolicy();
     this.claim = locked.claim();
     this.oldRowCount = locked.oldRowCount();
     this.watch = new WriterWatch(context, claim.times());
@@ -63,55 +62,69 @@ final class RangeReplacement {
    * @param zone the time zone of a dynamic overwrite's days, for error messages; otherwise null
    */
   void replaceTimes(Staging staging, ZoneId zone) throws SqlFailure, InterruptedException {
-    replace(staging, zone, /* savesHistory= */ false, /* backup= */ false);
+    replace(staging, zone, /* hasBackup= */ false);
   }
 
   /** Replaces all rows, once the old rows are copied to {@link StagingTables#backup}. */
   void replaceAllAfterBackup(Staging staging) throws SqlFailure, InterruptedException {
-    replace(staging, /* zone= */ null, /* savesHistory= */ false, /* backup= */ true);
-  }
-
-  /** Removes the rows of the claimed times. */
-  void delete(boolean savesHistory) throws SqlFailure, InterruptedException {
-    replace(/* staging= */ null, /* zone= */ null, savesHistory, /* backup= */ false);
+    replace(staging, /* zone= */ null, /* hasBackup= */ true);
   }
 
   /**
-   * Drops the partitions that hold the old rows, and inserts the new ones.
+   * Removes the rows of the claimed times.
    *
-   * @param staging null if there are no new rows
-   * @param zone the time zone of a dynamic overwrite's days, for error messages; otherwise null
    * @param savesHistory whether to copy the rows that materialized views lose to a table first
-   * @param backup whether the old rows were copied to {@link StagingTables#backup}
    */
-  private void replace(Staging staging, ZoneId zone, boolean savesHistory, boolean backup)
+  void delete(boolean savesHistory) throws SqlFailure, InterruptedException {
+    TimeRanges partitions = partitionsToDrop(/* zone= */ null);
+    target.requireNotSuspended();
+    List<String> rebuildable = prepareViews(claim.times(), savesHistory);
+    claim = claim.asBegun(oldRowCount, rebuildable);
+    changeTableAndViews(target.table(), partitions, rebuildable, /* hasBackup= */ false);
+  }
+
+  private void replace(Staging staging, ZoneId zone, boolean hasBackup)
+      throws SqlFailure, InterruptedException {
+    TimeRanges partitions = partitionsToDrop(zone);
+    RowChecks checks = staging.checks(claim.rows());
+    checks.requireWithinTtl(claim.times());
+    checks.requireNoReadOnlyPartition(partitions);
+    checks.requireAllStillStaged();
+    target.requireNotSuspended();
+    List<String> rebuildable = prepareViews(staging.span(), /* savesHistory= */ false);
+    claim = claim.asBegun(oldRowCount, rebuildable);
+    TableDescription table = staging.addMissingColumnsToTarget();
+    if (oldRowCount > 0 && db.mayBeEnterprise()) {
+      requireInsertPermission(table);
+    }
+    changeTableAndViews(table, partitions, rebuildable, hasBackup);
+  }
+
+  private TimeRanges partitionsToDrop(ZoneId zone) throws SqlFailure, InterruptedException {
+    if (oldRowCount == 0) {
+      return TimeRanges.none();
+    }
+    return target.partitions().partitionsToRemove(claim.times(), zone);
+  }
+
+  /** A login that may not insert must fail before the old rows are gone. */
+  private void requireInsertPermission(TableDescription table)
+      throws SqlFailure, InterruptedException {
+    db.runAfterReplay(statement("INSERT INTO %1$s SELECT * FROM %1$s WHERE false", table.name()));
+  }
+
+  private void changeTableAndViews(
+      TableDescription table, TimeRanges partitions, List<String> rebuildable, boolean hasBackup)
       throws SqlFailure, InterruptedException {
     TimeRanges times = claim.times();
-    boolean hasOldRows = oldRowCount > 0;
-    TimeRanges partitions =
-        hasOldRows ? target.partitions().holding(times, zone) : TimeRanges.none();
-    if (staging != null) {
-      staging.checks(claim.rows()).requireUnexpired(times);
-      staging.checks(claim.rows()).requireWritable(partitions);
-      staging.checks(claim.rows()).requireWhole();
-    }
-    target.requireRunning();
-    List<String> rebuildable = prepareViews(staging, savesHistory);
-    claim = claim.asBegun(oldRowCount, rebuildable);
-    TableDescription table = staging == null ? target.table() : staging.widenTarget();
-    // A server that may have storage policies may be QuestDB Enterprise, which has grants.
-    if (staging != null && hasOldRows && db.release().mayHavePolicies()) {
-      // A login that may not insert must fail before the old rows are gone.
-      db.runAfterReplay(statement("INSERT INTO %1$s SELECT * FROM %1$s WHERE false", table.name()));
-    }
     // Whole partitions are dropped, which may reach beyond the claimed times. Those parts are empty
     // now, and must stay so.
-    TimeRanges beyond = partitions.and(times.not());
-    TimeRanges watched = read.within(times).or(beyond);
-    Interference interference = dropAndInsert(table, partitions, watched, backup);
-    views.after(rebuildable);
-    if (hasOldRows) {
-      views.warnOfLive(); // QuestDB's live views, as opposed to materialized ones
+    TimeRanges beyond = partitions.minus(times);
+    TimeRanges watched = lostUpdateCheck.within(times).or(beyond);
+    Interference interference = dropAndInsert(table, partitions, watched, hasBackup);
+    views.refreshAfterChange(rebuildable);
+    if (oldRowCount > 0) {
+      views.warnOfLiveViews();
     }
     watch.failOrWarnOf(interference, watched);
   }
@@ -122,53 +135,61 @@ final class RangeReplacement {
    * @throws SqlFailure only if this write has not changed the target's rows
    */
   private Interference dropAndInsert(
-      TableDescription table, TimeRanges partitions, TimeRanges watched, boolean backup)
+      TableDescription table, TimeRanges partitions, TimeRanges watched, boolean hasBackup)
       throws SqlFailure, InterruptedException {
-    Removal removal = new Removal(db, table, partitions, remains);
-    Remains.Kind remainsOnSuccess = remains.kind();
+    // The removal sets the policy to KEEP_TABLES_AND_CLAIM once a drop may have run.
+    Removal removal = new Removal(db, table, partitions, cleanupPolicy);
+    CleanupPolicy.Kind policyOnSuccess = cleanupPolicy.kind();
     Interference interference = Interference.HARMLESS;
     try {
       if (oldRowCount > 0) {
         interference = remove(removal, partitions, watched);
       } else {
         watch.start(TimeRanges.none()); // nothing is dropped, so no row of others is at risk
-        lock.announce(claim);
+        lock.saveClaim(claim);
       }
-      remains.set(Remains.Kind.KEEP_TABLES_AND_CLAIM);
+      cleanupPolicy.set(CleanupPolicy.Kind.KEEP_TABLES_AND_CLAIM);
       insertAndVerify(table);
     } catch (SqlFailure e) {
-      if (!isUnfinished()) {
+      if (!targetMayLackRows()) {
         throw e; // the caller reports an unchanged table, or the lost lock
       }
       if (lock.wasLost()) {
         throw lock.lostError(e);
       }
-      throw new SfException(StagingSql.code(e), failure(e.describe(), backup), e);
+      throw new SfException(StagingSql.code(e), failureMessage(e.describe(), hasBackup), e);
     } catch (SfException e) {
-      if (lock.wasLost()) {
-        throw lock.lostError(e);
-      }
-      if (isUnfinished()) {
-        // A check before a second try calls the table unchanged, but the first may have worked.
-        String reason = target.reasonOf(e);
-        Throwable cause = reason.equals(e.detail()) ? e : e.getCause();
-        throw new SfException(e.code(), failure(reason, backup), cause);
-      }
-      throw e;
+      throw explainFailure(e, hasBackup);
     }
-    remains.set(remainsOnSuccess);
+    cleanupPolicy.set(policyOnSuccess);
     return interference;
   }
 
+  /** The caller passes an SfException on as it is, so a lost lock is always reported here. */
+  private SfException explainFailure(SfException e, boolean hasBackup) throws InterruptedException {
+    if (lock.wasLost()) {
+      return lock.lostError(e);
+    }
+    if (!targetMayLackRows()) {
+      return e;
+    }
+    // The errors of checkBeforeDrop() say that the table is unchanged. On a retry that may be
+    // false, since the first drop may have run, so that statement is removed.
+    String reason = target.reasonOf(e);
+    boolean saidUnchanged = !reason.equals(e.detail());
+    Throwable cause = saidUnchanged ? e.getCause() : e;
+    return new SfException(e.code(), failureMessage(reason, hasBackup), cause);
+  }
+
   /** Whether the replacement may have begun, so that the target may lack rows. */
-  private boolean isUnfinished() {
-    return remains.kind() == Remains.Kind.KEEP_TABLES_AND_CLAIM;
+  private boolean targetMayLackRows() {
+    return cleanupPolicy.kind() == CleanupPolicy.Kind.KEEP_TABLES_AND_CLAIM;
   }
 
   private void insertAndVerify(TableDescription table) throws SqlFailure, InterruptedException {
-    RowCopy copy = new RowCopy(db, claim.rows(), table, names.claimTable());
+    RowCopy copy = new RowCopy(db, claim.rows(), table, temporaryTables.claimTable());
     for (TimeRanges part : claim.rows().parts(claim.times())) {
-      copy.fill(part);
+      copy.copyIntoEmptyRange(part);
     }
     int inserts = claim.rows().parts(claim.times()).size();
     int removals = oldRowCount > 0 ? 1 : 0;
@@ -178,21 +199,28 @@ final class RangeReplacement {
   /**
    * Inspects the materialized views before a replacement. Returns those that are rebuildable, which
    * means that a full refresh afterwards would erase nothing that only the view has.
+   *
+   * @param added the times that count as changed if there are no old rows
    */
-  private List<String> prepareViews(Staging staging, boolean savesHistory)
+  private List<String> prepareViews(TimeRanges added, boolean savesHistory)
       throws SqlFailure, InterruptedException {
     if (oldRowCount == 0) {
-      TimeRanges added = staging == null ? claim.times() : staging.span();
-      return views.before(Views.Change.ADDS, added);
+      return views.findRebuildable(Views.Change.ADDS, added);
     }
-    List<String> rebuildable = views.before(claim.change(), claim.times());
-    return savesHistory ? views.saveDeletedRows(rebuildable) : rebuildable;
+    List<String> rebuildable = views.findRebuildable(claim.change(), claim.times());
+    if (savesHistory) {
+      rebuildable = views.saveDeletedRows(rebuildable); // only the views whose rows were saved
+    }
+    return rebuildable;
   }
 
   /** Drops the partitions, and tells whether rows of other writers may have gone with them. */
   private Interference remove(Removal removal, TimeRanges partitions, TimeRanges watched)
       throws SqlFailure, InterruptedException {
-    removal.run(wasLate -> checkBeforeDrop(partitions, watched, wasLate));
+    // Each check also sets rowsToDrop.
+    removal.run(
+        previousDropMissedDeadline ->
+            checkBeforeDrop(partitions, watched, previousDropMissedDeadline));
     Interference interference = watch.afterRemoval(watched, rowsToDrop);
     removal.confirm(watch.transactionsBefore(), oldRowCount);
     return interference;
@@ -203,33 +231,36 @@ final class RangeReplacement {
    * watched times. Returns the server's time until which the lock surely holds; a later drop has no
    * effect.
    */
-  private long checkBeforeDrop(TimeRanges partitions, TimeRanges watched, boolean wasLate)
+  private long checkBeforeDrop(
+      TimeRanges partitions, TimeRanges watched, boolean previousDropMissedDeadline)
       throws SqlFailure, InterruptedException {
     TableDescription table = target.table();
-    TimeRanges beyond = partitions.and(claim.times().not());
+    TimeRanges beyond = partitions.minus(claim.times());
     watch.start(watched);
     long watchedRows = db.count(table, watched);
     if (db.count(table, beyond) > 0) {
-      throw intruded(beyond);
+      throw otherWriterError(beyond);
     }
     rowsToDrop = watched.isEmpty() ? 0 : db.count(table, partitions);
-    long deadline = lock.announceRemoval(claim, wasLate);
+    long deadline = lock.saveClaimBeforeDrop(claim, previousDropMissedDeadline);
     // This count does not wait for the log to be applied, which could use up the deadline.
     boolean hasChanged = !watched.isEmpty() && db.countVisibleNow(table, watched) != watchedRows;
     if (hasChanged) {
-      throw beyond.isEmpty() ? target.unchanged(ReadRows.WRITTEN) : intruded(watched);
+      throw beyond.isEmpty()
+          ? target.abortedWrite(LostUpdateCheck.CHANGED_SINCE_READ)
+          : otherWriterError(watched);
     }
     return deadline;
   }
 
-  private SfException intruded(TimeRanges times) {
-    return target.unchanged(
+  private SfException otherWriterError(TimeRanges times) {
+    return target.abortedWrite(
         "another writer has just added rows %s, which would be removed too".formatted(times));
   }
 
-  private String failure(String why, boolean backup) {
+  private String failureMessage(String why, boolean hasBackup) {
     String cause = why.replaceFirst("\\.$", "");
-    if (claim.rows().count() == 0 && !backup) {
+    if (claim.rows().count() == 0 && !hasBackup) {
       return "table '%s' may still have rows %s: %s. Run the statement again."
           .formatted(target.name(), claim.times(), cause);
     }
@@ -238,7 +269,9 @@ final class RangeReplacement {
             target.name(),
             claim.times(),
             cause,
-            names.staging(),
-            backup ? ", and the old ones in table '%s'".formatted(names.backup()) : "");
+            temporaryTables.staging(),
+            hasBackup
+                ? ", and the old ones in table '%s'".formatted(temporaryTables.backup())
+                : "");
   }
 }

@@ -51,7 +51,7 @@ public final class Removal {
    * Tells the write's cleanup whether to keep the new rows and the lock record (the claim), from
    * which a later write can finish.
    */
-  private final Remains remains;
+  private final CleanupPolicy cleanupPolicy;
 
   /** Whether to send TRUNCATE, which has no deadline. True only if all rows are to go. */
   private boolean truncates;
@@ -59,9 +59,10 @@ public final class Removal {
   /** A sample of the oldest rows from before the removal; null if the table has no WAL. */
   private RowSample oldest;
 
-  Removal(StagingSql db, TableDescription table, TimeRanges partitions, Remains remains) {
+  Removal(
+      StagingSql db, TableDescription table, TimeRanges partitions, CleanupPolicy cleanupPolicy) {
     this.db = db;
-    this.remains = remains;
+    this.cleanupPolicy = cleanupPolicy;
     this.table = table;
     this.partitions = partitions;
     this.truncates = removesAllRows() && !takesDeadline();
@@ -79,13 +80,13 @@ public final class Removal {
   void run(Check check) throws SqlFailure, InterruptedException {
     oldest = table.walEnabled() ? RowSample.of(db, table, partitions) : null;
     int lateTries = 0;
-    Remains.Kind remainsIfUntouched = remains.kind();
-    Wait wait = db.poll();
+    CleanupPolicy.Kind policyBefore = cleanupPolicy.kind();
+    Wait wait = db.newWait();
     while (lateTries < MAX_LATE_TRIES) {
       boolean wasLate = lateTries > 0;
       long deadline = check.deadline(wasLate);
       // Once the statement is sent, the old rows may be gone, so a failure must keep the new ones.
-      remains.set(Remains.Kind.KEEP_TABLES_AND_CLAIM);
+      cleanupPolicy.set(CleanupPolicy.Kind.KEEP_TABLES_AND_CLAIM);
       boolean accepted = false;
       try {
         db.sendOnce(statementUntil(deadline));
@@ -95,7 +96,7 @@ public final class Removal {
         }
         lateTries++;
       } catch (SqlFailure e) {
-        // Once the server has accepted the removal, a refused check does not undo it.
+        // If accepted, it was a query of hasMet() that failed, and the removal may have run.
         if (accepted || e.mayHaveRun()) {
           boolean removed = resolveUnknownOutcome(e, deadline);
           if (removed) {
@@ -103,8 +104,9 @@ public final class Removal {
           }
           lateTries++;
         } else {
-          // The removal itself was refused, so this try has changed nothing.
-          remains.set(wasLate ? Remains.Kind.KEEP_TABLES_AND_CLAIM : remainsIfUntouched);
+          // The removal itself was refused, so this try has changed nothing. But an earlier try
+          // that seemed late may have run after all.
+          cleanupPolicy.set(wasLate ? CleanupPolicy.Kind.KEEP_TABLES_AND_CLAIM : policyBefore);
           prepareRetryOrThrow(e, wait);
         }
       }
@@ -149,6 +151,7 @@ public final class Removal {
     String beforeDeadlineInNanos = now + " < " + (1000 * deadline);
     String beforeDeadlineInMicros = now + " < " + deadline;
     String nowIsInNanos = now + " > " + (100 * deadline);
+    // That is: now < (nowIsInNanos ? 1000 * deadline : deadline).
     String inTime =
         "%s AND (%s OR %s)".formatted(beforeDeadlineInNanos, beforeDeadlineInMicros, nowIsInNanos);
     return statement("ALTER TABLE %s DROP PARTITION WHERE ", table.name())
@@ -172,7 +175,7 @@ public final class Removal {
    * may still be on its way.
    */
   private boolean awaitEmptyUntil(long deadline) throws SqlFailure, InterruptedException {
-    for (Wait wait = db.poll(); ; wait.pause()) {
+    for (Wait wait = db.newWait(); ; wait.pause()) {
       boolean over = db.nowMicros() >= deadline;
       boolean empty = isEmpty();
       if (over || empty) {
@@ -189,10 +192,10 @@ public final class Removal {
    * Waits until the removal is applied, and throws if it had no effect. Rows in the partitions are
    * accepted only if another writer has had a transaction, and old rows are seen to be gone.
    *
-   * @param logged how many transactions the table's WAL had before the last try
-   * @param before how many rows the partitions had
+   * @param transactionsBefore how many transactions the table's WAL had before the last try
+   * @param rowsBefore how many rows the partitions had
    */
-  void confirm(long logged, long before) throws SqlFailure, InterruptedException {
+  void confirm(long transactionsBefore, long rowsBefore) throws SqlFailure, InterruptedException {
     try {
       long left = db.count(table, partitions);
       if (left == 0) {
@@ -200,12 +203,13 @@ public final class Removal {
       }
       // The removal itself is one transaction. Without a WAL both numbers are -1, so othersWrote is
       // false, and the null sample is not used.
-      boolean othersWrote = db.logged(table.name()) > logged + 1;
-      boolean leftRowsAreNew = othersWrote && (left < before || oldest.isGone(db));
+      boolean othersWrote = db.transactionCount(table.name()) > transactionsBefore + 1;
+      boolean leftRowsAreNew = othersWrote && (left < rowsBefore || oldest.isGone(db));
       if (leftRowsAreNew) {
         return;
       }
     } catch (SfException e) {
+      // The count throws if the server does not apply the table's WAL, which holds the removal.
       throw new SfException(
           e.code(), e.detail() + " The removal is in its log, and takes effect with it", e);
     }

@@ -15,11 +15,11 @@ public sealed interface Replaced {
    * Spark's dynamic partition overwrite: the rows of each day that gets new rows. If the table's
    * partitions are shorter than a day, their length is used instead.
    *
-   * @param days the time zone in which days begin
+   * @param zone the time zone in which days begin
    */
-  record Touched(ZoneId days, Column column) implements Replaced {
-    public Touched in(ZoneId zone) {
-      return new Touched(zone, column);
+  record Touched(ZoneId zone, Column column) implements Replaced {
+    public Touched in(ZoneId otherZone) {
+      return new Touched(otherZone, column);
     }
   }
 

@@ -59,14 +59,15 @@ public final class Rollback {
   }
 
   private boolean dropIfEmpty(StagingSql db) throws SqlFailure, InterruptedException {
-    long transactionsBefore = db.logged(name);
+    long transactionsBefore = db.transactionCount(name);
     if (db.count(created, TimeRanges.all()) > 0) {
       return false;
     }
     // A row may arrive after the count. No writer knows the new name, so after the rename the log
     // shows every such row, and none can be lost in the drop.
     rename("failed_" + UUID.randomUUID().toString().replace("-", ""));
-    if (db.logged(name) > transactionsBefore + 1) { // the rename itself is one transaction
+    // The rename itself is one transaction.
+    if (db.transactionCount(name) > transactionsBefore + 1) {
       rename(created.name());
       return false;
     }

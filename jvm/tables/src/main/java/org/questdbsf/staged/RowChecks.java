@@ -22,9 +22,9 @@ record RowChecks(
   static final String LOST = "the server has lost rows of the staging table";
 
   /** Refuses to go on if rows have left the staging table's log, as in a power cut. */
-  void requireWhole() throws SqlFailure, InterruptedException {
-    if (!rows.areStaged(db, staging)) {
-      throw target.unchanged(LOST);
+  void requireAllStillStaged() throws SqlFailure, InterruptedException {
+    if (!rows.areAllStillStaged(db, staging)) {
+      throw target.abortedWrite(LOST);
     }
   }
 
@@ -41,11 +41,11 @@ record RowChecks(
   }
 
   /** Refuses rows for read-only partitions, except those that the write will have removed. */
-  void requireWritable(TimeRanges removed) throws SqlFailure, InterruptedException {
+  void requireNoReadOnlyPartition(TimeRanges removed) throws SqlFailure, InterruptedException {
     if (removed.covers(span)) {
       return;
     }
-    TimeRanges readOnly = target.partitions().readOnly().and(removed.not()).and(span);
+    TimeRanges readOnly = target.partitions().readOnly().minus(removed).and(span);
     long refused = countIn(readOnly);
     if (refused > 0) {
       throw new SfException(
@@ -62,7 +62,7 @@ record RowChecks(
    * since it sees only its own rows. The TTL counts back from the newest row that the target will
    * have, so old rows in the replaced times are left out.
    */
-  void requireUnexpired(TimeRanges replaced) throws SqlFailure, InterruptedException {
+  void requireWithinTtl(TimeRanges replaced) throws SqlFailure, InterruptedException {
     TableDescription into = target.table();
     if (into.ttl().isEmpty() || span.isEmpty()) {
       return;
@@ -83,6 +83,6 @@ record RowChecks(
   }
 
   private long countIn(TimeRanges times) throws SqlFailure, InterruptedException {
-    return times.overlaps(span) ? db.count(rows.from(staging, times)) : 0;
+    return times.overlaps(span) ? db.countFrom(rows.stagingFromClause(staging, times)) : 0;
   }
 }

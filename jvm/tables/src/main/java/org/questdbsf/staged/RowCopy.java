@@ -20,14 +20,23 @@ import org.questdbsf.staged.server.TimeRanges;
 /**
  * Copies a write's new rows from its temporary staging table into another table by INSERT ...
  * SELECT, and checks that they have arrived. A server's OK does not say how many rows were copied.
- * "Times" are ranges of the designated timestamp, and "keys" are deduplication keys.
  *
- * @param claim the name of the table that represents the write's lock, or null if the copy needs no
- *     lock. Another write takes the lock over by renaming that table.
+ * @param claimTable the name of the table that represents the write's lock, or null if the copy
+ *     needs no lock. Another write takes the lock over by renaming that table.
  */
-record RowCopy(StagingSql db, NewRows rows, TableDescription into, String claim) {
+record RowCopy(StagingSql db, NewRows rows, TableDescription destination, String claimTable) {
+  /** A copy into one of the write's own temporary tables. */
+  static RowCopy withoutLock(StagingSql db, NewRows rows, TableDescription destination) {
+    return new RowCopy(db, rows, destination, /* claimTable= */ null);
+  }
+
+  /** Copies the rows in these time ranges unchanged, in one transaction. */
+  void send(TimeRanges times) throws SqlFailure, InterruptedException {
+    send(times, NewRows::columnSql);
+  }
+
   /**
-   * Copies the rows of some times in one transaction.
+   * Copies the rows in these time ranges in one transaction.
    *
    * @param values a function from a column's name to the SQL of its new value
    */
@@ -35,53 +44,59 @@ record RowCopy(StagingSql db, NewRows rows, TableDescription into, String claim)
       throws SqlFailure, InterruptedException {
     // Two joins with one row each make the server refuse an unsafe insert. The first fails while
     // the staging table replays its log after a crash, and the second once the lock is lost.
-    String replayCheck = db.floors().guard(rows.staging());
+    String replayCheck = db.joinThatFailsDuringReplay(rows.staging());
     String lockCheck =
-        claim == null ? "" : statement("(SELECT 1 FROM %s LIMIT 1) c CROSS JOIN ", claim);
-    String source = replayCheck + lockCheck + "(SELECT * FROM " + rows.from(into, times) + ") s";
+        claimTable == null ? "" : statement("(SELECT 1 FROM %s LIMIT 1) c CROSS JOIN ", claimTable);
+    String source =
+        replayCheck
+            + lockCheck
+            + "(SELECT * FROM "
+            + rows.stagingFromClause(destination, times)
+            + ") s";
     String insert =
         "INSERT ATOMIC INTO %s (%s) SELECT %s FROM %s"
-            .formatted(identifier(into.name()), columns(Sql::identifier), columns(values), source);
+            .formatted(
+                identifier(destination.name()), columns(Sql::identifier), columns(values), source);
     db.runAfterReplay(insert); // never repeats an insert that may have run
   }
 
   private String columns(UnaryOperator<String> asSql) {
-    return into.columns().keySet().stream().map(asSql).collect(Collectors.joining(","));
+    return destination.columns().keySet().stream().map(asSql).collect(Collectors.joining(","));
   }
 
   /**
-   * Copies the rows of times in which the table has no rows yet. If the answer is lost, a count can
+   * Copies the rows of a time range in which the table is empty. If the answer is lost, a count can
    * therefore tell whether the copy has run.
    */
-  void fill(TimeRanges part) throws SqlFailure, InterruptedException {
+  void copyIntoEmptyRange(TimeRanges part) throws SqlFailure, InterruptedException {
     try {
-      send(part, NewRows::value);
+      send(part);
     } catch (SqlFailure e) {
       if (!e.mayHaveRun()) {
         throw e;
       }
       db.awaitInsertsFrom(rows.staging());
-      long found = db.count(into, part);
-      if (found == 0 || found != countStaged(part, into.dedupKeys())) {
+      long found = db.count(destination, part);
+      if (found == 0 || found != countStaged(part, destination.dedupKeys())) {
         throw e;
       }
     }
   }
 
   /**
-   * Throws unless the table's write-ahead log has more transactions than {@code before}. A row
-   * count cannot show an insert whose rows replace other rows.
+   * Throws unless the table's write-ahead log has more transactions than {@code
+   * transactionsBefore}. A row count cannot show an insert whose rows replace other rows.
    */
-  void requireLogged(long before) throws SqlFailure, InterruptedException {
-    if (into.walEnabled() && db.logged(into.name()) <= before) {
+  void requireLogged(long transactionsBefore) throws SqlFailure, InterruptedException {
+    if (destination.walEnabled() && db.transactionCount(destination.name()) <= transactionsBefore) {
       throw new SfException(
           ErrorCode.TABLE_MISMATCH, "the server took the insert, but the table's log lacks it");
     }
   }
 
-  /** Throws unless {@link #hasArrived}. */
-  void confirm(TimeRanges times, long found) throws SqlFailure, InterruptedException {
-    if (!hasArrived(times, found)) {
+  /** Throws unless {@link #copiedAllRows}. */
+  void requireNoneMissing(TimeRanges times, long found) throws SqlFailure, InterruptedException {
+    if (!copiedAllRows(times, found)) {
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
           "the server has lost rows, or another writer has changed them meanwhile (%s rows were inserted, and %s are there)"
@@ -90,34 +105,36 @@ record RowCopy(StagingSql db, NewRows rows, TableDescription into, String claim)
   }
 
   /**
-   * Whether the table has all rows, apart from those that its keys merge or its TTL removes.
+   * Whether the table has all rows, apart from those that it deduplicates or its TTL removes.
    *
-   * @param times times that include all new rows
-   * @param found how many of the table's rows in these times can be new rows
+   * @param times time ranges that include all new rows
+   * @param found the table's row count in these ranges, less the rows known to be old
    */
-  boolean hasArrived(TimeRanges times, long found) throws SqlFailure, InterruptedException {
+  boolean copiedAllRows(TimeRanges times, long found) throws SqlFailure, InterruptedException {
     if (found >= rows.count()) {
       return true;
     }
     TimeRanges expired = expired();
-    TimeRanges live = times.and(expired.not());
-    long present = expired.overlaps(times) ? db.count(into, live) : found;
+    TimeRanges live = times.minus(expired);
+    long present = expired.overlaps(times) ? db.count(destination, live) : found;
     // fewestRows counts in the staging table, so it is right only if that table has lost no row.
-    return present >= fewestRows(live) && rows.areStaged(db, into);
+    return present >= fewestRows(live) && rows.areAllStillStaged(db, destination);
   }
 
   /** The times whose partitions the table's TTL removes. */
   private TimeRanges expired() throws SqlFailure, InterruptedException {
-    if (into.ttl().isEmpty()) {
+    if (destination.ttl().isEmpty()) {
       return TimeRanges.none();
     }
-    Optional<Instant> newest = db.newest(into, TimeRanges.all());
-    return newest.isEmpty() ? TimeRanges.none() : new Partitions(db, into).expired(newest.get());
+    Optional<Instant> newest = db.newest(destination, TimeRanges.all());
+    return newest.isEmpty()
+        ? TimeRanges.none()
+        : new Partitions(db, destination).expired(newest.get());
   }
 
   /** The fewest rows that the copy leaves in these times. */
   private long fewestRows(TimeRanges times) throws SqlFailure, InterruptedException {
-    if (into.dedupKeys().isEmpty()) {
+    if (destination.dedupKeys().isEmpty()) {
       return countStaged(times, List.of());
     }
     TableDescription staging = db.require(rows.staging());
@@ -127,12 +144,12 @@ record RowCopy(StagingSql db, NewRows rows, TableDescription into, String claim)
         rows.restamped()
             ? List.of(times)
             : db.slices(staging, times, rows.count(), KeyCover.SLICE_ROWS);
-    KeyCover keys = new KeyCover(db, into, staging, rows);
+    KeyCover keys = new KeyCover(db, destination, staging, rows);
     long fewest = 0;
     for (TimeRanges slice : slices) {
       long distinct = keys.countKeys(slice);
       if (distinct == KeyCover.UNCOUNTED) { // at least one row stays for each timestamp
-        distinct = countStaged(slice, List.of(into.designated().orElseThrow()));
+        distinct = countStaged(slice, List.of(destination.designated().orElseThrow()));
       }
       fewest += distinct;
     }
@@ -144,8 +161,9 @@ record RowCopy(StagingSql db, NewRows rows, TableDescription into, String claim)
    */
   private long countStaged(TimeRanges times, List<String> keys)
       throws SqlFailure, InterruptedException {
-    String from = rows.from(into, times);
-    String list = keys.stream().map(NewRows::value).collect(Collectors.joining(","));
-    return db.count(keys.isEmpty() ? from : "(SELECT DISTINCT %s FROM %s)".formatted(list, from));
+    String from = rows.stagingFromClause(destination, times);
+    String list = keys.stream().map(NewRows::columnSql).collect(Collectors.joining(","));
+    return db.countFrom(
+        keys.isEmpty() ? from : "(SELECT DISTINCT %s FROM %s)".formatted(list, from));
   }
 }

@@ -18,13 +18,16 @@ import org.questdbsf.staged.server.TimeRanges;
  * "numbered" if they carry their attempt in the column {@link Numbering#COLUMN}; if not, all count
  * as valid.
  *
- * @param validRows how many valid rows the table has
+ * @param rowsOfCommittedAttempts includes each copy of a resent row that the table has not merged
  * @param span one range of the designated timestamp, from the first valid row to the last
  * @param tasksOverlap whether the time ranges of two committed attempts overlap
  * @param hasFailedAttempts whether the table has rows that are not valid
  */
 record StagedAttempts(
-    long validRows, TimeRanges span, boolean tasksOverlap, boolean hasFailedAttempts) {
+    long rowsOfCommittedAttempts,
+    TimeRanges span,
+    boolean tasksOverlap,
+    boolean hasFailedAttempts) {
   /** The staged rows of one task attempt, with their first and last stored timestamp. */
   private record Attempt(Object id, long rows, long first, long last) {}
 
@@ -57,7 +60,7 @@ record StagedAttempts(
         "SELECT %s, count(), cast(min(%s) AS long), cast(max(%s) AS long) FROM %s s"
             .formatted(numbered ? Numbering.ATTEMPT : "0", time, time, identifier(table.name()));
     List<Attempt> found = new ArrayList<>();
-    for (List<Object> row : db.readAfterReplay(query)) { // waits out a log replay after a crash
+    for (List<Object> row : db.readAfterReplay(query)) {
       long rows = (Long) row.get(1);
       if (rows != 0) {
         found.add(new Attempt(row.get(0), rows, (Long) row.get(2), (Long) row.get(3)));

@@ -34,15 +34,15 @@ import org.slf4j.Logger;
  *
  * <ol>
  *   <li>{@link #prepare}. A DELETE then needs only {@link #delete}.
- *   <li>{@link #create}, if the write brings its own definition of the table.
- *   <li>{@link #numbering} and {@link #open}, before the tasks run. So do {@link #readsTable} and
- *       {@link #expectFreshIds}, where they apply.
+ *   <li>{@link #defineTable}, if the write brings its own definition of the table.
+ *   <li>Before the tasks run: {@link #chooseNumbering}, then {@link #open}; also {@link
+ *       #guardReadRows} and {@link #expectFreshIds} where they apply.
  *   <li>{@link #commit}, and in any case {@link #close}.
  * </ol>
  *
- * <p>"Times" are ranges of the designated timestamp. A write locks its times by a claim, a small
- * table on the server, and shows by a heartbeat that it is alive. If it dies, the next write
- * finishes its work. A swap commits by renaming the staging table to replace the target.
+ * <p>"Times" are ranges of the designated timestamp. A write locks its times, and shows by a
+ * heartbeat that it is alive. If it dies, the next write finishes its work. A swap commits by
+ * renaming the staging table to replace the target.
  *
  * <p>Steps throw {@link SfException}, whose message says where the rows are. Blocking and
  * interruptible; one thread at a time.
@@ -54,28 +54,29 @@ public final class StagedWrite {
   private final List<Endpoint> hosts;
   private final long timeoutMillis;
 
-  private final Remains remains = new Remains(); // which temporary tables close() must keep
+  private final CleanupPolicy cleanupPolicy = new CleanupPolicy();
   private final Heartbeat heartbeat = new Heartbeat();
   private final List<String> notes = new ArrayList<>();
   private Consumer<String> warnings = text -> LOG.warn("{}", text);
 
-  // The request. It changes if a dynamic overwrite finds a table without days, or if a creation
-  // finds that another writer, a rival, has created the table first.
+  // The request. It changes if a dynamic overwrite finds no time column, or if a creation finds
+  // that another writer, a rival, has created the table first. The kinds of Replaced are:
+  // None = append, All = overwrite, Times = given ranges, Touched = days that get new rows.
   private Replaced replaced;
   private Plan.Aim aim; // follows from `replaced`, unless the write defines the table
-  private TableCreation.Rival ifTableExists; // null unless the write is a creation
+  private TableCreation.IfNameTaken ifTableExists; // null unless the write is a creation
 
   // Set by prepare().
   private StagingSql db;
-  private Leftovers leftovers; // the temporary tables of other writes to the target
+  private Leftovers otherWrites;
   private boolean refused; // some host has answered with an error
 
   // Set by useTarget(): in prepare(), and again for a rival's table.
-  private StagingTables names; // until then, with the target's name as the user spelled it
+  private StagingTables names; // starts with the user's spelling, and then gets the server's
   private CommitContext context;
 
   // Set before the tasks run.
-  private Staging staging; // null until create() or open()
+  private Staging staging; // null until defineTable() or open()
   private boolean isLikeTarget; // an overwrite's staging table has the target's definition
   private Numbering numbering = Numbering.NONE;
   private boolean serverTime; // the rows get their timestamps from the server
@@ -114,20 +115,20 @@ public final class StagedWrite {
     aim = Plan.Aim.of(rows);
   }
 
-  /** A write that creates its table, with the statement that {@link #create} gets. */
-  public static StagedWrite creating(
+  /** A write that creates its table, with the statement that {@link #defineTable} gets. */
+  public static StagedWrite forCreation(
       ConnectSettings servers,
       String table,
-      TableCreation.Rival ifTableExists,
+      TableCreation.IfNameTaken ifTableExists,
       long timeoutMillis) {
-    return creating(servers, table, ifTableExists, timeoutMillis, EngineContext.shared());
+    return forCreation(servers, table, ifTableExists, timeoutMillis, EngineContext.shared());
   }
 
   /** A write that creates its table, with the connections of a given context. */
-  public static StagedWrite creating(
+  public static StagedWrite forCreation(
       ConnectSettings servers,
       String table,
-      TableCreation.Rival ifTableExists,
+      TableCreation.IfNameTaken ifTableExists,
       long timeoutMillis,
       EngineContext engine) {
     StagedWrite write = new StagedWrite(servers, table, new Replaced.All(), timeoutMillis, engine);
@@ -141,25 +142,25 @@ public final class StagedWrite {
     warnings = listener;
   }
 
-  public boolean creates() {
+  public boolean isCreation() {
     return aim == Plan.Aim.CREATE;
   }
 
   public String table() {
-    return names.table();
+    return names.target();
   }
 
-  /** The table that the tasks write to. */
-  public String staging() {
+  /** The name of the table that the tasks write to. */
+  public String stagingName() {
     return names.staging();
   }
 
   /** Rewords an error that names the staging table, so that it names the user's table. */
   public SfException forUser(SfException error) {
-    if (staging == null || !error.detail().contains(staging())) {
+    if (staging == null || !error.detail().contains(stagingName())) {
       return error;
     }
-    String detail = error.detail().replace(staging(), table());
+    String detail = error.detail().replace(stagingName(), table());
     return new SfException(error.code(), detail, error.getCause());
   }
 
@@ -175,7 +176,7 @@ public final class StagedWrite {
     try {
       Retry.within(timeoutMillis).first(sql.server(), hosts, this::prepareOn);
     } catch (ConnectFailure e) {
-      throw notStaged(refused, e.getMessage());
+      throw stagingError(refused, e.getMessage());
     }
   }
 
@@ -185,13 +186,13 @@ public final class StagedWrite {
       // Repair a swap that stopped halfway. Do not retry, because another host may be up.
       TableOverwrite.recover(sql.with(Retry.NEVER), host, table());
       db = new StagingSql(sql, host, timeoutMillis);
-      if (hosts.size() > 1) { // passes over replicas, which refuse to create a table
-        db.create(staging(), names.createBare());
-        db.drop(staging());
+      if (hosts.size() > 1) {
+        requireWritableHost();
       }
-      leftovers = new Leftovers(db, names);
-      leftovers.recoverAndListLiveClaims(); // live writes matter only once the lock is taken
-      useTarget(creates() ? TargetTable.absent(db, table()) : TargetTable.existing(db, table()));
+      otherWrites = new Leftovers(db, names);
+      // The result is ignored: live writes are checked when the lock is taken.
+      otherWrites.recoverAndListLiveClaims();
+      useTarget(isCreation() ? TargetTable.absent(db, table()) : TargetTable.existing(db, table()));
       // A dynamic overwrite (Touched) replaces the days that get new rows. A table without a
       // visible time column has no days, so all its rows are replaced.
       if (replaced instanceof Replaced.Touched && DynamicMode.isTimeless(target().table())) {
@@ -205,16 +206,24 @@ public final class StagedWrite {
     }
   }
 
+  /** Fails on a replica, which refuses to create a table. */
+  private void requireWritableHost() throws SqlFailure, InterruptedException {
+    db.create(stagingName(), names.createBare());
+    db.drop(stagingName());
+  }
+
   private static boolean wasAnswered(SqlFailure e) {
     return e.httpStatus() != 0;
   }
 
   private void useTarget(TargetTable found) {
-    names = new StagingTables(found.name(), staging());
-    ReadRows read = new ReadRows(db, found);
+    names = new StagingTables(found.name(), stagingName());
+    LostUpdateCheck lostUpdateCheck = new LostUpdateCheck(db, found);
     Views views = new Views(db, table(), this::note);
-    RangeLock lock = new RangeLock(db, found, names, leftovers);
-    context = new CommitContext(db, found, names, lock, read, views, remains, this::note);
+    RangeLock lock = new RangeLock(db, found, names, otherWrites);
+    context =
+        new CommitContext(
+            db, found, names, lock, lostUpdateCheck, views, cleanupPolicy, this::note);
   }
 
   private TargetTable target() {
@@ -223,15 +232,15 @@ public final class StagedWrite {
 
   /** Refuses, before any task runs, a write that would destroy rows which it does not replace. */
   private void checkEarly() throws SqlFailure, InterruptedException {
-    if (replaced instanceof Replaced.Times times && !target().upserts()) {
-      // Without an upsert, whole partitions are dropped. This throws if they hold other rows too.
-      target().partitions().holding(times.ranges(), /* zone= */ null);
+    if (replaced instanceof Replaced.Times times && !target().supportsUpsert()) {
+      // Without an upsert, whole partitions are dropped.
+      target().partitions().requireRemovable(times.ranges());
     } else if (aim == Plan.Aim.REPLACE_ALL) {
       TableOverwrite.requireNoneDetached(db, table());
     }
   }
 
-  private SfException notStaged(boolean answered, String why) {
+  private SfException stagingError(boolean answered, String why) {
     return new SfException(
         answered ? ErrorCode.TABLE_MISMATCH : ErrorCode.CONNECT_FAILED,
         ("cannot %s table '%s', because no staging table could be created: %s. The table is"
@@ -241,7 +250,7 @@ public final class StagedWrite {
   }
 
   private String verb() {
-    if (creates()) {
+    if (isCreation()) {
       return "create";
     }
     return replaced instanceof Replaced.None ? "append to" : "overwrite";
@@ -251,16 +260,17 @@ public final class StagedWrite {
    * Makes the commit fail if rows that the write reads and replaces change from now on.
    *
    * @param times the times that the write may read
-   * @param earlier for each table's identity, its number of transactions at the earliest read that
-   *     has run already
+   * @param earlierReadTxnByTable for each table's identity, its number of transactions at the
+   *     earliest read that has run already
    */
-  public void readsTable(TimeRanges times, Map<String, Long> earlier) throws InterruptedException {
+  public void guardReadRows(TimeRanges times, Map<String, Long> earlierReadTxnByTable)
+      throws InterruptedException {
     try {
-      leftovers.requireNoHalfFinishedWrite(target(), times);
+      otherWrites.requireNoHalfFinishedWrite(target(), times);
       TimeRanges guarded = replaced instanceof Replaced.All ? TimeRanges.all() : times;
-      context.read().remember(replaced, guarded, earlier);
+      context.lostUpdateCheck().remember(replaced, guarded, earlierReadTxnByTable);
     } catch (SqlFailure e) {
-      throw unchanged(e);
+      throw errorBeforeChange(e);
     }
   }
 
@@ -270,8 +280,8 @@ public final class StagedWrite {
    * @param statement the CREATE TABLE for the staging table; null to copy the target's definition,
    *     if only the columns' Spark types change
    */
-  public void create(String statement) throws InterruptedException {
-    if (!creates()) {
+  public void defineTable(String statement) throws InterruptedException {
+    if (!isCreation()) {
       aim = Plan.Aim.REDEFINE;
     }
     createStaging(statement);
@@ -279,16 +289,19 @@ public final class StagedWrite {
 
   private void createStaging(String statement) throws InterruptedException {
     if (staging == null) {
-      remains.set(Remains.Kind.DROP_ALL);
+      cleanupPolicy.set(CleanupPolicy.Kind.DROP_TEMPORARY_TABLES);
       try {
         staging = new Staging(db, target(), names, statement);
-        isLikeTarget = aim == Plan.Aim.REPLACE_ALL && target().isLike(staging());
+        isLikeTarget = aim == Plan.Aim.REPLACE_ALL && target().isLike(stagingName());
       } catch (SqlFailure e) {
-        throw notStaged(wasAnswered(e), e.getMessage());
+        throw stagingError(wasAnswered(e), e.getMessage());
       }
-      heartbeat.start(db, staging());
+      heartbeat.start(db, stagingName());
       LOG.info(
-          "New rows of table '{}' go to staging table '{}' on {}", table(), staging(), db.host());
+          "New rows of table '{}' go to staging table '{}' on {}",
+          table(),
+          stagingName(),
+          db.host());
     }
   }
 
@@ -299,7 +312,7 @@ public final class StagedWrite {
    * @param columns the columns of the rows, without the designated timestamp
    * @param timedByServer whether the rows lack that timestamp
    */
-  public Numbering numbering(Collection<String> columns, boolean timedByServer) {
+  public Numbering chooseNumbering(Collection<String> columns, boolean timedByServer) {
     TableDescription table = definition();
     if (timedByServer && replaced instanceof Replaced.Touched) {
       throw new SfException(
@@ -330,7 +343,7 @@ public final class StagedWrite {
   }
 
   private TableDescription definition() {
-    return staging == null ? target().table() : staging.created();
+    return staging == null ? target().table() : staging.asCreated();
   }
 
   /** Readies the staging table for the tasks. */
@@ -340,25 +353,27 @@ public final class StagedWrite {
     try {
       staging.addHiddenColumn(numbering, serverTime);
     } catch (SqlFailure e) {
-      throw notStaged(wasAnswered(e), e.getMessage());
+      throw stagingError(wasAnswered(e), e.getMessage());
     }
   }
 
-  /** After {@link #open}, makes an overwrite work in place, so that a trial can test that path. */
+  /**
+   * After {@link #open}, makes an overwrite work in place, so that {@code verify} can test that.
+   */
   public void ruleOutSwap() {
     isLikeTarget = false;
   }
 
   /** Moves the rows of these tasks to the table. Call this once the rows are acknowledged. */
   public void commit(Committed sent) throws InterruptedException {
-    lateRowsMayArrive = sent.repeated();
+    lateRowsMayArrive = sent.hadRetries();
     try {
       NewRows rows = staging.awaitRows(sent);
-      TimeRanges replacedTimes = creates() ? commitCreation(rows) : changeTable(rows);
+      TimeRanges replacedTimes = isCreation() ? commitCreation(rows) : changeTable(rows);
       sweep(replacedTimes);
       committed = true;
     } catch (SqlFailure e) {
-      throw unchanged(e);
+      throw errorBeforeChange(e);
     }
   }
 
@@ -366,12 +381,8 @@ public final class StagedWrite {
   private TimeRanges commitCreation(NewRows rows) throws SqlFailure, InterruptedException {
     TableDescription finished = staging.finish(rows);
     heartbeat.stop();
-    boolean gotName = TableCreation.commit(db, finished, table(), remains);
-    Set<Plan.Fact> facts = EnumSet.noneOf(Plan.Fact.class);
-    addIf(facts, Plan.Fact.NAME_TAKEN, !gotName);
-    addIf(facts, Plan.Fact.IF_NOT_EXISTS, ifTableExists == TableCreation.Rival.IS_LEFT_ALONE);
-    addIf(facts, Plan.Fact.MAY_JOIN, ifTableExists != TableCreation.Rival.FAILS_IT);
-    Plan plan = Plan.of(aim, facts);
+    boolean gotName = TableCreation.commit(db, finished, table(), cleanupPolicy);
+    Plan plan = planCreation(gotName);
     String alreadyExists =
         "table '%s' already exists: another writer created it while this statement ran"
             .formatted(table());
@@ -388,23 +399,32 @@ public final class StagedWrite {
     return writeToRivalTable(finished, rows, alreadyExists);
   }
 
+  /** RENAME if the write got the table's name; otherwise the plan for {@link #ifTableExists}. */
+  private Plan planCreation(boolean gotName) {
+    Set<Plan.Fact> facts = EnumSet.noneOf(Plan.Fact.class);
+    addIf(facts, Plan.Fact.NAME_TAKEN, !gotName);
+    addIf(facts, Plan.Fact.IF_NOT_EXISTS, ifTableExists == TableCreation.IfNameTaken.SKIP);
+    addIf(facts, Plan.Fact.MAY_USE_EXISTING, ifTableExists != TableCreation.IfNameTaken.FAIL);
+    return Plan.of(aim, facts);
+  }
+
   /** Appends to, or overwrites, the table that another writer has created meanwhile. */
   private TimeRanges writeToRivalTable(
       TableDescription finished, NewRows rows, String alreadyExists)
       throws SqlFailure, InterruptedException {
     TargetTable found = TargetTable.existing(db, table());
-    Optional<String> misfit = TableCreation.misfit(db, finished, found.table());
-    if (misfit.isPresent()) {
+    Optional<String> whyIncompatible = TableCreation.whyIncompatible(db, finished, found.table());
+    if (whyIncompatible.isPresent()) {
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
           "%s, and %s, so nothing was written. Run the write again, which then follows that table."
-              .formatted(alreadyExists, misfit.get()));
+              .formatted(alreadyExists, whyIncompatible.get()));
     }
-    boolean adds = ifTableExists == TableCreation.Rival.GETS_THE_ROWS;
+    boolean adds = ifTableExists == TableCreation.IfNameTaken.APPEND;
     setReplaced(adds ? new Replaced.None() : new Replaced.All());
     useTarget(found);
     NewRows own = staging.retarget(found, finished, rows);
-    heartbeat.start(db, staging());
+    heartbeat.start(db, stagingName());
     TimeRanges times = changeTable(own);
     if (own.count() > 0 || !adds) {
       note(
@@ -425,13 +445,14 @@ public final class StagedWrite {
     if (Plan.of(aim, facts) == Plan.APPEND) {
       // A creation that has turned into an append was never promised a single transaction.
       boolean atomic = ifTableExists == null;
-      new RangeAppend(context).run(staging, rows, leftovers, serverTime, atomic);
+      new RangeAppend(context).run(staging, rows, otherWrites, serverTime, atomic);
     }
     return TimeRanges.none();
   }
 
   /**
-   * After {@link #prepare}, removes the rows of {@link Replaced.Times} without new ones.
+   * Deletes the rows in the ranges of {@link Replaced.Times}, and closes the write. Requires {@link
+   * #prepare}.
    *
    * @param savesHistory whether to save the rows that materialized views will lose; applies only if
    *     the times have no lower bound
@@ -439,28 +460,28 @@ public final class StagedWrite {
   public void delete(boolean savesHistory) throws InterruptedException {
     TimeRanges times = ((Replaced.Times) replaced).ranges();
     try {
-      new RangeDelete(context, leftovers, heartbeat).run(times, savesHistory);
+      new RangeDelete(context, otherWrites, heartbeat).run(times, savesHistory);
       sweep(times);
       committed = true;
     } catch (SqlFailure e) {
-      throw unchanged(e);
+      throw errorBeforeChange(e);
     } finally {
       close();
     }
   }
 
   /** The error for a statement that failed before this write changed the target's rows. */
-  private SfException unchanged(SqlFailure e) throws InterruptedException {
+  private SfException errorBeforeChange(SqlFailure e) throws InterruptedException {
     RangeLock lock = context.lock();
     return lock.wasLost()
         ? lock.lostError(e)
-        : target().unchanged(StagingSql.code(e), e.describe(), e);
+        : target().abortedWrite(StagingSql.code(e), e.describe(), e);
   }
 
   /** Drops what dead writes have left. Never throws, because this write has succeeded. */
   private void sweep(TimeRanges times) {
     try {
-      Set<String> left = leftovers.sweep(times);
+      Set<String> left = otherWrites.sweep(times);
       if (!left.isEmpty()) {
         note(
             "Other writes to table '%s' may have left the tables %s. Unless one is still running, drop them when you no longer need their rows."
@@ -492,7 +513,7 @@ public final class StagedWrite {
   public void close() {
     heartbeat.stop();
     boolean mayHaveBackup = overwrite != null && overwrite.mayHaveBackup();
-    new Cleanup(db, names, replaced, mayHaveBackup, creates(), committed, lateRowsMayArrive)
-        .run(remains);
+    new Cleanup(db, names, replaced, mayHaveBackup, isCreation(), committed, lateRowsMayArrive)
+        .run(cleanupPolicy);
   }
 }

@@ -25,9 +25,13 @@ import org.questdbsf.staged.server.TimeRanges;
  *
  * <p>Tasks may be retried and rows resent, so the table gets a hidden column, {@link
  * Numbering#COLUMN}, which never reaches the target. Only rows of committed task attempts are
- * valid, each once. In the mode {@code ROWS} the column holds a row's attempt and its number within
- * the attempt. In {@code ATTEMPTS} it holds only the attempt, because the table's keys tell the
- * rows apart. In {@code NONE} there is no such column, and the rows are not "numbered".
+ * valid, each once. {@link Numbering} says what the column holds:
+ *
+ * <ul>
+ *   <li>{@code ROWS}: a row's attempt, and its number within the attempt.
+ *   <li>{@code ATTEMPTS}: only the attempt, because the table's keys tell the rows apart.
+ *   <li>{@code NONE}: there is no such column, and the rows are not "numbered".
+ * </ul>
  *
  * <p>Call {@link #addHiddenColumn} before the tasks run, and {@link #awaitRows} after them. Then
  * either the rows are copied into the target, or {@link #finish} makes a table that can take the
@@ -40,22 +44,22 @@ final class Staging {
 
   private final StagingSql db;
   private final StagingTables names;
-  private final String name;
+  private final String stagingName;
 
   /** The staging table as it was created, without the hidden column or columns that rows add. */
-  private final TableDescription created;
+  private final TableDescription asCreated;
 
   /** Changes only in {@link #retarget}. */
   private TargetTable target;
 
   /** The staging table once all rows are applied; null before {@link #awaitRows}. */
-  private TableDescription table;
+  private TableDescription asFilled;
 
   /** Set by {@link #addHiddenColumn}, and reset by {@link #retarget} as the column is gone. */
   private Numbering numbering = Numbering.NONE;
 
-  /** Whether numbered rows get their timestamps from the server. */
-  private boolean serverTime;
+  /** Stays false unless the rows are numbered. */
+  private boolean serverAssignsTimestamps;
 
   /** One range from the first committed row to the last; empty before {@link #awaitRows}. */
   private TimeRanges span = TimeRanges.none();
@@ -67,54 +71,57 @@ final class Staging {
   private boolean needsCopy;
 
   /**
-   * Creates the staging table with the statement {@code create}, or like the target if there is no
-   * statement.
+   * Creates the staging table.
+   *
+   * @param createSql its CREATE TABLE; null to copy the target's definition
    */
-  Staging(StagingSql db, TargetTable target, StagingTables names, String create)
+  Staging(StagingSql db, TargetTable target, StagingTables names, String createSql)
       throws SqlFailure, InterruptedException {
     this.db = db;
     this.target = target;
     this.names = names;
-    this.name = names.staging();
-    if (create == null) {
-      db.createLike(name, target.table().name());
+    this.stagingName = names.staging();
+    if (createSql == null) {
+      db.createLike(stagingName, target.table().name());
     } else {
-      db.create(name, create);
+      db.create(stagingName, createSql);
     }
-    this.created = db.require(name);
-    if (target.table() != null) {
+    this.asCreated = db.require(stagingName);
+    boolean targetExists = target.table() != null;
+    if (targetExists) {
       // The connector stores the Spark types of columns whose QuestDB types are ambiguous.
-      RecordedTypes.copy(db.server(), target.table(), name);
+      RecordedTypes.copy(db.server(), target.table(), stagingName);
     }
-    if (create != null && target.skipsKeys()) {
-      // The target keeps the first row of each key (DEDUP SKIP), so this table must too.
-      setKeys(name, created.dedupKeys());
+    if (createSql != null && target.keepsFirstRowPerKey()) {
+      setKeys(stagingName, asCreated.dedupKeys());
     }
   }
 
   /** Adds the hidden column, and makes it a key so that a resent row replaces itself. */
-  void addHiddenColumn(Numbering how, boolean timedByServer)
+  void addHiddenColumn(Numbering how, boolean serverAssignsTimestamps)
       throws SqlFailure, InterruptedException {
     numbering = how;
     if (numbering != Numbering.NONE) {
-      serverTime = timedByServer;
+      this.serverAssignsTimestamps = serverAssignsTimestamps;
       db.runRepeatable(
-          statement("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s LONG", name, Numbering.COLUMN));
-      Set<String> keys = new LinkedHashSet<>(created.dedupKeys());
-      keys.addAll(List.of(created.designated().orElseThrow(), Numbering.COLUMN));
-      // With the server's times, a resent row gets a new time, so keys cannot merge repeats.
-      // But keys that exist already must get the hidden column, or they would merge attempts.
-      if (!serverTime || !created.dedupKeys().isEmpty()) {
-        setKeys(name, keys);
+          statement(
+              "ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s LONG", stagingName, Numbering.COLUMN));
+      Set<String> keys = new LinkedHashSet<>(asCreated.dedupKeys());
+      keys.addAll(List.of(asCreated.designated().orElseThrow(), Numbering.COLUMN));
+      // A resent row would get a new timestamp from the server, and so a new key.
+      boolean keysCanMergeResends = !serverAssignsTimestamps;
+      boolean ownKeysWouldMergeAttempts = !asCreated.dedupKeys().isEmpty();
+      if (keysCanMergeResends || ownKeysWouldMergeAttempts) {
+        setKeys(stagingName, keys);
       }
-      requireApplied(name);
+      awaitAndDescribe(stagingName);
     }
   }
 
   private void setKeys(String tableName, Collection<String> keys)
       throws SqlFailure, InterruptedException {
     String list = keys.stream().map(Sql::identifier).collect(Collectors.joining(","));
-    String mode = target.skipsKeys() ? "SKIP" : "UPSERT";
+    String mode = target.keepsFirstRowPerKey() ? "SKIP" : "UPSERT";
     db.runRepeatable(
         statement("ALTER TABLE %s DEDUP ", tableName)
             + (keys.isEmpty() ? "DISABLE" : "ENABLE %s KEYS(%s)".formatted(mode, list)));
@@ -124,49 +131,53 @@ final class Staging {
    * Waits until the server has applied a table's write-ahead log, and describes the table as of
    * then.
    */
-  private TableDescription requireApplied(String tableName)
+  private TableDescription awaitAndDescribe(String tableName)
       throws SqlFailure, InterruptedException {
     if (!db.awaitApplied(tableName)) {
-      throw target.unchanged("the server did not apply the new rows (see its log)");
+      throw target.abortedWrite("the server did not apply the new rows (see its log)");
     }
     TableDescription now = db.findAfterReplay(tableName).orElse(null);
     // If the staging table is dropped, a task's next row makes the server create another table of
     // that name, which lacks the earlier rows.
     boolean wasRecreated =
-        now != null && tableName.equals(name) && !now.identity().equals(created.identity());
+        now != null
+            && tableName.equals(stagingName)
+            && !now.identity().equals(asCreated.identity());
     if (now == null || wasRecreated) {
-      throw target.unchanged("its staging table was dropped");
+      throw target.abortedWrite("its staging table was dropped");
     }
     return now;
   }
 
   /** Waits until all rows are applied, and checks them against what the tasks have sent. */
   NewRows awaitRows(Committed sent) throws SqlFailure, InterruptedException {
-    table = requireApplied(name);
+    asFilled = awaitAndDescribe(stagingName);
     Set<Long> committed = sent.tasks().stream().map(Numbering::attempt).collect(Collectors.toSet());
     boolean numbered = numbering != Numbering.NONE;
-    StagedAttempts found = StagedAttempts.read(db, table, numbered, committed);
+    StagedAttempts found = StagedAttempts.read(db, asFilled, numbered, committed);
     span = found.span();
     boolean mayHaveInvalidRows =
-        sent.repeated() || found.hasFailedAttempts() || found.validRows() > sent.rows();
+        sent.hadRetries()
+            || found.hasFailedAttempts()
+            || found.rowsOfCommittedAttempts() > sent.rows();
     boolean filtersAttempts = numbered && mayHaveInvalidRows;
     needsCopy = filtersAttempts || mayHaveDuplicateKeys(found);
     List<Long> attemptFilter = filtersAttempts ? List.copyOf(committed) : List.of();
-    if (filtersAttempts && serverTime) {
+    if (filtersAttempts && serverAssignsTimestamps) {
       return restampedRows(sent, attemptFilter);
     }
-    long count = found.validRows();
+    long count = found.rowsOfCommittedAttempts();
     requireCountMatches(sent, count);
     return new NewRows(
-        name, attemptFilter, /* restamped= */ false, count, cuts(count, sent.bytes()));
+        stagingName, attemptFilter, /* restamped= */ false, count, cuts(count, sent.bytes()));
   }
 
   /**
-   * The hidden column is a key too, so equal keys of two tasks have not been merged. With the
-   * server's times it differs for every row, so not even those of one task have.
+   * Rows with equal user keys stay separate if their hidden values differ. That happens between
+   * tasks and, with the server's timestamps, within a task too.
    */
   private boolean mayHaveDuplicateKeys(StagedAttempts found) {
-    return !created.dedupKeys().isEmpty() && (found.tasksOverlap() || serverTime);
+    return !asCreated.dedupKeys().isEmpty() && (found.tasksOverlap() || serverAssignsTimestamps);
   }
 
   /**
@@ -177,16 +188,17 @@ final class Staging {
   private NewRows restampedRows(Committed sent, List<Long> attempts)
       throws SqlFailure, InterruptedException {
     List<Instant> noCuts = List.of();
-    NewRows uncounted = new NewRows(name, attempts, /* restamped= */ true, /* count= */ 0, noCuts);
-    long count = db.count(uncounted.from(table, TimeRanges.all()));
+    NewRows uncounted =
+        new NewRows(stagingName, attempts, /* restamped= */ true, /* count= */ 0, noCuts);
+    long count = db.countFrom(uncounted.stagingFromClause(asFilled, TimeRanges.all()));
     requireCountMatches(sent, count);
-    return new NewRows(name, attempts, /* restamped= */ true, count, noCuts);
+    return uncounted.withCount(count);
   }
 
   private void requireCountMatches(Committed sent, long count) {
     boolean lacksRows = count < sent.rows() && !mayHaveFewerRows(sent);
     if (count > sent.rows() || lacksRows) {
-      throw target.unchanged(
+      throw target.abortedWrite(
           "its tasks sent %s rows, but the staging table has %s".formatted(sent.rows(), count));
     }
   }
@@ -196,7 +208,7 @@ final class Staging {
    * sent.
    */
   private boolean mayHaveFewerRows(Committed sent) {
-    return !created.dedupKeys().isEmpty() || sent.mayDrop() || table.ttl().isPresent();
+    return !asCreated.dedupKeys().isEmpty() || sent.mayDrop() || asFilled.ttl().isPresent();
   }
 
   /**
@@ -206,31 +218,30 @@ final class Staging {
   private List<Instant> cuts(long rows, long bytes) throws SqlFailure, InterruptedException {
     long transactions = bytes / TRANSACTION_BYTES + 1;
     long step = rows / transactions + 1;
-    return db.slices(table, span, rows, step).stream().skip(1).map(TimeRanges::start).toList();
+    return db.slices(asFilled, span, rows, step).stream().skip(1).map(TimeRanges::start).toList();
   }
 
   /** The table as it is after {@link #awaitRows}. */
-  TableDescription described() {
-    return table;
+  TableDescription asFilled() {
+    return asFilled;
   }
 
-  TableDescription created() {
-    return created;
+  TableDescription asCreated() {
+    return asCreated;
   }
 
-  /** From the first committed row to the last. */
   TimeRanges span() {
     return span;
   }
 
   /** The checks of whether the target can take these rows. Call this after {@link #awaitRows}. */
   RowChecks checks(NewRows rows) {
-    return new RowChecks(db, target, table, rows, span);
+    return new RowChecks(db, target, asFilled, rows, span);
   }
 
   /** Gives the target the columns that the rows have added, and describes the target. */
-  TableDescription widenTarget() throws SqlFailure, InterruptedException {
-    Map<String, String> added = new LinkedHashMap<>(table.columns());
+  TableDescription addMissingColumnsToTarget() throws SqlFailure, InterruptedException {
+    Map<String, String> added = new LinkedHashMap<>(asFilled.columns());
     added.keySet().removeIf(column -> target.table().columnType(column).isPresent());
     if (numbering != Numbering.NONE) {
       added.remove(Numbering.COLUMN);
@@ -244,13 +255,13 @@ final class Staging {
           statement("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s ", tableName, column.getKey())
               + column.getValue());
     }
-    TableDescription widened = requireApplied(tableName);
+    TableDescription widened = awaitAndDescribe(tableName);
     recordTypes(tableName);
     return widened;
   }
 
   private void recordTypes(String tableName) throws SqlFailure, InterruptedException {
-    RecordedTypes.record(db.server(), tableName, RecordedTypes.of(db.sql(), db.host(), table));
+    RecordedTypes.record(db.server(), tableName, RecordedTypes.of(db.sql(), db.host(), asFilled));
   }
 
   /**
@@ -258,28 +269,28 @@ final class Staging {
    * else a copy, in which case the staging table is dropped.
    */
   TableDescription finish(NewRows rows) throws SqlFailure, InterruptedException {
-    checks(rows).requireWhole();
+    checks(rows).requireAllStillStaged();
     if (!needsCopy) {
-      return numbering == Numbering.NONE ? table : dropHiddenColumn(name);
+      return numbering == Numbering.NONE ? asFilled : dropHiddenColumn(stagingName);
     }
-    db.createLike(names.copy(), name);
+    db.createLike(names.copy(), stagingName);
     TableDescription copy = dropHiddenColumn(names.copy());
     recordTypes(copy.name());
-    RowCopy filling = new RowCopy(db, rows, copy, /* claim= */ null);
+    RowCopy filling = RowCopy.withoutLock(db, rows, copy);
     for (TimeRanges part : rows.parts(TimeRanges.all())) {
-      filling.fill(part);
+      filling.copyIntoEmptyRange(part);
     }
-    requireApplied(copy.name());
-    boolean hasAllColumns = copy.columns().keySet().containsAll(ownColumns());
-    if (!hasAllColumns || !filling.hasArrived(span, db.count(copy, span))) {
-      throw target.unchanged("the server did not copy all of the new rows (see its log)");
+    awaitAndDescribe(copy.name());
+    boolean hasAllColumns = copy.columns().keySet().containsAll(columnsExceptHidden());
+    if (!hasAllColumns || !filling.copiedAllRows(span, db.count(copy, span))) {
+      throw target.abortedWrite("the server did not copy all of the new rows (see its log)");
     }
-    db.discard(name);
+    db.dropWithRecordedTypes(stagingName);
     return copy;
   }
 
-  private List<String> ownColumns() {
-    return table.columns().keySet().stream()
+  private List<String> columnsExceptHidden() {
+    return asFilled.columns().keySet().stream()
         .filter(column -> !column.equals(Numbering.COLUMN))
         .toList();
   }
@@ -292,29 +303,35 @@ final class Staging {
       throws SqlFailure, InterruptedException {
     target = rival;
     numbering = Numbering.NONE;
-    if (!finished.name().equals(name)) {
-      db.runUntilDone(() -> db.find(name).isPresent(), StagingTables.rename(finished.name(), name));
+    if (!finished.name().equals(stagingName)) {
+      db.runUntilDone(
+          () -> db.find(stagingName).isPresent(),
+          StagingTables.rename(finished.name(), stagingName));
     }
     // The rows will be copied by the names of all columns of the target, so add the missing ones.
     for (Map.Entry<String, String> column : rival.table().columns().entrySet()) {
       if (finished.columnType(column.getKey()).isEmpty()) {
         db.runRepeatable(
-            statement("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s ", name, column.getKey())
+            statement("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s ", stagingName, column.getKey())
                 + column.getValue());
       }
     }
-    db.requireApplied(name);
-    table = db.repeatIfRolledBack(identifier(name), () -> db.require(name));
+    db.requireApplied(stagingName);
+    asFilled = db.repeatIfServerCrashed(identifier(stagingName), () -> db.require(stagingName));
     return new NewRows(
-        name, List.of(), /* restamped= */ false, db.count(table, TimeRanges.all()), rows.cuts());
+        stagingName,
+        List.of(),
+        /* restamped= */ false,
+        db.count(asFilled, TimeRanges.all()),
+        rows.cuts());
   }
 
   private TableDescription dropHiddenColumn(String tableName)
       throws SqlFailure, InterruptedException {
-    setKeys(tableName, created.dedupKeys());
+    setKeys(tableName, asCreated.dedupKeys());
     db.runUntilDone(
-        () -> !requireApplied(tableName).columns().containsKey(Numbering.COLUMN),
+        () -> !awaitAndDescribe(tableName).columns().containsKey(Numbering.COLUMN),
         statement("ALTER TABLE %s DROP COLUMN %s", tableName, Numbering.COLUMN));
-    return requireApplied(tableName);
+    return awaitAndDescribe(tableName);
   }
 }

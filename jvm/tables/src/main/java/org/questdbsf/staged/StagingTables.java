@@ -29,10 +29,10 @@ import org.questdbsf.qwp.Names;
  * with the new rows gets the target's name. A claim is the write's lock, stored as a table. In a
  * takeover, another write renames the claim of a write that has died.
  *
- * @param table the target
+ * @param target the user's table
  * @param staging the table that receives the new rows
  */
-record StagingTables(String table, String staging) {
+record StagingTables(String target, String staging) {
   /**
    * The longest name of a target that is used uncut. Even at four bytes a character, it fits the
    * server's limit for a name together with the suffixes.
@@ -43,22 +43,37 @@ record StagingTables(String table, String staging) {
   private static final int RANDOM_DIGITS = 6;
   private static final int ID_DIGITS = 13;
 
+  private static final String ID = "[0-9a-f]{13}";
+
   /**
-   * What follows the prefix. Eight digits are an id of release 0.3.0 of this connector, or a date
-   * in a user's own table such as {@code t_staging_20240101}. Such tables are reported, but never
-   * touched.
+   * An id of release 0.3.0 of this connector, or a date in a user's own table such as {@code
+   * t_staging_20240101}. Such tables are reported, but never touched.
    */
+  private static final String LEGACY_ID = "[0-9a-f]{8}";
+
+  private static final String ROLE =
+      String.join(
+          "|",
+          "_old", // the target during a swap
+          "_copy", // the valid new rows
+          "_backup", // the old rows during a replacement in place
+          "_ready", // the claim
+          "_taken(_[0-9]+)?", // the claim during a takeover
+          "_kept", // the claim after a takeover
+          "_aside", // what the user moves away to finish a swap by hand
+          "_late_[0-9]+"); // a table that another writer created during a swap
+
+  /** What follows the prefix: an id and, except for the staging table itself, a role. */
   private static final Pattern SUFFIX =
-      Pattern.compile(
-          "([0-9a-f]{8}|[0-9a-f]{13})(_old|_copy|_backup|_ready|_taken(_[0-9]+)?|_kept|_aside|_late_[0-9]+)?");
+      Pattern.compile("(%s|%s)(%s)?".formatted(LEGACY_ID, ID, ROLE));
 
   /** A name that ends in an id of 0.3.0. The id must have a letter, so that no date matches. */
   private static final Pattern LEGACY_NAME = Pattern.compile(".*_(?![0-9]+$)[0-9a-f]{8}");
 
-  static StagingTables fresh(String table) {
+  static StagingTables fresh(String target) {
     return new StagingTables(
-        table,
-        withChecksum(prefix(table) + UUID.randomUUID().toString().substring(0, RANDOM_DIGITS)));
+        target,
+        withChecksum(prefix(target) + UUID.randomUUID().toString().substring(0, RANDOM_DIGITS)));
   }
 
   private static String withChecksum(String start) {
@@ -67,15 +82,18 @@ record StagingTables(String table, String staging) {
     return "%s%07x".formatted(start, checksum.getValue() >>> 4); // 28 bits are seven digits
   }
 
-  /** The writes that made any of these tables, which {@link #list} has found. */
-  static List<StagingTables> owners(String table, Collection<String> tables) {
-    int idStart = prefix(table).length();
+  /**
+   * The writes that made any of these tables, which {@link #listTargetAndTemporaryTables} has
+   * found.
+   */
+  static List<StagingTables> groupByWrite(String target, Collection<String> tables) {
+    int idStart = prefix(target).length();
     return tables.stream()
         .filter(name -> name.length() >= idStart + ID_DIGITS)
         .map(name -> name.substring(0, idStart + ID_DIGITS))
         .filter(name -> name.equals(withChecksum(name.substring(0, idStart + RANDOM_DIGITS))))
         .distinct()
-        .map(name -> new StagingTables(table, name))
+        .map(name -> new StagingTables(target, name))
         .toList();
   }
 
@@ -83,13 +101,13 @@ record StagingTables(String table, String staging) {
    * Finds a swap that release 0.3.0, whose ids had no checksum, seems to have left between its
    * renames.
    *
-   * @param ids the result of {@link #list}
+   * @param serverIdsByName the result of {@link #listTargetAndTemporaryTables}
    */
-  static Optional<StagingTables> legacySwap(String table, Map<String, Long> ids) {
-    return ids.keySet().stream()
+  static Optional<StagingTables> legacySwap(String target, Map<String, Long> serverIdsByName) {
+    return serverIdsByName.keySet().stream()
         .filter(LEGACY_NAME.asMatchPredicate())
-        .map(name -> new StagingTables(table, name))
-        .filter(names -> names.hasOlderTableAside(ids))
+        .map(name -> new StagingTables(target, name))
+        .filter(names -> names.oldTablePredatesStaging(serverIdsByName))
         .findAny();
   }
 
@@ -97,17 +115,17 @@ record StagingTables(String table, String staging) {
    * Whether {@link #old} exists and was created before the staging table, as a former target was.
    * The server's table ids ascend.
    */
-  private boolean hasOlderTableAside(Map<String, Long> ids) {
-    return ids.getOrDefault(old(), Long.MAX_VALUE) < ids.get(staging);
+  private boolean oldTablePredatesStaging(Map<String, Long> serverIdsByName) {
+    return serverIdsByName.getOrDefault(old(), Long.MAX_VALUE) < serverIdsByName.get(staging);
   }
 
   /** A long name is cut, and its hash keeps it apart from other names that begin alike. */
-  private static String prefix(String table) {
-    if (table.codePointCount(0, table.length()) <= NAME_CHARACTERS) {
-      return table + "_staging_";
+  private static String prefix(String target) {
+    if (target.codePointCount(0, target.length()) <= NAME_CHARACTERS) {
+      return target + "_staging_";
     }
-    String start = table.substring(0, table.offsetByCodePoints(0, CHARACTERS_BEFORE_HASH));
-    return "%s_%08x_staging_".formatted(start, Names.fold(table).hashCode());
+    String start = target.substring(0, target.offsetByCodePoints(0, CHARACTERS_BEFORE_HASH));
+    return "%s_%08x_staging_".formatted(start, Names.fold(target).hashCode());
   }
 
   /** The name that the table has from the first rename until it is dropped. */
@@ -123,12 +141,12 @@ record StagingTables(String table, String staging) {
     return staging + "_copy";
   }
 
-  /** The table that holds the write's {@link Claim}. */
+  /** The table that holds the write's {@link Claim}, which is stored once the rows are ready. */
   String claimTable() {
     return staging + "_ready";
   }
 
-  /** The name that the claim has now, if it is among these tables and not yet {@link #kept}. */
+  /** The name that the claim has now, if it is among these tables and not yet kept. */
   Optional<String> claimIn(Collection<String> tables) {
     return tables.stream()
         .filter(name -> name.equals(claimTable()) || name.startsWith(staging + "_taken"))
@@ -156,16 +174,21 @@ record StagingTables(String table, String staging) {
     return staging + "_backup";
   }
 
+  /** The tables that may hold old or new rows. */
+  List<String> dataTables() {
+    return List.of(old(), backup(), copy(), staging);
+  }
+
   /**
-   * The SQL for a staging table that gets no rows. It serves to test a host, or to log the
-   * transactions that show a DELETE to be alive.
+   * The SQL for a staging table that gets no rows. It serves to test a host, or to receive the
+   * heartbeats of a DELETE.
    */
   String createBare() {
     return statement("CREATE TABLE %s (ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY YEAR WAL", staging);
   }
 
   /** The claim's last name, if a takeover keeps the dead write's rows. */
-  String kept() {
+  String keptClaimTable() {
     return staging + "_kept";
   }
 
@@ -178,34 +201,35 @@ record StagingTables(String table, String staging) {
    * The server's ids of a table and of the tables of all its staged writes, by case-insensitive
    * name.
    */
-  static Map<String, Long> list(SqlOverHttp sql, Endpoint host, String table)
-      throws SqlFailure, InterruptedException {
-    String prefix = prefix(table);
+  static Map<String, Long> listTargetAndTemporaryTables(
+      SqlOverHttp sql, Endpoint host, String target) throws SqlFailure, InterruptedException {
+    String prefix = prefix(target);
     String query =
         ("SELECT table_name, id FROM tables() WHERE lower(table_name) = lower(%s)"
                 + " OR starts_with(lower(table_name), lower(%s))")
-            .formatted(literal(table), literal(prefix));
-    Map<String, Long> ids = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+            .formatted(literal(target), literal(prefix));
+    Map<String, Long> serverIdsByName = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     for (List<Object> row : sql.query(host, query).rows()) {
       String name = (String) row.get(0);
       String suffix = name.substring(Math.min(prefix.length(), name.length()));
-      if (name.equalsIgnoreCase(table) || SUFFIX.matcher(suffix).matches()) {
-        ids.put(name, (Long) row.get(1));
+      if (name.equalsIgnoreCase(target) || SUFFIX.matcher(suffix).matches()) {
+        serverIdsByName.put(name, (Long) row.get(1));
       }
     }
-    return ids;
+    return serverIdsByName;
   }
 
   /**
-   * Tells the user how to finish a swap. Nobody knows what the tables will be when the statements
-   * run, or how often the statements will run. So nothing is dropped, and the last rename undoes
-   * the first if there was no staging table to take the name.
+   * Tells the user how to finish a swap. The user may run the statements late or twice, so they
+   * drop nothing. If the second rename fails, the third undoes the first; otherwise the third fails
+   * harmlessly.
    */
   String howToFinish(String newRowsTable) {
     String aside = staging + "_aside";
     return ("To finish, run each of these statements, even if one fails. They drop nothing, and"
             + " whatever has the table's name is kept as '%s': %s; %s; %s;")
-        .formatted(aside, rename(table, aside), rename(newRowsTable, table), rename(aside, table));
+        .formatted(
+            aside, rename(target, aside), rename(newRowsTable, target), rename(aside, target));
   }
 
   static String rename(String from, String to) {

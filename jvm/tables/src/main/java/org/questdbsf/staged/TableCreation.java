@@ -30,11 +30,8 @@ import org.slf4j.Logger;
  *
  * <p>The rest of this class deals with a rival: another writer that creates the same table at the
  * same time. {@link #await} waits for a rival that has started earlier. If a rival takes the name
- * first, {@link Rival} says what happens, and {@code misfit} whether its table can take the rows.
- *
- * <p>Two kinds of write create their table before the rows instead: a dynamic overwrite, so that
- * several jobs can bring their days at once, and a {@code saveAsTable} that buffers rows on disk,
- * because those may arrive after the job.
+ * first, {@link IfNameTaken} says what happens, and {@code whyIncompatible} whether its table can
+ * take the rows.
  */
 public final class TableCreation {
   private static final Logger LOG = EscapingLogger.of(TableCreation.class);
@@ -42,21 +39,87 @@ public final class TableCreation {
   private static final Set<String> TEXTS = Set.of("VARCHAR", "STRING", "SYMBOL");
 
   /** What a write does if another writer creates its table first. */
-  public enum Rival {
-    /** The write fails. */
-    FAILS_IT,
+  public enum IfNameTaken {
+    FAIL,
     /** The write adds nothing, as IF NOT EXISTS asks. */
-    IS_LEFT_ALONE,
-    /** The write appends its rows to the rival's table. */
-    GETS_THE_ROWS,
-    /** The write overwrites the rival's table. */
-    LOSES_ITS_ROWS
+    SKIP,
+    APPEND,
+    OVERWRITE
   }
 
   private TableCreation() {}
 
+  /**
+   * Renames the finished table. Returns false, and changes nothing, if the name is taken by now.
+   *
+   * @param cleanupPolicy set to keep the finished table if the outcome is unknown
+   * @throws SqlFailure only if the table was not renamed
+   * @throws SfException OUTCOME_UNKNOWN if it may have been renamed
+   */
+  static boolean commit(
+      StagingSql db, TableDescription finished, String table, CleanupPolicy cleanupPolicy)
+      throws SqlFailure, InterruptedException {
+    AtomicBoolean answerWasLost = new AtomicBoolean();
+    // Runs only after a lost answer. The rename is sent again unless the id shows that it worked.
+    SqlOverHttp.Statements<Boolean> isRenamed =
+        () -> {
+          answerWasLost.set(true);
+          return db.find(table).filter(now -> now.id() == finished.id()).isPresent();
+        };
+    boolean gotName = true;
+    try {
+      db.runUntilDone(isRenamed, StagingTables.rename(finished.name(), table));
+    } catch (SqlFailure e) {
+      if (answerWasLost.get()) {
+        gotName = resolveLostRename(db, finished, table, cleanupPolicy, e);
+      } else if (db.find(table).isPresent()) {
+        gotName = false;
+      } else {
+        throw e;
+      }
+    }
+    if (gotName) {
+      RecordedTypes.renameTable(db.server(), finished, table);
+    }
+    return gotName;
+  }
+
+  /**
+   * Returns true if the finished table has the name, and false if a rival has it instead. Throws
+   * otherwise: while the name is free, the rename may still be on its way.
+   */
+  private static boolean resolveLostRename(
+      StagingSql db,
+      TableDescription finished,
+      String table,
+      CleanupPolicy cleanupPolicy,
+      SqlFailure failure)
+      throws InterruptedException {
+    try {
+      Map<String, Long> ids =
+          StagingTables.listTargetAndTemporaryTables(db.withShortRetries().sql(), db.host(), table);
+      if (Objects.equals(ids.get(table), finished.id())) {
+        return true;
+      }
+      if (ids.containsKey(table) && ids.containsKey(finished.name())) {
+        return false;
+      }
+    } catch (SqlFailure e) {
+      LOG.debug("Cannot tell which table has the name '{}'.", table, e);
+    }
+    cleanupPolicy.set(CleanupPolicy.Kind.KEEP_TABLES);
+    throw new SfException(
+        ErrorCode.OUTCOME_UNKNOWN,
+        ("it is unknown whether table '%s' was created, because the answer to the last step was"
+                + " lost (%s). All new rows are either in that table, or still in table '%s'. In"
+                + " the second case, drop the latter and run the write again.")
+            .formatted(table, failure.describe(), finished.name()),
+        failure);
+  }
+
   /** Why another writer's table cannot take the finished rows unchanged; empty if it can. */
-  static Optional<String> misfit(StagingSql db, TableDescription finished, TableDescription rival)
+  static Optional<String> whyIncompatible(
+      StagingSql db, TableDescription finished, TableDescription rival)
       throws SqlFailure, InterruptedException {
     if (rival.kind() != TableDescription.Kind.TABLE || !rival.walEnabled()) {
       return Optional.of("it is no table with a write-ahead log");
@@ -110,71 +173,9 @@ public final class TableCreation {
   }
 
   /**
-   * Renames the finished table. Returns false, and changes nothing, if the name is taken by now.
-   *
-   * @param remains is told to keep the finished table if the outcome is unknown
-   * @throws SqlFailure only if the table was not renamed
-   * @throws SfException OUTCOME_UNKNOWN if it may have been renamed
-   */
-  static boolean commit(StagingSql db, TableDescription finished, String table, Remains remains)
-      throws SqlFailure, InterruptedException {
-    AtomicBoolean answerWasLost = new AtomicBoolean();
-    // Runs only after a lost answer. The rename is sent again unless the id shows that it worked.
-    SqlOverHttp.Statements<Boolean> isRenamed =
-        () -> {
-          answerWasLost.set(true);
-          return db.find(table).filter(now -> now.id() == finished.id()).isPresent();
-        };
-    boolean gotName = true;
-    try {
-      db.runUntilDone(isRenamed, StagingTables.rename(finished.name(), table));
-    } catch (SqlFailure e) {
-      if (answerWasLost.get()) {
-        gotName = resolveLostRename(db, finished, table, remains, e);
-      } else if (db.find(table).isPresent()) {
-        gotName = false;
-      } else {
-        throw e;
-      }
-    }
-    if (gotName) {
-      RecordedTypes.renameTable(db.server(), finished, table);
-    }
-    return gotName;
-  }
-
-  /**
-   * Returns true if the finished table has the name, and false if a rival has it instead. Throws
-   * otherwise: while the name is free, the rename may still be on its way.
-   */
-  private static boolean resolveLostRename(
-      StagingSql db, TableDescription finished, String table, Remains remains, SqlFailure failure)
-      throws InterruptedException {
-    try {
-      Map<String, Long> ids = StagingTables.list(db.briefly().sql(), db.host(), table);
-      if (Objects.equals(ids.get(table), finished.id())) {
-        return true;
-      }
-      if (ids.containsKey(table) && ids.containsKey(finished.name())) {
-        return false;
-      }
-    } catch (SqlFailure e) {
-      LOG.debug("Cannot tell which table has the name '{}'.", table, e);
-    }
-    remains.set(Remains.Kind.KEEP_TABLES);
-    throw new SfException(
-        ErrorCode.OUTCOME_UNKNOWN,
-        ("it is unknown whether table '%s' was created, because the answer to the last step was"
-                + " lost (%s). All new rows are either in that table, or still in table '%s'. In"
-                + " the second case, drop the latter and run the write again.")
-            .formatted(table, failure.describe(), finished.name()),
-        failure);
-  }
-
-  /**
    * Waits, for a bounded time, while another statement is creating a table. Spark's {@code
-   * saveAsTable} chooses between an append and a creation by whether the table exists, and does not
-   * tell the connector which the user allows. After the wait, Spark can make that choice itself.
+   * saveAsTable} asks to create a missing table without passing on the save mode. Once the rival's
+   * table exists, Spark applies that mode itself.
    *
    * <p>A live statement regularly logs a transaction in its staging table, as a heartbeat. The wait
    * ends when the table exists, no staging table is left, or all heartbeats have stopped.
@@ -185,21 +186,23 @@ public final class TableCreation {
       throws SqlFailure, InterruptedException {
     StagingSql db = new StagingSql(sql, host, ServerTables.TIMEOUT_MILLIS);
     Map<StagingTables, Long> transactionsSeen = new HashMap<>();
-    Wait silence = db.poll().atMost(Heartbeat.SILENCE_MILLIS);
-    for (Wait wait = db.poll(); !silence.isOver() && !wait.isOver(); wait.pause()) {
-      Set<String> tables = StagingTables.list(sql, host, table).keySet();
+    Wait heartbeatTimeout = db.newWait().atMost(Heartbeat.SILENCE_MILLIS);
+    for (Wait overallTimeout = db.newWait();
+        !heartbeatTimeout.isOver() && !overallTimeout.isOver();
+        overallTimeout.pause()) {
+      Set<String> tables = StagingTables.listTargetAndTemporaryTables(sql, host, table).keySet();
       if (tables.isEmpty() || tables.contains(table)) {
         break;
       }
       if (transactionsSeen.isEmpty()) {
         LOG.info("Waiting for another statement that may be creating table '{}'.", table);
       }
-      List<StagingTables> others = StagingTables.owners(table, tables);
+      List<StagingTables> others = StagingTables.groupByWrite(table, tables);
       for (StagingTables other : others) {
-        Long now = db.logged(other.staging());
-        Long before = transactionsSeen.put(other, now);
-        if (!now.equals(before)) { // a new write, or a heartbeat
-          silence.extend();
+        Long transactions = db.transactionCount(other.staging());
+        Long previousTransactions = transactionsSeen.put(other, transactions);
+        if (!transactions.equals(previousTransactions)) { // a new write, or a heartbeat
+          heartbeatTimeout.extend();
         }
       }
       if (others.isEmpty()) {

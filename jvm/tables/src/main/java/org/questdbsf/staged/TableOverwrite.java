@@ -16,7 +16,7 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.staged.TableSwap.Party;
+import org.questdbsf.staged.TableSwap.SwapSide;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 import org.slf4j.Logger;
@@ -36,17 +36,17 @@ import org.slf4j.Logger;
 public final class TableOverwrite {
   private static final Logger LOG = EscapingLogger.of(TableOverwrite.class);
 
-  /** A live overwrite is past its renames within this time. */
+  /** A running overwrite finishes both renames within this time. */
   private static final long SWAP_MILLIS = 2_000;
 
   /** A replaced table that has changed since the last check, and so must get its name back. */
-  private record Changed(Party table, String how) {}
+  private record Changed(SwapSide table, String how) {}
 
   private final TargetTable target;
-  private final ReadRows read; // what the job has read from the target itself
+  private final LostUpdateCheck lostUpdateCheck;
   private final StagingTables names;
-  private final Consumer<String> notes; // takes warnings for the user
-  private final Remains remains; // which temporary tables the cleanup must keep after a failure
+  private final Consumer<String> warnings;
+  private final CleanupPolicy cleanupPolicy;
 
   /** {@link #commit} replaces this by a copy that gives up sooner in an outage. */
   private StagingSql db;
@@ -57,10 +57,10 @@ public final class TableOverwrite {
   TableOverwrite(CommitContext context) {
     this.db = context.db();
     this.target = context.target();
-    this.read = context.read();
+    this.lostUpdateCheck = context.lostUpdateCheck();
     this.names = context.names();
-    this.notes = context.notes();
-    this.remains = context.remains();
+    this.warnings = context.notes();
+    this.cleanupPolicy = context.cleanupPolicy();
   }
 
   /**
@@ -75,7 +75,7 @@ public final class TableOverwrite {
   public static boolean recover(SqlOverHttp sql, Endpoint host, String table)
       throws SqlFailure, InterruptedException {
     for (long waited = 0; ; waited += StagingSql.POLL_MILLIS) {
-      Map<String, Long> ids = StagingTables.list(sql, host, table);
+      Map<String, Long> ids = StagingTables.listTargetAndTemporaryTables(sql, host, table);
       Set<String> tables = ids.keySet();
       boolean exists = tables.remove(table); // leaves only the temporary tables
       // The names that release 0.3.0 gave its tables could be a user's own, so those are never
@@ -85,7 +85,7 @@ public final class TableOverwrite {
         throw undecided(legacySwap.get(), tables);
       }
       List<StagingTables> stopped =
-          StagingTables.owners(table, tables).stream()
+          StagingTables.groupByWrite(table, tables).stream()
               .filter(names -> isBetweenRenames(names, tables))
               .toList();
       if (stopped.isEmpty()) {
@@ -112,6 +112,7 @@ public final class TableOverwrite {
   }
 
   private static boolean isBetweenRenames(StagingTables names, Set<String> tables) {
+    // The new rows are in the staging table, or in its filtered copy.
     boolean newRowsWait = tables.contains(names.staging()) || tables.contains(names.copy());
     return tables.contains(names.old()) && newRowsWait;
   }
@@ -124,7 +125,7 @@ public final class TableOverwrite {
              + " table of that name may be one that the server created for another writer. The old"
              + " rows and the definition are in table '%s', and that overwrite's rows in '%s';"
              + " these tables are left: %s. If the table is as you want it, drop them. %s")
-            .formatted(names.table(), names.old(), fresh, left, names.howToFinish(fresh)));
+            .formatted(names.target(), names.old(), fresh, left, names.howToFinish(fresh)));
   }
 
   /** Dropping the old table would delete its detached partitions from disk. */
@@ -165,34 +166,35 @@ public final class TableOverwrite {
       throws SqlFailure, InterruptedException {
     staging = finished.name();
     // The Spark types that the connector stores for the columns must follow the new name.
-    RecordedTypes.renameTable(db.server(), finished, names.table());
-    target.requireSame();
-    read.requireSame(TimeRanges.all());
-    db = db.briefly();
+    RecordedTypes.renameTable(db.server(), finished, names.target());
+    target.requireSameDefinition();
+    lostUpdateCheck.requireUnchanged(TimeRanges.all());
+    db = db.withShortRetries();
     TableSwap swap = new TableSwap(db.sql(), db.host(), names);
-    Party fresh = new Party(staging, finished.id());
+    // Each side has the name under which it is parked while the other side is the target.
+    SwapSide fresh = new SwapSide(staging, finished.id());
     // From here on, the write's tables may be the only tables that have the rows.
-    remains.set(Remains.Kind.KEEP_TABLES);
+    cleanupPolicy.set(CleanupPolicy.Kind.KEEP_TABLES);
     try {
-      exchange(swap, new Party(names.old(), target.table().id()), fresh);
+      exchange(swap, new SwapSide(names.old(), target.table().id()), fresh);
       Optional<Changed> changed = dropUnlessChanged(names.old());
       if (changed.isPresent()) {
-        exchange(swap, fresh, changed.get().table);
-        throw target.unchanged(
+        exchange(swap, fresh, changed.get().table); // swap back
+        throw target.abortedWrite(
             "%s. The new rows, and any that others wrote just now, are in table '%s'"
                 .formatted(changed.get().how, staging));
       }
-      remains.set(Remains.Kind.DROP_ALL);
+      cleanupPolicy.set(CleanupPolicy.Kind.DROP_TEMPORARY_TABLES);
     } finally {
       swap.lateTables().forEach(this::settleLateTable);
       if (swap.mayHaveRenamed()) {
         afterRename.run();
       }
     }
-    LOG.info("Table '{}' was overwritten on {}", names.table(), db.host());
+    LOG.info("Table '{}' was overwritten on {}", names.target(), db.host());
   }
 
-  private void exchange(TableSwap swap, Party outgoing, Party incoming)
+  private void exchange(TableSwap swap, SwapSide outgoing, SwapSide incoming)
       throws InterruptedException {
     try {
       swap.exchange(outgoing, incoming);
@@ -206,8 +208,9 @@ public final class TableOverwrite {
     }
   }
 
-  /** Takes a failed exchange back. Returns whether that has left the name with the old rows. */
-  private boolean undo(TableSwap swap, Party outgoing, Party incoming) throws InterruptedException {
+  /** Takes a failed exchange back. Returns whether the target has its old rows again. */
+  private boolean undo(TableSwap swap, SwapSide outgoing, SwapSide incoming)
+      throws InterruptedException {
     boolean undone = swap.undo(outgoing, incoming);
     // If the failed exchange was itself the swap back, undoing it leaves the new rows in place.
     return undone && incoming.name().equals(staging);
@@ -226,7 +229,7 @@ public final class TableOverwrite {
             : ". Rows of other writers may be in tables whose names begin with '%s'"
                 .formatted(staging + "_late");
     return "the last step of overwriting table '%s' failed on %s: %s. %s%s. %s"
-        .formatted(names.table(), db.host(), why, where, late, names.howToFinish(staging));
+        .formatted(names.target(), db.host(), why, where, late, names.howToFinish(staging));
   }
 
   /**
@@ -243,10 +246,10 @@ public final class TableOverwrite {
               ? describeChange(now)
               : Optional.of("a partition was detached meanwhile");
       if (change.isPresent()) {
-        return Optional.of(new Changed(new Party(old, now.id()), change.get()));
+        return Optional.of(new Changed(new SwapSide(old, now.id()), change.get()));
       }
       // After a crash, the new rows show only when they are replayed.
-      boolean showsNewRows = db.awaitApplied(names.table());
+      boolean showsNewRows = db.awaitApplied(names.target());
       if (showsAllChanges && showsNewRows) {
         dropChecked(old);
       } else {
@@ -260,20 +263,20 @@ public final class TableOverwrite {
   }
 
   private void warnOfUnchecked(String old, String why) {
-    notes.accept(
+    warnings.accept(
         ("Table '%s' was overwritten, but the result could not be checked (%s). So the old table is"
                 + " kept as '%s'. Before you drop it, make sure that the new rows show, and that it"
                 + " has no detached partition and no last change by another writer that you need."
                 + " The next overwrite may drop it.")
-            .formatted(names.table(), why, old));
+            .formatted(names.target(), why, old));
   }
 
   private void dropChecked(String old) {
     try {
-      db.discard(old);
+      db.dropWithRecordedTypes(old);
     } catch (SqlFailure | InterruptedException | SfException e) {
       StagingSql.keepInterrupt(e);
-      notes.accept("The old rows may still be in table '%s' (%s); drop it.".formatted(old, e));
+      warnings.accept("The old rows may still be in table '%s' (%s); drop it.".formatted(old, e));
     }
   }
 
@@ -282,7 +285,9 @@ public final class TableOverwrite {
     if (target.isAltered(now)) {
       return Optional.of(TargetTable.ALTERED);
     }
-    return read.wasWritten(now.name()) ? Optional.of(ReadRows.WRITTEN) : Optional.empty();
+    return lostUpdateCheck.wasWritten(now.name())
+        ? Optional.of(LostUpdateCheck.CHANGED_SINCE_READ)
+        : Optional.empty();
   }
 
   /**
@@ -303,9 +308,9 @@ public final class TableOverwrite {
       StagingSql.keepInterrupt(e);
       LOG.debug("Cannot tell whether table '{}' is empty.", late, e);
     }
-    notes.accept(
+    warnings.accept(
         ("Rows that another writer sent to table '%s' during the swap are in table '%s'. Copy them"
                 + " with INSERT INTO ... SELECT if you need them, and drop that table.")
-            .formatted(names.table(), late));
+            .formatted(names.target(), late));
   }
 }

@@ -43,13 +43,13 @@ final class TableSwap {
    * One of the two tables: its name while the other one has the contested name, and its id, which
    * renames do not change.
    */
-  record Party(String name, long id) {}
+  record SwapSide(String name, long id) {}
 
   /**
-   * Moves {@code outgoing}, which has the contested name {@code names.table()}, to its own name,
+   * Moves {@code outgoing}, which has the contested name {@code names.target()}, to its own name,
    * and gives the contested name to {@code incoming}.
    */
-  void exchange(Party outgoing, Party incoming) throws SqlFailure, InterruptedException {
+  void exchange(SwapSide outgoing, SwapSide incoming) throws SqlFailure, InterruptedException {
     moveAside(outgoing);
     mayHaveRenamed = true;
     install(incoming, outgoing, /* undoing= */ false);
@@ -58,7 +58,7 @@ final class TableSwap {
   /**
    * After a failed exchange, gives the name back. Returns whether {@code outgoing} has the name.
    */
-  boolean undo(Party outgoing, Party incoming) throws InterruptedException {
+  boolean undo(SwapSide outgoing, SwapSide incoming) throws InterruptedException {
     try {
       return install(outgoing, incoming, /* undoing= */ true);
     } catch (SqlFailure e) {
@@ -76,10 +76,10 @@ final class TableSwap {
     return IntStream.rangeClosed(1, lateTables).mapToObj(names::late).toList();
   }
 
-  private void moveAside(Party outgoing) throws SqlFailure, InterruptedException {
+  private void moveAside(SwapSide outgoing) throws SqlFailure, InterruptedException {
     for (int attempt = 1; ; attempt++) {
       try {
-        rename(names.table(), outgoing.name());
+        rename(names.target(), outgoing.name());
         return;
       } catch (InterruptedException e) {
         mayHaveRenamed = true;
@@ -102,19 +102,19 @@ final class TableSwap {
    * @return false if an undo finds that the exchange has succeeded after all, in which case {@code
    *     displaced} keeps the name
    */
-  private boolean install(Party incoming, Party displaced, boolean undoing)
+  private boolean install(SwapSide incoming, SwapSide displaced, boolean undoing)
       throws SqlFailure, InterruptedException {
     int attempt = 0;
     while (true) {
       try {
-        rename(incoming.name(), names.table());
+        rename(incoming.name(), names.target());
         return true;
       } catch (SqlFailure e) {
         Map<String, Long> ids = list();
-        if (isAt(ids, names.table(), incoming)) {
+        if (isAt(ids, names.target(), incoming)) {
           return true;
         }
-        if (undoing && isAt(ids, names.table(), displaced)) {
+        if (undoing && isAt(ids, names.target(), displaced)) {
           return false;
         }
         // If the old table is no longer where this write put it, another write has found this one
@@ -126,7 +126,7 @@ final class TableSwap {
         }
         // Move a late table away, and retry at once. If none is listed, pause and retry: the server
         // reserves the name of a new table before it lists the table.
-        boolean freedName = ids.containsKey(names.table()) && moveLateTable();
+        boolean freedName = ids.containsKey(names.target()) && moveLateTable();
         if (!freedName) {
           attempt++;
           pauseOrThrow(attempt, e);
@@ -140,7 +140,7 @@ final class TableSwap {
     lateTables++;
     String name = names.late(lateTables);
     try {
-      rename(names.table(), name);
+      rename(names.target(), name);
       return true;
     } catch (SqlFailure e) {
       boolean moved = list().containsKey(name);
@@ -151,7 +151,7 @@ final class TableSwap {
     }
   }
 
-  private static boolean isAt(Map<String, Long> ids, String name, Party table) {
+  private static boolean isAt(Map<String, Long> ids, String name, SwapSide table) {
     return Objects.equals(ids.get(name), table.id());
   }
 
@@ -167,6 +167,6 @@ final class TableSwap {
   }
 
   private Map<String, Long> list() throws SqlFailure, InterruptedException {
-    return StagingTables.list(sql, host, names.table());
+    return StagingTables.listTargetAndTemporaryTables(sql, host, names.target());
   }
 }

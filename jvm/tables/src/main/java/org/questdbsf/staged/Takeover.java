@@ -9,61 +9,73 @@ import org.questdbsf.staged.server.Views;
 import org.slf4j.Logger;
 
 /**
- * Finishes the work of a staged write that has died. Such a write collects its rows in a temporary
- * staging table, and then moves them to the user's table, the target. It may have died after
- * dropping the old rows of its times, which are ranges of the designated timestamp.
+ * Finishes the work of a staged write that has died. Such a write changes the user's table, the
+ * target, in these steps, and may have died after any of them:
  *
- * <p>Its claim is a small table that locks those times and describes the change. The takeover
- * renames the claim first, so that the server refuses the write's inserts if it has only stalled.
- * At the end the claim is dropped, or renamed to "kept" if the user may still need the staged rows.
+ * <ol>
+ *   <li>It collects its rows in a temporary staging table.
+ *   <li>It creates a claim: a small table that locks time ranges and describes the change.
+ *   <li>To replace rows in place, it may copy the old rows to a backup table. It then marks the
+ *       claim as begun, and removes them.
+ *   <li>It copies the new rows to the target, or renames the staging table into place.
+ *   <li>It refreshes the target's materialized views.
+ * </ol>
  *
- * @param heartbeats has found the write dead, because its regular transactions, or beats, stopped
- * @param other the names of the dead write's tables, and of the target
+ * <p>The takeover renames the claim first. Each insert reads the claim's table by name, so the
+ * server then refuses the inserts of a write that has only stalled.
+ *
+ * @param heartbeats the watch that found the write dead
+ * @param deadWrite the names of the dead write's tables, and of the target
  */
-record Takeover(StagingSql db, HeartbeatWatch heartbeats, StagingTables other) {
+record Takeover(StagingSql db, HeartbeatWatch heartbeats, StagingTables deadWrite) {
+  // All recovery logs under one name.
   private static final Logger LOG = EscapingLogger.of(Leftovers.class);
 
   /** What has become of the claim. */
   enum Outcome {
-    /** The claim lost its name before this takeover's rename was confirmed. */
+    /** Someone else renamed or dropped the claim first, or our rename was not confirmed. */
     MISSED,
     DROPPED,
+    /** The claim was renamed to "kept", because the user may still need the staged rows. */
     KEPT
   }
 
   /** Takes the claim from a dead write, finishes that write, and then drops or keeps the claim. */
   Outcome run(String claimTable) throws SqlFailure, InterruptedException {
-    String taken = other.nextClaimName(claimTable);
+    String renamedClaim = deadWrite.nextClaimName(claimTable);
     // Running inserts read the claim's table, which cannot be renamed meanwhile.
-    db.awaitInsertsFrom(other.staging());
-    boolean wonTakeover = tryRename(claimTable, taken);
+    db.awaitInsertsFrom(deadWrite.staging());
+    boolean wonTakeover = tryRename(claimTable, renamedClaim);
     if (!wonTakeover) {
       return Outcome.MISSED;
     }
-    boolean hasWoken = heartbeats.hasBeaten(other);
+    boolean hasWoken = heartbeats.hasBeaten(deadWrite);
     // Beat on the dead write's behalf, so that no third write takes the claim from this one.
     Heartbeat heartbeat = new Heartbeat();
-    heartbeat.start(db, other.staging());
+    heartbeat.start(db, deadWrite.staging());
     try {
       if (hasWoken) {
-        // The write had only stalled. Its new beat allows it to drop partitions until a deadline,
-        // which passes within this time.
+        // The write is alive after all. Each beat lets it drop partitions for less than
+        // SILENCE_MILLIS, so wait that out.
         db.clock().sleep(Heartbeat.SILENCE_MILLIS);
       }
-      db.awaitInsertsFrom(other.staging());
-      Claim claim = Claim.load(db, taken, other.staging()).orElse(null);
-      boolean removes = claim != null && claim.removes();
-      if (removes) {
-        finish(claim, taken);
+      // It may have begun another insert just before the rename.
+      db.awaitInsertsFrom(deadWrite.staging());
+      // Null if the claim's table is gone, or a server's crash has left it empty.
+      Claim claim = Claim.load(db, renamedClaim, deadWrite.staging()).orElse(null);
+      boolean isReplacement = claim != null && claim.removesRows();
+      if (isReplacement) {
+        finish(claim, renamedClaim);
       }
       // A replacement that never began, or had no new rows, owes the target nothing. An append's
       // claim is always kept, because its outcome is unknown, and a rerun could double its rows.
-      boolean tableLacksNoRow = removes && (!claim.begun() || claim.rows().count() == 0);
-      if (tableLacksNoRow) {
-        db.drop(taken);
+      boolean nothingToRestore = isReplacement && (!claim.begun() || claim.rows().count() == 0);
+      if (nothingToRestore) {
+        db.drop(renamedClaim);
         return Outcome.DROPPED;
       }
-      tryRename(taken, other.kept());
+      // Leftovers drops a kept claim later if it is empty, or its staging table is gone.
+      tryRename(renamedClaim, deadWrite.keptClaimTable());
       return Outcome.KEPT;
     } finally {
       heartbeat.stop();
@@ -74,48 +86,50 @@ record Takeover(StagingSql db, HeartbeatWatch heartbeats, StagingTables other) {
    * Inserts the rows of a dead write into the times which that write has left empty. Nothing is
    * removed, because other writers may have written there since.
    */
-  private void finish(Claim claim, String taken) throws SqlFailure, InterruptedException {
-    TableDescription table = db.find(other.table()).orElse(null);
+  private void finish(Claim claim, String renamedClaim) throws SqlFailure, InterruptedException {
+    TableDescription table = db.find(deadWrite.target()).orElse(null);
     if (table == null) {
       return;
     }
     if (claim.begun()) {
       // After a server's crash, both tables may still be replaying their logs.
-      db.awaitApplied(other.staging());
+      db.awaitApplied(deadWrite.staging());
       db.awaitApplied(table.name());
       table = db.findAfterReplay(table.name()).orElse(table);
     }
     boolean isSameTable = claim.identity().equals(table.identity());
     if (claim.begun() && isSameTable && canFill(table, claim.rows())) {
-      refill(claim, table, taken);
+      restoreAndCleanUp(claim, table, renamedClaim);
     }
     // Refresh the materialized views, as the dead write would have. The target is another table if
     // that write got as far as renaming its staging table into place.
     boolean changed = claim.begun() || !isSameTable;
     if (changed || !claim.views().isEmpty()) {
+      TimeRanges timesToRefresh = changed ? claim.times() : TimeRanges.none();
       new Views(db, table.name(), text -> LOG.warn("{}", text))
-          .revive(claim.views(), changed ? claim.times() : TimeRanges.none(), claim.change());
+          .refreshAfterCrash(claim.views(), timesToRefresh, claim.change());
     }
   }
 
-  /** Copies the missing rows, and drops the dead write's rows if all are known to have arrived. */
-  private void refill(Claim claim, TableDescription table, String taken)
+  /** Copies the missing rows. Drops the staging and backup tables if all surely have arrived. */
+  private void restoreAndCleanUp(Claim claim, TableDescription table, String renamedClaim)
       throws SqlFailure, InterruptedException {
-    RowCopy copy = new RowCopy(db, claim.rows(), table, taken);
-    long present = db.count(table, claim.times());
-    boolean removalMayHaveRun = present == 0 || present != claim.before();
+    RowCopy copy = new RowCopy(db, claim.rows(), table, renamedClaim);
+    long rowsNow = db.count(table, claim.times());
+    // An unchanged count, other than 0, is taken to mean that the old rows are still there.
+    boolean removalMayHaveRun = rowsNow == 0 || rowsNow != claim.rowCountBefore();
     if (removalMayHaveRun) {
-      fill(copy, claim.times());
+      fillEmptyRanges(copy, claim.times());
     }
-    if (present != 0) {
+    if (rowsNow != 0) {
       return; // a count could not tell the new rows from those that were there
     }
     boolean isApplied = db.awaitApplied(table.name());
     boolean isRefilled =
-        isApplied && copy.hasArrived(claim.times(), db.count(table, claim.times()));
+        isApplied && copy.copiedAllRows(claim.times(), db.count(table, claim.times()));
     if (isRefilled) {
-      db.discard(other.backup());
-      db.discard(other.staging());
+      db.dropWithRecordedTypes(deadWrite.backup());
+      db.dropWithRecordedTypes(deadWrite.staging());
     }
   }
 
@@ -125,18 +139,19 @@ record Takeover(StagingSql db, HeartbeatWatch heartbeats, StagingTables other) {
         db.findAfterReplay(rows.staging())
             .filter(staging -> staging.keepsColumnsOf(table))
             .isPresent();
-    return hasAllColumns && rows.areStaged(db, table);
+    return hasAllColumns && rows.areAllStillStaged(db, table);
   }
 
-  private void fill(RowCopy copy, TimeRanges times) throws SqlFailure, InterruptedException {
-    TableDescription table = copy.into();
+  private void fillEmptyRanges(RowCopy copy, TimeRanges times)
+      throws SqlFailure, InterruptedException {
+    TableDescription table = copy.destination();
     for (TimeRanges part : copy.rows().parts(times)) {
       if (db.count(table, part) == 0) {
         LOG.warn(
             "An earlier write left table '{}' without rows {}; its new rows are inserted now.",
             table.name(),
             part);
-        copy.fill(part);
+        copy.copyIntoEmptyRange(part);
       }
     }
   }
@@ -144,7 +159,7 @@ record Takeover(StagingSql db, HeartbeatWatch heartbeats, StagingTables other) {
   /** Renames a claim's table. Of several writes that try this, only one write gets true. */
   private boolean tryRename(String claim, String to) throws SqlFailure, InterruptedException {
     try {
-      db.rows(StagingTables.rename(claim, to));
+      db.rows(StagingTables.rename(claim, to)); // not sent again if the answer is lost
       return true;
     } catch (SqlFailure e) {
       db.clock().sleep(StagingSql.POLL_MILLIS); // another write's rename may hold the table

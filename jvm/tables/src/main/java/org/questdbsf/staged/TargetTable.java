@@ -50,10 +50,9 @@ final class TargetTable {
     String name = db.require(given).name();
     // The temporary table is made by CREATE TABLE (LIKE ...), which does not see an ALTER that is
     // still in the write-ahead log. Waiting for the log needs only the name.
-    TargetTable nameOnly = absent(db, name);
+    TargetTable nameOnly = new TargetTable(db, name, /* table= */ null);
     nameOnly.requireApplied();
-    // Repeat the lookup if the server was replaying that log after a crash.
-    return db.repeatIfRolledBack(
+    return db.repeatIfServerCrashed(
         Sql.identifier(name), () -> new TargetTable(db, name, db.require(name)));
   }
 
@@ -76,19 +75,19 @@ final class TargetTable {
   }
 
   /** Whether the table keeps the first row of each key, and not the last. */
-  boolean skipsKeys() {
+  boolean keepsFirstRowPerKey() {
     return ServerTables.skipsKeys(ddl);
   }
 
   /** Whether a new row is known to replace an old row with the same keys. */
-  boolean upserts() {
-    return !table.dedupKeys().isEmpty() && !ddl.isEmpty() && !skipsKeys();
+  boolean supportsUpsert() {
+    return !table.dedupKeys().isEmpty() && !ddl.isEmpty() && !keepsFirstRowPerKey();
   }
 
   /** What would be lost if another table took the name of this one, as phrases for a warning. */
-  List<String> belongings() throws SqlFailure, InterruptedException {
+  List<String> lostOnSwap() throws SqlFailure, InterruptedException {
     List<String> found = new ArrayList<>();
-    if (db.release().mayHavePolicies()) { // the server may be QuestDB Enterprise
+    if (db.mayBeEnterprise()) {
       found.add("its grants");
     }
     String clauses = ddl.substring(ddl.indexOf("\n)") + 1); // after the columns and their names
@@ -116,12 +115,12 @@ final class TargetTable {
    * Throws if the table has another definition by now, or the server does not apply its write-ahead
    * log.
    */
-  void requireSame() throws SqlFailure, InterruptedException {
+  void requireSameDefinition() throws SqlFailure, InterruptedException {
     requireApplied();
     boolean altered =
-        db.repeatIfRolledBack(Sql.identifier(name), () -> isAltered(db.find(name).orElse(null)));
+        db.repeatIfServerCrashed(Sql.identifier(name), () -> isAltered(db.find(name).orElse(null)));
     if (altered) {
-      throw unchanged(ALTERED);
+      throw abortedWrite(ALTERED);
     }
   }
 
@@ -136,13 +135,14 @@ final class TargetTable {
   }
 
   /**
-   * Throws if the table is suspended, because it would take a change, and apply it whenever it is
-   * resumed.
+   * Throws if the table is suspended: the server would accept a change, but apply it at some
+   * unknown later time.
    */
-  void requireRunning() throws SqlFailure, InterruptedException {
+  void requireNotSuspended() throws SqlFailure, InterruptedException {
     String suspended = "SELECT 1 FROM wal_tables() WHERE suspended AND name = " + literal(name);
     if (!db.rows(suspended).isEmpty()) {
-      throw unchanged(ErrorCode.TABLE_SUSPENDED, "it is suspended, so first run " + resume(), null);
+      throw abortedWrite(
+          ErrorCode.TABLE_SUSPENDED, "it is suspended, so first run " + resume(), null);
     }
   }
 
@@ -152,7 +152,7 @@ final class TargetTable {
    */
   private void requireApplied() throws SqlFailure, InterruptedException {
     if (!db.awaitApplied(name)) {
-      throw unchanged(
+      throw abortedWrite(
           "the server does not apply its write-ahead log, which may hold an ALTER TABLE. If it is"
               + " suspended, run "
               + resume());
@@ -170,15 +170,15 @@ final class TargetTable {
   }
 
   /** The error of a write that has failed before it touched the table. */
-  SfException unchanged(String why) {
-    return unchanged(ErrorCode.TABLE_MISMATCH, why, null);
+  SfException abortedWrite(String why) {
+    return abortedWrite(ErrorCode.TABLE_MISMATCH, why, null);
   }
 
-  SfException unchanged(ErrorCode code, String why, Throwable cause) {
+  SfException abortedWrite(ErrorCode code, String why, Throwable cause) {
     return new SfException(code, unchangedPrefix() + why + RUN_AGAIN, cause);
   }
 
-  /** An error's text, without the words by which {@link #unchanged} calls the table untouched. */
+  /** The {@code why} of an error from {@link #abortedWrite}; the whole text of any other. */
   String reasonOf(SfException error) {
     String text = error.detail();
     if (text.startsWith(unchangedPrefix()) && text.endsWith(RUN_AGAIN)) {

@@ -11,10 +11,14 @@ import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 
 /**
- * Notices what other writers do to a table, the target, while a write replaces the rows of some
- * times. "Times" are ranges of the designated timestamp. Ordinary writers ignore that write's lock,
- * so it could destroy rows that they have just added. The times where that would be unintended are
- * "watched": the table's write-ahead log is searched for transactions of others.
+ * Notices what other writers do to a table, the target, while a write replaces the rows in some
+ * time ranges. Ordinary writers ignore that write's lock, so it could destroy rows that they have
+ * just added.
+ *
+ * <p>A plain overwrite of whole partitions is meant to remove whatever is there, and watches
+ * nothing. <i>Watched</i> are the replaced ranges that the job has read, and the parts of dropped
+ * partitions outside the replaced ranges. For those, the table's write-ahead log is searched for
+ * transactions of others.
  *
  * <p>Call {@link #start} just before each try of the change, and the other methods after the
  * change. One thread at a time.
@@ -22,7 +26,7 @@ import org.questdbsf.staged.server.TimeRanges;
 final class WriterWatch {
   private final StagingSql db;
   private final TargetTable target;
-  private final ReadRows read; // what the job has read from the target itself
+  private final LostUpdateCheck lostUpdateCheck;
   private final Consumer<String> notes; // takes warnings for the user
   private final TimeRanges replaced;
 
@@ -35,7 +39,7 @@ final class WriterWatch {
   WriterWatch(CommitContext context, TimeRanges replaced) {
     this.db = context.db();
     this.target = context.target();
-    this.read = context.read();
+    this.lostUpdateCheck = context.lostUpdateCheck();
     this.notes = context.notes();
     this.replaced = replaced;
   }
@@ -46,12 +50,12 @@ final class WriterWatch {
    */
   void start(TimeRanges watched) throws SqlFailure, InterruptedException {
     if (watched.isEmpty()) {
-      transactionsBefore = db.logged(target.name());
+      transactionsBefore = db.transactionCount(target.name());
       return;
     }
-    window = new LogWindow(db, target.table(), read.countsBeforeRead());
-    transactionsBefore = window.opened();
-    read.requireSame(replaced);
+    window = new LogWindow(db, target.table(), lostUpdateCheck.countsBeforeRead());
+    transactionsBefore = window.lastTransactionAtCheck();
+    lostUpdateCheck.requireUnchanged(replaced);
   }
 
   long transactionsBefore() {
@@ -81,16 +85,18 @@ final class WriterWatch {
    * Throws unless the new rows are in the table. A surplus of rows is accepted only if another
    * writer has had a transaction.
    *
+   * @param copy the INSERT of the new rows
    * @param ownTransactions how many transactions this write may have made since {@link #start}
    */
   void verify(RowCopy copy, int ownTransactions) throws SqlFailure, InterruptedException {
-    TableDescription table = copy.into();
+    TableDescription table = copy.destination();
     long sent = copy.rows().count();
     long found = db.count(table, replaced);
-    copy.confirm(replaced, found);
+    copy.requireNoneMissing(replaced, found);
     boolean hasUnexplainedRows =
-        found > sent && db.logged(table.name()) - transactionsBefore <= ownTransactions;
+        found > sent && db.transactionCount(table.name()) - transactionsBefore <= ownTransactions;
     if (hasUnexplainedRows || wasRecreated(table)) {
+      // The caller's prefix names the replaced rows, to which "them" refers.
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
           "another writer has changed them meanwhile (%s rows were inserted, and %s are there)"
@@ -104,6 +110,7 @@ final class WriterWatch {
 
   /** Throws for a conflict, and warns if one cannot be ruled out. */
   void failOrWarnOf(Interference interference, TimeRanges watched) {
+    // Time ranges print as "from <start> to before <end>".
     if (interference == Interference.CONFLICT) {
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,

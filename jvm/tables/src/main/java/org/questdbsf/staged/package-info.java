@@ -5,7 +5,8 @@
  *
  * <ul>
  *   <li>The request: {@code TargetTable} is the target, and {@code Replaced} with {@code
- *       DynamicMode} says which old rows go. {@code ReadRows} guards rows that the write has read.
+ *       DynamicMode} says which old rows go. {@code LostUpdateCheck} guards rows that the write has
+ *       read.
  *   <li>The new rows: tasks mark rows by {@code Numbering} and {@code FreshIds}. {@code Staging}
  *       compares the staging table with what was {@code Committed}, by its {@code StagedAttempts},
  *       and finds the {@code NewRows}, which must pass the {@code RowChecks}.
@@ -16,10 +17,10 @@
  *       TableOverwrite} replaces the whole table by a {@code TableSwap}. {@code TableCreation}
  *       gives the staging table a free name.
  *   <li>Other writes: a {@code RangeLock} is a stored {@code Claim} with a {@code Heartbeat}.
- *   <li>Failures: {@code Remains} says which of a write's {@code StagingTables} must stay, {@code
- *       Cleanup} drops the others, and {@code Leftovers} deals with the tables of dead writes,
- *       which a {@code HeartbeatWatch} finds and a {@code Takeover} finishes. {@code Rollback}
- *       drops the empty table of a failed statement.
+ *   <li>Failures: {@code CleanupPolicy} says which of a write's {@code StagingTables} must stay,
+ *       {@code Cleanup} drops the others, and {@code Leftovers} deals with the tables of dead
+ *       writes, which a {@code HeartbeatWatch} finds and a {@code Takeover} finishes. {@code
+ *       Rollback} drops the empty table of a failed statement.
  * </ul>
  *
  * <p>May depend on: {@code metadata}, {@code net}, {@code net.sql}, {@code staged.server}, {@code

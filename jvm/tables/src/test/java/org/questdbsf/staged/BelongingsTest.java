@@ -49,7 +49,7 @@ class BelongingsTest extends WithDays {
     assertEquals(what.contains("moving") ? 1 : 0, warnings.size());
 
     StagedWrite redefining = prepared(new Replaced.All());
-    redefining.create(null);
+    redefining.defineTable(null);
     commit(redefining, "2026-01-12", 1, "b", 2);
     assertSum(2);
     assertWarned("That ends " + what);

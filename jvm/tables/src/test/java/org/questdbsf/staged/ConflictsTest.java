@@ -29,7 +29,7 @@ class ConflictsTest extends WithDays {
   /** Replaces the third day with rows that were computed from it. */
   private void repair(String key) throws InterruptedException {
     StagedWrite write = prepared(new Replaced.Times(THIRD));
-    write.readsTable(TimeRanges.all(), Map.of());
+    write.guardReadRows(TimeRanges.all(), Map.of());
     commit(write, "2026-01-12", 24, key, 2);
   }
 
@@ -148,7 +148,7 @@ class ConflictsTest extends WithDays {
   void aReadOfOtherTimesConflictsWithNothing() throws Exception {
     create("");
     StagedWrite write = prepared(new Replaced.Times(THIRD));
-    write.readsTable(times(null, "2026-01-12T00:00:00Z"), Map.of());
+    write.guardReadRows(times(null, "2026-01-12T00:00:00Z"), Map.of());
     sql(OTHERS.get("late row"));
     commit(write, "2026-01-12", 24, "a", 2);
     assertSum(144);

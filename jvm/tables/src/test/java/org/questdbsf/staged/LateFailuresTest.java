@@ -25,11 +25,12 @@ class LateFailuresTest extends WithDays {
 
   private StagedWrite creation() throws InterruptedException {
     var settings = SenderConfig.parse("ws::addr=" + gateway.endpoint() + ";").connectSettings();
-    StagedWrite write = StagedWrite.creating(settings, table, TableCreation.Rival.FAILS_IT, 60_000);
+    StagedWrite write =
+        StagedWrite.forCreation(settings, table, TableCreation.IfNameTaken.FAIL, 60_000);
     write.prepare();
-    write.create(
+    write.defineTable(
         "CREATE TABLE %s (ts TIMESTAMP, k SYMBOL, v LONG) TIMESTAMP(ts) PARTITION BY DAY WAL"
-            .formatted(write.staging()));
+            .formatted(write.stagingName()));
     return write;
   }
 
@@ -67,7 +68,7 @@ class LateFailuresTest extends WithDays {
           if (renames.incrementAndGet() == 1) {
             return LOST;
           }
-          server.sql(StagingTables.rename(write.staging(), table)); // the first one arrives
+          server.sql(StagingTables.rename(write.stagingName(), table)); // the first one arrives
           return null;
         };
     commitSix(write);
@@ -85,21 +86,21 @@ class LateFailuresTest extends WithDays {
   @CsvSource({"true", "false"})
   void aCreationThatCannotLookHasAnUnknownOutcome(boolean renames) throws Exception {
     StagedWrite write = creation();
-    String effect = renames ? StagingTables.rename(write.staging(), table) : "SELECT 1";
+    String effect = renames ? StagingTables.rename(write.stagingName(), table) : "SELECT 1";
     loseRename(effect, Integer.MAX_VALUE);
     SfException error = assertThrows(SfException.class, () -> commitSix(write));
     assertEquals(ErrorCode.OUTCOME_UNKNOWN, error.code(), error::getMessage);
-    assertTrue(error.getMessage().contains(write.staging()), error::getMessage);
+    assertTrue(error.getMessage().contains(write.stagingName()), error::getMessage);
   }
 
   @Test
   void anOldTableThatWasNotCheckedIsCalledSo() throws Exception {
     create("");
     StagedWrite write = prepared(new Replaced.All());
-    gateway.answer("table_partitions('" + write.staging() + "_old')", REFUSAL);
+    gateway.answer("table_partitions('" + write.stagingName() + "_old')", REFUSAL);
     commitSix(write);
     assertWarned("could not be checked");
-    assertEquals(120L, value("SELECT sum(v) FROM " + write.staging() + "_old"));
+    assertEquals(120L, value("SELECT sum(v) FROM " + write.stagingName() + "_old"));
   }
 
   @ParameterizedTest
@@ -116,7 +117,7 @@ class LateFailuresTest extends WithDays {
           }
         });
     commitSix(write);
-    String old = write.staging() + "_old";
+    String old = write.stagingName() + "_old";
     assertEquals(kept, value("SELECT count() FROM tables() WHERE table_name = '" + old + "'"));
     assertEquals(kept, warnings.size(), warnings::toString);
     commitSix(prepared(new Replaced.All()));
@@ -127,7 +128,7 @@ class LateFailuresTest extends WithDays {
   void aLostLockIsNotAskedForTwice() throws Exception {
     create("");
     StagedWrite write = prepared(new Replaced.Times(THIRD));
-    String claim = write.staging() + "_ready";
+    String claim = write.stagingName() + "_ready";
     AtomicBoolean seenLost = new AtomicBoolean();
     gateway.rewrite =
         body -> {
@@ -152,7 +153,7 @@ class LateFailuresTest extends WithDays {
     create("");
     createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1d");
     StagedWrite write = prepared(new Replaced.All());
-    loseRename(StagingTables.rename(table, write.staging() + "_old"), 1);
+    loseRename(StagingTables.rename(table, write.stagingName() + "_old"), 1);
     assertRefused("keeps its old rows", () -> commitSix(write));
     assertTrue(wasSent("REFRESH MATERIALIZED VIEW"), warnings::toString);
   }
@@ -161,7 +162,7 @@ class LateFailuresTest extends WithDays {
   void aSecondTryOfARemovalDoesNotCallTheTableUnchanged() throws Exception {
     create("");
     StagedWrite write = prepared(new Replaced.Times(THIRD));
-    write.readsTable(TimeRanges.all(), Map.of());
+    write.guardReadRows(TimeRanges.all(), Map.of());
     // The removal works, but it seems late, and another writer's row hides its effect.
     gateway.restate =
         query -> {

@@ -44,11 +44,11 @@ class StagedWriteTest extends WithTestServer {
   private StagedWrite staged(Replaced replaced) throws InterruptedException {
     StagedWrite write = new StagedWrite(settings, table, replaced, 60_000);
     write.prepare();
-    write.numbering(List.of("v"), false);
+    write.chooseNumbering(List.of("v"), false);
     write.open();
     server.sql(
         "INSERT INTO "
-            + write.staging()
+            + write.stagingName()
             + " SELECT (x / 7)::timestamp, 1, x FROM long_sequence(30)");
     return write;
   }

@@ -93,11 +93,11 @@ abstract class WithDays extends WithTestServer {
   void commit(StagedWrite write, String first, int hours, String key, int value)
       throws InterruptedException {
     try {
-      write.numbering(List.of("k", "v"), false);
+      write.chooseNumbering(List.of("k", "v"), false);
       write.open();
       server.sql(
           "INSERT INTO %s (ts, k, v, _staged_row) SELECT timestamp_sequence('%s', 3600000000L), '%s', %s, x FROM long_sequence(%s)"
-              .formatted(write.staging(), first, key, value, hours));
+              .formatted(write.stagingName(), first, key, value, hours));
       write.commit(new Committed(List.of(0L), hours, 0, false, false));
     } finally {
       write.close();

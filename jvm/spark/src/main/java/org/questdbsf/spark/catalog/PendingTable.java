@@ -43,7 +43,7 @@ import org.questdbsf.staged.Committed;
 import org.questdbsf.staged.Replaced;
 import org.questdbsf.staged.Rollback;
 import org.questdbsf.staged.StagedWrite;
-import org.questdbsf.staged.TableCreation.Rival;
+import org.questdbsf.staged.TableCreation.IfNameTaken;
 import org.slf4j.Logger;
 
 /**
@@ -71,7 +71,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
   private final StructType schema;
   private final Map<String, String> properties;
   private final TableDescription replaced; // null if the table is new
-  private Rival rival = ifAbsent ? Rival.IS_LEFT_ALONE : Rival.FAILS_IT;
+  private IfNameTaken rival = ifAbsent ? IfNameTaken.SKIP : IfNameTaken.FAIL;
   private boolean saves; // whether it is known to be a saveAsTable
   private boolean usesSlots;
   private boolean orCreates;
@@ -138,14 +138,14 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
    */
   public PendingTable creates(boolean withFormat) {
     saves = withFormat && PlanLookup.isSql() == Answer.NO;
-    rival = saves && !ifAbsent ? Rival.GETS_THE_ROWS : rival;
+    rival = saves && !ifAbsent ? IfNameTaken.APPEND : rival;
     return this;
   }
 
   /** Makes this a CREATE OR REPLACE, which is also how Spark runs saveAsTable in overwrite mode. */
   public PendingTable orCreate(boolean withFormat) {
     orCreates = true;
-    rival = creates(withFormat).saves ? Rival.LOSES_ITS_ROWS : rival;
+    rival = creates(withFormat).saves ? IfNameTaken.OVERWRITE : rival;
     // The session's mode applies to saveAsTable, which always names a format, and not to SQL.
     if (withFormat && OverwriteMode.isDynamicSession()) {
       replacesAll = PlanLookup.isSql();
@@ -177,7 +177,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
     if (removed instanceof Replaced.Touched touched
         && bySession
         && touched.column() == Replaced.Column.OF_TABLE) {
-      removed = new Replaced.Touched(touched.days(), Replaced.Column.UNNAMED);
+      removed = new Replaced.Touched(touched.zone(), Replaced.Column.UNNAMED);
     }
     TableDescription target = replaced;
     if (replaced == null || removed instanceof Replaced.All) {
@@ -330,19 +330,19 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
             }
             Replacement.create(replacement, server, replaced, definition);
           });
-      return CatalogTable.require(server, replacement.staging());
+      return CatalogTable.require(server, replacement.stagingName());
     }
     if (staged) {
       Replacement.run(
           name,
           () -> {
             replacement = Replacement.creating(options, name, given, rival);
-            replacement.create(definition.statement(replacement.staging()));
+            replacement.defineTable(definition.statement(replacement.stagingName()));
           });
     } else {
       server.execute(definition.statement(name));
     }
-    created = CatalogTable.require(server, staged ? replacement.staging() : name);
+    created = CatalogTable.require(server, staged ? replacement.stagingName() : name);
     definition.record(server, created, null);
     return created;
   }

@@ -58,10 +58,13 @@ final class Replacement {
 
   /** Prepares the write of a CREATE TABLE AS SELECT. */
   static StagedWrite creating(
-      CatalogOptions catalog, String table, Map<String, String> given, TableCreation.Rival rival)
+      CatalogOptions catalog,
+      String table,
+      Map<String, String> given,
+      TableCreation.IfNameTaken rival)
       throws InterruptedException {
     StagedWrite write =
-        StagedWrite.creating(catalog.connection(), table, rival, catalog.patienceMillis(given));
+        StagedWrite.forCreation(catalog.connection(), table, rival, catalog.patienceMillis(given));
     write.prepare();
     return write;
   }
@@ -72,9 +75,9 @@ final class Replacement {
   static void create(
       StagedWrite write, ServerTables server, TableDescription replaced, TableDefinition definition)
       throws InterruptedException {
-    String staging = write.staging();
+    String staging = write.stagingName();
     boolean alike = definition.hasTimeOf(replaced) && definition.hasColumnsOf(replaced);
-    write.create(alike ? null : definition.statement(staging));
+    write.defineTable(alike ? null : definition.statement(staging));
     TableDescription created = CatalogTable.require(server, staging);
     for (String column : alike ? List.<String>of() : TableDefinition.indexed(server, replaced)) {
       if ("SYMBOL".equals(Insertion.typeOf(created, column))) {

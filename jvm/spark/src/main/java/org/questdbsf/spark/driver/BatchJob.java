@@ -223,7 +223,7 @@ public final class BatchJob {
   public void commitStaged(Committed sent) {
     try {
       run.settings().staged().checkSize(sent.bytes());
-      if (sent.repeated()) {
+      if (sent.hadRetries()) {
         listener.awaitTasks(); // a speculative copy may still be sending
       }
       staged.commit(sent);
@@ -262,7 +262,7 @@ public final class BatchJob {
   }
 
   private String untouched() {
-    return staged.creates() ? "The table was not created." : "The table is unchanged.";
+    return staged.isCreation() ? "The table was not created." : "The table is unchanged.";
   }
 
   /** The warnings of a staged write, after a separator; empty if there are none. */

@@ -134,7 +134,7 @@ public record LaneSettings(
     return new LaneSettings(
         options.with(SfOption.TABLE, write.table()),
         config,
-        plan.staged(write.staging(), numbering),
+        plan.staged(write.stagingName(), numbering),
         streaming,
         queryId,
         run,

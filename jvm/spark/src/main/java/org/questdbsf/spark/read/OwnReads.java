@@ -114,7 +114,7 @@ public final class OwnReads {
   /** Makes a write that replaces rows fail if those that it reads have changed since. */
   public void guard(StagedWrite write) throws InterruptedException {
     if (mayExist()) {
-      write.readsTable(
+      write.guardReadRows(
           times(write.table()),
           own.orElse(List.of()).stream()
               .filter(read -> isDirect(read.source(), write.table()))

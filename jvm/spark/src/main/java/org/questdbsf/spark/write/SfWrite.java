@@ -284,7 +284,7 @@ public final class SfWrite implements SinkWrite {
     RowPlan rows = checked.plan();
     return checked.forStaging(
         staged,
-        staged.numbering(
+        staged.chooseNumbering(
             rows.columns().stream().map(RowPlan.ColumnPlan::name).toList(),
             rows.designated() == null));
   }

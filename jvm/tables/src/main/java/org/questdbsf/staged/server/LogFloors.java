@@ -110,7 +110,7 @@ public final class LogFloors {
   }
 
   /** Whether a {@link #guard} has caused this failure. */
-  public static boolean isOfGuard(SqlFailure refusal) {
+  public static boolean isGuardFailure(SqlFailure refusal) {
     return refusal.describe().contains(REPLAYING);
   }
 

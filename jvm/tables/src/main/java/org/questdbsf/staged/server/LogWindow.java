@@ -19,18 +19,19 @@ import org.questdbsf.runtime.Wait;
  * drops partitions or upserts rows. QuestDB cannot make those two steps atomic. The <i>window</i>
  * is the part of the table's transaction log between them, and it can only be judged afterwards.
  *
- * <p>With {@code cairo.default.sequencer.part.txn.count}, the log records the first and the last
- * timestamp of each transaction's rows, which show whether it touched the ranges.
+ * <p>If the server setting {@code cairo.default.sequencer.part.txn.count} is above 0, the log
+ * records the first and the last timestamp of each transaction's rows, which show whether it
+ * touched the ranges.
  *
- * <p>The default log has no timestamps, so row counts must serve. Each harmless transaction has
- * added a row or <i>merged</i> one, that is, replaced a row with the same deduplication keys. Fewer
- * such rows than transactions mean a conflict. A large transaction can hide the loss of another, so
- * after a removal the counts give {@code UNPROVEN} at best. The same holds if the server has
- * deleted the part of the log in which the window begins.
+ * <p>The default log has no timestamps, so row counts must serve. Each transaction of another
+ * writer adds a row or <i>merges</i> one, that is, replaces a row with the same deduplication keys.
+ * If others made 3 transactions and only 2 of their rows are accounted for, we destroyed one. The
+ * reverse proves nothing: a transaction of 100 rows hides the loss of another. So after a removal
+ * the counts give {@code UNPROVEN} at best. The same holds if the server has deleted the part of
+ * the log in which the window begins.
  *
- * <p>A <i>writer</i> is a {@code walId} in the log. A <i>feed</i> is a writer that was already
- * active between the job's start and the check, and did no harm then. Any other is a
- * <i>stranger</i>.
+ * <p>A writer is a {@code walId} in the log. It is <i>known</i> if it wrote, without harm, between
+ * the job's start and the check, and otherwise <i>new</i>.
  */
 public final class LogWindow {
   /** Whether other writers have written to the times that this write has changed. */
@@ -38,13 +39,14 @@ public final class LogWindow {
     HARMLESS,
     /** Nothing shows a write to these times, but the log cannot rule such a write out. */
     UNPROVEN,
+    /** Rows were lost, or there is a reason to suspect it. */
     CONFLICT
   }
 
   /** How often to try to read the counts without a transaction arriving in between. */
   private static final int ATTEMPTS = 3;
 
-  /** How long to watch whether a stranger is only a feed under a new {@code walId}. */
+  /** How long to watch whether a new writer is only a known one under another {@code walId}. */
   private static final long HANDOVER_MILLIS = 1000;
 
   /**
@@ -52,23 +54,23 @@ public final class LogWindow {
    *
    * @param minTransaction the last transaction that the counts surely include
    * @param maxTransaction the last transaction that the counts may include
-   * @param merged the rows that keys have merged since the server started
+   * @param merged the rows replaced by deduplication since the server started
    */
   public record Counts(long minTransaction, long maxTransaction, long rows, long merged) {
     /** Reads the counts, after the server has applied the log. */
     public static Counts of(StagingSql db, TableDescription table)
         throws SqlFailure, InterruptedException {
-      long first = db.logged(table.name());
+      long first = db.transactionCount(table.name());
       for (int attempt = 1; ; attempt++) {
         long rows = db.count(table, TimeRanges.all());
         long merged = 0;
         if (!table.dedupKeys().isEmpty()) {
           merged =
-              db.number(
+              db.sumOfFirstColumn(
                   "SELECT wal_dedup_row_count_since_start FROM tables() WHERE table_name = "
                       + literal(table.name()));
         }
-        long last = db.logged(table.name());
+        long last = db.transactionCount(table.name());
         if (last == first || attempt == ATTEMPTS) {
           return new Counts(first, last, rows, merged);
         }
@@ -82,63 +84,75 @@ public final class LogWindow {
 
   private final StagingSql db;
   private final TableDescription table;
-  private final Counts began; // at the job's start, or the same as `opened` if unknown
-  private final Counts opened; // at the last check, where the window begins
+  private final Counts atJobStart; // the same as atCheck if unknown
+  private final Counts atCheck; // where the window begins
 
   /**
    * Opens the window.
    *
-   * @param began the counts when the job began; null if unknown
+   * @param atJobStart the counts when the job began; null if unknown
    */
-  public LogWindow(StagingSql db, TableDescription table, Counts began)
+  public LogWindow(StagingSql db, TableDescription table, Counts atJobStart)
       throws SqlFailure, InterruptedException {
     this.db = db;
     this.table = table;
-    this.opened = Counts.of(db, table);
-    this.began = began == null ? opened : began;
+    this.atCheck = Counts.of(db, table);
+    this.atJobStart = atJobStart == null ? atCheck : atJobStart;
   }
 
-  /** The length of the log when the window was opened. */
-  public long opened() {
-    return opened.maxTransaction;
+  public long lastTransactionAtCheck() {
+    return atCheck.maxTransaction;
   }
 
   /**
    * Judges the window. Call this right after partitions were dropped.
    *
    * @param watched the time ranges that no other writer should have written to
-   * @param rows how many rows the partitions had at the check
+   * @param droppedRows how many rows the partitions had at the check
    */
-  public Interference afterRemoval(TimeRanges watched, long rows)
+  public Interference afterRemoval(TimeRanges watched, long droppedRows)
       throws SqlFailure, InterruptedException {
-    long end = db.logged(table.name());
-    if (end - opened.maxTransaction <= 1) { // the removal itself is one transaction
+    long windowEnd = db.transactionCount(table.name());
+    if (windowEnd - atCheck.maxTransaction <= 1) { // the removal itself is one transaction
       return Interference.HARMLESS;
     }
     Counts now = Counts.of(db, table);
-    List<Entry> upToCounts = readEntriesUpTo(now.minTransaction);
+    List<Entry> countedEntries = readEntriesUpTo(now.minTransaction);
     // The log may have grown between the removal and the counts.
-    List<Entry> window = upToCounts.stream().filter(entry -> entry.number <= end).toList();
-    long merged = now.merged - opened.merged;
+    List<Entry> window =
+        countedEntries.stream().filter(entry -> entry.number <= windowEnd).toList();
+    long merged = now.merged - atCheck.merged;
     // What others have written: the rows beyond those that the removal left, plus the merged ones.
-    long rowsOfOthers = now.rows - (opened.rows - rows) + merged;
-    if (!db.logReaches(table.name(), opened.maxTransaction)) {
+    long rowsOfOthers = now.rows - (atCheck.rows - droppedRows) + merged;
+    if (!db.logStillContains(table.name(), atCheck.maxTransaction)) {
       return byCountsAlone(rowsOfOthers, now, merged);
     }
-    if (window.size() <= 1) { // no writer has made a transaction besides the removal
+    if (window.size() <= 1) { // all but the removal came from no writer, as a rename does
       return Interference.HARMLESS;
     }
     if (window.stream().anyMatch(entry -> entry.times != null)) {
-      return byLoggedTimes(window, watched, end);
+      return byLoggedTimes(window, watched, windowEnd);
     }
-    long foreignTransactions = upToCounts.size() - 1; // all but the removal
+    return byCountsAndWriters(window, countedEntries, watched, rowsOfOthers, merged);
+  }
+
+  /** Judges a removal by a log that has no timestamps. */
+  private Interference byCountsAndWriters(
+      List<Entry> window,
+      List<Entry> countedEntries,
+      TimeRanges watched,
+      long rowsOfOthers,
+      long merged)
+      throws SqlFailure, InterruptedException {
+    long foreignTransactions = countedEntries.size() - 1; // all but the removal
     // Each should have left a row. Too few rows show a loss, and extra rows could conceal one.
     long surplus = rowsOfOthers - foreignTransactions;
-    if (surplus < 0 || isNewMerge(merged)) {
+    if (surplus < 0 || mergingBeganInWindow(merged)) {
       return Interference.CONFLICT;
     }
-    boolean mayHideLoss = surplus > 0 && hasStranger(window, upToCounts, watched);
-    return mayHideLoss ? Interference.CONFLICT : Interference.UNPROVEN;
+    // Unlike a known writer, a new one has never been seen to keep out of the watched ranges.
+    boolean suspectsLoss = surplus > 0 && mayConcealLoss(window, countedEntries, watched);
+    return suspectsLoss ? Interference.CONFLICT : Interference.UNPROVEN;
   }
 
   /**
@@ -146,9 +160,10 @@ public final class LogWindow {
    * rows, and can only have destroyed rows that came before it. A second transaction without rows
    * may have changed anything, so it counts as a conflict.
    */
-  private static Interference byLoggedTimes(List<Entry> window, TimeRanges watched, long end) {
+  private static Interference byLoggedTimes(
+      List<Entry> window, TimeRanges watched, long windowEnd) {
     List<Entry> rowless = window.stream().filter(entry -> entry.times == null).toList();
-    long drop = rowless.isEmpty() ? end : rowless.get(rowless.size() - 1).number;
+    long drop = rowless.isEmpty() ? windowEnd : rowless.get(rowless.size() - 1).number;
     boolean hit = window.stream().anyMatch(entry -> entry.number < drop && hits(entry, watched));
     if (hit || rowless.size() > 1) {
       return Interference.CONFLICT;
@@ -165,30 +180,35 @@ public final class LogWindow {
    */
   public Interference afterUpsert(TimeRanges times, long before, long sent)
       throws SqlFailure, InterruptedException {
-    long end = db.logged(table.name());
-    if (end - opened.maxTransaction <= 1) { // the upsert itself is one transaction
+    long windowEnd = db.transactionCount(table.name());
+    if (windowEnd - atCheck.maxTransaction <= 1) { // the upsert itself is one transaction
       return Interference.HARMLESS;
     }
     Counts now = Counts.of(db, table);
-    List<Entry> upToCounts = readEntriesUpTo(now.minTransaction);
-    boolean logIsWhole = db.logReaches(table.name(), opened.maxTransaction);
+    List<Entry> countedEntries = readEntriesUpTo(now.minTransaction);
+    boolean logIsWhole = db.logStillContains(table.name(), atCheck.maxTransaction);
     long possibleHits =
-        upToCounts.stream().filter(entry -> entry.number <= end).filter(mayHit(times)).count();
+        countedEntries.stream()
+            .filter(entry -> entry.number <= windowEnd)
+            .filter(mayHit(times))
+            .count();
     if (logIsWhole && possibleHits <= 1) { // the one hit is the upsert itself
       return Interference.HARMLESS;
     }
-    long merged = now.merged - opened.merged;
+    long merged = now.merged - atCheck.merged;
     long growth = db.count(table, times) - before;
     // The upsert has each old row's key, so it has merged at least `before` rows. Each sent row
-    // that has not raised the count was merged too.
+    // that has not raised the count was merged too. Others may have raised `growth`, so both
+    // values are lower bounds.
     long mergedByUpsert = Math.max(before, sent - growth);
     long mergedByOthers = merged - mergedByUpsert;
-    long rowsOfOthers = now.rows - opened.rows + merged - sent;
+    // Rows now = rows at the check + sent + rows of others - merged.
+    long rowsOfOthers = now.rows - atCheck.rows + merged - sent;
     if (!logIsWhole) {
       return byCountsAlone(rowsOfOthers, now, mergedByOthers);
     }
-    long foreignTransactions = upToCounts.size() - 1; // all but the upsert
-    if (rowsOfOthers < foreignTransactions || isNewMerge(mergedByOthers)) {
+    long foreignTransactions = countedEntries.size() - 1; // all but the upsert
+    if (rowsOfOthers < foreignTransactions || mergingBeganInWindow(mergedByOthers)) {
       return Interference.CONFLICT;
     }
     // An upsert harms only by merging, so without a further merge there is no harm.
@@ -197,8 +217,8 @@ public final class LogWindow {
 
   /** Assumes that each transaction of another writer had rows, since the log does not tell. */
   private Interference byCountsAlone(long rowsOfOthers, Counts now, long merged) {
-    long foreignTransactions = now.minTransaction - opened.maxTransaction - 1;
-    if (rowsOfOthers < foreignTransactions || isNewMerge(merged)) {
+    long foreignTransactions = now.minTransaction - atCheck.maxTransaction - 1;
+    if (rowsOfOthers < foreignTransactions || mergingBeganInWindow(merged)) {
       return Interference.CONFLICT;
     }
     return Interference.UNPROVEN;
@@ -214,68 +234,81 @@ public final class LogWindow {
 
   /**
    * Whether rows were merged in the window, although none were between the job's start and the
-   * check. A feed that has merged rows before may well go on doing so.
+   * check. A writer that has merged rows before may well go on doing so.
    */
-  private boolean isNewMerge(long merged) {
-    return merged > 0 && opened.merged == began.merged;
+  private boolean mergingBeganInWindow(long merged) {
+    return merged > 0 && atCheck.merged == atJobStart.merged;
   }
 
   /**
-   * Whether a stranger wrote in the window while a feed wrote too, so that the feed's rows could
-   * conceal the loss of the stranger's. May wait for {@link #HANDOVER_MILLIS}.
+   * Whether a new writer wrote in the window while a known one wrote too, whose rows could conceal
+   * the loss of the new writer's. May wait for {@link #HANDOVER_MILLIS}.
    */
-  private boolean hasStranger(List<Entry> window, List<Entry> upToCounts, TimeRanges removed)
+  private boolean mayConcealLoss(List<Entry> window, List<Entry> countedEntries, TimeRanges watched)
       throws SqlFailure, InterruptedException {
-    Set<Object> feeds = readFeeds();
-    List<Entry> unknown =
-        new ArrayList<>(window.stream().filter(entry -> !feeds.contains(entry.writer)).toList());
-    boolean feedHasWritten = upToCounts.stream().anyMatch(entry -> feeds.contains(entry.writer));
-    if (unknown.size() <= 1 || !feedHasWritten) { // one unknown transaction is the removal
+    Set<Long> knownWriters = readKnownWriters();
+    List<Entry> ofNewWriters =
+        new ArrayList<>(
+            window.stream().filter(entry -> !knownWriters.contains(entry.writer)).toList());
+    boolean knownWriterHasWritten =
+        countedEntries.stream().anyMatch(entry -> knownWriters.contains(entry.writer));
+    if (ofNewWriters.size() <= 1 || !knownWriterHasWritten) { // one entry is the removal
       return false;
     }
-    long end = window.get(window.size() - 1).number;
+    long windowEnd = window.get(window.size() - 1).number;
+    awaitWriterIdChanges(ofNewWriters, knownWriters, windowEnd);
+    // Even a known writer is suspect if it has put rows into the watched ranges again.
+    return ofNewWriters.size() > 1 || db.count(table, watched) > 0;
+  }
+
+  /** Removes from the list the entries whose writers turn out to be known ones with new ids. */
+  private void awaitWriterIdChanges(
+      List<Entry> ofNewWriters, Set<Long> knownWriters, long windowEnd)
+      throws SqlFailure, InterruptedException {
     for (Wait wait = Wait.every(db.clock(), 50).atMost(HANDOVER_MILLIS); ; wait.pause()) {
-      List<Entry> log = readEntriesUpTo(db.logged(table.name()));
-      unknown.removeIf(entry -> continuesFeed(entry.writer, feeds, log, end));
-      if (unknown.size() <= 1 || wait.isOver()) {
-        // Even a feed counts as a stranger if it has put rows into the removed times again.
-        return unknown.size() > 1 || db.count(table, removed) > 0;
+      List<Entry> log = readEntriesUpTo(db.transactionCount(table.name()));
+      ofNewWriters.removeIf(
+          entry -> continuesKnownWriter(entry.writer, knownWriters, log, windowEnd));
+      if (ofNewWriters.size() <= 1 || wait.isOver()) {
+        return;
       }
     }
   }
 
   /**
-   * Whether a stranger is really a feed to which the server's pool has given another {@code walId}.
-   * If so, it still writes after the window's {@code end}, and a known feed has stopped since it
-   * began.
+   * Whether a new writer is really a known one to which the server's pool has given another {@code
+   * walId}. If so, it still writes after the window, and a known writer has stopped since the new
+   * writer's first transaction.
    */
-  private static boolean continuesFeed(long writer, Set<Object> feeds, List<Entry> log, long end) {
+  private static boolean continuesKnownWriter(
+      long writer, Set<Long> knownWriters, List<Entry> log, long windowEnd) {
     List<Entry> since = log.stream().dropWhile(entry -> entry.writer != writer).toList();
-    boolean goesOn = since.stream().anyMatch(entry -> entry.writer == writer && entry.number > end);
-    return goesOn && feeds.stream().anyMatch(feed -> hasStopped(feed, since));
+    boolean goesOn =
+        since.stream().anyMatch(entry -> entry.writer == writer && entry.number > windowEnd);
+    return goesOn && knownWriters.stream().anyMatch(knownWriter -> hasStopped(knownWriter, since));
   }
 
-  /** Allows one transaction, because the removal itself may have used the feed's writer. */
-  private static boolean hasStopped(Object feed, List<Entry> log) {
-    return log.stream().filter(entry -> feed.equals(entry.writer)).count() <= 1;
+  /** Allows one transaction, because the removal itself may have used this {@code walId}. */
+  private static boolean hasStopped(Long knownWriter, List<Entry> log) {
+    return log.stream().filter(entry -> knownWriter.equals(entry.writer)).count() <= 1;
   }
 
-  private Set<Object> readFeeds() throws SqlFailure, InterruptedException {
+  private Set<Long> readKnownWriters() throws SqlFailure, InterruptedException {
     return db
         .readAfterReplay(
             "SELECT DISTINCT cast(walId AS long) FROM "
-                + transactionsSql(began.maxTransaction, opened.maxTransaction))
+                + transactionsSql(atJobStart.maxTransaction, atCheck.maxTransaction))
         .stream()
-        .map(row -> row.get(0))
+        .map(row -> (Long) row.get(0))
         .collect(Collectors.toSet());
   }
 
-  /** Reads the log from the start of the window up to the transaction {@code last}. */
+  /** Reads the transactions of writers, from the start of the window up to {@code last}. */
   private List<Entry> readEntriesUpTo(long last) throws SqlFailure, InterruptedException {
     String query =
         "SELECT sequencerTxn, cast(walId AS long), cast(minTimestamp AS long),"
             + " cast(maxTimestamp AS long) FROM ";
-    return db.readAfterReplay(query + transactionsSql(opened.maxTransaction, last)).stream()
+    return db.readAfterReplay(query + transactionsSql(atCheck.maxTransaction, last)).stream()
         .map(row -> new Entry((Long) row.get(0), (Long) row.get(1), times(row.get(2), row.get(3))))
         .toList();
   }
@@ -290,6 +323,6 @@ public final class LogWindow {
   }
 
   private String transactionsSql(long after, long last) {
-    return StagingSql.writes(table.name(), after) + " AND sequencerTxn <= " + last;
+    return StagingSql.writesAfterSql(table.name(), after) + " AND sequencerTxn <= " + last;
   }
 }

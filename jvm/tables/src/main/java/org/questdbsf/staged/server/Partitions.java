@@ -17,17 +17,17 @@ import org.questdbsf.net.sql.SqlFailure;
 /**
  * Maps the time ranges of an overwrite or a DELETE to a table's partitions, and refuses ranges
  * whose removal would take other rows along. QuestDB removes only whole partitions, which are in
- * UTC, and tests a condition only on their starts.
+ * UTC, and DROP PARTITION WHERE compares only each partition's start time.
  *
  * <p>A set of partitions is given as the {@link TimeRanges} that it covers. A range <i>cuts</i> a
- * partition if it starts or ends inside that partition.
+ * partition if it starts or ends inside that partition. Its <i>edges</i> are its start and its end,
+ * and its <i>bounds</i> are those edges that are not open.
  */
 public record Partitions(StagingSql db, TableDescription table) {
   /** For how many misplaced bounds an error message suggests the nearest partition edges. */
   private static final int NAMED_BOUNDS = 2;
 
-  /** The partition of a time. */
-  public TimeRanges around(Instant time) {
+  public TimeRanges partitionAt(Instant time) {
     return table.isPartitioned()
         ? TimeRanges.of(unit().start(time), unit().end(time))
         : TimeRanges.all();
@@ -75,7 +75,7 @@ public record Partitions(StagingSql db, TableDescription table) {
             .minus(table.retention().value(), table.ttlUnit())
             .toInstant();
     return cutoff.isAfter(Instant.EPOCH)
-        ? TimeRanges.of(null, around(cutoff).start())
+        ? TimeRanges.of(null, partitionAt(cutoff).start())
         : TimeRanges.none();
   }
 
@@ -92,16 +92,18 @@ public record Partitions(StagingSql db, TableDescription table) {
   }
 
   private TimeRanges rangeOfPartition(String partition) {
-    return table.isPartitioned() ? around(unit().startOfNamed(partition)) : TimeRanges.all();
+    return table.isPartitioned() ? partitionAt(unit().startOfNamed(partition)) : TimeRanges.all();
   }
 
   /** The partitions that are partly within these times. */
   public TimeRanges cutBy(TimeRanges times) {
-    return TimeRanges.union(cuttingBounds(times).stream().map(this::around).toList());
+    return TimeRanges.union(cuttingBounds(times).stream().map(this::partitionAt).toList());
   }
 
   private List<Instant> cuttingBounds(TimeRanges times) {
-    return times.bounds().stream().filter(bound -> !around(bound).edges().contains(bound)).toList();
+    return times.bounds().stream()
+        .filter(bound -> !partitionAt(bound).edges().contains(bound))
+        .toList();
   }
 
   /**
@@ -112,27 +114,34 @@ public record Partitions(StagingSql db, TableDescription table) {
    *     whose days or hours make up {@code times}; null if the user gave a condition
    * @throws SfException SPARK_UNSUPPORTED if the partitions have rows of other times too
    */
-  public TimeRanges holding(TimeRanges times, ZoneId zone) throws SqlFailure, InterruptedException {
+  public TimeRanges partitionsToRemove(TimeRanges times, ZoneId zone)
+      throws SqlFailure, InterruptedException {
     TimeRanges cut = cutBy(times);
     if (cut.isEmpty()) {
       return times;
     }
     TimeRanges cutToRemove = partitionsWithRowsIn(cut.and(times));
-    long otherRows = count(cutToRemove.and(times.not()));
+    long otherRows = count(cutToRemove.minus(times));
     if (otherRows > 0) {
       throw zone == null
           ? misalignedCondition(times, cutToRemove, otherRows)
           : misalignedDynamicOverwrite(times, cutToRemove, otherRows, zone);
     }
-    return times.and(cut.not()).or(cutToRemove);
+    return times.minus(cut).or(cutToRemove);
+  }
+
+  /** Throws SPARK_UNSUPPORTED if the rows of these times share a partition with other rows. */
+  public void requireRemovable(TimeRanges times) throws SqlFailure, InterruptedException {
+    partitionsToRemove(times, /* zone= */ null);
   }
 
   /**
-   * Whether the rows of these times share a partition with other rows, so {@link #holding} refuses.
+   * Whether the rows of these times share a partition with other rows, so {@link
+   * #partitionsToRemove} refuses.
    */
-  public boolean holdOthers(TimeRanges times) throws SqlFailure, InterruptedException {
+  public boolean wouldRemoveOtherRows(TimeRanges times) throws SqlFailure, InterruptedException {
     TimeRanges cut = cutBy(times);
-    return !cut.isEmpty() && count(partitionsWithRowsIn(cut.and(times)).and(times.not())) > 0;
+    return !cut.isEmpty() && count(partitionsWithRowsIn(cut.and(times)).minus(times)) > 0;
   }
 
   private TimeRanges partitionsWithRowsIn(TimeRanges times)
@@ -140,7 +149,7 @@ public record Partitions(StagingSql db, TableDescription table) {
     db.requireApplied(table.name());
     String inside = statement("%s s WHERE ", table.name()) + times.sql(table);
     return TimeRanges.union(
-        db.spans(table, inside, grain()).stream().map(span -> around(span.first())).toList());
+        db.spans(table, inside, grain()).stream().map(span -> partitionAt(span.first())).toList());
   }
 
   private long count(TimeRanges times) throws SqlFailure, InterruptedException {
@@ -155,10 +164,9 @@ public record Partitions(StagingSql db, TableDescription table) {
             .map(
                 bound ->
                     "The edges nearest to %s are %s and %s. "
-                        .formatted(
-                            bound, around(bound).edges().get(0), around(bound).edges().get(1)))
+                        .formatted(bound, partitionAt(bound).start(), partitionAt(bound).end()))
             .collect(Collectors.joining());
-    TimeRanges fewer = times.and(cutToRemove.not());
+    TimeRanges fewer = times.minus(cutToRemove);
     String narrower = "";
     if (!fewer.isEmpty()) {
       narrower = "To leave those partitions out, use %s. ".formatted(fewer.condition(table));

@@ -29,10 +29,15 @@ import org.questdbsf.staged.server.Views.Change;
  * Times older than a view's REFRESH LIMIT are <i>frozen</i>: the server does not refresh them. A
  * refresh <i>in place</i> computes only the changed buckets.
  *
- * <p>Before 10.4, a server invalidates a view whose base loses rows. Only a full refresh revives
- * such a view, so a view with history is left alone. A view that stays valid keeps the rows of
- * removed partitions, and is refreshed for the replaced times. That refresh reaches no time for
- * which the base has no partition, so rows there take a full refresh too.
+ * <p>After a base has lost rows:
+ *
+ * <ol>
+ *   <li>QuestDB before 10.4 invalidates the view, which then needs a full refresh.
+ *   <li>A view that stays valid is refreshed in place.
+ *   <li>That works only where the base still has a partition. Rows elsewhere need a full refresh.
+ * </ol>
+ *
+ * <p>A view with history gets a warning instead of a full refresh.
  */
 final class RefreshPass {
   /**
@@ -41,11 +46,17 @@ final class RefreshPass {
    */
   private static final long INVALIDATION_MILLIS = 2_000;
 
+  /** The result of an attempt to refresh a view in place. */
+  private enum Outcome {
+    MATCHES_BASE,
+    NEEDS_FULL_REFRESH
+  }
+
   private final StagingSql db;
   private final String table;
   private final RefreshRules rules; // which refreshes would erase history
-  private final Change change;
-  private final TimeRanges replaced; // the time ranges that the write has changed
+  private final Change changeKind;
+  private final TimeRanges writtenTimes;
   private final Consumer<String> warnings;
 
   // What has become of each base so far, by its name in lower case.
@@ -54,40 +65,40 @@ final class RefreshPass {
   private final Set<String> stale = new HashSet<>();
 
   /** The times for which a view was refreshed in place. */
-  private final Map<String, TimeRanges> changed = new HashMap<>();
+  private final Map<String, TimeRanges> refreshedTimesByView = new HashMap<>();
 
-  /** When the table or a view lost rows, in {@link StagingSql#millis}. */
+  /** When the table or a view lost rows, in {@link StagingSql#nowMillis}. */
   private final Map<String, Long> lostRowsAt = new HashMap<>();
 
   RefreshPass(StagingSql db, String table, RefreshRules rules, Consumer<String> warnings) {
     this.db = db;
     this.table = table;
     this.rules = rules;
-    this.change = rules.change();
-    this.replaced = rules.replaced();
+    this.changeKind = rules.change();
+    this.writtenTimes = rules.replaced();
     this.warnings = warnings;
   }
 
   /** Notes that a table or a view has just lost rows, so that its views may soon turn invalid. */
   void noteLostRows(String base) {
-    lostRowsAt.put(Names.fold(base), db.millis());
+    lostRowsAt.put(Names.fold(base), db.nowMillis());
   }
 
   /**
    * Refreshes a view. A failure becomes a warning.
    *
-   * @param mayRebuild whether a full refresh was found safe before the write
+   * @param mayRefreshInFull whether a full refresh was found safe before the write
    */
-  void update(MaterializedView view, boolean mayRebuild) throws InterruptedException {
+  void update(MaterializedView view, boolean mayRefreshInFull) throws InterruptedException {
     try {
-      refreshOrWarn(view, mayRebuild);
+      refreshOrWarn(view, mayRefreshInFull);
     } catch (SqlFailure | SfException e) {
       markStaleAndWarn(view, e.getMessage());
     }
   }
 
   /** Refreshes a view in place if that is enough, else in full if that is safe, and else warns. */
-  private void refreshOrWarn(MaterializedView view, boolean mayRebuild)
+  private void refreshOrWarn(MaterializedView view, boolean mayRefreshInFull)
       throws SqlFailure, InterruptedException {
     String base = Names.fold(view.base());
     ViewRefresh refresh = new ViewRefresh(db, view);
@@ -96,28 +107,29 @@ final class RefreshPass {
       markStaleAndWarn(view, whyNot.get());
       return;
     }
-    boolean baseIsStale = stale.contains(base);
-    boolean baseGotNoRefresh = baseIsStale && !changed.containsKey(base);
-    boolean canRefreshInPlace = !baseGotNoRefresh && isValidAfterWait(base, refresh);
-    if (canRefreshInPlace) {
-      boolean isCurrent = refreshInPlace(view, refresh);
-      if (isCurrent) {
-        if (baseIsStale) {
-          markStaleAndWarn(view, "its base has kept old rows");
-        }
-        return;
-      }
-    }
-    // Only a full refresh can help now.
-    if (baseIsStale) {
-      markStaleAndWarn(view, "its base was not refreshed");
+    if (stale.contains(base)) {
+      followStaleBase(view, refresh);
       return;
     }
-    Optional<String> whyNotInFull = rules.objectionToFullRefresh(view, mayRebuild);
+    if (refreshInPlace(view, refresh) == Outcome.MATCHES_BASE) {
+      return;
+    }
+    Optional<String> whyNotInFull = rules.objectionToFullRefresh(view, mayRefreshInFull);
     if (whyNotInFull.isPresent()) {
       markStaleAndWarn(view, whyNotInFull.get());
     } else {
-      rebuild(view, refresh);
+      refreshInFull(view, refresh);
+    }
+  }
+
+  /** A view of a stale base is stale too, but still follows what was refreshed in the base. */
+  private void followStaleBase(MaterializedView view, ViewRefresh refresh)
+      throws SqlFailure, InterruptedException {
+    boolean baseIsPartlyRefreshed = refreshedTimesByView.containsKey(Names.fold(view.base()));
+    if (baseIsPartlyRefreshed && refreshInPlace(view, refresh) == Outcome.MATCHES_BASE) {
+      markStaleAndWarn(view, "its base has kept old rows");
+    } else {
+      markStaleAndWarn(view, "its base was not refreshed");
     }
   }
 
@@ -130,55 +142,69 @@ final class RefreshPass {
     return !refresh.pollUntil(deadline, MaterializedView::isInvalid);
   }
 
-  /** Refreshes a valid view for the replaced times. False if the view keeps rows that are gone. */
-  private boolean refreshInPlace(MaterializedView view, ViewRefresh refresh)
+  /** Refreshes the changed buckets, if the view is still valid. */
+  private Outcome refreshInPlace(MaterializedView view, ViewRefresh refresh)
       throws SqlFailure, InterruptedException {
+    if (!isValidAfterWait(Names.fold(view.base()), refresh)) {
+      return Outcome.NEEDS_FULL_REFRESH;
+    }
     Partitions base = new Partitions(db, db.require(view.base()));
     TimeRanges baseSpan = span(base.table());
-    if (change != Change.ADDS) {
+    if (changeKind != Change.ADDS) {
       return refreshAfterRemoval(view, refresh, base, baseSpan);
     }
+    refreshAfterAdding(view, refresh, baseSpan);
+    return Outcome.MATCHES_BASE;
+  }
+
+  private void refreshAfterAdding(MaterializedView view, ViewRefresh refresh, TimeRanges baseSpan)
+      throws SqlFailure, InterruptedException {
     db.require(view.name()); // a view that was dropped meanwhile is reported as missing
     TimeRanges added = changedIn(view.base(), baseSpan);
     // A negative transaction number means that the view has not been refreshed yet.
     boolean refreshesItself = view.immediate() && view.appliedTxn() >= 0;
-    refresh.incremental(/* sendsRefresh= */ !refreshesItself);
-    changed.put(Names.fold(view.name()), added);
+    if (refreshesItself) {
+      refresh.awaitAutomaticRefresh();
+    } else {
+      refresh.incremental();
+    }
+    refreshedTimesByView.put(Names.fold(view.name()), added);
     warnIfFrozen(view, added.and(baseSpan));
-    return true;
   }
 
   /**
-   * Refreshes the buckets that have lost rows by range, since an incremental refresh covers only
-   * added rows. Returns false if the view still has changed buckets for which the base has no
-   * partition.
+   * Runs a range refresh on the buckets that have lost rows, since an incremental refresh covers
+   * only added rows.
    */
-  private boolean refreshAfterRemoval(
+  private Outcome refreshAfterRemoval(
       MaterializedView view, ViewRefresh refresh, Partitions base, TimeRanges baseSpan)
       throws SqlFailure, InterruptedException {
     TimeRanges basePartitions = base.filled().and(baseSpan);
     ViewBuckets buckets = new ViewBuckets(db, db.require(view.name()), view.sql());
-    TimeRanges changedBuckets = buckets.widened(changedIn(view.base(), baseSpan));
-    refresh.ranges(changedBuckets.and(baseSpan).and(view.frozen().not()), basePartitions);
-    refresh.incremental(/* sendsRefresh= */ true);
-    changed.put(Names.fold(view.name()), changedBuckets);
+    TimeRanges changedBuckets = buckets.toWholeBuckets(changedIn(view.base(), baseSpan));
+    TimeRanges refreshable = changedBuckets.and(baseSpan).minus(view.frozen());
+    refresh.ranges(refreshable, basePartitions);
+    refresh.incremental();
+    refreshedTimesByView.put(Names.fold(view.name()), changedBuckets);
     boolean keepsRemovedRows = buckets.anyOutside(basePartitions, changedBuckets, base.grain());
     if (keepsRemovedRows) {
       rules.noteKeptRows(view);
-      return false;
+      return Outcome.NEEDS_FULL_REFRESH;
     }
     warnIfFrozen(view, changedBuckets.and(baseSpan));
-    return true;
+    return Outcome.MATCHES_BASE;
   }
 
-  /**
-   * The times in which a view's base has changed. Times before both the table's old rows and its
-   * new rows do not count.
-   */
-  private TimeRanges changedIn(String base, TimeRanges span) {
-    return base.equalsIgnoreCase(table)
-        ? replaced.and(rules.expired().not().or(span))
-        : changed.getOrDefault(Names.fold(base), replaced);
+  /** The times in which a view's base has changed. */
+  private TimeRanges changedIn(String base, TimeRanges baseSpan) {
+    if (!base.equalsIgnoreCase(table)) {
+      // The base is a view. It has no entry if it was refreshed in full.
+      return refreshedTimesByView.getOrDefault(Names.fold(base), writtenTimes);
+    }
+    // Before the table's old and new rows, a view can have only history, which must stay.
+    TimeRanges fromFirstOldPartition = rules.beforeFirstPartition().not();
+    TimeRanges oldOrNewRows = fromFirstOldPartition.or(baseSpan);
+    return writtenTimes.and(oldOrNewRows);
   }
 
   /** From the first row of a table to its last, in whole microseconds. */
@@ -194,12 +220,13 @@ final class RefreshPass {
         last.get().truncatedTo(ChronoUnit.MICROS).plus(1, ChronoUnit.MICROS));
   }
 
-  private void rebuild(MaterializedView view, ViewRefresh refresh)
+  private void refreshInFull(MaterializedView view, ViewRefresh refresh)
       throws SqlFailure, InterruptedException {
     refresh.full();
     noteLostRows(view.name());
-    if (change != Change.DELETES && !view.frozen().isEmpty()) {
-      warnIfFrozen(view, replaced.and(span(db.require(view.base()))));
+    // A DELETE adds no rows that the REFRESH LIMIT could keep out of the view.
+    if (changeKind != Change.DELETES && !view.frozen().isEmpty()) {
+      warnIfFrozen(view, writtenTimes.and(span(db.require(view.base()))));
     }
     for (Object live : Views.live(db, view.name()).orElse(List.of())) {
       warnings.accept(

@@ -15,7 +15,8 @@ import org.questdbsf.staged.server.Views.Change;
 
 /**
  * Decides which of a table's materialized views may be refreshed after one write, and keeps the
- * reason for each that may not. Call {@link #classify} first. One thread at a time.
+ * reason for each that may not. Before a DELETE it also backs up the rows that views will lose.
+ * Call {@link #classify} first. One thread at a time.
  *
  * <p>A materialized view stores an aggregate of another table or view, its <i>base</i>, by
  * intervals of time called <i>buckets</i>. Its <i>history</i> is the rows whose source rows are
@@ -23,9 +24,10 @@ import org.questdbsf.staged.server.Views.Change;
  * Times older than a view's REFRESH LIMIT are <i>frozen</i>: the server does not refresh them.
  */
 final class RefreshRules {
-  private static final String HISTORY = "it has rows that its base can no longer produce";
+  private static final String REASON_HAS_HISTORY =
+      "it has rows that its base can no longer produce";
 
-  private static final String KEPT_ROWS =
+  private static final String KEPT_ROWS_SUFFIX =
       ", and keeps those of times that its base no longer has. From QuestDB 10.4 on, ALTER"
           + " MATERIALIZED VIEW ... DROP PARTITION removes rows from a view";
 
@@ -45,10 +47,10 @@ final class RefreshRules {
    * no rows. If those rows are gone after the write, the partition has expired, and a full refresh
    * would erase history.
    */
-  private TimeRanges oldest = TimeRanges.none();
+  private TimeRanges untouchedPartOfFirstPartition = TimeRanges.none();
 
   /** The times before the table's first partition, as it was before the write. */
-  private TimeRanges expired = TimeRanges.none();
+  private TimeRanges beforeFirstPartition = TimeRanges.none();
 
   RefreshRules(StagingSql db, String table, Change change, TimeRanges replaced) {
     this.db = db;
@@ -65,62 +67,75 @@ final class RefreshRules {
     return replaced;
   }
 
-  TimeRanges expired() {
-    return expired;
+  TimeRanges beforeFirstPartition() {
+    return beforeFirstPartition;
   }
 
   /**
    * Records why views must not be refreshed, and returns the views that may get a full refresh.
+   * Runs either before a write changes the table, or after a write has crashed.
    *
-   * @param removed the times whose rows a crashed write may have removed; none before a change
+   * @param removed the times whose rows a crashed write may have removed; empty if the table has
+   *     not been changed
    */
   List<String> classify(List<MaterializedView> views, TimeRanges removed)
       throws SqlFailure, InterruptedException {
-    List<String> names = new ArrayList<>();
-    boolean beforeChange = removed.isEmpty();
+    List<String> fullyRefreshable = new ArrayList<>();
     for (MaterializedView view : views) {
-      String key = Names.fold(view.name());
       try {
-        db.requireApplied(view.name());
-        Partitions base = new Partitions(db, db.require(view.base()));
-        TimeRanges filled = base.filled();
-        boolean isDirect = view.base().equalsIgnoreCase(table);
-        if (isDirect) {
-          noteTableStart(base, filled, beforeChange);
-        }
-        var history = new ViewHistory(db, view, db.require(view.name()), base.table(), filled);
-        TimeRanges deleted = change == Change.DELETES ? replaced : TimeRanges.none();
-        TimeRanges withoutHistory = isDirect ? removed : TimeRanges.none();
-        if (beforeChange && history.sharesBucketWith(replaced)) {
-          whyNoRefresh.put(
-              key, HISTORY + ", and a refresh of the bucket with the new rows drops them");
-        } else if (change == Change.ADDS && !view.isInvalid()) {
-          // Added rows need no full refresh of a valid view, so skip the search for history.
-          whyNoFullRefresh.put(key, "it may hold history");
-        } else if (history.hasFrozenRows(deleted)) {
-          whyNoFullRefresh.put(key, "it has rows before its REFRESH LIMIT");
-        } else if (history.exists(withoutHistory)) {
-          whyNoFullRefresh.put(key, HISTORY);
-        } else {
-          names.add(view.name());
+        if (classifyView(view, removed)) {
+          fullyRefreshable.add(view.name());
         }
       } catch (SqlFailure | SfException e) {
+        String key = Names.fold(view.name());
         whyNoRefresh.put(key, because("its rows could not be compared with its base", e));
       }
     }
-    return names;
+    return fullyRefreshable;
   }
 
-  /** Sets {@link #expired} and {@link #oldest} from the times that have partitions. */
+  /** Returns true if the view may get a full refresh, and otherwise records why not. */
+  private boolean classifyView(MaterializedView view, TimeRanges removed)
+      throws SqlFailure, InterruptedException {
+    boolean beforeChange = removed.isEmpty();
+    String key = Names.fold(view.name());
+    db.requireApplied(view.name());
+    Partitions base = new Partitions(db, db.require(view.base()));
+    TimeRanges filled = base.filled();
+    boolean isDirect = view.base().equalsIgnoreCase(table);
+    if (isDirect) {
+      noteTableStart(base, filled, beforeChange);
+    }
+    var history = new ViewHistory(db, view, db.require(view.name()), base.table(), filled);
+    TimeRanges deleted = change == Change.DELETES ? replaced : TimeRanges.none();
+    TimeRanges emptiedByCrashedWrite = isDirect ? removed : TimeRanges.none();
+    if (beforeChange && history.wouldRefreshPartlyExpiredBucket(replaced)) {
+      whyNoRefresh.put(
+          key, REASON_HAS_HISTORY + ", and a refresh of the bucket with the new rows drops them");
+    } else if (change == Change.ADDS && !view.isInvalid()) {
+      // Added rows need no full refresh of a valid view, so skip the search for history.
+      whyNoFullRefresh.put(key, "it may hold history");
+    } else if (history.hasFrozenRowsOutside(deleted)) {
+      whyNoFullRefresh.put(key, "it has rows before its REFRESH LIMIT");
+    } else if (history.existsOutside(emptiedByCrashedWrite)) {
+      whyNoFullRefresh.put(key, REASON_HAS_HISTORY);
+    } else {
+      return true;
+    }
+    return false;
+  }
+
+  /** Notes where the table begins, given the times that have partitions. */
   private void noteTableStart(Partitions partitions, TimeRanges filled, boolean beforeChange)
       throws SqlFailure, InterruptedException {
     if (beforeChange) {
-      expired = TimeRanges.of(null, filled.isEmpty() ? null : filled.start());
+      beforeFirstPartition =
+          filled.isEmpty() ? TimeRanges.all() : TimeRanges.before(filled.start());
     }
     if (!filled.isEmpty()) {
-      oldest = partitions.around(filled.start()).and(replaced.not());
-      if (db.count(partitions.table(), oldest) == 0) {
-        oldest = TimeRanges.none();
+      untouchedPartOfFirstPartition = partitions.partitionAt(filled.start()).minus(replaced);
+      if (db.count(partitions.table(), untouchedPartOfFirstPartition) == 0) {
+        untouchedPartOfFirstPartition = TimeRanges.none();
       }
     }
   }
@@ -134,18 +149,19 @@ final class RefreshRules {
    * whose rows are not saved. Returns the views that may still get a full refresh.
    *
    * @param views all views, each after its base
-   * @param names the result of {@link #classify}
+   * @param fullyRefreshable the result of {@link #classify}
    */
   List<String> saveDeletedRows(
-      List<MaterializedView> views, List<String> names, Consumer<String> warnings)
+      List<MaterializedView> views, List<String> fullyRefreshable, Consumer<String> warnings)
       throws InterruptedException {
+    // Only fully refreshable views are backed up, so the others must not be refreshed at all.
     whyNoRefresh.putAll(whyNoFullRefresh);
     List<String> saved = new ArrayList<>();
     for (MaterializedView view : views) {
       String key = Names.fold(view.name());
       if (whyNoRefresh.containsKey(Names.fold(view.base()))) {
         whyNoRefresh.putIfAbsent(key, "its base was not refreshed");
-      } else if (names.contains(view.name())) {
+      } else if (fullyRefreshable.contains(view.name())) {
         try {
           save(view, warnings);
           saved.add(view.name());
@@ -160,9 +176,9 @@ final class RefreshRules {
 
   private void save(MaterializedView view, Consumer<String> warnings)
       throws SqlFailure, InterruptedException {
-    SavedHistory history = new SavedHistory(db, db.require(view.name()));
+    SavedHistory backup = new SavedHistory(db, db.require(view.name()));
     TimeRanges filled = new Partitions(db, db.require(table)).filled();
-    long rows = filled.isEmpty() ? 0 : history.add(replaced, filled.start(), warnings);
+    long rows = filled.isEmpty() ? 0 : backup.copyRows(replaced, filled.start(), warnings);
     if (rows > 0) {
       warnings.accept(
           ("This DELETE takes %s rows from materialized view '%s', so they were saved in table"
@@ -171,7 +187,7 @@ final class RefreshRules {
               .formatted(
                   rows,
                   view.name(),
-                  history.name(),
+                  backup.name(),
                   statement("ALTER TABLE %s SET TTL 30 DAYS", table)));
     }
   }
@@ -192,15 +208,17 @@ final class RefreshRules {
       return Optional.of(
           whyNoFullRefresh.getOrDefault(Names.fold(view.name()), "it may hold history"));
     }
-    return hasOldestPartitionExpired() ? Optional.of(HISTORY) : Optional.empty();
+    return hasOldestPartitionExpired() ? Optional.of(REASON_HAS_HISTORY) : Optional.empty();
   }
 
   private boolean hasOldestPartitionExpired() throws SqlFailure, InterruptedException {
-    return !oldest.isEmpty() && db.count(db.require(table), oldest) == 0;
+    return !untouchedPartOfFirstPartition.isEmpty()
+        && db.count(db.require(table), untouchedPartOfFirstPartition) == 0;
   }
 
   /** Adds to a view's reason that it keeps removed rows, and how to be rid of them. */
   void noteKeptRows(MaterializedView view) {
-    whyNoFullRefresh.computeIfPresent(Names.fold(view.name()), (name, why) -> why + KEPT_ROWS);
+    whyNoFullRefresh.computeIfPresent(
+        Names.fold(view.name()), (name, why) -> why + KEPT_ROWS_SUFFIX);
   }
 }

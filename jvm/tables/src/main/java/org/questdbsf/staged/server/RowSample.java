@@ -69,7 +69,8 @@ public record RowSample(TableDescription table, String hash, List<List<Object>> 
         return true;
       }
       left +=
-          db.count("(%s) WHERE sampled_hash IN (%s)".formatted(select(table, hash, at), hashes));
+          db.countFrom(
+              "(%s) WHERE sampled_hash IN (%s)".formatted(select(table, hash, at), hashes));
     }
     return left == 0;
   }

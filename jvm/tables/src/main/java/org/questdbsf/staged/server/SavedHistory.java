@@ -28,39 +28,59 @@ record SavedHistory(StagingSql db, TableDescription view) {
    * @param baseStart the start of the base's first partition
    * @return how many rows the view has in these times
    */
-  long add(TimeRanges times, Instant baseStart, Consumer<String> warnings)
+  long copyRows(TimeRanges times, Instant baseStart, Consumer<String> warnings)
       throws SqlFailure, InterruptedException {
     long rows = db.count(view, times);
     if (rows == 0) {
       return 0;
     }
     TableDescription saved = prepareTable(warnings);
-    Instant oldest = db.timeOfRow(view, TimeRanges.all(), /* row= */ 0).orElse(baseStart);
-    // The view's oldest bucket may begin before the base does. If that bucket is saved already, an
-    // earlier DELETE saved it and then removed part of its base rows. The view now holds a partial
-    // aggregate for it, which must not be saved beside the complete one.
-    boolean oldestIsSaved = db.count(saved, TimeRanges.of(oldest, baseStart)) > 0;
-    TimeRanges wanted = times.and(TimeRanges.of(oldestIsSaved ? baseStart : oldest, null));
-    List<String> columns = view.columns().keySet().stream().map(Sql::identifier).toList();
-    String select = "SELECT s.%s FROM ".formatted(String.join(",s.", columns));
-    String where = " s WHERE " + wanted.sql(view);
-    String insert =
-        "INSERT ATOMIC INTO %s (%s) ".formatted(identifier(name()), String.join(",", columns));
-    // The guard fails the INSERT while the view is recovering from a crash and may lack rows.
-    String source = db.floors().guard(view.name()) + statement("(SELECT * FROM %s)", view.name());
-    String exceptSaved = "";
-    if (db.count(saved, wanted) != 0) {
-      exceptSaved = " EXCEPT " + select + identifier(name()) + where;
-    }
-    // Insert once any such recovery is over, and wait until the saved rows are visible.
-    db.runAfterReplay(insert + select + source + where + exceptSaved);
+    TimeRanges wanted = withoutPartialOldestBucket(times, saved, baseStart);
+    db.runAfterReplay(insertSql(wanted, saved));
     db.requireApplied(name());
     return rows;
   }
 
   /**
+   * The view's oldest bucket may begin before the base does. If that bucket is saved already, an
+   * earlier DELETE saved it and then removed part of its base rows. The view now holds a partial
+   * aggregate for it, which must not be saved beside the complete one.
+   */
+  private TimeRanges withoutPartialOldestBucket(
+      TimeRanges times, TableDescription saved, Instant baseStart)
+      throws SqlFailure, InterruptedException {
+    Instant oldest = db.timeOfRow(view, TimeRanges.all(), /* row= */ 0).orElse(baseStart);
+    boolean oldestIsSaved = db.count(saved, TimeRanges.of(oldest, baseStart)) > 0;
+    return times.and(TimeRanges.of(oldestIsSaved ? baseStart : oldest, null));
+  }
+
+  /** Builds {@code INSERT INTO saved SELECT ... FROM view [EXCEPT SELECT ... FROM saved]}. */
+  private String insertSql(TimeRanges wanted, TableDescription saved)
+      throws SqlFailure, InterruptedException {
+    // The INSERT must fail while the view is recovering from a crash and may lack rows.
+    String source =
+        db.joinThatFailsDuringReplay(view.name()) + statement("(SELECT * FROM %s)", view.name());
+    String newRows = selectFrom(source, wanted);
+    if (db.count(saved, wanted) != 0) {
+      newRows += " EXCEPT " + selectFrom(identifier(name()), wanted);
+    }
+    return "INSERT ATOMIC INTO %s (%s) %s"
+        .formatted(identifier(name()), String.join(",", quotedColumns()), newRows);
+  }
+
+  private String selectFrom(String source, TimeRanges times) {
+    return "SELECT s.%s FROM %s s WHERE %s"
+        .formatted(String.join(",s.", quotedColumns()), source, times.sql(view));
+  }
+
+  private List<String> quotedColumns() {
+    return view.columns().keySet().stream().map(Sql::identifier).toList();
+  }
+
+  /**
    * Creates or widens the table, so that it has each column of the view. A table whose types no
-   * longer fit is put aside under another name.
+   * longer fit is put aside under another name. Returns the description from before any columns
+   * were added.
    */
   private TableDescription prepareTable(Consumer<String> warnings)
       throws SqlFailure, InterruptedException {

@@ -49,12 +49,19 @@ import org.questdbsf.runtime.Wait;
  *   <li>{@link #sendOnce}, for a caller that waits and retries by itself.
  * </ul>
  *
+ * <p>Retries have three layers. An outage is waited out. A statement that was refused below a floor
+ * gets up to five attempts. A query, but no change, is repeated if its table was rolled back
+ * meanwhile.
+ *
  * @param timeoutMillis how long the server may apply nothing, or not answer; 0 for no limit
  * @param floors the floor of each table, which {@link #awaitApplied} and {@link #requireApplied}
  *     set
  */
 public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, LogFloors floors) {
-  /** How long {@link #briefly} waits out an outage. The next write recovers what is left undone. */
+  /**
+   * How long {@link #withShortRetries} waits out an outage. The next write recovers what is left
+   * undone.
+   */
   private static final long BRIEF_MILLIS = 10_000;
 
   /** How long the answer to a statement that reads or copies rows may take. */
@@ -68,7 +75,6 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   /** The first and the last timestamp of the rows in one unit of time, such as a day. */
   public record Span(Instant first, Instant last) {}
 
-  /** Begins without floors. */
   public StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis) {
     this(sql, host, timeoutMillis, new LogFloors());
   }
@@ -79,12 +85,12 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   }
 
   /** Returns a copy that makes no second try after a refusal or an outage. */
-  public StagingSql once() {
+  public StagingSql withoutRetries() {
     return new StagingSql(sql.with(Retry.NEVER), host, timeoutMillis, floors);
   }
 
   /** Returns a copy with little patience for an outage. */
-  public StagingSql briefly() {
+  public StagingSql withShortRetries() {
     long patience = timeoutMillis > 0 ? Math.min(timeoutMillis, BRIEF_MILLIS) : BRIEF_MILLIS;
     return new StagingSql(sql.with(Retry.within(patience)), host, timeoutMillis, floors);
   }
@@ -95,7 +101,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
 
   /** Runs a query that reads rows, on tables that are at their floors. */
   public List<List<Object>> readAfterReplay(String query) throws SqlFailure, InterruptedException {
-    return repeatIfRolledBack(query, () -> runAfterReplay(query));
+    return repeatIfServerCrashed(query, () -> runAfterReplay(query));
   }
 
   /**
@@ -106,9 +112,9 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
       throws SqlFailure, InterruptedException {
     for (int attempt = 1; ; attempt++) {
       try {
-        return afterReplay(statement, () -> sendOnce(statement));
+        return retryOutagesAtFloor(statement, () -> sendOnce(statement));
       } catch (SqlFailure e) {
-        boolean ranDuringReplay = awaitReplayIfCauseOf(e, statement);
+        boolean ranDuringReplay = failedBelowFloor(e, statement);
         if (!ranDuringReplay || attempt == ATTEMPTS) {
           throw e;
         }
@@ -118,14 +124,14 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
 
   /**
    * Runs {@code oneTry}, and retries it after temporary failures. Any such failure may have been a
-   * crash, so each try first waits until the statement's tables are at their floors.
+   * crash, so each try first waits until the named tables are at their floors.
    */
-  private <T> T afterReplay(String statement, SqlOverHttp.Statements<T> oneTry)
+  private <T> T retryOutagesAtFloor(String textNamingTables, SqlOverHttp.Statements<T> oneTry)
       throws SqlFailure, InterruptedException {
     return sql.retried(
         host,
         () -> {
-          awaitReplay(statement);
+          awaitFloors(textNamingTables);
           return oneTry.run();
         });
   }
@@ -134,20 +140,25 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
    * Returns whether the server refused a statement while a table was below its floor, so that a
    * retry may succeed. May wait for the replay to find that out.
    */
-  private boolean awaitReplayIfCauseOf(SqlFailure failure, String statement)
+  private boolean failedBelowFloor(SqlFailure failure, String statement)
       throws SqlFailure, InterruptedException {
     if (!failure.isStatementError()) {
       return false;
     }
-    // A guard is a clause that fails its statement on purpose while a table is below its floor.
-    if (LogFloors.isOfGuard(failure)) {
+    // The caller may have put joinThatFailsDuringReplay() into the statement, as a guard.
+    if (LogFloors.isGuardFailure(failure)) {
       return true;
     }
     // Other errors can have the same cause: a table that was rolled back may lack a new column.
-    return awaitReplay(statement);
+    return awaitFloors(statement);
   }
 
-  /** Sends a statement that may be slow. It waits for nothing, and does not try again. */
+  /** The start of a FROM clause that fails its statement while the table is below its floor. */
+  public String joinThatFailsDuringReplay(String table) {
+    return floors.guard(table);
+  }
+
+  /** Sends a statement that may be slow, on a separate connection, without waits or retries. */
   public List<List<Object>> sendOnce(String statement) throws SqlFailure, InterruptedException {
     return sql.with(Retry.NEVER).answeredWithin(SLOW_MILLIS).queryAside(host, statement).rows();
   }
@@ -156,27 +167,27 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
    * Waits for the floor of each table whose quoted name is in this text, which may be just a name.
    * Returns whether a table was below its floor.
    */
-  private boolean awaitReplay(String statement) throws SqlFailure, InterruptedException {
-    return floors.awaitReplay(this, statement);
+  private boolean awaitFloors(String textNamingTables) throws SqlFailure, InterruptedException {
+    return floors.awaitReplay(this, textNamingTables);
   }
 
   /**
    * Runs work, and repeats it if a table was rolled back meanwhile, since the result may be stale.
    *
-   * @param statement is not run, only searched for the quoted names of the tables to check
+   * @param textNamingTables is searched for the quoted names of the tables to check
    */
-  public <T> T repeatIfRolledBack(String statement, SqlOverHttp.Statements<T> work)
+  public <T> T repeatIfServerCrashed(String textNamingTables, SqlOverHttp.Statements<T> work)
       throws SqlFailure, InterruptedException {
     while (true) {
       T result = work.run();
-      boolean wasRolledBack = awaitReplay(statement);
+      boolean wasRolledBack = awaitFloors(textNamingTables);
       if (!wasRolledBack) {
         return result;
       }
     }
   }
 
-  /** Runs a change that may run twice, again if its answer is lost. */
+  /** Runs an idempotent change, and retries if the answer is lost. */
   public void runRepeatable(String statement) throws SqlFailure, InterruptedException {
     SqlOverHttp.Statements<Boolean> neverDone =
         () -> {
@@ -222,27 +233,29 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
 
   /** Creates a table with the definition that {@code model} has at its floor. */
   public void createLike(String table, String model) throws SqlFailure, InterruptedException {
+    createFrom(model, table, () -> sendCreateLike(table, model));
+  }
+
+  private void sendCreateLike(String table, String model) throws SqlFailure, InterruptedException {
     String like = statement("CREATE TABLE %s (LIKE %s)", table, model);
     SqlOverHttp.Statements<Boolean> exists = () -> find(table).isPresent();
-    SqlOverHttp.Statements<?> createOnce = () -> once().rows(like);
-    SqlOverHttp.Statements<?> createAtFloor = () -> afterReplay(like, createOnce);
-    createFrom(
-        model,
-        table,
-        () -> {
-          sendUntil(exists, createAtFloor);
-          return table; // unused, but the interface needs a result
-        });
+    SqlOverHttp.Statements<?> createOnce = () -> withoutRetries().rows(like);
+    sendUntil(exists, () -> retryOutagesAtFloor(like, createOnce));
+  }
+
+  /** Sends the statements that create a table. */
+  public interface Creation {
+    void run() throws SqlFailure, InterruptedException;
   }
 
   /**
    * Runs {@code creation}, which makes {@code table} from {@code source}. If a crash has rolled the
    * source back meanwhile, waits for the replay, drops the table and creates it again.
    */
-  public void createFrom(String source, String table, SqlOverHttp.Statements<?> creation)
+  public void createFrom(String source, String table, Creation creation)
       throws SqlFailure, InterruptedException {
     creation.run();
-    while (awaitReplay(identifier(source))) {
+    while (awaitFloors(identifier(source))) {
       drop(table);
       creation.run();
     }
@@ -256,7 +269,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
    * Drops a table, and the column types that the connector has recorded for it in a separate table.
    * Returns whether the table existed.
    */
-  public boolean discard(String table) throws SqlFailure, InterruptedException {
+  public boolean dropWithRecordedTypes(String table) throws SqlFailure, InterruptedException {
     Optional<TableDescription> found = find(table);
     if (found.isPresent()) {
       drop(table);
@@ -273,13 +286,18 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     return TableCache.of(sql, host).release();
   }
 
+  /** Whether the server may be QuestDB Enterprise, which has grants and storage policies. */
+  public boolean mayBeEnterprise() {
+    return release().mayHavePolicies();
+  }
+
   /** The server's time. */
   public long nowMicros() throws SqlFailure, InterruptedException {
-    return number("SELECT cast(now() AS long)");
+    return sumOfFirstColumn("SELECT cast(now() AS long)");
   }
 
   /** The sum of a quick query's first column; 0 without rows. */
-  public long number(String query) throws SqlFailure, InterruptedException {
+  public long sumOfFirstColumn(String query) throws SqlFailure, InterruptedException {
     return rows(query).stream().mapToLong(row -> row.get(0) instanceof Long n ? n : 0).sum();
   }
 
@@ -291,8 +309,9 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   public Optional<TableDescription> findAfterReplay(String table)
       throws SqlFailure, InterruptedException {
     String name = identifier(table);
-    SqlOverHttp.Statements<Optional<TableDescription>> findOnce = () -> once().find(table);
-    return repeatIfRolledBack(name, () -> afterReplay(name, findOnce));
+    SqlOverHttp.Statements<Optional<TableDescription>> findOnce =
+        () -> withoutRetries().find(table);
+    return repeatIfServerCrashed(name, () -> retryOutagesAtFloor(name, findOnce));
   }
 
   /** Describes a table, or throws TABLE_MISSING. */
@@ -323,7 +342,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
    * The text after FROM that selects a table's transactions with numbers above {@code after}.
    * {@code walId > 0} leaves out those that no writer made, such as a rename.
    */
-  public static String writes(String table, long after) {
+  public static String writesAfterSql(String table, long after) {
     return call("wal_transactions", table) + " WHERE walId > 0 AND sequencerTxn > " + after;
   }
 
@@ -331,7 +350,8 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
    * Whether a table's log still has each transaction above {@code after}. A server deletes the
    * applied parts of a log, so ask this after reading the transactions.
    */
-  public boolean logReaches(String table, long after) throws SqlFailure, InterruptedException {
+  public boolean logStillContains(String table, long after)
+      throws SqlFailure, InterruptedException {
     return readAfterReplay(
             "SELECT sequencerTxn FROM " + call("wal_transactions", table) + " LIMIT 1")
         .stream()
@@ -339,7 +359,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   }
 
   /** The number of transactions in a table's log; -1 if the table has no log. */
-  public long logged(String table) throws SqlFailure, InterruptedException {
+  public long transactionCount(String table) throws SqlFailure, InterruptedException {
     return WalProgress.logged(sql, host, table);
   }
 
@@ -355,13 +375,13 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
           requireApplied(table.name());
           return sum(sendOnce(query));
         };
-    return repeatIfRolledBack(query, () -> sql.retried(host, count));
+    return repeatIfServerCrashed(query, () -> sql.retried(host, count));
   }
 
-  /** Counts without waiting for the log to be applied, and so works on a suspended table too. */
+  /** Waits only for the floor, not for the whole log, and so counts in a suspended table too. */
   public long countVisibleNow(TableDescription table, TimeRanges times)
       throws SqlFailure, InterruptedException {
-    return count(statement("%s WHERE ", table.name()) + times.sql(table));
+    return countFrom(statement("%s WHERE ", table.name()) + times.sql(table));
   }
 
   /**
@@ -385,7 +405,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
         .toList();
   }
 
-  /** The time of a row, counted from 0 among the rows of some times; empty if there are fewer. */
+  /** The timestamp of the n-th row, from 0, within these ranges; empty if there are fewer rows. */
   public Optional<Instant> timeOfRow(TableDescription table, TimeRanges times, long row)
       throws SqlFailure, InterruptedException {
     String query =
@@ -400,16 +420,16 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   /** The time of a table's last row within some times. */
   public Optional<Instant> newest(TableDescription table, TimeRanges times)
       throws SqlFailure, InterruptedException {
-    String time = table.designated().orElseThrow();
-    String query =
-        statement(
-            "SELECT cast(s.%s AS long) FROM (SELECT %s FROM %s WHERE ", time, time, table.name());
-    List<Instant> edges = times.edges();
-    // Each pair of edges is one range. Query them one by one, the latest first, because the server
-    // scans all rows for ranges joined by OR. LIMIT -1 selects the last row.
-    for (int i = edges.size() - 2; i >= 0; i -= 2) {
-      String range = TimeRanges.of(edges.get(i), edges.get(i + 1)).sql(table);
-      List<List<Object>> last = readAfterReplay(query + range + " LIMIT -1) s");
+    String time = identifier(table.designated().orElseThrow());
+    String name = identifier(table.name());
+    List<TimeRanges> ranges = times.ranges();
+    // Query the ranges one by one, the latest first, because the server scans all rows for ranges
+    // joined by OR. LIMIT -1 selects the last row.
+    for (int i = ranges.size() - 1; i >= 0; i--) {
+      String query =
+          "SELECT cast(s.%s AS long) FROM (SELECT %s FROM %s WHERE %s LIMIT -1) s"
+              .formatted(time, time, name, ranges.get(i).sql(table));
+      List<List<Object>> last = readAfterReplay(query);
       if (!last.isEmpty()) {
         return Optional.of(TimeRanges.time((Long) last.get(0).get(0), table));
       }
@@ -434,7 +454,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   }
 
   /** Counts the rows that {@code from}, the text after FROM, selects. */
-  public long count(String from) throws SqlFailure, InterruptedException {
+  public long countFrom(String from) throws SqlFailure, InterruptedException {
     return sum(readAfterReplay("SELECT count() FROM " + from));
   }
 
@@ -451,7 +471,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     String running =
         "SELECT query_id FROM query_activity() WHERE starts_with(query, 'INSERT') AND strpos(query, %s) > 0"
             .formatted(literal(staging));
-    Wait wait = poll();
+    Wait wait = newWait();
     int quietPolls = 0;
     while (quietPolls < QUIET_POLLS) {
       wait.pause();
@@ -481,7 +501,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   }
 
   /** Begins a wait for a change on the server, which may last as long as a statement may. */
-  public Wait poll() {
+  public Wait newWait() {
     return Wait.every(clock(), POLL_MILLIS).atMost(timeoutMillis);
   }
 
@@ -490,7 +510,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   }
 
   /** A monotonic time for deadlines, unrelated to the time of day. */
-  public long millis() {
+  public long nowMillis() {
     return TimeUnit.NANOSECONDS.toMillis(clock().nanoTime());
   }
 

@@ -34,6 +34,10 @@ public record TimeRanges(List<Instant> edges) {
     return new TimeRanges(from.isBefore(to) ? List.of(from, to) : List.of());
   }
 
+  static TimeRanges before(Instant end) {
+    return of(null, end);
+  }
+
   public static TimeRanges all() {
     return of(null, null);
   }
@@ -54,6 +58,15 @@ public record TimeRanges(List<Instant> edges) {
     return union(all.subList(0, half)).or(union(all.subList(half, all.size())));
   }
 
+  /** Each range by itself, in ascending order. */
+  List<TimeRanges> ranges() {
+    List<TimeRanges> ranges = new ArrayList<>();
+    for (int i = 0; i < edges.size(); i += 2) {
+      ranges.add(of(edges.get(i), edges.get(i + 1)));
+    }
+    return ranges;
+  }
+
   /** The parts of these times between ascending cuts, without empty ones. */
   public List<TimeRanges> cutAt(List<Instant> cuts) {
     List<TimeRanges> parts = new ArrayList<>();
@@ -72,6 +85,10 @@ public record TimeRanges(List<Instant> edges) {
 
   public TimeRanges and(TimeRanges other) {
     return combined(other, (inThis, inOther) -> inThis && inOther);
+  }
+
+  public TimeRanges minus(TimeRanges other) {
+    return and(other.not());
   }
 
   public TimeRanges not() {

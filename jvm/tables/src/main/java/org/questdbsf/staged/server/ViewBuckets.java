@@ -62,7 +62,7 @@ record ViewBuckets(StagingSql db, TableDescription view, String sql) {
   }
 
   /** Extends time ranges over the whole of each stored bucket in which one starts or ends. */
-  TimeRanges widened(TimeRanges times) throws SqlFailure, InterruptedException {
+  TimeRanges toWholeBuckets(TimeRanges times) throws SqlFailure, InterruptedException {
     TimeRanges whole = times;
     for (Instant bound : times.bounds()) {
       TimeRanges cut = lastBefore(bound);

@@ -12,6 +12,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.questdbsf.metadata.PartitionUnit;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
@@ -26,16 +27,16 @@ import org.questdbsf.net.sql.SqlFailure;
  * in a gap between the base's partitions. A bucket that only reaches into a gap is computed again
  * and compared, because the base may never have had rows there.
  *
- * @param state the view's query and the state of its refreshes
- * @param view the table that holds the view's rows
- * @param filled the time ranges of the base's partitions that have rows
+ * @param view the view's query and the state of its refreshes
+ * @param viewTable the table that holds the view's rows
+ * @param baseRanges the time ranges of the base's partitions that have rows
  */
 record ViewHistory(
     StagingSql db,
-    MaterializedView state,
-    TableDescription view,
+    MaterializedView view,
+    TableDescription viewTable,
     TableDescription base,
-    TimeRanges filled) {
+    TimeRanges baseRanges) {
   /** Matches a query that may read another table besides the base. */
   private static final Pattern OTHER_TABLE =
       Pattern.compile("(?i)\\bJOIN\\b|\\bIN\\s*\\(\\s*SELECT\\b");
@@ -51,28 +52,19 @@ record ViewHistory(
   /**
    * Whether the view has history.
    *
-   * @param withoutHistory times that are known to have no history
+   * @param ignored buckets that touch these ranges are not tested
    */
-  boolean exists(TimeRanges withoutHistory) throws SqlFailure, InterruptedException {
+  boolean existsOutside(TimeRanges ignored) throws SqlFailure, InterruptedException {
     SortedSet<Instant> bucketsToCompare = new TreeSet<>();
-    // Group the view's rows by day, or by the base's partition unit if that is shorter. No gap
-    // begins or ends inside such a group, so only its first and last bucket are tested.
-    PartitionUnit grain = new Partitions(db, base).grain();
-    for (StagingSql.Span rows : db.spans(view, statement("%s s", view.name()), grain)) {
-      for (Instant start : List.of(rows.first(), rows.last())) {
-        TimeRanges bucket = buckets().at(start);
-        if (withoutHistory.overlaps(bucket)) {
-          continue;
-        } else if (!filled.overlaps(bucket)) {
-          return true;
-        }
-        // A valid view's base is taken to have lost only its oldest partitions, by expiry. An
-        // invalid view's base may have lost any partition.
-        boolean reachesIntoGap =
-            state.isInvalid() ? !filled.covers(bucket) : start.isBefore(filled.start());
-        if (reachesIntoGap) {
-          bucketsToCompare.add(start);
-        }
+    for (Instant start : firstAndLastBucketOfEachGroup()) {
+      TimeRanges bucket = buckets().at(start);
+      if (ignored.overlaps(bucket)) {
+        continue;
+      } else if (!baseRanges.overlaps(bucket)) {
+        return true;
+      }
+      if (reachesIntoGap(bucket, start)) {
+        bucketsToCompare.add(start);
       }
     }
     if (bucketsToCompare.size() > MAX_COMPARED) {
@@ -87,28 +79,47 @@ record ViewHistory(
   }
 
   /**
+   * Groups the view's rows by day, or by the base's partition unit if that is shorter. No gap
+   * begins or ends inside such a group, so only its first and last bucket need a test.
+   */
+  private List<Instant> firstAndLastBucketOfEachGroup() throws SqlFailure, InterruptedException {
+    PartitionUnit grain = new Partitions(db, base).grain();
+    String aliasedView = statement("%s s", viewTable.name());
+    return db.spans(viewTable, aliasedView, grain).stream()
+        .flatMap(span -> Stream.of(span.first(), span.last()))
+        .toList();
+  }
+
+  private boolean reachesIntoGap(TimeRanges bucket, Instant start) {
+    // A valid view's base is taken to have lost only its oldest partitions, by expiry. An
+    // invalid view's base may have lost any partition.
+    return view.isInvalid() ? !baseRanges.covers(bucket) : start.isBefore(baseRanges.start());
+  }
+
+  /**
    * Whether a write to these times touches the bucket in which the base begins, and that bucket
    * still includes older rows that the base has lost. Any refresh of it would drop their share.
    */
-  boolean sharesBucketWith(TimeRanges times) throws SqlFailure, InterruptedException {
-    if (filled.isEmpty()) {
+  boolean wouldRefreshPartlyExpiredBucket(TimeRanges times)
+      throws SqlFailure, InterruptedException {
+    if (baseRanges.isEmpty()) {
       return false;
     }
-    TimeRanges straddling = buckets().lastBefore(filled.start());
-    return straddling.overlaps(times.and(filled)) && hasLostRows(straddling.start());
+    TimeRanges straddling = buckets().lastBefore(baseRanges.start());
+    return straddling.overlaps(times.and(baseRanges)) && hasLostRows(straddling.start());
   }
 
   /**
    * Whether the view has frozen rows, which are older than its REFRESH LIMIT. A full refresh erases
    * them and does not compute them again.
    *
-   * @param deleted times whose rows are to go
+   * @param deleted the ranges being deleted; frozen rows there do not count
    */
-  boolean hasFrozenRows(TimeRanges deleted) throws SqlFailure, InterruptedException {
-    if (state.frozen().isEmpty()) {
+  boolean hasFrozenRowsOutside(TimeRanges deleted) throws SqlFailure, InterruptedException {
+    if (view.frozen().isEmpty()) {
       return false;
     }
-    TimeRanges refreshable = state.frozen().not();
+    TimeRanges refreshable = view.frozen().not();
     TimeRanges kept = deleted.not();
     return buckets().anyOutside(refreshable, kept, PartitionUnit.DAY);
   }
@@ -121,16 +132,23 @@ record ViewHistory(
     if (!differs(start)) {
       return false;
     }
-    if (state.isInvalid()) { // its base may have lost any partition, so assume a loss
+    if (view.isInvalid()) { // its base may have lost any partition, so assume a loss
       return true;
     }
-    boolean readsOnlyBase = !OTHER_TABLE.matcher(state.sql()).find();
-    boolean shouldBeEqual = readsOnlyBase && db.logged(base.name()) == state.appliedTxn();
-    return shouldBeEqual || mayHaveExpired(filled.start());
+    boolean readsOnlyBase = !OTHER_TABLE.matcher(view.sql()).find();
+    if (readsOnlyBase && isViewUpToDate()) {
+      return true;
+    }
+    // The cause is unknown, so assume a loss if rows of the base can have expired.
+    return mayHaveExpired(baseRanges.start());
+  }
+
+  private boolean isViewUpToDate() throws SqlFailure, InterruptedException {
+    return db.transactionCount(base.name()) == view.appliedTxn();
   }
 
   private ViewBuckets buckets() {
-    return new ViewBuckets(db, view, state.sql());
+    return new ViewBuckets(db, viewTable, view.sql());
   }
 
   /**
@@ -138,13 +156,7 @@ record ViewHistory(
    * numeric column.
    */
   private boolean differs(Instant start) throws SqlFailure, InterruptedException {
-    String sums =
-        view.columns().entrySet().stream()
-            .filter(
-                column -> column.getValue().matches("BYTE|SHORT|INT|LONG|FLOAT|DOUBLE|DECIMAL.*"))
-            .map(column -> ", sum(cast(s.%s AS double))".formatted(identifier(column.getKey())))
-            .collect(Collectors.joining("", "SELECT count()", " FROM "));
-    String where = " s WHERE " + TimeRanges.of(start, start.plusNanos(1_000)).sql(view);
+    String storedSql = countAndSumsSql(identifier(viewTable.name()), start);
     // The WITH clause shadows the base with its rows near this bucket, so that the view's query
     // reads little. The extra day allows for a bucket that daylight saving time has lengthened.
     TimeRanges near = TimeRanges.of(start, buckets().at(start).end().plus(1, ChronoUnit.DAYS));
@@ -152,12 +164,26 @@ record ViewHistory(
         statement("WITH %s AS (SELECT * FROM %s WHERE ", base.name(), base.name())
             + near.sql(base)
             + ") ";
-    List<List<Object>> stored = db.readAfterReplay(sums + identifier(view.name()) + where);
-    List<List<Object>> computed =
-        db.readAfterReplay(with + sums + "(\n" + state.sql() + "\n)" + where);
-    return computed.isEmpty()
-        || !IntStream.range(0, stored.get(0).size())
-            .allMatch(i -> isClose(stored.get(0).get(i), computed.get(0).get(i)));
+    String recomputedSql = with + countAndSumsSql("(\n" + view.sql() + "\n)", start);
+    List<List<Object>> stored = db.readAfterReplay(storedSql);
+    List<List<Object>> computed = db.readAfterReplay(recomputedSql);
+    return computed.isEmpty() || !rowsAreClose(stored.get(0), computed.get(0));
+  }
+
+  private String countAndSumsSql(String source, Instant start) {
+    String sums =
+        viewTable.columns().entrySet().stream()
+            .filter(
+                column -> column.getValue().matches("BYTE|SHORT|INT|LONG|FLOAT|DOUBLE|DECIMAL.*"))
+            .map(column -> ", sum(cast(s.%s AS double))".formatted(identifier(column.getKey())))
+            .collect(Collectors.joining());
+    TimeRanges exactlyAtStart = TimeRanges.of(start, start.plus(1, ChronoUnit.MICROS));
+    return "SELECT count()%s FROM %s s WHERE %s"
+        .formatted(sums, source, exactlyAtStart.sql(viewTable));
+  }
+
+  private static boolean rowsAreClose(List<Object> one, List<Object> other) {
+    return IntStream.range(0, one.size()).allMatch(i -> isClose(one.get(i), other.get(i)));
   }
 
   private static boolean isClose(Object one, Object other) {
@@ -170,6 +196,7 @@ record ViewHistory(
   /** Whether a partition before the base's first would be past its TTL or storage policy. */
   private boolean mayHaveExpired(Instant first) throws SqlFailure, InterruptedException {
     if (base.ttl().isEmpty()) {
+      // Without a TTL, only a storage policy expires partitions. Assume one if there can be any.
       return db.release().mayHavePolicies();
     }
     Instant newest = db.newest(base, TimeRanges.all()).orElse(first);

@@ -2,9 +2,7 @@ package org.questdbsf.staged.server;
 
 import static org.questdbsf.staged.server.StagingSql.statement;
 
-import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
 import org.questdbsf.error.ErrorCode;
@@ -19,8 +17,11 @@ import org.questdbsf.runtime.Wait;
  * the view invalid, it ignores all but a full refresh.
  */
 record ViewRefresh(StagingSql db, MaterializedView view) {
-  /** A view that is still invalid so long after its full refresh began has failed. */
+  /** Give up on a begun refresh if the view stays invalid for this long without progress. */
   private static final long FAILURE_MILLIS = 5_000;
+
+  /** Limits a wait even if the write's timeout is 0, which means none. */
+  private static final long DEFAULT_PATIENCE_MILLIS = 5L * ServerTables.TIMEOUT_MILLIS;
 
   /** How long to wait for a refresh of times without a base partition, which a server may skip. */
   private static final long SKIPPABLE_MILLIS = 1_000;
@@ -29,12 +30,12 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
 
   /**
    * Polls the view until a test holds or the deadline has passed, but at least once. Returns
-   * whether the test holds. The deadline is on the clock of {@link StagingSql#millis}.
+   * whether the test holds. The deadline is on the clock of {@link StagingSql#nowMillis}.
    */
   boolean pollUntil(long deadlineMillis, Predicate<MaterializedView> test)
       throws SqlFailure, InterruptedException {
     while (true) {
-      boolean over = db.millis() >= deadlineMillis;
+      boolean over = db.nowMillis() >= deadlineMillis;
       boolean holds = test.test(view.current(db));
       if (over || holds) {
         return holds;
@@ -45,7 +46,7 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
 
   /** Erases the view, and computes it anew. */
   void full() throws SqlFailure, InterruptedException {
-    long target = awaitBaseApplied();
+    long baseTxn = awaitBaseApplied();
     // Fail early if the query no longer compiles, because a refresh would still erase the view.
     db.rows("EXPLAIN " + view.sql());
     MaterializedView before = view.current(db);
@@ -53,25 +54,25 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
     await(
         before,
         now ->
-            now.appliedTxn() >= target && !Objects.equals(now.lastFinish(), before.lastFinish()));
+            now.appliedTxn() >= baseTxn && !Objects.equals(now.lastFinish(), before.lastFinish()));
+  }
+
+  /** Brings the view up to the last transaction of its base. */
+  void incremental() throws SqlFailure, InterruptedException {
+    long baseTxn = awaitBaseApplied();
+    refresh("INCREMENTAL");
+    await(view, now -> now.appliedTxn() >= baseTxn);
+  }
+
+  /** Waits until the server by itself has brought the view up to its base's last transaction. */
+  void awaitAutomaticRefresh() throws SqlFailure, InterruptedException {
+    long baseTxn = awaitBaseApplied();
+    await(view, now -> now.appliedTxn() >= baseTxn);
   }
 
   /**
-   * Brings the view up to the last transaction of its base.
-   *
-   * @param sendsRefresh whether to send a REFRESH, because the server may not refresh by itself
-   */
-  void incremental(boolean sendsRefresh) throws SqlFailure, InterruptedException {
-    long target = awaitBaseApplied();
-    if (sendsRefresh) {
-      refresh("INCREMENTAL");
-    }
-    await(view, now -> now.appliedTxn() >= target);
-  }
-
-  /**
-   * Computes the rows of some times anew. From 10.4 on, a server does nothing for times that the
-   * view's base has no partition for.
+   * Recomputes these time ranges. QuestDB 10.4 and later skips ranges in which the base has no
+   * partition.
    *
    * <p>The server shows the start of such a refresh, but not the end. However, refreshes run one at
    * a time, so the start of a last, small refresh proves that the earlier refreshes have ended.
@@ -79,18 +80,17 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
    * @param basePartitions the time ranges for which the base has partitions
    */
   void ranges(TimeRanges times, TimeRanges basePartitions) throws SqlFailure, InterruptedException {
-    List<Instant> edges = times.edges();
-    TimeRanges last = TimeRanges.none();
-    for (int i = 0; i < edges.size(); i += 2) {
-      TimeRanges range = TimeRanges.of(edges.get(i), edges.get(i + 1));
+    TimeRanges lastStarted = TimeRanges.none();
+    for (TimeRanges range : times.ranges()) {
       if (startRefresh(range, basePartitions)) {
         // Prefer times that have a partition, so that the server does not skip the final refresh.
-        last = basePartitions.overlaps(range) ? basePartitions.and(range) : range;
+        lastStarted = basePartitions.overlaps(range) ? basePartitions.and(range) : range;
       }
     }
-    if (!last.isEmpty()) {
-      startRefresh(
-          TimeRanges.of(last.end().minus(1, ChronoUnit.MICROS), last.end()), basePartitions);
+    if (!lastStarted.isEmpty()) {
+      TimeRanges marker =
+          TimeRanges.of(lastStarted.end().minus(1, ChronoUnit.MICROS), lastStarted.end());
+      startRefresh(marker, basePartitions);
       db.requireApplied(view.name());
     }
   }
@@ -102,13 +102,13 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
     Predicate<MaterializedView> begun = now -> !Objects.equals(now.lastStart(), before.lastStart());
     refresh(clause(range));
     if (!basePartitions.overlaps(range)) {
-      return pollUntil(db.millis() + SKIPPABLE_MILLIS, begun);
+      return pollUntil(db.nowMillis() + SKIPPABLE_MILLIS, begun);
     }
     await(before, begun);
     return true;
   }
 
-  /** What follows the view's name in a REFRESH of these times, and of those between them. */
+  /** The RANGE clause from the first start to the last end, gaps included. TO is inclusive. */
   static String clause(TimeRanges times) {
     return "RANGE FROM '%s' TO '%s'".formatted(times.start(), times.end().minusNanos(1));
   }
@@ -122,7 +122,7 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
    */
   private long awaitBaseApplied() throws SqlFailure, InterruptedException {
     String name = db.require(view.base()).name();
-    long logged = db.logged(name);
+    long logged = db.transactionCount(name);
     db.requireApplied(name);
     return logged;
   }
@@ -134,19 +134,17 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
    */
   private void await(MaterializedView before, Predicate<MaterializedView> done)
       throws SqlFailure, InterruptedException {
-    // This wait has a limit even if the write's timeout is 0, which means none.
-    long patience = db.timeoutMillis() > 0 ? db.timeoutMillis() : 5 * ServerTables.TIMEOUT_MILLIS;
+    long patience = db.timeoutMillis() > 0 ? db.timeoutMillis() : DEFAULT_PATIENCE_MILLIS;
     long logged = -1; // the length of the view's transaction log at the previous poll
-    for (Wait wait = Wait.every(db.clock(), POLL_MILLIS).atMost(patience);
-        !wait.isOver();
-        wait.pause()) {
+    Wait wait = Wait.every(db.clock(), POLL_MILLIS).atMost(patience);
+    while (!wait.isOver()) {
       MaterializedView now = view.current(db);
       if (!now.isInvalid() && done.test(now)) {
         return;
       } else if (now.isInvalid() && !before.isInvalid()) {
         break; // the view has turned invalid
       }
-      long length = db.logged(view.name());
+      long length = db.transactionCount(view.name());
       db.requireApplied(view.name());
       if (length != logged) {
         wait.extend(); // the refresh is making progress, so the timeout starts again
@@ -154,8 +152,10 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
       logged = length;
       boolean begunButInvalid =
           now.isInvalid() && !Objects.equals(now.lastStart(), before.lastStart());
-      wait.atMost(begunButInvalid ? FAILURE_MILLIS : patience);
+      wait.atMost(begunButInvalid ? FAILURE_MILLIS : patience); // changes this wait's limit
+      wait.pause();
     }
+    // The caller puts the view's name before this text.
     throw new SfException(
         ErrorCode.TABLE_MISMATCH, "its refresh has failed or not begun; see materialized_views().");
   }

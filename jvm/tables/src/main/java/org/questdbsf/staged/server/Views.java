@@ -10,17 +10,23 @@ import org.questdbsf.net.sql.SqlFailure;
 
 /**
  * Brings a table's materialized views up to date after a write that adds, replaces or deletes rows,
- * and warns of each view that cannot be refreshed safely. An instance serves one write: call {@link
- * #before}, change the table, and call {@link #after}.
+ * and warns of each view that cannot be refreshed safely. An instance serves one write:
  *
- * <p>A materialized view stores an aggregate of another table or view, its <i>base</i>, by
- * intervals of time called <i>buckets</i>. Its <i>history</i> is the rows whose source rows are
- * gone, as after a TTL. A <i>full refresh</i>, or rebuild, computes the whole view anew, and so
- * erases history. <i>Live views</i> are another kind of QuestDB view, about which this class only
- * warns.
+ * <ul>
+ *   <li>Before the change, call {@link #findRebuildable}. A DELETE may then call {@link
+ *       #saveDeletedRows}.
+ *   <li>After it, call {@link #refreshAfterChange}, and {@link #warnOfLiveViews} if rows were
+ *       removed.
+ *   <li>To finish for a crashed write, call only {@link #refreshAfterCrash}.
+ * </ul>
+ *
+ * <p>A materialized view stores an aggregate of another table or view, its <i>base</i>. Its
+ * <i>history</i> is the rows whose source rows are gone, as after a TTL. A <i>full refresh</i>, or
+ * rebuild, computes the whole view anew, and so erases history. <i>Live views</i> are another kind
+ * of QuestDB view, about which this class only warns.
  */
 public final class Views {
-  /** What a write does to the rows of its times. */
+  /** What a write does to the rows in the time ranges that it touches. */
   public enum Change {
     /** The write adds rows, or replaces rows by their keys. */
     ADDS,
@@ -37,7 +43,10 @@ public final class Views {
   /** The views as last listed, each after its base; null until then. */
   private List<MaterializedView> found;
 
-  /** How each view may be refreshed; null until {@link #before} or {@link #revive}. */
+  /**
+   * How each view may be refreshed; null until {@link #findRebuildable} or {@link
+   * #refreshAfterCrash}.
+   */
   private RefreshRules rules;
 
   public Views(StagingSql db, String table, Consumer<String> warnings) {
@@ -79,12 +88,13 @@ public final class Views {
 
   /**
    * Decides how each view may be refreshed. Call this before the table's rows of these times
-   * change. No other write may be replacing rows, or the view's rows for the times that it has just
-   * emptied would look like history.
+   * change. Must not overlap another overwrite: view rows in a range which that overwrite has
+   * emptied, but not yet refilled, would look like history.
    *
    * @return the views that may get a full refresh
    */
-  public List<String> before(Change how, TimeRanges times) throws SqlFailure, InterruptedException {
+  public List<String> findRebuildable(Change how, TimeRanges times)
+      throws SqlFailure, InterruptedException {
     rules = new RefreshRules(db, table, how, times);
     return classifyViews(/* removed= */ TimeRanges.none());
   }
@@ -97,7 +107,7 @@ public final class Views {
    * Before a DELETE, copies the rows that the named views will lose into backup tables. A view
    * whose rows are not saved gets no refresh at all, so that it keeps them.
    *
-   * @param names the result of {@link #before}
+   * @param names the result of {@link #findRebuildable}
    * @return the views that may still get a full refresh
    */
   public List<String> saveDeletedRows(List<String> names) throws InterruptedException {
@@ -110,12 +120,13 @@ public final class Views {
    *
    * @param rebuildable the views that may get a full refresh
    */
-  public void after(List<String> rebuildable) {
+  public void refreshAfterChange(List<String> rebuildable) {
     RefreshPass pass = new RefreshPass(db, table, rules, warnings);
     boolean hasLostRows = rules.change() != Change.ADDS;
     if (hasLostRows) {
       pass.noteLostRows(table);
     }
+    // After a removal, look again even if no view was found: one may have been created since.
     if (!found.isEmpty() || hasLostRows) {
       refreshAll(pass, rebuildable);
     }
@@ -125,14 +136,15 @@ public final class Views {
    * Refreshes the views for an earlier write that crashed before it could. The views are classified
    * again, because partitions may have expired since.
    *
-   * @param removed the times whose rows that write may have removed, which are no history
+   * @param removed the times whose rows that write may have removed; view rows there do not count
+   *     as history
    */
-  public void revive(List<String> rebuildable, TimeRanges removed, Change how)
+  public void refreshAfterCrash(List<String> rebuildable, TimeRanges removed, Change how)
       throws SqlFailure, InterruptedException {
     rules = new RefreshRules(db, table, how, removed);
-    List<String> still = classifyViews(removed);
-    still.retainAll(rebuildable);
-    refreshAll(new RefreshPass(db, table, rules, warnings), still);
+    List<String> stillRebuildable = classifyViews(removed);
+    stillRebuildable.retainAll(rebuildable);
+    refreshAll(new RefreshPass(db, table, rules, warnings), stillRebuildable);
   }
 
   private void refreshAll(RefreshPass pass, List<String> rebuildable) {
@@ -149,7 +161,7 @@ public final class Views {
   }
 
   /** Warns that the table's live views keep their results for the removed rows. Never throws. */
-  public void warnOfLive() {
+  public void warnOfLiveViews() {
     try {
       for (Object view : live(db, table).orElse(List.of())) {
         warnings.accept(

@@ -180,7 +180,7 @@ final class LogTrials {
     box.create(Tick.table(table)); // it has applied less than before, as after a crash
     Optional<SqlFailure> refusal = box.refusalOf(guarded);
     Expect.that(
-        refusal.filter(LogFloors::isOfGuard).isPresent(),
+        refusal.filter(LogFloors::isGuardFailure).isPresent(),
         "the guard's refusal for a table that was put back",
         refusal.map(SqlFailure::describe).orElse("an answer"));
   }

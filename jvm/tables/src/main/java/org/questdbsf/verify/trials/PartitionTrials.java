@@ -73,7 +73,7 @@ final class PartitionTrials {
   private static void dropOne(Sandbox box, String table) throws SqlFailure, InterruptedException {
     TableDescription described = box.db().require(table);
     Partitions partitions = new Partitions(box.db(), described);
-    TimeRanges one = partitions.around(Tick.day(2).start());
+    TimeRanges one = partitions.partitionAt(Tick.day(2).start());
     List<Tick> rows =
         Stream.of(one.start().minusNanos(1000), one.start(), one.end().minusNanos(1000), one.end())
             .map(time -> new Tick(time, "k", 1L))
@@ -81,7 +81,7 @@ final class PartitionTrials {
     box.write(table, rows);
     box.db().requireApplied(table);
     TimeRanges filled =
-        TimeRanges.union(rows.stream().map(row -> partitions.around(row.time())).toList());
+        TimeRanges.union(rows.stream().map(row -> partitions.partitionAt(row.time())).toList());
     Expect.equal("the times in table_partitions()", filled, partitions.filled());
     box.query(Removal.dropUntil(described, one, inTime(box)));
     box.expect("the rows beside a dropped partition", table, List.of(rows.get(0), rows.get(3)));

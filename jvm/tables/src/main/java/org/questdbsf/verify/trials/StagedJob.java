@@ -34,10 +34,10 @@ record StagedJob(Sandbox box, StagedWrite write) implements AutoCloseable {
 
   static StagedJob creating(Sandbox box, String table) throws InterruptedException {
     var write =
-        StagedWrite.creating(
+        StagedWrite.forCreation(
             box.config().connectSettings(),
             table,
-            TableCreation.Rival.FAILS_IT,
+            TableCreation.IfNameTaken.FAIL,
             Sandbox.PATIENCE_MILLIS,
             box.context());
     write.prepare();
@@ -64,7 +64,7 @@ record StagedJob(Sandbox box, StagedWrite write) implements AutoCloseable {
    * @param troubled whether a task fails after its first row, and a frame is sent twice
    */
   Committed stage(List<Tick> rows, boolean troubled) throws InterruptedException {
-    Numbering numbering = write.numbering(List.of("k", "v"), false);
+    Numbering numbering = write.chooseNumbering(List.of("k", "v"), false);
     write.open();
     Sender sender = box.sender();
     if (troubled) {
@@ -80,7 +80,7 @@ record StagedJob(Sandbox box, StagedWrite write) implements AutoCloseable {
 
   private void publish(Sender sender, List<Tick> rows, LongSupplier numbers)
       throws InterruptedException {
-    TableBlock block = sender.newBlock(write.staging());
+    TableBlock block = sender.newBlock(write.stagingName());
     for (Tick row : rows) {
       row.putInto(block);
       block.column(Numbering.COLUMN, QwpType.LONG).putLong(numbers.getAsLong());

@@ -83,13 +83,15 @@ final class StagedTrials {
   private static void create(Sandbox box) throws SqlFailure, InterruptedException {
     String table = box.name("t");
     try (StagedJob job = StagedJob.creating(box, table)) {
-      job.write().create(Tick.table(job.write().staging()).createStatement());
+      job.write().defineTable(Tick.table(job.write().stagingName()).createStatement());
       job.write().commit(job.stage(Tick.ofDays(OLD, 0, 1), false));
     }
     expectOnly(box, table, Tick.ofDays(OLD, 0, 1));
     Expect.equal("the new table's keys", List.of(), box.db().require(table).dedupKeys());
     try (StagedJob job = StagedJob.replacing(box, table, new Replaced.All())) {
-      job.write().create(Tick.table(job.write().staging()).partitionBy("MONTH").createStatement());
+      job.write()
+          .defineTable(
+              Tick.table(job.write().stagingName()).partitionBy("MONTH").createStatement());
       job.write().commit(job.stage(Tick.ofDays(NEW, 2), false));
     }
     expectOnly(box, table, Tick.ofDays(NEW, 2));
@@ -98,10 +100,10 @@ final class StagedTrials {
 
   private static void append(Sandbox box) throws SqlFailure, InterruptedException {
     String table = box.tableWith(Tick.ofDays(OLD, 0));
-    long before = box.db().logged(table);
+    long before = box.db().transactionCount(table);
     StagedJob.run(box, table, new Replaced.None(), Tick.ofDays(NEW, 0, 1));
     expectOnly(box, table, Tick.both(Tick.ofDays(OLD, 0), Tick.ofDays(NEW, 0, 1)));
-    Expect.equal("the transactions of the append", 1L, box.db().logged(table) - before);
+    Expect.equal("the transactions of the append", 1L, box.db().transactionCount(table) - before);
   }
 
   private static void overwrite(Sandbox box, boolean inPlace)
@@ -175,7 +177,7 @@ final class StagedTrials {
     LogWindow window = new LogWindow(db, described, null);
     List<Tick> ofOther = Tick.ofDays(300, 0);
     try (StagedJob job = StagedJob.replacing(box, table, new Replaced.Times(Tick.day(0)))) {
-      job.write().readsTable(Tick.day(0), Map.of());
+      job.write().guardReadRows(Tick.day(0), Map.of());
       Committed sent = job.stage(Tick.ofDays(NEW, 0), false);
       box.write(table, ofOther);
       Expect.refused(

@@ -148,10 +148,10 @@ final class WriteTrials {
   private static void acknowledgements(Sandbox box) throws Exception {
     String table = box.tableWith(Tick.series(0, 1));
     try (BareConnection bare = new BareConnection(box)) {
-      long before = box.db().logged(table);
+      long before = box.db().transactionCount(table);
       bare.send(table, Tick.series(1, 1 + FRAMES));
       ServerReply.Ok ok = bare.ok();
-      long logged = box.db().logged(table);
+      long logged = box.db().transactionCount(table);
       Expect.equal(
           "the log's last transaction in the OK",
           List.of(new ServerReply.TableTxn(table, logged)),
@@ -211,7 +211,7 @@ final class WriteTrials {
     Expect.equal(
         "their unchanged texts",
         (long) rows.size(),
-        box.db().count(table + " WHERE note = " + Sql.literal(note)));
+        box.db().countFrom(table + " WHERE note = " + Sql.literal(note)));
   }
 
   private static void cutConnection(Sandbox box) throws SqlFailure, InterruptedException {

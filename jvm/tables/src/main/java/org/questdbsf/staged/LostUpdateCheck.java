@@ -1,6 +1,7 @@
 package org.questdbsf.staged;
 
 import java.time.Instant;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.Map;
 import org.questdbsf.metadata.PartitionUnit;
@@ -16,19 +17,19 @@ import org.questdbsf.staged.server.TimeRanges;
  * rows after they were read, replacing them would undo that change.
  *
  * <p>{@link #remember} notes the position of the table's write-ahead log before the read and,
- * unless the whole table is replaced, checksums of the rows. {@link #requireSame} passes if the log
- * has no write since, or if the checksums still match. "Times" are ranges of the designated
+ * unless the whole table is replaced, checksums of the rows. {@link #requireUnchanged} passes if
+ * the log has no write since, or if the checksums still match. "Times" are ranges of the designated
  * timestamp. One thread at a time.
  */
-final class ReadRows {
+final class LostUpdateCheck {
   /**
    * Spark's dynamic overwrite ({@link Replaced.Touched}) replaces the days that get new rows, which
-   * are unknown before the job runs. So it checksums the newest rows that it reads, up to about
-   * this many.
+   * are unknown before the job runs. So this class checksums the newest rows that are read, up to
+   * about this many.
    */
   private static final long MAX_CHECKSUMMED_ROWS = 10_000_000;
 
-  static final String WRITTEN =
+  static final String CHANGED_SINCE_READ =
       "this write reads the table, and another has changed it since that read, which this one would"
           + " undo";
 
@@ -37,18 +38,15 @@ final class ReadRows {
   private final TableDescription table;
 
   /** The times that the write reads and may replace. */
-  private TimeRanges read = TimeRanges.none();
+  private TimeRanges readRanges = TimeRanges.none();
 
-  /**
-   * The table's counts of rows and transactions before the read; null while {@link #read} is empty.
-   * Its {@code minTransaction} is the last transaction that they surely include.
-   */
+  /** The table's counts before the read; null while {@link #readRanges} is empty. */
   private LogWindow.Counts countsBeforeRead;
 
   /** The checksums of the rows that are read; null where any transaction counts as a change. */
   private Checksums checksums;
 
-  ReadRows(StagingSql db, TargetTable target) {
+  LostUpdateCheck(StagingSql db, TargetTable target) {
     this.db = db;
     this.target = target;
     this.table = target.table();
@@ -57,47 +55,59 @@ final class ReadRows {
   /**
    * Notes the state of the rows. Call this before the job reads them.
    *
+   * @param replaced the whole table, given ranges (Times), or the days that get new rows (Touched)
    * @param times the times that the job may read
-   * @param earlier for reads that have run already, as of a cached DataFrame: the identity of the
-   *     table that was read, and how many transactions it had then
+   * @param earlierReadTxnByTable for reads that have run already, such as a cached DataFrame's: the
+   *     identity of the table that was read, and how many transactions it had then
    */
-  void remember(Replaced replaced, TimeRanges times, Map<String, Long> earlier)
+  void remember(Replaced replaced, TimeRanges times, Map<String, Long> earlierReadTxnByTable)
       throws SqlFailure, InterruptedException {
-    read = replaced instanceof Replaced.Times given ? times.and(given.ranges()) : times;
-    if (read.isEmpty()) {
+    readRanges = replaced instanceof Replaced.Times given ? times.and(given.ranges()) : times;
+    if (readRanges.isEmpty()) {
       return;
     }
     countsBeforeRead = LogWindow.Counts.of(db, table);
-    Map<String, Long> current = Map.of(table.identity(), countsBeforeRead.minTransaction());
-    boolean earlierReadsAreCurrent = current.entrySet().containsAll(earlier.entrySet());
-    if (!earlierReadsAreCurrent) {
-      throw target.unchanged(
-          WRITTEN
-              + ". Spark keeps the rows of that read, so unpersist the DataFrame and load it"
-              + " again");
-    }
+    requireEarlierReadsCurrent(earlierReadTxnByTable);
     if (replaced instanceof Replaced.Touched touched) {
-      long surplus = db.count(table, read) - MAX_CHECKSUMMED_ROWS;
-      // Skip the oldest rows beyond the limit. Null means no lower bound.
-      Instant from = surplus > 0 ? db.timeOfRow(table, read, surplus).orElse(null) : null;
-      PartitionUnit unit = target.partitions().grain(); // the period of each checksum
-      if (unit == PartitionUnit.DAY && !touched.days().normalized().equals(ZoneOffset.UTC)) {
-        unit = PartitionUnit.HOUR; // a day in the user's zone cuts through two days of UTC
-      }
-      checksums = Checksums.of(db, table, read.and(TimeRanges.of(from, null)), unit);
+      checksums = checksumNewestRows(touched.zone());
     } else if (replaced instanceof Replaced.Times) {
-      checksums = Checksums.of(db, table, read, PartitionUnit.DAY);
+      checksums = Checksums.of(db, table, readRanges, PartitionUnit.DAY);
     }
     // If a write came while the checksums were taken, they may not describe what the earlier reads
     // saw.
-    if (!earlier.isEmpty() && wasWritten(table.name())) {
+    if (!earlierReadTxnByTable.isEmpty() && wasWritten(table.name())) {
       checksums = null;
     }
   }
 
+  private void requireEarlierReadsCurrent(Map<String, Long> earlierReadTxnByTable) {
+    Map.Entry<String, Long> current = Map.entry(table.identity(), lastTransactionBeforeRead());
+    if (!earlierReadTxnByTable.entrySet().stream().allMatch(current::equals)) {
+      throw target.abortedWrite(
+          CHANGED_SINCE_READ
+              + ". Spark keeps the rows of that read, so unpersist the DataFrame and load it"
+              + " again");
+    }
+  }
+
+  private Checksums checksumNewestRows(ZoneId dayZone) throws SqlFailure, InterruptedException {
+    long surplus = db.count(table, readRanges) - MAX_CHECKSUMMED_ROWS;
+    // Skip the oldest rows beyond the limit. Null means no lower bound.
+    Instant from = surplus > 0 ? db.timeOfRow(table, readRanges, surplus).orElse(null) : null;
+    PartitionUnit unit = target.partitions().grain(); // the period of each checksum
+    if (unit == PartitionUnit.DAY && !dayZone.normalized().equals(ZoneOffset.UTC)) {
+      unit = PartitionUnit.HOUR; // a day in the user's zone cuts through two days of UTC
+    }
+    return Checksums.of(db, table, readRanges.and(TimeRanges.of(from, null)), unit);
+  }
+
+  private long lastTransactionBeforeRead() {
+    return countsBeforeRead.minTransaction();
+  }
+
   /** The part of these times that was read. */
   TimeRanges within(TimeRanges times) {
-    return read.and(times);
+    return readRanges.and(times);
   }
 
   /** The table's counts before the first read; null if nothing was read. */
@@ -109,30 +119,30 @@ final class ReadRows {
    * Whether the table, which may have another name by now, has got a transaction since the read.
    */
   boolean wasWritten(String name) throws SqlFailure, InterruptedException {
-    if (countsBeforeRead == null || db.logged(name) == countsBeforeRead.minTransaction()) {
+    if (countsBeforeRead == null || db.transactionCount(name) == lastTransactionBeforeRead()) {
       return false;
     }
     boolean logShowsWrites =
-        db.count(StagingSql.writes(name, countsBeforeRead.minTransaction())) > 0;
+        db.countFrom(StagingSql.writesAfterSql(name, lastTransactionBeforeRead())) > 0;
     // The server deletes old parts of the log. If one is missing, a write must be assumed.
-    return logShowsWrites || !db.logReaches(name, countsBeforeRead.minTransaction());
+    return logShowsWrites || !db.logStillContains(name, lastTransactionBeforeRead());
   }
 
   /** Throws unless what was read of these times is known to be unchanged. */
-  void requireSame(TimeRanges times) throws SqlFailure, InterruptedException {
+  void requireUnchanged(TimeRanges times) throws SqlFailure, InterruptedException {
     TimeRanges watched = within(times);
     if (watched.isEmpty() || !wasWritten(table.name())) {
       return;
     }
     if (checksums != null && !checksums.times().covers(watched)) {
-      throw target.unchanged(
+      throw target.abortedWrite(
           ("this write reads the table, which has been written to since that read, and the dynamic"
                   + " mode can watch only the newest %s rows. Name the times with"
                   + " overwrite(condition)")
               .formatted(MAX_CHECKSUMMED_ROWS));
     }
     if (checksums == null || !checksums.stillHold(db, watched)) {
-      throw target.unchanged(WRITTEN);
+      throw target.abortedWrite(CHANGED_SINCE_READ);
     }
   }
 }

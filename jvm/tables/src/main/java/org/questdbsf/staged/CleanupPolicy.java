@@ -8,13 +8,13 @@ package org.questdbsf.staged;
  * <p>The steps of the write update this value as they go, and {@link StagedWrite#close} drops what
  * need not remain. One thread at a time.
  */
-final class Remains {
+final class CleanupPolicy {
   /** What becomes of the write's own tables. */
   enum Kind {
     /** The write has made no tables, or is closed already. */
     NO_CLEANUP,
     /** The user's table is unchanged, or has all the new rows, so the write's own tables go. */
-    DROP_ALL,
+    DROP_TEMPORARY_TABLES,
     /**
      * The user's table may lack rows. The new rows stay, with the claim that tells a later write
      * how to finish.
