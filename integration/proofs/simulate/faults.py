@@ -30,9 +30,9 @@ DRIVER_FAULTS = (
     fault(
         "one failed read turns the ledger off",
         "ledger/LedgerKeeper",
-        "boolean shouldRetry = retries.failed(e, byCaller, ended);",
-        "if (!loaded) { isNew = true; tasks.stop(() -> {}); }"
-        " boolean shouldRetry = loaded && retries.failed(e, byCaller, ended);",
+        "boolean shouldRetry = retries.failed(e, onStreamThread, ended);",
+        "if (!loaded) { isNewCheckpoint = true; workQueue.stop(() -> {}); }"
+        " boolean shouldRetry = loaded && retries.failed(e, onStreamThread, ended);",
     ),
     fault(
         "await_visible judges dead letters by the latest rows",

@@ -57,7 +57,7 @@ import org.slf4j.Logger;
  */
 final class Adopter implements DrainListener, AutoCloseable {
   private static final Logger LOG = EscapingLogger.of(Adopter.class);
-  private static final long HANDOVER_MILLIS = 60_000;
+  private static final long FREQUENT_SCANS_MILLIS = 60_000;
 
   private final EngineContext engine;
   private final Runnable onEvent;
@@ -89,15 +89,15 @@ final class Adopter implements DrainListener, AutoCloseable {
   private final SuspendedTables suspended = new SuspendedTables(this::reportSuspension);
   private final Receipts receipts = new Receipts();
 
-  @Nullable private volatile String disk;
+  @Nullable private volatile String diskId;
 
   /** The newest run that has used this adopter. */
-  private volatile LaneSettings newest;
+  private volatile LaneSettings newestSettings;
 
-  private volatile long lastUse;
+  private volatile long useSequence;
 
-  /** The time after a {@link #takeOver} in which this adopter scans often; null before any. */
-  @Nullable private volatile Wait handover;
+  /** Null before the first {@link #scanAfterHandover}. */
+  @Nullable private volatile Wait frequentScansDeadline;
 
   /**
    * Starts draining immediately.
@@ -115,7 +115,7 @@ final class Adopter implements DrainListener, AutoCloseable {
       OrderKeepers orders,
       Runnable onEvent) {
     this.engine = engine;
-    this.newest = first;
+    this.newestSettings = first;
     this.onEvent = onEvent;
     this.sfDir = config.sfDir().orElseThrow().toAbsolutePath().normalize();
     this.records = new AdopterRecords(engine, sfDir);
@@ -142,10 +142,10 @@ final class Adopter implements DrainListener, AutoCloseable {
    */
   private SlotOrder beginSlot(Slot slot, OrderKeepers orders, LaneSettings first)
       throws InterruptedException {
-    long rows = deadLetters.beginSlot(slot, config);
+    long rowsInSlot = deadLetters.beginSlot(slot, config); // also counts the slot's rows
     boolean isFirstAttempt = adoptionReported.add(slot.name());
     if (isFirstAttempt) {
-      records.addAdopted(slot.name(), rows);
+      records.addAdopted(slot.name(), rowsInSlot);
     }
     OrderKeeper keeper = orders.of(first, SlotInfo.senderIdOf(slot.name()));
     return keeper.orderOf(slot, this::warn);
@@ -153,6 +153,7 @@ final class Adopter implements DrainListener, AutoCloseable {
 
   @Override
   public void drained(String slot, long publishedFsn) {
+    // Reports read under this monitor, so they see the slot's status and counts change together.
     synchronized (records) {
       deadLetters.forgetSlot(slot);
       awaitingRetry.remove(sfDir.resolve(slot));
@@ -167,14 +168,14 @@ final class Adopter implements DrainListener, AutoCloseable {
    */
   @Override
   public void foundEmpty(List<String> slots, long beganMillis) {
-    disk = DiskId.of(sfDir);
+    diskId = DiskId.of(sfDir);
     records.setEmpty(slots, beganMillis);
   }
 
   /** Identifies the disk of {@code sf_dir}, as of the last scan; null if it is unknown. */
   @Nullable
-  String disk() {
-    return disk;
+  String diskId() {
+    return diskId;
   }
 
   private ErrorReceiver errorsOf(String slot) {
@@ -265,8 +266,8 @@ final class Adopter implements DrainListener, AutoCloseable {
     drainers.close();
   }
 
-  LaneSettings newest() {
-    return newest;
+  LaneSettings newestSettings() {
+    return newestSettings;
   }
 
   boolean isDraining() {
@@ -288,7 +289,7 @@ final class Adopter implements DrainListener, AutoCloseable {
   }
 
   /** Whether the last attempt to send a slot has failed, and another will follow. */
-  boolean hasFailed(SlotInfo slot) {
+  boolean awaitsRetry(SlotInfo slot) {
     return awaitingRetry.contains(slot.directory());
   }
 
@@ -301,8 +302,8 @@ final class Adopter implements DrainListener, AutoCloseable {
    * Begins a minute of frequent scans. Called when a stream has restarted with another address or
    * login, and the lanes and the adopter of its old run have just closed and left their slots.
    */
-  void takeOver() {
-    handover = Wait.every(engine.clock(), 0).atMost(HANDOVER_MILLIS); // only used as a deadline
+  void scanAfterHandover() {
+    frequentScansDeadline = Wait.every(engine.clock(), 0).atMost(FREQUENT_SCANS_MILLIS);
     scanNow();
   }
 
@@ -310,9 +311,9 @@ final class Adopter implements DrainListener, AutoCloseable {
    * Call this every second. A slot that the replaced adopter was still opening stays locked beyond
    * that adopter's close, so a single scan may miss the slot.
    */
-  void continueTakeOver() {
-    Wait time = handover;
-    if (time != null && !time.isOver() && isAtRest()) {
+  void rescanIfRecentHandover() {
+    Wait deadline = frequentScansDeadline;
+    if (deadline != null && !deadline.isOver() && isAtRest()) {
       scanNow();
     }
   }
@@ -322,33 +323,30 @@ final class Adopter implements DrainListener, AutoCloseable {
     return drainers.isAtRest();
   }
 
-  /** Whether the last scan saw frames (groups of rows) that this adopter may have to send. */
-  boolean seesFrames() {
+  /** Whether the last scan saw rows that this adopter may have to send. */
+  boolean hasFoundUnsentRows() {
     return drainers.seesFrames();
   }
 
-  /**
-   * Called when the last pool has closed. Forgets that pool, and scans for what its lanes have
-   * left.
-   */
-  void leftAlone() {
+  /** Forgets the closed pool, and scans for what its lanes have left. */
+  void onLastPoolClosed() {
     records.setCountingPool(null);
     drainers.scanNow();
   }
 
   /** A number that is higher for an adopter whose pools were used later. */
-  long lastUse() {
-    return lastUse;
+  long useSequence() {
+    return useSequence;
   }
 
   /** Lets a new run's options apply to the slots, and retries the slots that have halted. */
-  void usedBy(LaneSettings run) {
-    LaneSettings before = newest;
-    // Accept the same run again: the settings of a stream's first batch have a fuller row plan.
-    if (run.run() >= before.run()) {
-      newest = run;
+  void usedBy(LaneSettings settings) {
+    LaneSettings before = newestSettings;
+    // Accept an equal run number: a stream sends fuller settings with its first batch.
+    if (settings.run() >= before.run()) {
+      newestSettings = settings;
     }
-    if (isRestart(run, before)) {
+    if (isRestart(settings, before)) {
       // The slots then no longer count as failed, so the new run's rows wait for their retry.
       awaitingRetry.clear();
       adoptionReported.clear();
@@ -360,47 +358,53 @@ final class Adopter implements DrainListener, AutoCloseable {
    * Whether a later run is a new start by the user. A batch write with unchanged settings is not,
    * because {@code foreachBatch} makes one for every micro-batch.
    */
-  private static boolean isRestart(LaneSettings run, LaneSettings before) {
-    if (run.run() <= before.run()) {
+  private static boolean isRestart(LaneSettings settings, LaneSettings before) {
+    if (settings.run() <= before.run()) {
       return false;
     }
-    return run.streaming() || !run.identity().equals(before.identity());
+    return settings.streaming() || !settings.identity().equals(before.identity());
   }
 
-  /** Amends the rules that a slot has stored for a table by the options of the newest run. */
+  /**
+   * Amends a slot's stored conversion rules, such as the unit of timestamps, by the newest run's
+   * options. So a corrected option also frees the stored rows.
+   */
   private TableSpec amend(TableSpec stored) {
-    LaneSettings run = newest;
+    LaneSettings settings = newestSettings;
 
-    if (!optionsApply(run, stored)) {
+    if (!optionsApply(settings, stored)) {
       return stored;
     }
-    return stored.with(stored.rules().amendedBy(SenderSettings.rules(run.options())));
+    return stored.with(stored.rules().amendedBy(SenderSettings.rules(settings.options())));
   }
 
   /**
    * A run's options apply to the table that they name. With {@code table_column} they apply to
    * every table, unless {@code drain_orphans=all} may have brought in the slots of other queries.
    */
-  private static boolean optionsApply(LaneSettings run, TableSpec stored) {
-    String table = run.plan().table();
+  private static boolean optionsApply(LaneSettings settings, TableSpec stored) {
+    String table = settings.plan().table();
     if (table == null) {
-      return !run.options().is(SfOption.DRAIN_ORPHANS, "all");
+      return !settings.options().is(SfOption.DRAIN_ORPHANS, "all");
     }
     return Names.fold(table).equals(Names.fold(stored.table()));
   }
 
-  /** Makes this pool the one that reports the adopter's counts, so that they count only once. */
-  void assignTo(Object pool) {
-    records.setCountingPool(pool);
-    lastUse = Lane.nextIncarnation(engine); // rises with each call
+  /**
+   * Makes this pool the one that reports the adopter's counts, so that they count only once. The
+   * key only identifies the pool.
+   */
+  void assignTo(Object poolKey) {
+    records.setCountingPool(poolKey);
+    useSequence = Lane.nextRisingId(engine);
   }
 
   /**
    * Returns and resets the counts, if the pool of the last {@link #assignTo} asks. Any other pool
    * gets none.
    */
-  MetricValues takeCounts(Object pool) {
-    return records.takeCounts(pool);
+  MetricValues takeCounts(Object poolKey) {
+    return records.takeCounts(poolKey);
   }
 
   /** The suspended-table state shared by adopted slots and lanes. */
@@ -418,10 +422,9 @@ final class Adopter implements DrainListener, AutoCloseable {
     return drainers.hindered();
   }
 
-  /** Adds to the gauges and to the set of suspended tables. */
-  void addGaugesTo(Object pool, MetricValues gauges, Set<String> suspendedTables) {
+  void addGaugesTo(Object poolKey, MetricValues gauges, Set<String> suspendedTables) {
     suspendedTables.addAll(drainers.suspendedTables());
-    gauges.add(SfMetric.DRAINERS_ACTIVE, records.isCountingPool(pool) ? drainers.active() : 0);
+    gauges.add(SfMetric.DRAINERS_ACTIVE, records.isCountingPool(poolKey) ? drainers.active() : 0);
     gauges.add(SfMetric.FAILED_SLOTS, drainers.failedSlots());
     gauges.raise(SfMetric.OLDEST_UNACKED_MILLIS, drainers.oldestUnackedMillis());
   }

@@ -20,8 +20,8 @@ import org.questdbsf.spark.report.SlotStatus;
  * is to lock it, and to drain it is to send all its rows.
  *
  * <p>Reports are made for pools of senders, and several pools may share one adopter. Each pool sees
- * all statuses, but an event or a count is handed out only once. A status has an
- * <em>incarnation</em>: a rising number by which the driver orders the statuses of one slot.
+ * all statuses, but an event or a count is handed out only once. The driver orders the statuses of
+ * one slot by their {@link Lane#nextRisingId rising ids}.
  *
  * <p>Thread-safe. This object's monitor guards the statuses and the counts, so that both show a
  * drained slot at the same moment.
@@ -53,12 +53,11 @@ final class AdopterRecords {
   }
 
   void addAdopted(String slot, long rows) {
-    remember(
-        SlotStatus.adopted(sfDir.resolve(slot).toString(), Lane.nextIncarnation(engine), rows));
+    remember(SlotStatus.adopted(sfDir.resolve(slot).toString(), Lane.nextRisingId(engine), rows));
   }
 
   synchronized void addDrained(String slot) {
-    remember(SlotStatus.drained(sfDir.resolve(slot).toString(), Lane.nextIncarnation(engine)));
+    remember(SlotStatus.drained(sfDir.resolve(slot).toString(), Lane.nextRisingId(engine)));
     count(SfMetric.DRAINERS_SUCCEEDED, 1);
   }
 
@@ -72,7 +71,7 @@ final class AdopterRecords {
   /** Replaces the empty slots with those of a new scan. They are reported as drained. */
   void setEmpty(List<String> slots, long beganMillis) {
     // Date the statuses at the scan's start, so that they do not cover a sender that opened later.
-    long incarnation = Lane.firstIncarnationAt(beganMillis);
+    long incarnation = Lane.firstRisingIdAt(beganMillis);
     synchronized (this) {
       empty =
           slots.stream()

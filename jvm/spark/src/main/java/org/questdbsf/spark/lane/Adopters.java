@@ -28,7 +28,7 @@ import org.questdbsf.spark.plan.Moves;
  *   <li>Many other adopters have been used since, and no rows wait in the adopter's slots.
  * </ul>
  */
-final class Adopters implements SlotSenders.Adoption {
+final class Adopters implements SlotSenderJudge.Adoption {
   /** The adopters of this many most recently used configurations are kept even while idle. */
   static final int MAX_KEPT = 64;
 
@@ -58,13 +58,13 @@ final class Adopters implements SlotSenders.Adoption {
     return entry.adopter;
   }
 
-  /** Learns that a pool has closed. */
+  /** Call this when one of the adopter's pools has closed. */
   synchronized void release(Adopter adopter) {
     for (Entry entry : all.values()) {
       if (entry.adopter == adopter) {
         entry.pools--;
         if (entry.pools == 0) {
-          adopter.leftAlone();
+          adopter.onLastPoolClosed();
         }
       }
     }
@@ -76,7 +76,7 @@ final class Adopters implements SlotSenders.Adoption {
     record Use(Entry entry, long at) {}
     List<Use> newestFirst =
         all.values().stream()
-            .map(entry -> new Use(entry, entry.adopter.lastUse()))
+            .map(entry -> new Use(entry, entry.adopter.useSequence()))
             .sorted(Comparator.comparingLong(Use::at).reversed())
             .toList();
     List<Adopter> unneeded = new ArrayList<>();
@@ -90,7 +90,8 @@ final class Adopters implements SlotSenders.Adoption {
       if (!idle) {
         continue;
       }
-      boolean surplus = !replaced && configsSeen.size() > MAX_KEPT && !entry.adopter.seesFrames();
+      boolean surplus =
+          !replaced && configsSeen.size() > MAX_KEPT && !entry.adopter.hasFoundUnsentRows();
       if (replaced || surplus) {
         all.values().remove(entry);
         unneeded.add(entry.adopter);
@@ -105,15 +106,15 @@ final class Adopters implements SlotSenders.Adoption {
   }
 
   @Override
-  public synchronized boolean hasFailed(SlotInfo slot) {
-    return all.values().stream().anyMatch(entry -> entry.adopter.hasFailed(slot));
+  public synchronized boolean awaitsRetry(SlotInfo slot) {
+    return all.values().stream().anyMatch(entry -> entry.adopter.awaitsRetry(slot));
   }
 
   /** Whether every adopter that would send the slot has failed, and pauses before a retry. */
   @Override
   public synchronized boolean backsOff(SlotInfo slot) {
     return all.values().stream()
-        .allMatch(entry -> entry.adopter.hasFailed(slot) || !entry.adopter.sends(slot));
+        .allMatch(entry -> entry.adopter.awaitsRetry(slot) || !entry.adopter.sends(slot));
   }
 
   @Override
@@ -123,9 +124,9 @@ final class Adopters implements SlotSenders.Adoption {
         .forEach(entry -> entry.adopter.scanNow());
   }
 
-  /** For each adopter, the settings of the newest run (start of a query) that has used it. */
+  /** For each adopter, the settings of the newest write that has used it. */
   synchronized List<LaneSettings> runs() {
-    return all.values().stream().map(entry -> entry.adopter.newest()).toList();
+    return all.values().stream().map(entry -> entry.adopter.newestSettings()).toList();
   }
 
   /**
@@ -135,7 +136,8 @@ final class Adopters implements SlotSenders.Adoption {
   synchronized List<Adopter> takeReplacedBy(LaneSettings run) {
     List<Entry> replaced =
         all.values().stream()
-            .filter(entry -> entry.pools == 0 && Moves.replaces(run, entry.adopter.newest()))
+            .filter(
+                entry -> entry.pools == 0 && Moves.replaces(run, entry.adopter.newestSettings()))
             .toList();
     all.values().removeAll(replaced);
     return replaced.stream().map(entry -> entry.adopter).toList();

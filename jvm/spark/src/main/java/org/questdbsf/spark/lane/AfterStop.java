@@ -23,11 +23,11 @@ public final class AfterStop {
    * rows to be sent. Releases the slots only if rows remain and none of their servers answers.
    */
   public static void releaseSlots(LanePools pools) throws InterruptedException {
-    if (pools.waitingInSlots().isEmpty()) {
+    if (pools.waitingRunsIfAllAdoptable().isEmpty()) {
       return;
     }
     pools.drainAtExit();
-    List<LaneSettings> waiting = pools.waitingInSlots();
+    List<LaneSettings> waiting = pools.waitingRunsIfAllAdoptable();
     if (waiting.isEmpty()) {
       return;
     }
@@ -38,7 +38,7 @@ public final class AfterStop {
         return;
       }
     }
-    List<LaneSettings> runsWithAdopter = pools.adopting();
+    List<LaneSettings> runsWithAdopter = pools.adopterSettings();
     pools.closeLanes();
     runsWithAdopter.forEach(run -> adoptLater(pools, run));
   }

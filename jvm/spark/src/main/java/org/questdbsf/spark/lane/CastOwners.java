@@ -6,80 +6,93 @@ import java.util.Map;
 import java.util.Set;
 import javax.annotation.Nullable;
 import org.questdbsf.metadata.TableState;
-import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan;
 
 /**
- * Decides for each table of one lane who casts its times: the tasks, or the sender's background
- * thread, the <em>send loop</em>. A lane is a sender with its log of unacknowledged rows, which one
- * task uses at a time. The log holds the rows in groups called frames. Not thread-safe.
+ * Decides, for each table of one {@link Lane} (a sender that tasks borrow in turn), who casts its
+ * timestamps: the tasks, or the sender's background thread, the <em>send loop</em>. Not
+ * thread-safe.
  *
- * <p>A table may have <em>recorded types</em>: the Spark types, such as DATE, from which its
- * columns were created. Times must be <em>cast</em> to them exactly once. Normally the task does
- * that, after waiting for a lookup of the table if needed. A task that stores its rows on disk does
- * not wait during an outage, and leaves the cast to the send loop. The loop must then cast all
- * later frames of that table in this lane too, because a frame does not say whether it is cast.
+ * <p>A table may have <em>recorded types</em>: the Spark types from which its columns were created.
+ * To <em>cast</em> is to convert a timestamp to that type; for DATE, it cuts the value to its day.
+ * That must happen exactly once.
  *
- * <p>A <em>plan</em> says how a task encodes each column. A <em>folded</em> name is a table's name
- * in lower case.
+ * <p>Normally the task casts, after looking the table up if needed. A task that stores its rows on
+ * disk does not wait for a lookup during an outage, and leaves the cast to the send loop. The loop
+ * must then cast all later rows of that table too, because stored rows do not say whether they are
+ * cast.
  */
 final class CastOwners {
-  /** By folded table name: the tables whose times the tasks cast, as they were last seen. */
+  /** The last known states of the tables that tasks cast, by lower-case name. */
   private final Map<String, TableState> castByTasks = new HashMap<>();
 
-  /** The folded names of the tables whose times the send loop casts. No task may cast these too. */
+  /** The lower-case names of the tables that the send loop casts. */
   private final Set<String> castByLoop = new HashSet<>();
 
-  /** Once set, stays set. */
-  private boolean leavesCastsToLoop;
+  private boolean hasSkippedKnownCast;
 
   /**
-   * Fits the task's plan to a table's types, and records whether tasks or the send loop cast its
-   * times.
+   * Fits a task's plan (how it encodes each column) to a table, and records who casts.
    *
-   * @param name the folded name
-   * @param seen null if the table was not seen
+   * @param foldedTable the table's name in lower case
+   * @param lookup null if the server was not asked, or did not answer
    */
-  RowPlan fitPlanAndAssignCasts(String name, LaneSettings task, @Nullable TableState seen) {
-    boolean lacksRecordedTypes = task.recorded().isUnknown(task.plan(), task.options());
-    // Once tasks cast a table's times they must go on, if need be by the table's last known state.
-    TableState state = seen == null && lacksRecordedTypes ? castByTasks.get(name) : seen;
-    if (state == null) {
-      if (lacksRecordedTypes) {
-        castByLoop.add(name);
-      }
-      return task.plan();
+  RowPlan fitPlanAndAssignCasts(
+      String foldedTable, LaneSettings settings, @Nullable TableState lookup) {
+    boolean lacksRecordedTypes = settings.recorded().isUnknown(settings.plan(), settings.options());
+    if (lookup != null) {
+      return fit(foldedTable, settings, lookup);
     }
-    RowPlan plain = task.plan().fittedTo(state.table());
+    if (!lacksRecordedTypes) {
+      return settings.plan();
+    }
+    TableState lastKnown = castByTasks.get(foldedTable);
+    if (lastKnown != null) {
+      return fit(foldedTable, settings, lastKnown); // once tasks cast, they must go on
+    }
+    castByLoop.add(foldedTable);
+    return settings.plan();
+  }
+
+  private RowPlan fit(String foldedTable, LaneSettings settings, TableState state) {
+    RowPlan planWithoutCasts = settings.plan().fittedTo(state.table());
+    var castRules = settings.recorded();
     boolean tableExists = state.table() != null;
-    if (!tableExists || !task.recorded().mustLookUp(plain, task.options(), state.table())) {
-      return plain; // no recorded type can change the plan
+    boolean typesMayChangePlan =
+        tableExists && castRules.mustLookUp(planWithoutCasts, settings.options(), state.table());
+    if (!typesMayChangePlan) {
+      return planWithoutCasts;
     }
-    RowPlan cast = task.recorded().applyTo(plain, task.options(), state.table(), state.recorded());
-    if (cast.hasCasts() && castByLoop.contains(name)) {
-      // The send loop already casts this table's frames, and must not get times that are cast.
-      leavesCastsToLoop = true;
-      return plain;
-    } else if (cast.hasCasts()) {
-      castByTasks.put(name, state);
+    var recordedTypes = state.recorded();
+    RowPlan typedPlan =
+        castRules.applyTo(planWithoutCasts, settings.options(), state.table(), recordedTypes);
+    if (!typedPlan.hasCasts()) {
+      return typedPlan;
     }
-    return cast;
+    if (castByLoop.contains(foldedTable)) {
+      hasSkippedKnownCast = true;
+      return planWithoutCasts; // or the values would be cast twice
+    }
+    castByTasks.put(foldedTable, state);
+    return typedPlan;
   }
 
-  /** Whether the send loop casts the times of the table with this folded name. */
-  boolean isCastByLoop(String name) {
-    return castByLoop.contains(name);
+  boolean isCastByLoop(String foldedTable) {
+    return castByLoop.contains(foldedTable);
   }
 
-  /** Whether the send loop casts times whose recorded types a task has learned since. */
-  boolean leavesCastsToLoop() {
-    return leavesCastsToLoop;
+  /**
+   * Whether a task knew the recorded types but could not cast, because the loop already does. The
+   * lane is then replaced.
+   */
+  boolean hasSkippedKnownCast() {
+    return hasSkippedKnownCast;
   }
 
-  /** Forgets the tables with these folded names, which the lane no longer uses. */
+  /** Forgets the tables with these lower-case names, which the lane no longer uses. */
   void forget(Set<String> idle) {
-    castByTasks.keySet().removeIf(table -> idle.contains(Names.fold(table)));
+    castByTasks.keySet().removeAll(idle);
     castByLoop.removeAll(idle);
   }
 }

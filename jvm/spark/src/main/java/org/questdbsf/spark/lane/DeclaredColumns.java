@@ -17,10 +17,8 @@ import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
  * rows can check the table first. That is the sender's background thread (the <em>send loop</em>),
  * or a later process if the log is on disk. Not thread-safe.
  *
- * <p>A lane is a sender with its log of unacknowledged rows, which one task uses at a time. The log
- * holds the rows in groups called frames. A <em>plan</em> says how a task encodes each column. A
- * table's set of columns only grows, because frames of an earlier plan may still be in the log. A
- * {@link TableSpec} says what the frames require of their table.
+ * <p>A {@link Lane} is a sender whose log holds rows in groups called frames. A table's set of
+ * columns only grows, because older frames may still be in the log.
  */
 final class DeclaredColumns {
   private final Sender sender;
@@ -40,28 +38,34 @@ final class DeclaredColumns {
   }
 
   /**
-   * Tells the send loop which columns the table's frames may hold, including those of earlier
-   * plans.
+   * Tells the send loop which columns the table's frames may hold, including earlier frames.
+   *
+   * @param spec what the write's settings require of the table
+   * @param plan the columns as this task encodes them
    */
   void declare(TableSpec spec, RowPlan plan) {
     String name = Names.fold(spec.table());
     Set<TableSpec.Column> columns = new LinkedHashSet<>(spec.columns());
     columns.addAll(declared.getOrDefault(name, Set.of()));
     for (ColumnPlan column : plan.columns()) {
-      TableSpec.Origin origin =
-          column.isUnchecked() ? TableSpec.Origin.UNCHECKED : TableSpec.Origin.CHECKED;
-      columns.add(
-          new TableSpec.Column(
-              column.name(), column.target().type(), column.target().ddl(), origin));
+      columns.add(toSpecColumn(column));
     }
-    TableSpec whole = spec.with(List.copyOf(columns), spec.designatedType());
-    check.require(whole);
-    // The spec also names the time zones of any times that the sender has yet to convert.
+    TableSpec merged = spec.with(List.copyOf(columns), spec.designatedType());
+    check.require(merged); // only registers the spec
+    // A later process needs the zones of unconverted timestamps, which haveChanged() ignores.
     boolean hasZonesToSave = !spec.uncastZones().isEmpty();
     if (haveChanged(columns, spec, plan) || hasZonesToSave) {
       hasUnsavedSpecs = true;
     }
     declared.put(name, columns);
+  }
+
+  private static TableSpec.Column toSpecColumn(ColumnPlan column) {
+    // Unchecked: the type is a guess, and some values may only fit the table's real type.
+    TableSpec.Origin origin =
+        column.isUnchecked() ? TableSpec.Origin.UNCHECKED : TableSpec.Origin.CHECKED;
+    return new TableSpec.Column(
+        column.name(), column.target().type(), column.target().ddl(), origin);
   }
 
   /** Whether a table's columns differ from those that are saved, or already due to be saved. */
@@ -70,9 +74,9 @@ final class DeclaredColumns {
     if (before != null) {
       return !columns.equals(before);
     }
-    // If the options name the table, its initial spec was saved when the lane opened.
-    boolean savedAtOpen = plan.table() != null;
-    return !savedAtOpen || !columns.equals(Set.copyOf(spec.columns()));
+    // The initial spec of a fixed table was saved when the lane opened.
+    boolean hasFixedTable = plan.table() != null;
+    return !hasFixedTable || !columns.equals(Set.copyOf(spec.columns()));
   }
 
   /**
@@ -82,14 +86,14 @@ final class DeclaredColumns {
    */
   void saveSpecs() {
     if (hasUnsavedSpecs) {
-      sender.requireTables(check.required());
+      sender.requireTables(check.required()); // writes the file
       hasUnsavedSpecs = false;
     }
   }
 
   /** Forgets the tables with these lower-case names, which the check has already forgotten. */
   void forget(Set<String> idle) {
-    declared.keySet().removeIf(table -> idle.contains(Names.fold(table)));
+    declared.keySet().removeAll(idle);
     hasUnsavedSpecs = true;
   }
 

@@ -49,12 +49,12 @@ import org.questdbsf.spark.report.TaskRef;
  * same slots and table.
  */
 final class FrameDeadLetters {
-  /** Stands for the table of a run with {@code table_column}. */
+  /** The table key of a run that picks a table for each row ({@code table_column}). */
   private static final String ANY_TABLE = "";
 
   /**
-   * The size of {@link #newest}. A table that is evicted falls back on the settings with which its
-   * sink was made.
+   * The capacity of {@link #newestRuns}. A table that is evicted falls back on the settings with
+   * which its sink was made.
    */
   private static final int MAX_TABLES = 1024;
 
@@ -62,21 +62,21 @@ final class FrameDeadLetters {
    * Part of the error that release 0.6.0 stored in a slot as soon as the limit was exceeded. The
    * rule of {@link OfAdopter} is more lenient, so such a stored error is ignored.
    */
-  private static final String HALTED_BY_COUNT = "rows of this slot cannot be written; last error";
+  private static final String LEGACY_HALT_MESSAGE =
+      "rows of this slot cannot be written; last error";
 
   /**
    * A run's settings for dead letters.
    *
-   * @param letters the run's {@code dead_letter_dir}, if it has one
+   * @param deadLetterDir the run's {@code dead_letter_dir}, if it has one
    * @param limit the run's {@code max_dead_letter_rows}
    * @param soft whether the limit is a stream's default, which only halts if most rows are bad
-   * @param unlimited whether the run drops rows that do not fit their table by {@code
-   *     on_schema_error}, which has no limit
+   * @param unlimited whether rows are dropped under {@code on_schema_error}, which has no limit
    */
   private record Run(
       long number,
       String queryId,
-      @Nullable DeadLetterDir letters,
+      @Nullable DeadLetterDir deadLetterDir,
       long limit,
       boolean soft,
       boolean unlimited) {
@@ -87,10 +87,15 @@ final class FrameDeadLetters {
           settings.letters(),
           LetterLimit.valueIn(settings),
           LetterLimit.isSoft(settings),
-          !settings.options().is(SfOption.ON_ROW_ERROR, "dead_letter") && dropsUnfit(settings));
+          isUnlimited(settings));
     }
 
-    private static boolean dropsUnfit(LaneSettings settings) {
+    private static boolean isUnlimited(LaneSettings settings) {
+      return !settings.options().is(SfOption.ON_ROW_ERROR, "dead_letter")
+          && dropsOnSchemaError(settings);
+    }
+
+    private static boolean dropsOnSchemaError(LaneSettings settings) {
       ErrorPolicy policy =
           new ErrorPolicy(settings.config(), ConfigPreset.SINK, /* hasDeadLetters= */ true);
       return policy.of(Category.SCHEMA_MISMATCH, Retryability.PERMANENT) == Policy.DROP;
@@ -106,16 +111,17 @@ final class FrameDeadLetters {
   private final Clock clock;
 
   /** The newest run by {@code sf_dir}, {@code sender_id} and table. Guarded by this object. */
-  private final Map<List<String>, Run> newest = new LruMap<>(MAX_TABLES);
+  private final Map<List<String>, Run> newestRuns = new LruMap<>(MAX_TABLES);
 
   FrameDeadLetters(Clock clock) {
     this.clock = clock;
   }
 
   /** Lets a run's {@code dead_letter_dir} apply to the frames in its slots. */
-  synchronized void usedBy(LaneSettings run) {
-    if (run.options().isSet(SfOption.SF_DIR)) {
-      newest.merge(key(run, run.plan().table()), new Run(run), BinaryOperator.maxBy(byRun()));
+  synchronized void registerRun(LaneSettings settings) {
+    if (settings.options().isSet(SfOption.SF_DIR)) {
+      newestRuns.merge(
+          key(settings, settings.plan().table()), new Run(settings), BinaryOperator.maxBy(byRun()));
     }
   }
 
@@ -126,17 +132,17 @@ final class FrameDeadLetters {
     if (!onDisk && settings.letters() == null) {
       return null;
     }
-    Run own = new Run(settings);
+    Run run = new Run(settings);
     DeadLetterSink files = fileSink(settings, rows, onDisk);
     DeadLetterSink limited =
         (slot, fsn, frame, error) -> {
           // Charge the rows to the task that wrote them, if they count and the task is known.
           Optional<TaskRef> task =
-              own.countsTowardsLimit(error)
+              run.countsTowardsLimit(error)
                   ? rows.find(fsn).map(range -> range.task())
                   : Optional.empty();
           if (task.isPresent()) {
-            LetterLimit.of(settings, task.get()).countDrop(task.get(), error, warnings);
+            LetterLimit.of(settings, task.get()).countDropOrThrowFull(task.get(), error, warnings);
           }
           try {
             return files.store(slot, fsn, frame, error);
@@ -148,39 +154,40 @@ final class FrameDeadLetters {
     return settings.forUser(limited); // names the user's table in place of a staging table
   }
 
-  /** The sink of an adopter's slots. */
-  OfAdopter ofAdopter(LaneSettings first, EngineContext engine) {
-    return new OfAdopter(first, engine);
+  OfAdopter ofAdopter(LaneSettings fallbackSettings, EngineContext engine) {
+    return new OfAdopter(fallbackSettings, engine);
   }
 
   /**
    * Counts the rows dropped from an adopted slot. A slot does not record which task wrote a frame,
-   * so a burst stands in for a task: consecutive frames, up to one that is not full or ends its
-   * batch.
+   * so a <em>burst</em> approximates one task's output. It is a series of frames that ends with a
+   * partly filled frame or with the last frame of a batch.
    *
-   * @param slot the row counts of all the slot's frames
-   * @param total the rows dropped since the adoption
-   * @param burst the first FSN of the burst with the latest drop
-   * @param ofBurst the rows dropped from that burst
+   * @param slotRows the row counts of all the slot's frames
+   * @param droppedInSlot the rows dropped since the adoption
+   * @param burstStartFsn the first FSN of the burst with the latest drop
+   * @param droppedInBurst the rows dropped from that burst
    */
-  private record Drops(SlotRows slot, long total, long burst, long ofBurst) {
-    static Drops none(SlotRows slot) {
-      return new Drops(slot, /* total= */ 0, /* burst= */ -1, /* ofBurst= */ 0);
+  private record Drops(
+      SlotRows slotRows, long droppedInSlot, long burstStartFsn, long droppedInBurst) {
+    static Drops none(SlotRows slotRows) {
+      return new Drops(
+          slotRows, /* droppedInSlot= */ 0, /* burstStartFsn= */ -1, /* droppedInBurst= */ 0);
     }
 
     Drops plus(long fsn, long rows) {
-      long next = slot.burstOf(fsn);
-      long earlierOfBurst = next == burst ? ofBurst : 0;
-      return new Drops(slot, total + rows, next, earlierOfBurst + rows);
+      long frameBurstStart = slotRows.burstOf(fsn);
+      long earlierOfBurst = frameBurstStart == burstStartFsn ? droppedInBurst : 0;
+      return new Drops(slotRows, droppedInSlot + rows, frameBurstStart, earlierOfBurst + rows);
     }
 
     boolean exceedLimitAndHalfOfSlot(long limit) {
-      return total > Math.max(limit, slot.total() / 2);
+      return droppedInSlot > Math.max(limit, slotRows.total() / 2);
     }
 
     /** Compares with the burst's rows up to this frame. */
     boolean exceedLimitAndHalfOfBurst(long limit, long fsn) {
-      return ofBurst > Math.max(limit, slot.between(burst, fsn) / 2);
+      return droppedInBurst > Math.max(limit, slotRows.between(burstStartFsn, fsn) / 2);
     }
   }
 
@@ -188,26 +195,26 @@ final class FrameDeadLetters {
    * The sink of adopted slots.
    *
    * <p>Such a slot holds the rows of any number of unknown tasks, so a count above {@code
-   * max_dead_letter_rows} alone does not halt the slot. The unfit rows must also be most of the
-   * slot's rows, or most of one burst so far (see {@link Drops}). The second test stops a large
-   * task with only bad rows as soon as it reaches the limit, long before half of the slot has
-   * become dead letters. A soft limit omits that test, because a task's bad rows may come first.
+   * max_dead_letter_rows} alone does not halt the slot. The dropped rows must also exceed (a) half
+   * of the slot, or (b) half of the current burst (see {@link Drops}). Rule (b) stops an all-bad
+   * task early. A soft limit skips it, because a task's bad rows may come first.
    *
-   * <p>A slot that the limit has halted gets no more letters until the limit is raised, because
-   * otherwise every retry and every restart would drop as many rows again.
+   * <p>A slot that the limit has halted gets no more dead letters until the limit is raised,
+   * because otherwise every retry and every restart would drop as many rows again.
    */
   final class OfAdopter implements DeadLetterSink {
-    private final LaneSettings first;
+    private final LaneSettings fallbackSettings;
     private final EngineContext engine;
     private final DeadLetterSink files;
 
     /** By slot, since its adoption. Only the slot's send loop adds to its counts. */
     private final Map<String, Drops> dropped = new ConcurrentHashMap<>();
 
-    private OfAdopter(LaneSettings first, EngineContext engine) {
-      this.first = first;
+    private OfAdopter(LaneSettings fallbackSettings, EngineContext engine) {
+      this.fallbackSettings = fallbackSettings;
       this.engine = engine;
-      this.files = fileSink(first, new FrameRows(), /* onDisk= */ true);
+      FrameRows noKnownTasks = new FrameRows();
+      this.files = fileSink(fallbackSettings, noKnownTasks, /* onDisk= */ true);
     }
 
     /** Call this before a slot is sent. Returns the number of the slot's rows. */
@@ -219,7 +226,7 @@ final class FrameDeadLetters {
 
     @Override
     public String store(String slot, long fsn, byte[] frame, SenderError error) throws IOException {
-      Run run = newest(first, error.table());
+      Run run = newestRunFor(fallbackSettings, error.table());
       if (!run.countsTowardsLimit(error)) {
         return files.store(slot, fsn, frame, error);
       }
@@ -229,7 +236,7 @@ final class FrameDeadLetters {
         throw new Full(tooMany + ", and they are most of its rows");
       } else if (!run.soft() && drops.exceedLimitAndHalfOfBurst(run.limit(), fsn)) {
         throw new Full(
-            tooMany + ", and they are most of frames %s to %s".formatted(drops.burst, fsn));
+            tooMany + ", and they are most of frames %s to %s".formatted(drops.burstStartFsn, fsn));
       } else if (limitOfEarlierHalt(slot) >= run.limit()) {
         throw new Full(tooMany + ", as an earlier attempt has found");
       }
@@ -240,12 +247,12 @@ final class FrameDeadLetters {
 
     /** The limit that has halted a slot, in this process or an earlier one; 0 if none has. */
     private long limitOfEarlierHalt(String slot) throws IOException {
-      Path directory = Path.of(first.options().get(SfOption.SF_DIR)).resolve(slot);
+      Path directory = Path.of(fallbackSettings.options().get(SfOption.SF_DIR)).resolve(slot);
       if (!SlotDirectory.hasError(directory, engine.disk())) {
         return 0;
       }
       String error = SlotDirectory.error(directory, engine.disk());
-      return error.contains(HALTED_BY_COUNT) ? 0 : LetterLimit.exceededIn(error);
+      return error.contains(LEGACY_HALT_MESSAGE) ? 0 : LetterLimit.parseExceededLimit(error);
     }
 
     /** Forgets the count of a slot that the adopter has released, because names are reused. */
@@ -258,12 +265,12 @@ final class FrameDeadLetters {
    * A sink without a limit. It writes to {@code dead_letter_dir}, or else below {@code sf_dir}. One
    * of the two exists, because {@link #ofLane} makes no sink otherwise.
    */
-  private DeadLetterSink fileSink(LaneSettings own, FrameRows rows, boolean onDisk) {
+  private DeadLetterSink fileSink(LaneSettings settings, FrameRows rows, boolean onDisk) {
     DeadLetterSink besideSlots =
-        onDisk ? new LocalDeadLetters(Path.of(own.options().get(SfOption.SF_DIR))) : null;
+        onDisk ? new LocalDeadLetters(Path.of(settings.options().get(SfOption.SF_DIR))) : null;
     return (slot, fsn, frame, error) -> {
-      Run run = onDisk ? newest(own, error.table()) : new Run(own);
-      if (run.letters() == null) {
+      Run run = onDisk ? newestRunFor(settings, error.table()) : new Run(settings);
+      if (run.deadLetterDir() == null) {
         return besideSlots.store(slot, fsn, frame, error);
       }
       // The FSN alone is not unique: a task attempt may use several lanes, each with its own FSNs.
@@ -274,26 +281,28 @@ final class FrameDeadLetters {
               .map(attempt -> "frame-" + attempt + "." + unique)
               .orElse(run.queryId() + "-" + slot + "-" + unique);
       return DeadLetterFile.saveFrame(
-          run.letters(), name, frame, LocalDeadLetters.explanation(error));
+          run.deadLetterDir(), name, frame, LocalDeadLetters.explanation(error));
     };
   }
 
   /**
-   * The newest run that names this table or uses {@code table_column}; failing that, {@code own}.
+   * The newest run that names this table or uses {@code table_column}; failing that, the run of
+   * {@code settings}.
    */
-  private synchronized Run newest(LaneSettings own, String table) {
-    return Stream.of(newest.get(key(own, table)), newest.get(key(own, /* table= */ null)))
+  private synchronized Run newestRunFor(LaneSettings settings, String table) {
+    return Stream.of(
+            newestRuns.get(key(settings, table)), newestRuns.get(key(settings, /* table= */ null)))
         .filter(Objects::nonNull)
         .max(byRun())
-        .orElseGet(() -> new Run(own));
+        .orElseGet(() -> new Run(settings));
   }
 
   private static Comparator<Run> byRun() {
     return Comparator.comparingLong(Run::number);
   }
 
-  private static List<String> key(LaneSettings run, String table) {
+  private static List<String> key(LaneSettings settings, String table) {
     String folded = table == null ? ANY_TABLE : Names.fold(table);
-    return List.of(run.options().get(SfOption.SF_DIR), run.senderId(), folded);
+    return List.of(settings.options().get(SfOption.SF_DIR), settings.senderId(), folded);
   }
 }

@@ -51,7 +51,7 @@ public final class Lane {
   /** Above this many tables a lane retires: one more task could exceed the connection's limit. */
   private static final int MANY_TABLES = MAX_CONNECTION_TABLES - MAX_TASK_TABLES;
 
-  private static final PerContext<AtomicLong> INCARNATIONS = PerContext.of(AtomicLong::new);
+  private static final PerContext<AtomicLong> LAST_RISING_ID = PerContext.of(AtomicLong::new);
 
   private final Sender sender;
   private final TableCheck check;
@@ -65,33 +65,17 @@ public final class Lane {
 
   private final LaneTables tables;
 
-  /**
-   * Returns a new incarnation: a number that rises with each call. It is based on the wall clock,
-   * so it is also above those of earlier processes on this host. It orders lanes, and also reports.
-   */
-  static long nextIncarnation(EngineContext engine) {
-    long floor = firstIncarnationAt(engine.clock().epochMillis());
-    return INCARNATIONS.in(engine).updateAndGet(last -> Math.max(last + 1, floor));
-  }
-
-  /**
-   * The lowest incarnation given out from this time on. The low 16 bits count within a millisecond.
-   */
-  static long firstIncarnationAt(long epochMillis) {
-    return epochMillis << 16;
-  }
-
   /** When the lane was returned, in clock nanoseconds. Guarded by the pool. */
   private long idleSince;
 
   /**
-   * Creates a lane.
+   * Wraps a sender that is already open.
    *
    * @param check verifies each table on the server before its frames are sent
    * @param diskSlot the slot that the sender appends to, or null in memory
    * @param order holds frames back for earlier batches in other slots; null if order does not
    *     matter
-   * @param frameRows to be filled by the borrowers
+   * @param frameRows where each task records which of its rows went into which frame
    */
   Lane(
       Sender sender,
@@ -124,7 +108,7 @@ public final class Lane {
     return slot;
   }
 
-  /** The lane's blocks. */
+  /** The encoders and row buffers, one for each table. */
   LaneTables tables() {
     return tables;
   }
@@ -144,7 +128,7 @@ public final class Lane {
   }
 
   /** Discards unpublished rows, and forgets idle tables. */
-  public void clearBlocks() {
+  public void endTask() {
     tables.endTask();
     if (order != null) {
       // Trigger a report of the slot's frames: a failed task sends the driver no commit message.
@@ -153,8 +137,8 @@ public final class Lane {
   }
 
   /**
-   * Passes on what the driver has seen of the tables, which saves the lane a lookup while it is
-   * fresh.
+   * Lets the lane use the driver's table metadata, while that is recent, instead of asking the
+   * server.
    */
   public void take(@Nullable TableDigests digests) {
     check.take(digests);
@@ -163,10 +147,10 @@ public final class Lane {
   /**
    * Closes a failed lane, recording the error in its slot before releasing the lock. A refused
    * frame marks the slot as failed for an operator. After any other error the adopter retries the
-   * slot. Do not call this on a task thread.
+   * slot. Do not call this on a task thread, where an interrupt would close the files in use.
    */
   void closeFailed() {
-    SfException error = terminal();
+    SfException error = terminalError();
     try {
       if (diskSlot != null && error != null) {
         if (needsOperator()) {
@@ -176,18 +160,18 @@ public final class Lane {
         }
       }
     } finally {
-      end(); // release the slot's lock and space even if the error cannot be written
+      close(); // release the slot's lock and space even if the error cannot be written
     }
   }
 
   /** Whether {@link #closeFailed} marks the slot as failed. */
   boolean needsOperator() {
-    SfException error = terminal();
+    SfException error = terminalError();
     return diskSlot != null && error != null && REFUSED.contains(error.code());
   }
 
   /** Closes the lane; unacknowledged frames stay in its slot. */
-  void end() {
+  void close() {
     try {
       sender.close();
     } catch (SfException e) {
@@ -195,9 +179,12 @@ public final class Lane {
     }
   }
 
-  /** The error that has stopped the sender for good; null if there is none. */
+  /**
+   * The error that has stopped the sender for good, or null. Unlike {@link #failed}, this marks the
+   * error as reported.
+   */
   @Nullable
-  SfException terminal() {
+  SfException terminalError() {
     try {
       sender.checkError();
       return null;
@@ -219,14 +206,11 @@ public final class Lane {
     return sender.terminalError().isPresent();
   }
 
-  /**
-   * Whether the lane should serve no more tasks. That is so if its symbol dictionary is full, if
-   * its send thread must convert times that the tasks of a new lane could convert themselves, if it
-   * has too many tables, or if it has failed.
-   */
+  /** Whether the lane should serve no more tasks. */
   boolean mustRetire() {
-    return sender.mustRetire()
-        || tables.leavesCastsToLoop()
+    boolean isDictionaryFull = sender.mustRetire();
+    return isDictionaryFull
+        || tables.needsNewLaneToCastTimestamps()
         || tables.count() > MANY_TABLES
         || sender.state().kind() == SenderState.Kind.FAILED;
   }
@@ -260,7 +244,6 @@ public final class Lane {
     return incarnation;
   }
 
-  /** Adds this lane's counters to the totals. Cheap. */
   void addTo(MetricValues totals) {
     SenderCounters counts = sender.counters();
     totals.add(SfMetric.FRAMES_WRITTEN, counts.framesWritten());
@@ -275,7 +258,9 @@ public final class Lane {
     totals.add(SfMetric.CONNECTION_WAIT_MILLIS, counts.connectionWaitMillis());
     totals.add(SfMetric.SERVER_ERRORS, counts.serverErrors());
     totals.add(SfMetric.ROWS_DROPPED, counts.rowsDropped());
-    totals.addExpiredRows(counts.rowsExpired.sum() + counts.lettersExpired.sum());
+    long expiredRows = counts.rowsExpired.sum();
+    long expiredDeadLetters = counts.lettersExpired.sum();
+    totals.addExpiredRows(expiredRows + expiredDeadLetters);
     totals.add(SfMetric.BACKPRESSURE_STALLS, sender.backpressureStalls());
     totals.add(SfMetric.ERROR_NOTIFICATIONS_DROPPED, counts.errorNotificationsDropped());
   }
@@ -291,6 +276,21 @@ public final class Lane {
     gauges.raise(SfMetric.ACK_LATENCY_P50_MILLIS, counts.ackLatencyP50Millis());
     gauges.raise(SfMetric.ACK_LATENCY_P99_MILLIS, counts.ackLatencyP99Millis());
     gauges.raise(SfMetric.ACK_LATENCY_MAX_MILLIS, counts.ackLatencyMaxMillis());
+  }
+
+  /**
+   * Returns a number that rises with each call. Lanes (as their incarnation) and reports are both
+   * ordered by it. It is based on the wall clock, so it is also above those of earlier processes on
+   * this host.
+   */
+  static long nextRisingId(EngineContext engine) {
+    long floor = firstRisingIdAt(engine.clock().epochMillis());
+    return LAST_RISING_ID.in(engine).updateAndGet(last -> Math.max(last + 1, floor));
+  }
+
+  /** The lowest id given out from this time on. The low 16 bits count within a millisecond. */
+  static long firstRisingIdAt(long epochMillis) {
+    return epochMillis << 16;
   }
 
   @Override

@@ -59,6 +59,8 @@ final class LaneOpener {
   private static final long POLL_MILLIS = 100;
 
   private static final long WARN_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  // A PerContext holds one value for each engine.
   private static final PerContext<AtomicLong> LAST_WARNING =
       PerContext.with(engine -> new AtomicLong(engine.clock().nanoTime() - WARN_NANOS));
   private static final PerContext<AtomicInteger> MEMORY_LANE_NUMBERS =
@@ -73,7 +75,6 @@ final class LaneOpener {
     }
   }
 
-  /** Receives lane errors. */
   @FunctionalInterface
   interface ErrorListener {
     /** Called on a thread of the engine; {@code slot} is the directory, or the lane's name. */
@@ -87,7 +88,11 @@ final class LaneOpener {
     boolean closeOne(SegmentBudget budget) throws InterruptedException;
   }
 
-  /** What the openers of all pools share. */
+  /**
+   * What the openers of all pools share.
+   *
+   * @param anyAdopterSends whether a background sender delivers an abandoned slot
+   */
   record Shared(
       EngineContext engine,
       Housekeeper housekeeper,
@@ -98,13 +103,13 @@ final class LaneOpener {
       OrderKeepers orders) {}
 
   /**
-   * The callbacks and records that all lanes of one pool share.
+   * What all lanes of one pool share.
    *
    * @param suspended records the tables that the server has suspended
    * @param receipts records the transactions that the server has acknowledged
    * @param orders registers a new slot, so that its rows wait for earlier batches in other slots
    */
-  record Listeners(
+  record PoolServices(
       ErrorListener errors,
       SuspendedTables suspended,
       Receipts receipts,
@@ -115,14 +120,14 @@ final class LaneOpener {
   private final LaneSettings settings;
   private final SenderConfig config;
   private final SegmentBudget budget;
-  private final Listeners listeners;
+  private final PoolServices services;
   private final EngineContext engine;
 
   /** Times an outage for all lanes of the pool together. */
   private final OutageClock outages = new OutageClock();
 
-  /** The newest run that {@link #driverWaited} has counted. Guarded by this opener. */
-  private long waitedRun;
+  /** Guarded by this opener. */
+  private long lastRunWithDriverWait;
 
   /** The number of the newest run that has borrowed a lane. The number never falls. */
   private volatile long newestRun;
@@ -131,7 +136,7 @@ final class LaneOpener {
   private volatile long runBegan;
 
   private volatile boolean secretsResolved;
-  @Nullable private volatile String disk;
+  @Nullable private volatile String diskId;
 
   /** The tasks that have found the disk full, until their {@link #open} ends. */
   private final Map<Thread, DeliveryState> waitingForDisk = new ConcurrentHashMap<>();
@@ -141,13 +146,13 @@ final class LaneOpener {
       LaneSettings settings,
       SenderConfig config,
       SegmentBudget budget,
-      Listeners listeners) {
+      PoolServices services) {
     this.shared = shared;
     this.engine = shared.engine();
     this.settings = settings;
     this.config = config;
     this.budget = budget;
-    this.listeners = listeners;
+    this.services = services;
   }
 
   /**
@@ -166,16 +171,16 @@ final class LaneOpener {
    * Only the first call of each run counts.
    */
   synchronized void driverWaited(long run, long millis) {
-    if (run > waitedRun) {
-      waitedRun = run;
+    if (run > lastRunWithDriverWait) {
+      lastRunWithDriverWait = run;
       outages.waitedInVain(millis, engine.clock());
     }
   }
 
   /** Identifies the disk of {@code sf_dir}, as of the last opened slot; null if it is unknown. */
   @Nullable
-  String disk() {
-    return disk;
+  String diskId() {
+    return diskId;
   }
 
   boolean uses(SegmentBudget other) {
@@ -187,17 +192,17 @@ final class LaneOpener {
    * of other queries, or waits without a deadline for acknowledgements to free space. The call also
    * waits while the disk has no space for a slot's directory.
    *
-   * @param late receives the lane or the failure after an {@link AbandonedException}
+   * @param onAbandonedResult receives the lane or the failure after an {@link AbandonedException}
    * @throws SfException SLOT_*, DISK_FAILED, SECRET_UNRESOLVED
    */
-  Lane open(BiConsumer<Lane, Throwable> late) throws InterruptedException {
+  Lane open(BiConsumer<Lane, Throwable> onAbandonedResult) throws InterruptedException {
     // Check only until the first success: later, a secret's file may be missing during a rotation.
     if (!secretsResolved) {
       settings.requireSecrets();
       secretsResolved = true;
     }
     try {
-      return openWhenThereIsRoom(late);
+      return openWhenThereIsRoom(onAbandonedResult);
     } finally {
       waitingForDisk.remove(Thread.currentThread());
     }
@@ -208,10 +213,11 @@ final class LaneOpener {
     return List.copyOf(waitingForDisk.values());
   }
 
-  private Lane openWhenThereIsRoom(BiConsumer<Lane, Throwable> late) throws InterruptedException {
+  private Lane openWhenThereIsRoom(BiConsumer<Lane, Throwable> onAbandonedResult)
+      throws InterruptedException {
     while (true) {
       try {
-        return config.sfDir().isPresent() ? openOnWorker(late) : openInLogContext();
+        return config.sfDir().isPresent() ? openOnWorker(onAbandonedResult) : openInLogContext();
       } catch (SfException e) {
         if (e.code() == ErrorCode.DISK_FULL) {
           waitingForDisk.putIfAbsent(Thread.currentThread(), diskFullState(e));
@@ -252,12 +258,12 @@ final class LaneOpener {
   }
 
   /** Opens off the task's thread, because an interrupt would close files in use. */
-  private Lane openOnWorker(BiConsumer<Lane, Throwable> late) {
+  private Lane openOnWorker(BiConsumer<Lane, Throwable> onAbandonedResult) {
     CompletableFuture<Lane> opening = shared.housekeeper().call(this::openInLogContext);
     try {
       return opening.get();
     } catch (InterruptedException e) {
-      opening.whenComplete(late);
+      opening.whenComplete(onAbandonedResult);
       throw new AbandonedException(e);
     } catch (ExecutionException e) {
       throw asSfException(e.getCause());
@@ -288,12 +294,13 @@ final class LaneOpener {
   /** Makes the check that verifies each table on the server before a lane sends its rows. */
   private TableCheck newTableCheck() {
     SqlOverHttp sql = new SqlOverHttp(config.connectSettings(), engine);
-    TableCheck check = new TableCheck(sql, listeners.suspended(), () -> runBegan);
-    check.recordIn(listeners.receipts());
+    // Results that were cached before this run began are checked again.
+    TableCheck check = new TableCheck(sql, services.suspended(), () -> runBegan);
+    check.recordIn(services.receipts());
 
     check.begin(newestRun);
-    // Direct lookups to the healthiest server. This sends nothing yet.
-    check.known().ask(sql.server().byHealth(config.endpoints()).get(0));
+    var healthiest = sql.server().byHealth(config.endpoints()).get(0);
+    check.known().ask(healthiest); // only chooses the server for later lookups
     if (settings.plan().table() != null) {
       check.require(settings.table(settings.plan().table()));
     }
@@ -306,7 +313,7 @@ final class LaneOpener {
     SenderBuilder builder =
         Sender.builder(config).context(engine).admission(check).budget(budget).outages(outages);
     builder.connections(shared.connections().of(settings));
-    DeadLetterSink sink = shared.deadLetters().ofLane(settings, frameRows, listeners.warnings());
+    DeadLetterSink sink = shared.deadLetters().ofLane(settings, frameRows, services.warnings());
     if (sink != null) {
       builder.deadLetters(sink);
     }
@@ -318,7 +325,7 @@ final class LaneOpener {
 
   private Lane openInMemory(SenderBuilder builder, TableCheck check, FrameRows frameRows)
       throws InterruptedException {
-    ErrorListener errors = listeners.errors();
+    ErrorListener errors = services.errors();
     String name = "lane-" + MEMORY_LANE_NUMBERS.in(engine).incrementAndGet();
     builder.name(name).errorHandler(error -> errors.onError(error, name, rows(frameRows, error)));
     return new Lane(
@@ -327,27 +334,28 @@ final class LaneOpener {
         /* diskSlot= */ null,
         /* order= */ null,
         frameRows,
-        Lane.nextIncarnation(engine));
+        Lane.nextRisingId(engine));
   }
 
   private Lane openInSlot(SenderBuilder builder, TableCheck check, FrameRows frameRows)
       throws InterruptedException {
-    ErrorListener errors = listeners.errors();
+    ErrorListener errors = services.errors();
     Path sfDir = config.sfDir().orElseThrow();
     String prefix = settings.options().slotPrefix(config.senderId());
     Slot slot = FreeSlot.open(sfDir, prefix, config.ringSettings(), budget, engine);
-    disk = DiskId.of(sfDir);
+    diskId = DiskId.of(sfDir);
     String directory = slot.directory().toString();
     builder.errorHandler(error -> errors.onError(error, directory, rows(frameRows, error)));
-    SlotOrder order = settings.needsOrder() ? listeners.orders().of(slot) : null;
+    SlotOrder order = settings.needsOrder() ? services.orders().of(slot) : null;
     if (order != null) {
       builder.order(order);
     }
     Sender sender =
         builder.openedSlot(slot).target(SlotTargets.of(config, check.required())).build();
-    return new Lane(sender, check, slot, order, frameRows, Lane.nextIncarnation(engine));
+    return new Lane(sender, check, slot, order, frameRows, Lane.nextRisingId(engine));
   }
 
+  /** Finds the task's rows that an error is about, by their frame's sequence number (FSN). */
   private static RowRange rows(FrameRows frameRows, SenderError error) {
     return frameRows.find(error.fromFsn()).orElse(RowRange.UNKNOWN);
   }

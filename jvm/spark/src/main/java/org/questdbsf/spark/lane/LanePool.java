@@ -55,7 +55,6 @@ final class LanePool {
   /** Lanes that accept no more rows and close once their frames are acknowledged. */
   private final Set<Lane> retired = new LinkedHashSet<>();
 
-  /** Lanes that are being closed. */
   private final Set<Lane> closing = new LinkedHashSet<>();
 
   /** The errors of lanes that failed with committed rows. Each error fails one later borrower. */
@@ -189,7 +188,7 @@ final class LanePool {
         closeFailed(lane);
       } else if (lane.mustRetire()) {
         retired.add(lane);
-        housekeeper.soon(this::evict);
+        housekeeper.soon(this::closeIdleLanes);
       } else {
         idle.addLast(lane);
       }
@@ -232,7 +231,7 @@ final class LanePool {
 
   /** Closes a failed lane. On disk its rows were committed, so the failure must be reported. */
   private void closeFailed(Lane lane) {
-    SfException error = lane.terminal();
+    SfException error = lane.terminalError();
     if (onDisk && error != null) {
       history.failedOnDisk(lane);
       String message =
@@ -268,7 +267,7 @@ final class LanePool {
   }
 
   /** Starts closing long-idle and retired lanes once their frames are acknowledged. Never waits. */
-  void evict() {
+  void closeIdleLanes() {
     long now = clock.nanoTime();
     lock.lock();
     try {
@@ -279,7 +278,7 @@ final class LanePool {
       while (hasAdopter && retired.size() > maxLanes) {
         Lane oldest = retired.iterator().next();
         retired.remove(oldest);
-        closeAsync(oldest, oldest::end);
+        closeAsync(oldest, oldest::close);
       }
     } finally {
       lock.unlock();
@@ -294,14 +293,14 @@ final class LanePool {
         closeFailed(lane);
       } else if (lane.drained() && due.test(lane)) {
         lanes.remove();
-        closeAsync(lane, lane::end);
+        closeAsync(lane, lane::close);
       }
     }
   }
 
   /** How long ago a pool without lanes was last used; 0 while the pool has lanes. */
   long unusedNanos() {
-    return inspect((open, leaving) -> isEmpty() ? clock.nanoTime() - lastUsed : 0);
+    return withLanesLocked((open, leaving) -> isEmpty() ? clock.nanoTime() - lastUsed : 0);
   }
 
   /**
@@ -390,7 +389,7 @@ final class LanePool {
       for (Lane lane : idle) {
         if (lane.drained() && !lane.failed()) {
           idle.remove(lane);
-          closeAsync(lane, lane::end);
+          closeAsync(lane, lane::close);
           while (closing.contains(lane)) {
             laneOpenedOrClosed.await();
           }
@@ -405,12 +404,12 @@ final class LanePool {
 
   /** Whether all frames are acknowledged, except in lanes that are lent. */
   boolean drained() {
-    return inspect(
+    return withLanesLocked(
         (open, leaving) -> open.stream().allMatch(lane -> lent.contains(lane) || lane.drained()));
   }
 
   /** Applies a quick function to the open and the closing lanes, while neither set changes. */
-  <T> T inspect(BiFunction<List<Lane>, List<Lane>, T> read) {
+  <T> T withLanesLocked(BiFunction<List<Lane>, List<Lane>, T> read) {
     lock.lock();
     try {
       return read.apply(openLanes(), List.copyOf(closing));

@@ -39,19 +39,18 @@ import org.slf4j.Logger;
  * from one task to the next, so tasks use {@link #shared}. Thread-safe.
  *
  * <p>A lane is a sender with its log of unacknowledged rows, which one task uses at a time. The log
- * is in memory or in a slot, a directory below {@code sf_dir}. An adopter sends the rows that ended
- * processes or closed senders have left in slots. A run is one start of a stream, or one batch
- * write; later runs have higher numbers. To publish is to send the driver a report without waiting
- * for a task to commit.
+ * is in memory or in a slot, a directory below {@code sf_dir}. An adopter sends the rows left in
+ * slots by a dead process or a closed sender. A run is one start of a stream, or one batch write.
  *
- * <p>Writes with equal options and schema share a pool, and so its gauges. Lanes with the same
- * servers and {@code sf_dir} share a {@link SegmentBudget}, which limits the bytes in their logs.
+ * <p>Writes with equal options and schema share a pool, and therefore report the same gauges. Lanes
+ * with the same servers and {@code sf_dir} share a {@link SegmentBudget}, which limits the bytes in
+ * their logs.
  */
 public final class LanePools implements AutoCloseable {
   private static final Logger LOG = EscapingLogger.of(LanePools.class);
   private static final PerContext<LanePools> SHARED = PerContext.with(LanePools::new);
-  private static final long EVICT_MILLIS = 1000;
-  private static final long PUBLISH_MILLIS = 3000;
+  private static final long TICK_MILLIS = 1000;
+  private static final long PUBLISH_MILLIS = 3000; // between reports to the driver
   private static final long DRAIN_STEP_MILLIS = 20;
   private static final long SCAN_TIMEOUT_MILLIS = 2000;
 
@@ -60,16 +59,16 @@ public final class LanePools implements AutoCloseable {
 
   private final EngineContext engine;
   private final Reporter reporter;
-  private final FrameDeadLetters deadLetters;
+  private final FrameDeadLetters deadLetters; // saves the rows that senders drop
   private final ConnectionBudgets connections = new ConnectionBudgets();
-  private final Housekeeper housekeeper = new Housekeeper();
+  private final Housekeeper housekeeper = new Housekeeper(); // runs timers and disk work
 
   /** By {@link LaneSettings#identity}. A pool may close just after it was looked up. */
   private final Map<String, MeteredPool> pools = new ConcurrentHashMap<>();
 
   private final SegmentBudgets budgets = new SegmentBudgets();
   private final Adopters adopters = new Adopters();
-  private final OrderKeepers orders;
+  private final OrderKeepers orderKeepers;
   private final PoolUpkeep upkeep;
   private final AtomicBoolean started = new AtomicBoolean();
   private final Thread atExit = new Thread(this::drainAtExit, "questdb-sf-drain-at-exit");
@@ -78,7 +77,7 @@ public final class LanePools implements AutoCloseable {
   public LanePools(EngineContext engine) {
     this.engine = engine;
     this.reporter = new Reporter(engine);
-    this.orders = new OrderKeepers(engine, housekeeper, adopters);
+    this.orderKeepers = new OrderKeepers(engine, housekeeper, adopters);
     this.upkeep = new PoolUpkeep(pools, adopters, reporter, housekeeper, engine);
     this.deadLetters = new FrameDeadLetters(engine.clock());
   }
@@ -93,7 +92,7 @@ public final class LanePools implements AutoCloseable {
   }
 
   public OrderKeepers orders() {
-    return orders;
+    return orderKeepers;
   }
 
   public Clock clock() {
@@ -145,29 +144,34 @@ public final class LanePools implements AutoCloseable {
    * Records which batches other executors have not delivered yet, so that later rows here wait for
    * them. The driver sends this view with a task. The settings must have an {@code sf_dir}.
    */
-  public void follow(LaneSettings settings, OrderView earlier) {
-    of(settings).order().updateView(earlier);
+  public void follow(LaneSettings settings, OrderView undeliveredBatches) {
+    getOrCreatePool(settings).order().updateView(undeliveredBatches);
   }
 
   /**
    * Counts the time that the driver has already waited for a server as part of the lanes' outage.
    */
   public void driverWaited(LaneSettings settings, long millis) {
-    of(settings).driverWaited(settings, millis);
+    getOrCreatePool(settings).driverWaited(settings, millis);
   }
 
   /**
-   * Tells the driver what is in a run's {@code sf_dir}, without writing rows, and has the adopter
-   * send what it may. The report lists the slot directories, and counts the rows that wait in them.
-   * Either part may be missing if it takes too long.
+   * Returns a report of the slots in a run's {@code sf_dir}, and starts sending abandoned ones. The
+   * report lists the slot directories, and counts the rows that wait in them. Either part may be
+   * missing if it takes too long.
    */
   public TaskReport look(LaneSettings settings) throws InterruptedException {
     RunId run = MeteredPool.runIdOf(settings);
-    MeteredPool pool = reporter.poolOf(run).orElseGet(() -> of(settings));
+    // Prefer the pool that the run has used, so that a look creates no second one.
+    MeteredPool pool = reporter.poolOf(run).orElseGet(() -> getOrCreatePool(settings));
     pool.adoptFor(settings);
     List<SlotStatus> listed = null;
     try {
-      listed = housekeeper.call(pool.slots()::list).get(LIST_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+      listed =
+          housekeeper
+              .call(pool.slots()::listAllDirectories)
+              .get(LIST_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+      // scan() stores the counts in the pool, where report() reads them.
       Callable<Object> countRows = Executors.callable(() -> pool.slots().scan());
       housekeeper.call(countRows).get(SCAN_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
@@ -185,42 +189,49 @@ public final class LanePools implements AutoCloseable {
         .map(pool -> reporter.report(MeteredPool.runIdOf(settings), pool, TaskReport.Output.NONE));
   }
 
-  /** Returns the pool for these settings, creating it on first use. */
-  MeteredPool of(LaneSettings settings) {
-    deadLetters.usedBy(settings); // dropped rows go to the newest run's dead_letter_dir
+  MeteredPool getOrCreatePool(LaneSettings settings) {
+    deadLetters.registerRun(settings); // dropped rows go to the newest run's dead_letter_dir
     return pools.computeIfAbsent(settings.identity(), key -> create(settings));
   }
 
   /** Starts a run's adopter again after {@link #closeLanes}. */
   void startAdopter(LaneSettings run) {
-    of(run); // a new pool starts its adopter
+    getOrCreatePool(run); // a new pool starts its adopter
   }
 
   /** Returns a pool to use instead of a closed pool. */
   MeteredPool replace(MeteredPool closed, LaneSettings settings) {
     upkeep.forget(settings.identity(), closed);
-    return of(settings);
+    return getOrCreatePool(settings);
   }
 
-  private MeteredPool create(LaneSettings settings) {
-    // Start the timers and the hook here, not in the constructor: that may run during the JVM's
-    // shutdown, when only the reporter is needed and no hook can be added.
+  /**
+   * Not in the constructor, which may run during the JVM's shutdown, when only the reporter is
+   * needed and no hook can be added.
+   */
+  private void startTimersOnce() {
     if (started.compareAndSet(false, true)) {
-      housekeeper.every(EVICT_MILLIS, this::evict);
+      housekeeper.every(TICK_MILLIS, this::tick);
       housekeeper.every(PUBLISH_MILLIS, reporter::publishAll);
       Runtime.getRuntime().addShutdownHook(atExit);
     }
+  }
+
+  private MeteredPool create(LaneSettings settings) {
+    startTimersOnce();
     SfOptions options = settings.options();
-    int lanes = TaskSlots.lanes(options);
-    SenderConfig config = settings.senderConfig(lanes);
+    int maxLanes = TaskSlots.lanes(options); // by default, from Spark's task concurrency
+    SenderConfig config = settings.senderConfig(maxLanes);
     SegmentBudget budget = budgets.of(config);
-    if (config.sfDir().isPresent()) {
+    boolean lanesUseDisk = config.sfDir().isPresent();
+    if (lanesUseDisk) {
       Path sfDir = config.sfDir().orElseThrow();
       housekeeper.runAsync(() -> EmptySlots.removeStale(sfDir, settings.senderId(), engine));
     }
-    Adopter adopter = options.isSet(SfOption.SF_DIR) ? acquireAdopter(settings, lanes) : null;
-    LOG.info("At most {} lanes to {}: {}", lanes, options.target(), config);
-    var shared =
+    boolean hasDirToAdopt = options.isSet(SfOption.SF_DIR); // even if the lanes are in memory
+    Adopter adopter = hasDirToAdopt ? acquireAdopter(settings, maxLanes) : null;
+    LOG.info("At most {} lanes to {}: {}", maxLanes, options.target(), config);
+    var services =
         new LaneOpener.Shared(
             engine,
             housekeeper,
@@ -228,19 +239,19 @@ public final class LanePools implements AutoCloseable {
             deadLetters,
             connections,
             adopters::sends,
-            orders);
+            orderKeepers);
     Consumer<MeteredPool> publish = pool -> reporter.publish(pool.lastRun(), pool);
-    var pool = new MeteredPool(shared, settings, config, budget, adopter, publish);
+    var pool = new MeteredPool(services, settings, config, budget, adopter, publish);
     reporter.add(pool);
     return pool;
   }
 
   /** Finds or starts the adopter for a new pool; null with {@code drain_orphans=off}. */
-  private Adopter acquireAdopter(LaneSettings settings, int lanes) {
+  private Adopter acquireAdopter(LaneSettings settings, int maxLanes) {
     if (settings.options().is(SfOption.DRAIN_ORPHANS, "off")) {
       return null;
     }
-    SenderConfig config = SenderSettings.ofAdopter(settings, lanes);
+    SenderConfig config = SenderSettings.ofAdopter(settings, maxLanes);
     Runnable publish = () -> housekeeper.soon(reporter::publishAll);
     return adopters.acquire(
         config,
@@ -251,10 +262,11 @@ public final class LanePools implements AutoCloseable {
                 config,
                 deadLetters.ofAdopter(settings, engine),
                 connections.of(settings),
-                orders,
+                orderKeepers,
                 publish));
   }
 
+  /** Closes one idle lane of any pool to free bytes of this budget; false if there is none. */
   private boolean closeIdleLane(SegmentBudget budget) throws InterruptedException {
     for (MeteredPool pool : pools.values()) {
       if (pool.lanes().closeIdle(budget)) {
@@ -268,9 +280,9 @@ public final class LanePools implements AutoCloseable {
    * The upkeep that runs every second: closes idle lanes, pools and adopters, and triggers the
    * periodic checks of slots. Never waits.
    */
-  void evict() {
+  void tick() {
     upkeep.tick();
-    orders.tick();
+    orderKeepers.tick();
     reporter.evict();
   }
 
@@ -293,7 +305,7 @@ public final class LanePools implements AutoCloseable {
    * The runs that still have rows to send. Empty if any of them keeps its rows in memory or has no
    * adopter, since nobody would send those rows after {@link #closeLanes}.
    */
-  List<LaneSettings> waitingInSlots() {
+  List<LaneSettings> waitingRunsIfAllAdoptable() {
     List<MeteredPool> waiting = pools.values().stream().filter(MeteredPool::isSending).toList();
     boolean allAdoptable =
         waiting.stream()
@@ -301,11 +313,11 @@ public final class LanePools implements AutoCloseable {
     if (!allAdoptable) {
       return List.of();
     }
-    return waiting.stream().map(pool -> pool.adopter().newest()).toList();
+    return waiting.stream().map(pool -> pool.adopter().newestSettings()).toList();
   }
 
   /** For each adopter, the settings with which {@link #startAdopter} starts it again. */
-  List<LaneSettings> adopting() {
+  List<LaneSettings> adopterSettings() {
     return adopters.runs();
   }
 

@@ -35,9 +35,8 @@ import org.questdbsf.spark.plan.SenderSettings;
  * have. So a bad row is refused in its own task. Otherwise the sender's background thread, the
  * <em>send loop</em>, would have to convert or refuse the frames (groups of encoded rows) later.
  *
- * <p>A table's state is null if it is not at hand, whether the server was not asked or did not
- * answer. Rows are then encoded by what was known before. A table that does not exist has a state,
- * whose {@code table()} is null.
+ * <p>A null {@link TableState} means <em>unknown</em>: the server was not asked or did not answer.
+ * Rows are then encoded by what was known before.
  *
  * <p>A row is <em>old</em> if its time is more than about an hour ago. It may then belong to a
  * read-only partition, where the server would silently discard it. Listing partitions is costly, so
@@ -52,7 +51,7 @@ final class LaneTables {
    * @param oldRowsUnchecked whether old rows pass unchecked, because the table's partitions are
    *     unknown
    */
-  private record Bound(
+  private record CachedBinding(
       RowEncoder.Binding binding,
       @Nullable TableState state,
       ReadOnlyPartitions readOnly,
@@ -61,8 +60,8 @@ final class LaneTables {
      * Whether the table is unchanged. Null means that there is no new information, and so no
      * change.
      */
-    boolean agreesWith(@Nullable TableState seen) {
-      return seen == null || seen.equals(state);
+    boolean agreesWith(@Nullable TableState newState) {
+      return newState == null || newState.equals(state);
     }
 
     boolean isMadeFrom(RowPlan plan, ReadOnlyPartitions partitions) {
@@ -70,13 +69,8 @@ final class LaneTables {
     }
   }
 
-  /**
-   * Why a row was refused, as far as a new binding can help.
-   *
-   * @param forOldRows whether the row was refused for its age
-   * @param tooFineColumn the column whose time had nanoseconds, or null
-   */
-  private record Refusal(boolean forOldRows, @Nullable String tooFineColumn) {
+  /** Why a row was refused, as far as a new binding can help. */
+  private record Refusal(boolean wasTooOld, @Nullable String columnNeedingNanos) {
     static final Refusal NONE = new Refusal(false, null);
   }
 
@@ -88,11 +82,15 @@ final class LaneTables {
   private final TableCheck check;
 
   private final TableLookups lookups;
+
+  /** For each table, whether the tasks or the send loop cast its timestamps. */
   private final CastOwners casts = new CastOwners();
+
+  /** The columns that were announced to the sender. */
   private final DeclaredColumns declared;
 
   /** By the table's name as the rows spell it. Cleared for each run (start of a query). */
-  private final Map<String, Bound> bound = new HashMap<>();
+  private final Map<String, CachedBinding> bindingsByTable = new HashMap<>();
 
   /** Tables with equal plans share an encoder. */
   private final Map<RowPlan, RowEncoder> encoders = new HashMap<>();
@@ -112,31 +110,38 @@ final class LaneTables {
    * server. If the binding is new, the caller must publish (append to the log) the rows in the
    * previous binding's block.
    *
-   * @param fault why a row was refused; then the server is asked if the table has changed
    * @throws SfException NAME_INVALID; TABLE_MISMATCH if the table takes none of the rows
    */
-  RowEncoder.Binding binding(String table, LaneSettings task, @Nullable RowFault fault)
-      throws InterruptedException {
-    boolean isNewRun = check.begin(task.run());
-    if (isNewRun) {
-      bound.clear();
-      lookups.beginRun();
-    }
-    usesTableColumn = task.plan().table() == null;
-    Bound last = bound.get(table);
+  RowEncoder.Binding binding(String table, LaneSettings settings) throws InterruptedException {
+    beginIfNewRun(settings);
+    CachedBinding last = bindingsByTable.get(table);
     // Make a new table's block now, so that a bad name throws before the table is marked as in use.
     TableBlock block = last == null ? sender.newBlock(table) : null;
     check.known().touch(table);
-    if (fault != null) {
-      return bindingAfter(fault, table, task, last);
-    }
-    TableState seen = lookups.knownOrLookedUp(table, task);
-    // Do not reuse a binding that lets old rows pass unchecked: this task may get the partitions.
-    boolean isCurrent = last != null && !last.oldRowsUnchecked && last.agreesWith(seen);
+    TableState state = lookups.cachedOrFetch(table, settings);
+    // Do not reuse a binding that lets old rows pass: the server may list the partitions this time.
+    boolean isCurrent = last != null && !last.oldRowsUnchecked && last.agreesWith(state);
     if (isCurrent) {
       return last.binding;
     }
-    return rebind(table, task, seen, Refusal.NONE, block);
+    return rebind(table, settings, state, Refusal.NONE, block);
+  }
+
+  private void beginIfNewRun(LaneSettings settings) {
+    boolean isNewRun = check.begin(settings.run());
+    if (isNewRun) {
+      bindingsByTable.clear();
+      lookups.beginRun();
+    }
+    usesTableColumn = !hasFixedTable(settings);
+  }
+
+  private static boolean hasFixedTable(LaneSettings settings) {
+    return settings.plan().table() != null;
+  }
+
+  private static boolean isKnownToExist(@Nullable TableState state) {
+    return state != null && state.table() != null;
   }
 
   /** Whether the older partitions have not been listed. */
@@ -144,34 +149,41 @@ final class LaneTables {
     return partitions.unknownBefore() > 0;
   }
 
-  /** Returns the last binding, unless the refused row may fit a new binding. */
-  private RowEncoder.Binding bindingAfter(
-      RowFault fault, String table, LaneSettings task, Bound last) throws InterruptedException {
-    DesignatedRange range = last.binding.range();
-    // The range of accepted timestamps remembers, until it is taken, a time refused for its age.
-    boolean forOldRows = false;
-    if (range != null) {
-      long refusedMicros = range.takeRefusedMicros();
-      forOldRows = isOld(refusedMicros);
-    }
-    if (forOldRows) {
+  /**
+   * Call this when a table's {@link #binding} has refused a row. Asks the server whether the table
+   * has changed, and returns the same binding unless the row may fit a new one.
+   */
+  RowEncoder.Binding bindingAfterRefusal(String table, LaneSettings settings, RowFault fault)
+      throws InterruptedException {
+    beginIfNewRun(settings);
+    CachedBinding last = bindingsByTable.get(table);
+    check.known().touch(table);
+    boolean wasTooOld = wasRefusedAsOld(last.binding);
+    if (wasTooOld) {
       lookups.expectOldRows();
     }
-    boolean partitionsUnknown = forOldRows && isIncomplete(last.readOnly);
-    TableState seen;
+    boolean partitionsUnknown = wasTooOld && isIncomplete(last.readOnly);
+    TableState state;
     if (partitionsUnknown) {
-      seen = lookups.lookUp(table, task, /* again= */ false, /* forOldRows= */ true);
+      state = lookups.fetch(table, settings, /* bypassCache= */ false, /* withPartitions= */ true);
     } else {
-      seen = lookups.recheck(table, task, forOldRows);
+      state = lookups.refreshIfDue(table, settings, wasTooOld);
     }
-    // Until a table is known, its times keep their nanoseconds, and the send loop checks them.
-    boolean lostPrecision = seen == null && fault.getCause() instanceof LostPrecision;
-    String tooFineColumn = lostPrecision ? fault.column() : null;
-    boolean mayFitNow = partitionsUnknown || tooFineColumn != null || !last.agreesWith(seen);
+    // If the table's precision is unknown, retry with nanoseconds, and let the send loop check.
+    boolean lostPrecision = state == null && fault.getCause() instanceof LostPrecision;
+    String columnNeedingNanos = lostPrecision ? fault.column() : null;
+    boolean mayFitNow = partitionsUnknown || columnNeedingNanos != null || !last.agreesWith(state);
     if (!mayFitNow) {
       return last.binding;
     }
-    return rebind(table, task, seen, new Refusal(forOldRows, tooFineColumn), /* block= */ null);
+    return rebind(
+        table, settings, state, new Refusal(wasTooOld, columnNeedingNanos), /* block= */ null);
+  }
+
+  /** Reads and clears the last timestamp that the binding refused for its age. */
+  private boolean wasRefusedAsOld(RowEncoder.Binding binding) {
+    DesignatedRange range = binding.range();
+    return range != null && isOld(range.takeRefusedMicros());
   }
 
   /**
@@ -181,21 +193,21 @@ final class LaneTables {
    */
   private RowEncoder.Binding rebind(
       String table,
-      LaneSettings task,
-      @Nullable TableState found,
+      LaneSettings settings,
+      @Nullable TableState cachedState,
       Refusal refusal,
       @Nullable TableBlock block)
       throws InterruptedException {
-    Bound last = bound.get(table);
-    TableState seen = requireCompatible(table, task, found, refusal.forOldRows);
-    RowPlan plan = nextPlan(table, task, seen, last, refusal.tooFineColumn);
+    CachedBinding last = bindingsByTable.get(table);
+    TableState state = requireCompatible(table, settings, cachedState, refusal.wasTooOld);
+    RowPlan plan = nextPlan(table, settings, state, last, refusal.columnNeedingNanos);
     // The times that the table accepts, by its TTL and its read-only partitions.
-    LaneSettings.Times times =
-        TableLookups.driverSawTable(task) ? task.times() : LaneSettings.Times.ALL;
-    ReadOnlyPartitions readOnly = seen == null ? times.readOnly() : seen.readOnly();
-    boolean oldRowsUnchecked = refusal.forOldRows && isIncomplete(readOnly);
+    LaneSettings.Times acceptedTimes =
+        TableLookups.driverSawTable(settings) ? settings.times() : LaneSettings.Times.ALL;
+    ReadOnlyPartitions readOnly = state == null ? acceptedTimes.readOnly() : state.readOnly();
+    boolean oldRowsUnchecked = refusal.wasTooOld && isIncomplete(readOnly);
     if (oldRowsUnchecked) {
-      // The server has not listed the partitions. Accept old rows, and leave them to the send loop.
+      // Assume that the unlisted partitions are writable, and leave old rows to the send loop.
       readOnly = readOnly.asFarAsKnown();
     }
     RowEncoder.Binding binding;
@@ -205,9 +217,14 @@ final class LaneTables {
       if (block == null) {
         block = sender.newBlock(table);
       }
-      binding = bind(block, plan, task, new LaneSettings.Times(times.ttlFloorMicros(), readOnly));
+      binding =
+          newBinding(
+              block,
+              plan,
+              settings,
+              new LaneSettings.Times(acceptedTimes.ttlFloorMicros(), readOnly));
     }
-    bound.put(table, new Bound(binding, seen, readOnly, oldRowsUnchecked));
+    bindingsByTable.put(table, new CachedBinding(binding, state, readOnly, oldRowsUnchecked));
     return binding;
   }
 
@@ -216,92 +233,98 @@ final class LaneTables {
    */
   @Nullable
   private TableState requireCompatible(
-      String table, LaneSettings task, @Nullable TableState seen, boolean forOldRows)
+      String table, LaneSettings settings, @Nullable TableState state, boolean wasTooOld)
       throws InterruptedException {
-    if (problems(table, task, seen).isEmpty()) {
-      return seen;
+    if (problems(table, settings, state).isEmpty()) {
+      return state;
     }
-    TableState current = lookups.lookUp(table, task, /* again= */ true, forOldRows);
-    List<String> problems = problems(table, task, current);
+    TableState freshState = lookups.fetch(table, settings, /* bypassCache= */ true, wasTooOld);
+    List<String> problems = problems(table, settings, freshState);
     if (!problems.isEmpty()) {
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
           "table '%s' is incompatible: %s.".formatted(table, String.join("; ", problems)));
     }
-    return current;
+    return freshState;
   }
 
   /**
-   * The plan for a new binding. If the table was not seen, its precision is unknown. The last plan
-   * is then kept, with nanoseconds for the column that needed them, or for all times if the options
-   * allow cutting digits off later.
+   * The plan for a new binding. If the table is unknown, keeps the last plan, and widens the
+   * refused column to nanoseconds. If truncation is allowed, widens all timestamps; the send loop
+   * truncates them.
    */
   private RowPlan nextPlan(
       String table,
-      LaneSettings task,
-      @Nullable TableState seen,
-      @Nullable Bound last,
-      @Nullable String tooFineColumn) {
-    if (seen != null) {
-      return casts.fitPlanAndAssignCasts(Names.fold(table), task, seen);
+      LaneSettings settings,
+      @Nullable TableState state,
+      @Nullable CachedBinding last,
+      @Nullable String columnNeedingNanos) {
+    if (state != null) {
+      return casts.fitPlanAndAssignCasts(Names.fold(table), settings, state);
     }
     RowPlan plan =
         last != null
             ? last.binding.encoder().plan()
-            : casts.fitPlanAndAssignCasts(Names.fold(table), task, /* seen= */ null);
-    boolean cuts = SenderSettings.rules(task.options()).cutsTimes();
-    return plan.withNanos(column -> cuts || column.equals(tooFineColumn));
+            : casts.fitPlanAndAssignCasts(Names.fold(table), settings, /* lookup= */ null);
+    boolean mayTruncate = SenderSettings.rules(settings.options()).cutsTimes();
+    return plan.withNanos(column -> mayTruncate || column.equals(columnNeedingNanos));
   }
 
-  /** A table's deduplication keys when its binding was made; empty if the table was not seen. */
+  /** A table's deduplication keys when its binding was made; empty if it was unknown or missing. */
   Optional<List<String>> keys(String table) {
-    Bound last = bound.get(table);
-    boolean seen = last != null && last.state != null && last.state.table() != null;
-    return seen ? Optional.of(last.state.table().dedupKeys()) : Optional.empty();
+    CachedBinding last = bindingsByTable.get(table);
+    if (last == null || !isKnownToExist(last.state)) {
+      return Optional.empty();
+    }
+    return Optional.of(last.state.table().dedupKeys());
   }
 
   /**
    * Whether the send loop casts times (to a type such as DATE) that tasks could cast by now. The
-   * lane should then be replaced, so that a bad time is refused in its own task again.
+   * lane cannot switch, because its frames do not say whether they are cast. In a new lane, a bad
+   * time is refused in its own task again.
    */
-  boolean leavesCastsToLoop() {
-    return casts.leavesCastsToLoop();
+  boolean needsNewLaneToCastTimestamps() {
+    return casts.hasSkippedKnownCast();
   }
 
   /**
    * Why a table takes none of a task's rows. Two cases are left to the send loop: rows that may be
    * dropped as dead letters, and a designated timestamp that the driver could not find by its name.
    */
-  private static List<String> problems(String table, LaneSettings task, @Nullable TableState seen) {
+  private static List<String> problems(
+      String table, LaneSettings settings, @Nullable TableState state) {
     boolean timestampUnresolved =
-        !TableLookups.driverSawTable(task)
-            && task.plan().table() != null
-            && task.plan().designated() == null;
-    boolean hasTable = seen != null && seen.table() != null;
-    if (!hasTable || task.options().dropsUnfitRows() || timestampUnresolved) {
+        !TableLookups.driverSawTable(settings)
+            && hasFixedTable(settings)
+            && settings.plan().designated() == null;
+    if (!isKnownToExist(state) || settings.options().dropsUnfitRows() || timestampUnresolved) {
       return List.of();
     }
-    RowPlan plan = task.plan().fittedTo(seen.table());
+    RowPlan plan = settings.plan().fittedTo(state.table());
     TableSpec spec =
-        SenderSettings.table(task.options(), plan, table, TableSpec.OnMissingTable.FAIL);
-    return new SchemaMatch(spec, seen).problems();
+        SenderSettings.table(settings.options(), plan, table, TableSpec.OnMissingTable.FAIL);
+    return new SchemaMatch(spec, state).problems();
   }
 
-  private RowEncoder.Binding bind(
-      TableBlock block, RowPlan plan, LaneSettings task, LaneSettings.Times times) {
-    TableSpec spec = task.table(block.table());
+  private RowEncoder.Binding newBinding(
+      TableBlock block, RowPlan plan, LaneSettings settings, LaneSettings.Times acceptedTimes) {
+    TableSpec spec = settings.table(block.table());
     if (casts.isCastByLoop(Names.fold(block.table()))) {
       // Tell the send loop that these times are not cast yet, and in which zones to cast them.
-      spec = spec.withUncast(task.recorded().zones(task.plan(), task.options()));
+      var castZonesByColumn = settings.recorded().zones(settings.plan(), settings.options());
+      spec = spec.withUncast(castZonesByColumn);
     }
     declared.declare(spec, plan);
     ColumnPlan time = plan.designated();
     DesignatedRange range = null;
     if (time != null) {
-      range = new DesignatedRange(time.target().type(), check.retentionFloor(block.table()), times);
+      range =
+          new DesignatedRange(
+              time.target().type(), check.retentionFloor(block.table()), acceptedTimes);
     }
     return encoders
-        .computeIfAbsent(plan, key -> new RowEncoder(key, task.options()))
+        .computeIfAbsent(plan, key -> new RowEncoder(key, settings.options()))
         .bind(block, range);
   }
 
@@ -312,7 +335,7 @@ final class LaneTables {
 
   /** Discards unpublished rows at the end of a task, and forgets idle tables. */
   void endTask() {
-    bound.values().forEach(table -> table.binding.block().clear());
+    bindingsByTable.values().forEach(table -> table.binding.block().clear());
     if (!usesTableColumn) {
       return;
     }
@@ -320,12 +343,14 @@ final class LaneTables {
     if (idle.isEmpty()) {
       return;
     }
-    bound.keySet().removeIf(table -> idle.contains(Names.fold(table)));
+    bindingsByTable.keySet().removeIf(table -> idle.contains(Names.fold(table)));
     lookups.forget(idle);
     declared.forget(idle);
     casts.forget(idle);
     Set<RowEncoder> inUse =
-        bound.values().stream().map(table -> table.binding.encoder()).collect(Collectors.toSet());
+        bindingsByTable.values().stream()
+            .map(table -> table.binding.encoder())
+            .collect(Collectors.toSet());
     encoders.values().retainAll(inUse);
   }
 

@@ -25,35 +25,35 @@ import org.questdbsf.spark.report.TaskRef;
  *
  * <p>Two kinds of rows count. The task <em>refuses</em> rows that it cannot encode. The sender's
  * background thread, the send loop, <em>drops</em> rows from the frames (groups of encoded rows)
- * that the task has stored, possibly after the task has ended. A <em>message</em> is one input row;
- * with {@code json_column} it may yield many table rows.
- *
- * <p>The limit counts rows, and after a shuffle it applies to each upstream task. A stream's
- * default is a soft limit, because the backlog of an outage can have any size. A soft limit fails a
- * task only if most messages of both the task and its batch are bad too. A message with one bad row
- * in ten counts as 0.1 bad messages.
+ * that the task has stored, possibly after the task has ended.
  *
  * <ul>
- *   <li>A hard limit throws as soon as it is exceeded.
- *   <li>Under a soft limit, a running task only counts, because its bad messages may come first.
- *       The driver decides when the batch ends.
- *   <li>Once the task has ended, the send loop decides by this executor's tasks of that batch.
+ *   <li>A <em>hard</em> limit (a batch write, or the option is set) fails as soon as the bad rows
+ *       exceed it.
+ *   <li>A <em>soft</em> limit (a stream's default) fails only if, in addition, over half of the
+ *       input rows are bad, in both the task and its batch. So a huge catch-up batch with a small
+ *       share of bad rows passes. The driver checks this at the batch's end. For later drops the
+ *       send loop checks it, using this executor's tasks.
  * </ul>
+ *
+ * <p>With {@code json_column}, one input row may yield many table rows. The limit counts table
+ * rows. If one of ten is bad, that makes 0.1 bad input rows.
  */
 public final class LetterLimit {
   /**
    * The limit of each task. Keys are weak: an entry lasts while the task or its frames refer to it.
    */
-  private static final PerContext<Map<TaskRef, LetterLimit>> OF_TASKS =
+  private static final PerContext<Map<TaskRef, LetterLimit>> LIMIT_BY_TASK =
       PerContext.of(() -> Collections.synchronizedMap(new WeakHashMap<>()));
 
   private static final Pattern TOO_MANY =
       Pattern.compile("more than max_dead_letter_rows=(\\d{1,10}) rows");
 
   /**
-   * A task's counts under a soft limit. Without {@code json_column}, each row is a message.
+   * A task's counts under a soft limit.
    *
-   * @param bad the number of bad messages, where a partly bad message counts as a fraction
+   * @param messages the number of input rows
+   * @param bad the number of bad input rows, where a partly bad one counts as a fraction
    * @param exceeded whether more rows are bad than the limit allows
    * @param code of the last error; null if there is none
    */
@@ -68,8 +68,8 @@ public final class LetterLimit {
     }
 
     private static boolean isMostlyBad(List<Tally> batch) {
-      // Positive if the bad messages are more than half of all messages.
-      return batch.stream().mapToDouble(task -> 2 * task.bad - task.messages).sum() > 0;
+      double badMinusGood = batch.stream().mapToDouble(task -> 2 * task.bad - task.messages).sum();
+      return badMinusGood > 0;
     }
   }
 
@@ -77,30 +77,26 @@ public final class LetterLimit {
   private final boolean soft;
   private final String attempt;
 
-  /**
-   * The number of sources: upstream tasks whose rows a shuffle has brought to this task. Each
-   * source may have as many bad rows as the limit allows.
-   */
-  private long sources = 1;
+  /** How many tasks' rows a shuffle has brought here. The limit applies to each of them. */
+  private long upstreamTasks = 1;
 
   private long refusedRows; // by the task
 
-  /** The sum of each message's share of refused rows. */
-  private double refusedMessages;
+  /** The sum of each input row's share of refused table rows. */
+  private double refusedInputRows;
 
-  private final Map<Integer, Long> refusedBySource = new HashMap<>();
+  private final Map<Integer, Long> refusedByUpstreamTask = new HashMap<>();
 
-  /** Whether the refused rows of a single source are above the limit. */
-  private boolean sourceExceeded;
+  private boolean anyUpstreamTaskExceeded;
 
   private long droppedRows; // by the send loop
-  private long messages;
-  private long rows;
+  private long inputRows;
+  private long tableRows;
 
-  /** Whether the task has ended. Until then, {@link #messages} and {@link #rows} are 0. */
+  /** Whether the task has ended. Until then, {@link #inputRows} and {@link #tableRows} are 0. */
   private boolean ended;
 
-  private ErrorCode code;
+  private ErrorCode lastErrorCode;
   private String lastError;
 
   private LetterLimit(LaneSettings settings, TaskRef task) {
@@ -114,7 +110,7 @@ public final class LetterLimit {
    * weak key, so it must be the same object that is kept with the task's frames.
    */
   public static LetterLimit of(LaneSettings settings, TaskRef task) {
-    return OF_TASKS
+    return LIMIT_BY_TASK
         .in(EngineContext.shared())
         .computeIfAbsent(task, key -> new LetterLimit(settings, key));
   }
@@ -132,37 +128,44 @@ public final class LetterLimit {
     if (!hasDefaultLimit) {
       return false;
     }
-    return settings.streaming() || settings.letters().origin().inForeachBatch();
+    boolean isPartOfStream = settings.streaming() || settings.letters().origin().inForeachBatch();
+    return isPartOfStream;
   }
 
-  /** Makes room for the rows of another task, which a shuffle has brought here. */
-  synchronized void nextSource() {
-    sources++;
+  /** Raises the total allowance by one limit. */
+  synchronized void addUpstreamTask() {
+    upstreamTasks++;
   }
 
-  /** Counts a message with rows that the task refuses, and throws above a hard limit. */
-  synchronized void countRefusal(int source, int badRows, int allRows, SfException reason) {
+  /** Counts an input row of which the task refuses table rows, and throws above a hard limit. */
+  synchronized void countRefusal(int upstreamTask, int badRows, int allRows, SfException reason) {
     refusedRows += badRows;
-    refusedMessages += (double) badRows / allRows;
-    long refusedOfSource = refusedBySource.merge(source, (long) badRows, Long::sum);
-    if (refusedOfSource > limit) {
-      sourceExceeded = true;
+    refusedInputRows += (double) badRows / allRows;
+    long refusedOfUpstreamTask =
+        refusedByUpstreamTask.merge(upstreamTask, (long) badRows, Long::sum);
+    if (refusedOfUpstreamTask > limit) {
+      anyUpstreamTaskExceeded = true;
     }
-    code = reason.code();
+    lastErrorCode = reason.code();
     lastError = reason.detail();
     if (!soft && isExceeded()) {
-      throw new SfException(code, tooMany(limit, "task") + "; last error: " + lastError, reason);
+      throw new SfException(
+          lastErrorCode, tooMany(limit, "task") + "; last error: " + lastError, reason);
     }
   }
 
-  /** Counts rows that the send loop is about to drop, and throws if the loop must halt instead. */
-  void countDrop(TaskRef task, SenderError error, Consumer<String> warnings)
+  /**
+   * Counts rows that the send loop is about to drop, and throws if the loop must halt instead.
+   *
+   * @param task this limit's task, which a field must not hold because it is the weak key
+   */
+  void countDropOrThrowFull(TaskRef task, SenderError error, Consumer<String> warnings)
       throws DeadLetterSink.Full {
     boolean wasExceeded;
     synchronized (this) {
       wasExceeded = isExceeded();
       droppedRows += error.rows();
-      code = ErrorCode.VALUE_INVALID;
+      lastErrorCode = ErrorCode.VALUE_INVALID;
       lastError = error.message();
       boolean driverWillJudge = soft && !ended;
       if (!isExceeded() || driverWillJudge) {
@@ -172,14 +175,14 @@ public final class LetterLimit {
     if (!soft) {
       throw new DeadLetterSink.Full(tooMany(limit, "task"));
     }
-    applySoftLimit(task);
+    throwIfBatchMostlyBad(task); // outside our lock, as it locks other tasks' limits
     if (!wasExceeded) { // warn only when the limit is first exceeded
       warnings.accept(warning(limit, error.message()));
     }
   }
 
   /** Throws if the batch's tasks here have ended, and both they and this task are mostly bad. */
-  private void applySoftLimit(TaskRef task) throws DeadLetterSink.Full {
+  private void throwIfBatchMostlyBad(TaskRef task) throws DeadLetterSink.Full {
     List<LetterLimit> batch = batchOf(task);
     boolean batchHasEnded = batch.stream().allMatch(LetterLimit::hasEnded);
     if (batchHasEnded && tally().failsAmong(batch.stream().map(LetterLimit::tally).toList())) {
@@ -187,13 +190,16 @@ public final class LetterLimit {
     }
   }
 
-  /** Takes back a {@link #countDrop} whose letter was not saved, because the retry counts again. */
+  /**
+   * Takes back a {@link #countDropOrThrowFull} whose letter was not saved, because the retry counts
+   * again.
+   */
   synchronized void undoDrop(SenderError error) {
     droppedRows -= error.rows();
   }
 
   private static List<LetterLimit> batchOf(TaskRef task) {
-    Map<TaskRef, LetterLimit> all = OF_TASKS.in(EngineContext.shared());
+    Map<TaskRef, LetterLimit> all = LIMIT_BY_TASK.in(EngineContext.shared());
     synchronized (all) {
       List<TaskRef> ofBatch =
           all.keySet().stream()
@@ -204,10 +210,10 @@ public final class LetterLimit {
     }
   }
 
-  /** Records how many messages a task has had, and how many rows they have made. */
-  public synchronized Tally end(long allMessages, long allRows) {
-    messages = allMessages;
-    rows = allRows;
+  /** Records how many input rows a task has had, and how many table rows they have made. */
+  public synchronized Tally end(long allInputRows, long allRows) {
+    inputRows = allInputRows;
+    tableRows = allRows;
     ended = true;
     return tally();
   }
@@ -217,19 +223,18 @@ public final class LetterLimit {
   }
 
   private synchronized Tally tally() {
-    return new Tally(attempt, messages, badMessages(), isExceeded(), code, lastError);
+    return new Tally(attempt, inputRows, badInputRows(), isExceeded(), lastErrorCode, lastError);
   }
 
-  /**
-   * The messages of dropped rows are unknown, so their number is estimated from the task's average.
-   */
-  private double badMessages() {
-    double messagesPerRow = rows > messages ? (double) messages / rows : 1;
-    return refusedMessages + droppedRows * messagesPerRow;
+  /** Estimates the input rows behind dropped rows from the task's average. */
+  private double badInputRows() {
+    double inputRowsPerTableRow = tableRows > inputRows ? (double) inputRows / tableRows : 1;
+    return refusedInputRows + droppedRows * inputRowsPerTableRow;
   }
 
   private boolean isExceeded() {
-    return sourceExceeded || refusedRows + droppedRows > limit * sources;
+    // A dropped row's upstream task is unknown, so drops count against the combined allowance.
+    return anyUpstreamTaskExceeded || refusedRows + droppedRows > limit * upstreamTasks;
   }
 
   /** The warning for a task that has exceeded a soft limit. */
@@ -242,7 +247,7 @@ public final class LetterLimit {
 
   /**
    * The error text for an exceeded limit. Keep its wording: a halted sender stores it on disk in
-   * {@code .last_error}, and {@link #exceededIn} parses it later.
+   * {@code .last_error}, and {@link #parseExceededLimit} parses it later.
    */
   public static String tooMany(long limit, String owner) {
     return "more than max_dead_letter_rows=%s rows of this %s cannot be written"
@@ -250,7 +255,7 @@ public final class LetterLimit {
   }
 
   /** The limit that an error's text reports as exceeded; 0 for any other error. */
-  static long exceededIn(String error) {
+  static long parseExceededLimit(String error) {
     Matcher found = TOO_MANY.matcher(error);
     return found.find() ? Long.parseLong(found.group(1)) : 0;
   }

@@ -30,12 +30,14 @@ import org.questdbsf.target.SlotTarget;
 
 /**
  * Sets up a {@link LanePool}, and gathers all that the driver is told about it and its adopter:
- * counters, gauges, health and events. Thread-safe.
+ * counters, gauges, health and events. It also lends the lanes to tasks, and decides when the pool
+ * may close. Thread-safe.
  *
  * <p>A lane is a sender with its log of unacknowledged rows, which one task uses at a time. The log
  * is in memory or in a slot, a directory below {@code sf_dir}. An adopter sends the rows that ended
  * processes or closed senders have left in slots. A slot is halted if an error has stopped its
- * delivery, and stranded if it has rows that no query here will send.
+ * delivery, failed if that error needs an operator, and stranded if it has rows that no query here
+ * will send.
  *
  * <p>A run is one start of a stream, or one batch write; later runs have higher numbers. Successive
  * runs with the same settings share a pool, and its reports go to the run that used it last.
@@ -46,36 +48,28 @@ final class MeteredPool {
   private final Consumer<MeteredPool> publish;
 
   /** The settings of the run that created the pool. */
-  private final LaneSettings settings;
+  private final LaneSettings creatorSettings;
 
   /** Null without {@code sf_dir}, or with {@code drain_orphans=off}. Pools may share an adopter. */
   @Nullable private final Adopter adopter;
 
   private final LaneOpener opener;
   private final LanePool lanes;
-  private final UpdateModeGuard guard;
-  private final PoolHistory history = new PoolHistory();
-  private final SlotWatch slots;
+  private final UpdateModeGuard updateModeGuard;
+  private final PoolHistory history = new PoolHistory(); // counts and last states of closed lanes
+  private final SlotWatch slotWatch;
   private final PoolHealth health;
   private final Receipts receipts;
 
-  /**
-   * Makes rows on disk wait for those of earlier batches; null without {@code sf_dir}. Only lanes
-   * in slots need an order, and those always have an {@code sf_dir}.
-   */
-  @Nullable private final OrderKeeper order;
+  /** Makes rows on disk wait for those of earlier batches; null without {@code sf_dir}. */
+  @Nullable private final OrderKeeper orderKeeper;
 
   private final EventQueue<SfEvent> events = new EventQueue<>();
 
-  /**
-   * The part of the totals that reports have given to some run. Only {@link #takeNewCounts} uses
-   * it.
-   */
-  private final MetricValues assigned = new MetricValues();
+  private final MetricValues alreadyReported = new MetricValues();
 
-  // Both are set only by assignTo(), and are never null.
   private volatile RunId lastRun;
-  private volatile LaneSettings lastSettings;
+  private volatile LaneSettings lastRunSettings;
 
   /**
    * Creates an empty pool.
@@ -85,7 +79,7 @@ final class MeteredPool {
    */
   MeteredPool(
       LaneOpener.Shared shared,
-      LaneSettings settings,
+      LaneSettings creatorSettings,
       SenderConfig config,
       SegmentBudget budget,
       @Nullable Adopter adopter,
@@ -93,41 +87,47 @@ final class MeteredPool {
     this.clock = shared.engine().clock();
     this.housekeeper = shared.housekeeper();
     this.publish = publish;
-    this.settings = settings;
+    this.creatorSettings = creatorSettings;
     this.adopter = adopter;
-    assignTo(settings);
-    // The lanes share these two records with the adopter, if there is one.
+    reportToRun(creatorSettings);
+    // Share the adopter's suspended tables and receipts, if there is an adopter.
     SuspendedTables suspended =
         adopter == null ? new SuspendedTables(this::reportSuspension) : adopter.suspended();
     this.receipts = adopter == null ? new Receipts() : adopter.receipts();
-    boolean hasSfDir = settings.options().isSet(SfOption.SF_DIR);
-    this.order = hasSfDir ? shared.orders().of(settings, settings.senderId()) : null;
-    var listeners =
-        new LaneOpener.Listeners(
+    boolean hasSfDir = creatorSettings.options().isSet(SfOption.SF_DIR);
+    this.orderKeeper =
+        hasSfDir ? shared.orders().of(creatorSettings, creatorSettings.senderId()) : null;
+    // Only a lane in a slot calls the order keeper, and a slot implies an sf_dir.
+    var services =
+        new LaneOpener.PoolServices(
             this::reportError,
             suspended,
             receipts,
-            slot -> order.orderOf(slot, this::warn),
+            slot -> orderKeeper.orderOf(slot, this::warn),
             this::warn);
-    this.opener = new LaneOpener(shared, settings, config, budget, listeners);
-    int maxLanes = TaskSlots.lanes(settings.options());
-    this.slots = new SlotWatch(shared.engine(), settings, adopter, shared.anyAdopterSends());
-    SlotWatch.scanSoon(List.of(slots), shared.housekeeper());
+    this.opener = new LaneOpener(shared, creatorSettings, config, budget, services);
+    int maxLanes = TaskSlots.lanes(creatorSettings.options());
+    this.slotWatch =
+        new SlotWatch(shared.engine(), creatorSettings, adopter, shared.anyAdopterSends());
+    SlotWatch.scanSoon(List.of(slotWatch), shared.housekeeper());
     this.lanes =
-        new LanePool(shared, opener, history, slots, maxLanes, lanesUseSlots(), adopter != null);
-    this.health = new PoolHealth(clock, settings, lanes, opener, slots, adopter);
+        new LanePool(
+            shared, opener, history, slotWatch, maxLanes, lanesUseSlots(), adopter != null);
+    this.health = new PoolHealth(clock, creatorSettings, lanes, opener, slotWatch, adopter);
     SlotTarget target = SlotTargets.of(config, List.of());
-    this.guard = new UpdateModeGuard(settings, target, shared.housekeeper(), shared.engine());
+    this.updateModeGuard =
+        new UpdateModeGuard(creatorSettings, target, shared.housekeeper(), shared.engine());
   }
 
   private void reportError(SenderError error, String slot, RowRange rows) {
     // forUser() replaces the name of a temporary staging table with that of the user's table.
-    events.add(SfEvent.of(SfErrorEvent.of(settings.forUser(error), slot, rows, lastRun.queryId())));
+    events.add(
+        SfEvent.of(SfErrorEvent.of(creatorSettings.forUser(error), slot, rows, lastRun.queryId())));
     publish.accept(this);
   }
 
   private void reportSuspension(String text) {
-    reportSoon(SfEvent.ofTable(clock.now(), lastRun.queryId(), settings.forUser(text)));
+    reportSoon(SfEvent.ofTable(clock.now(), lastRun.queryId(), creatorSettings.forUser(text)));
   }
 
   private void warn(String text) {
@@ -146,29 +146,29 @@ final class MeteredPool {
 
   /** Borrows a lane for a task, waiting if all are in use. Returns null if the pool has closed. */
   @Nullable
-  Lane borrow(LaneSettings task) throws InterruptedException {
-    guard.check(); // refuses updates by key while older rows wait on disk
-    opener.usedBy(task.run());
+  Lane borrow(LaneSettings taskSettings) throws InterruptedException {
+    updateModeGuard.check(); // refuses updates by key while older rows wait on disk
+    opener.usedBy(taskSettings.run());
     if (adopter != null) {
-      adopter.usedBy(task);
+      adopter.usedBy(taskSettings);
     }
-    if (task.needsOrder()) {
-      order.taskBegins();
+    if (taskSettings.needsOrder()) {
+      orderKeeper.taskBegins(); // not null: only rows in sf_dir need an order
     }
     Lane lane = lanes.borrow();
     if (lane != null) {
-      assignTo(task);
+      reportToRun(taskSettings);
     }
     return lane;
   }
 
   /** Gives the pool to a run that has no task yet, and has the adopter look for its slots. */
-  void adoptFor(LaneSettings ofRun) {
-    if (ofRun.run() >= lastRun.number()) {
-      assignTo(ofRun);
+  void adoptFor(LaneSettings runSettings) {
+    if (runSettings.run() >= lastRun.number()) {
+      reportToRun(runSettings);
     }
     if (adopter != null) {
-      adopter.usedBy(ofRun);
+      adopter.usedBy(runSettings);
       adopter.scanNow();
     }
   }
@@ -176,14 +176,14 @@ final class MeteredPool {
   /**
    * Counts the time that the driver has already waited for a server as part of the lanes' outage.
    */
-  void driverWaited(LaneSettings ofRun, long millis) {
-    opener.driverWaited(ofRun.run(), millis);
+  void driverWaited(LaneSettings runSettings, long millis) {
+    opener.driverWaited(runSettings.run(), millis);
   }
 
   /** Directs the reports to this run, and makes this pool report the counts of its adopter. */
-  private void assignTo(LaneSettings ofRun) {
-    lastSettings = ofRun;
-    lastRun = runIdOf(ofRun);
+  private void reportToRun(LaneSettings runSettings) {
+    lastRunSettings = runSettings;
+    lastRun = runIdOf(runSettings);
     if (adopter != null) {
       adopter.assignTo(this);
     }
@@ -194,9 +194,8 @@ final class MeteredPool {
     return lastRun;
   }
 
-  /** The settings of the {@link #lastRun}. */
-  LaneSettings lastSettings() {
-    return lastSettings;
+  LaneSettings lastRunSettings() {
+    return lastRunSettings;
   }
 
   /** Whether a lane or an adopted slot finds no server. */
@@ -205,7 +204,7 @@ final class MeteredPool {
   }
 
   SfOptions options() {
-    return settings.options();
+    return creatorSettings.options();
   }
 
   LanePool lanes() {
@@ -214,11 +213,11 @@ final class MeteredPool {
 
   @Nullable
   OrderKeeper order() {
-    return order;
+    return orderKeeper;
   }
 
   SlotWatch slots() {
-    return slots;
+    return slotWatch;
   }
 
   /** The latest transactions that servers have acknowledged. */
@@ -239,8 +238,8 @@ final class MeteredPool {
    * count. The caller must hold the monitor of the executor's {@code Reporter}.
    */
   MetricValues takeNewCounts() {
-    MetricValues growth = collectTotals().since(assigned);
-    assigned.add(growth);
+    MetricValues growth = collectTotals().since(alreadyReported);
+    alreadyReported.add(growth);
     return growth;
   }
 
@@ -257,18 +256,17 @@ final class MeteredPool {
    * The counters of all lanes so far. First moves the adopter's new counts into the pool's history.
    */
   MetricValues collectTotals() {
-    MetricValues more = adopter == null ? new MetricValues() : adopter.takeCounts(this);
-    more.add(SfMetric.ERROR_NOTIFICATIONS_DROPPED, events.takeDropped());
-    return lanes.inspect(
+    MetricValues newCounts = adopter == null ? new MetricValues() : adopter.takeCounts(this);
+    newCounts.add(SfMetric.ERROR_NOTIFICATIONS_DROPPED, events.takeDropped());
+    return lanes.withLanesLocked(
         (open, closing) -> {
-          MetricValues totals = history.addAndGetCounters(more);
+          MetricValues totals = history.addAndGetCounters(newCounts);
           open.forEach(lane -> lane.addTo(totals));
           closing.forEach(lane -> lane.addTo(totals));
           return totals;
         });
   }
 
-  /** The current gauges. {@code add} sums values, and {@code raise} keeps the maximum. */
   MetricValues gauges() {
     MetricValues gauges = new MetricValues();
     Set<String> tables = new HashSet<>(); // count a table once, however many lanes see it
@@ -277,7 +275,7 @@ final class MeteredPool {
       adopter.addGaugesTo(this, gauges, tables);
     }
     gauges.add(SfMetric.SUSPENDED_TABLES, tables.size());
-    List<SlotStatus> survey = slots.survey(); // null before the first scan of sf_dir
+    List<SlotStatus> survey = slotWatch.survey(); // null before the first scan of sf_dir
     long stranded =
         survey == null ? 0 : survey.stream().filter(slot -> slot.stranding() != null).count();
     gauges.add(SfMetric.STRANDED_SLOTS, stranded);
@@ -288,7 +286,7 @@ final class MeteredPool {
   }
 
   List<Lane> openLanes() {
-    return lanes.inspect((open, closing) -> open);
+    return lanes.withLanesLocked((open, closing) -> open);
   }
 
   /** The states of the lanes that have tried to connect, and of the halted and adopted slots. */
@@ -300,12 +298,12 @@ final class MeteredPool {
    * Whether the lanes' own logs are in slots. They may be in memory even with an {@code sf_dir}.
    */
   private boolean lanesUseSlots() {
-    return settings.options().commitOn().onDisk();
+    return creatorSettings.options().commitOn().onDisk();
   }
 
   /** The progress of each lane, recently closed lanes included. */
-  List<SlotStatus> progress() {
-    return lanes.inspect(
+  List<SlotStatus> laneSlots() {
+    return lanes.withLanesLocked(
         (open, closing) -> {
           List<SlotStatus> reports = history.closedLanes();
           open.forEach(lane -> reports.add(lane.report()));
@@ -316,11 +314,11 @@ final class MeteredPool {
 
   /** Identifies the disk of {@code sf_dir} across hosts; null if it is unknown. */
   @Nullable
-  String disk() {
-    if (opener.disk() == null && adopter != null) {
-      return adopter.disk();
+  String diskId() {
+    if (opener.diskId() == null && adopter != null) {
+      return adopter.diskId();
     }
-    return opener.disk();
+    return opener.diskId();
   }
 
   /** The slots that the adopter has taken, drained or found empty. */
@@ -338,16 +336,16 @@ final class MeteredPool {
    *
    * @param canPublish whether the pool's last report can be sent without a task
    */
-  boolean isQuiet(boolean canPublish) {
+  boolean canCloseWithoutLosingReports(boolean canPublish) {
     boolean needsLastReport = lanesUseSlots() || adopter != null;
     if (needsLastReport && !canPublish) {
       return false;
     }
-    boolean hasHaltedSlots = !slots.health().isOk() || history.failedSlots() != 0;
-    if (hasHaltedSlots) {
+    boolean hasHaltedOrFailedSlots = !slotWatch.health().isOk() || history.failedSlots() != 0;
+    if (hasHaltedOrFailedSlots) {
       return false;
     }
-    return adopter == null || !adopter.seesFrames();
+    return adopter == null || !adopter.hasFoundUnsentRows();
   }
 
   /** Whether rows are unacknowledged in an adopted slot, or in a lane that is not lent. */
@@ -360,13 +358,14 @@ final class MeteredPool {
 
   /**
    * Closes an unused pool, unless rows wait in its {@code sf_dir}: only a pool can report them.
+   * Returns whether it closed.
    *
-   * @param early whether too many pools are idle. Then waiting rows keep this pool open only while
-   *     its adopter sends them.
+   * @param tooManyIdlePools if true, waiting rows keep this pool open only while its adopter sends
+   *     them
    */
-  boolean closeIfUnused(boolean early) {
-    boolean adopterDrains = adopter != null && adopter.isDraining();
-    boolean hasRowsToReport = adopterDrains || (slots.seesRows() && !early);
-    return lanes.closeIfUnused(hasRowsToReport, early);
+  boolean closeIfUnused(boolean tooManyIdlePools) {
+    boolean adopterIsSending = adopter != null && adopter.isDraining();
+    boolean hasRowsToReport = adopterIsSending || (slotWatch.hasRowsOnDisk() && !tooManyIdlePools);
+    return lanes.closeIfUnused(hasRowsToReport, tooManyIdlePools);
   }
 }

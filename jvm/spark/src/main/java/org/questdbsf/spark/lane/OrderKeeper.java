@@ -60,7 +60,7 @@ final class OrderKeeper implements BatchOrder.Listener {
   private final Path sfDir;
   private final ExecutorId here = ExecutorId.here();
   private final BatchOrder order;
-  private final SlotSenders senders;
+  private final SlotSenderJudge senderJudge; // decides whether anyone will send a closed slot
   private final ClosedSlots closedSlots;
   private final OrderWorker worker;
 
@@ -75,18 +75,18 @@ final class OrderKeeper implements BatchOrder.Listener {
       new OrderView(/* number= */ -1, /* losses= */ 0, /* waits= */ false, List.of());
 
   /**
-   * The view's {@code losses}, which rises with each lost executor, when the last scan began. It
-   * tells the driver whether that scan could have seen the slots that a lost executor left here.
+   * How many executors had been lost (the view's {@code losses}) when the last scan began. It tells
+   * the driver whether that scan could have seen the slots that a lost executor left here.
    */
-  private volatile long lossesAtScan = NEVER_SCANNED;
+  private volatile long lostExecutorsAtScan = NEVER_SCANNED;
 
   /** Identifies the disk of {@code sf_dir} across hosts; null while it is unknown. */
-  private volatile String disk;
+  private volatile String diskId;
 
   OrderKeeper(
       EngineContext engine,
       Housekeeper housekeeper,
-      SlotSenders.Adoption adoption,
+      SlotSenderJudge.Adoption adoption,
       Relay relay,
       LaneSettings settings,
       String senderId) {
@@ -97,22 +97,26 @@ final class OrderKeeper implements BatchOrder.Listener {
     long driverStartMicros = TaskSlots.driverBegan();
     this.order = new BatchOrder(driverStartMicros, this);
     var target = SlotTargets.of(SenderSettings.ofAdopter(settings, /* lanes= */ 1), List.of());
-    this.senders = new SlotSenders(engine, adoption, relay::isOpen, this::isHeldByExecutor);
+    this.senderJudge = new SlotSenderJudge(engine, adoption, relay::isOpen, this::isHeldByExecutor);
     this.closedSlots =
         new ClosedSlots(
-            sfDir, senderId, target, driverStartMicros, senders::judgeAndAlertAdopters, engine);
+            sfDir, senderId, target, driverStartMicros, senderJudge::judgeAndAlertAdopters, engine);
     var steps =
         new OrderWorker.Steps(this::scan, this::exchange, this::anyFrameWaits, this::logFailure);
     this.worker = new OrderWorker(engine.clock(), housekeeper, steps);
     if (relay.isOpen()) {
       // This placeholder makes frames wait until the driver's first view replaces it.
-      order.foundElsewhere(List.of(PendingSlot.unseen("other executors")));
+      setRemoteSlots(List.of(PendingSlot.unseen("other executors")));
     }
+  }
+
+  private void setRemoteSlots(List<PendingSlot> slots) {
+    order.foundElsewhere(slots);
   }
 
   /** Registers a slot that was just opened, and returns what tells its sender when to wait. */
   SlotOrder orderOf(Slot slot, Consumer<String> warnings) throws InterruptedException {
-    senders.slotOpened(slot.name());
+    senderJudge.slotOpened(slot.name());
     // Warnings go to the driver. An executor in a separate process also logs them itself.
     Consumer<String> log = TaskSlots.isLocal() ? text -> {} : text -> LOG.warn("{}", text);
     return OrderFile.orderOf(slot, order, engine.disk(), log.andThen(warnings));
@@ -133,7 +137,7 @@ final class OrderKeeper implements BatchOrder.Listener {
 
   /** Tells from the driver's view whether a running executor holds the slot and reports on it. */
   private boolean isHeldByExecutor(SlotInfo slot) {
-    return view().tends(here.host(), disk, slot.directory().toString());
+    return view().tends(here.host(), diskId, slot.directory().toString());
   }
 
   /** Called when the order needs fresh information on the slots that are not open here. */
@@ -155,8 +159,7 @@ final class OrderKeeper implements BatchOrder.Listener {
    * silent executor as lost.
    */
   void tick() {
-    boolean closedSlotsHaveRows = !order.onDisk().isEmpty();
-    if (closedSlotsHaveRows) {
+    if (!closedSlotsWithRows().isEmpty()) {
       worker.requestScanAndExchange();
     } else if (relay.isOpen() && openSlotsHaveRows()) {
       worker.requestExchange();
@@ -164,7 +167,20 @@ final class OrderKeeper implements BatchOrder.Listener {
   }
 
   private boolean openSlotsHaveRows() {
-    return order.pending(/* forGood= */ false).stream().anyMatch(PendingSlot::hasRows);
+    return openSlots(/* untilAckIsDurable= */ false).stream().anyMatch(PendingSlot::hasRows);
+  }
+
+  /**
+   * The pending frames of each open slot.
+   *
+   * @param untilAckIsDurable whether a frame is pending until its acknowledgement is safely on disk
+   */
+  private List<PendingSlot> openSlots(boolean untilAckIsDurable) {
+    return order.pending(untilAckIsDurable);
+  }
+
+  private List<PendingSlot> closedSlotsWithRows() {
+    return order.onDisk();
   }
 
   private void logFailure(Throwable e) {
@@ -182,12 +198,12 @@ final class OrderKeeper implements BatchOrder.Listener {
   }
 
   private void scan() {
-    long losses = view().losses();
+    long lostExecutors = view().losses();
     closedSlots.reportTo(order);
-    if (disk == null) {
-      disk = DiskId.of(sfDir);
+    if (diskId == null) {
+      diskId = DiskId.of(sfDir);
     }
-    lossesAtScan = losses;
+    lostExecutorsAtScan = lostExecutors;
   }
 
   /**
@@ -219,7 +235,7 @@ final class OrderKeeper implements BatchOrder.Listener {
       if (executorWasLost) {
         holdFramesUntilRescan(); // that executor may have left its slots here
       }
-      order.foundElsewhere(next.seenFrom(here, disk));
+      setRemoteSlots(next.seenFrom(here, diskId));
     }
   }
 
@@ -230,7 +246,7 @@ final class OrderKeeper implements BatchOrder.Listener {
    */
   void relayClosed() {
     synchronized (viewLock) {
-      order.foundElsewhere(view.seenFrom(here, disk).stream().map(OrderKeeper::afterStop).toList());
+      setRemoteSlots(view.seenFrom(here, diskId).stream().map(OrderKeeper::afterStop).toList());
     }
   }
 
@@ -246,26 +262,27 @@ final class OrderKeeper implements BatchOrder.Listener {
 
   /** Describes the undelivered batches on this executor and its disk, for the driver. */
   OrderReport report() {
-    boolean live = relay.isOpen();
-    long losses = lossesAtScan; // read before the slots, so it never claims too recent a scan
-    boolean hasScanned = losses >= 0;
-    if (disk == null && hasScanned) {
-      disk = DiskId.of(sfDir);
+    boolean relayIsOpen = relay.isOpen();
+    // Read this before the slots, so that the report never claims too recent a scan.
+    long lostExecutors = lostExecutorsAtScan;
+    boolean hasScanned = lostExecutors >= 0;
+    if (diskId == null && hasScanned) {
+      diskId = DiskId.of(sfDir);
     }
     // Hold the order's own monitor, so that the number and all parts are of the same moment.
     synchronized (order) {
-      long reportNumber = Lane.nextIncarnation(engine); // rises with each call
-      // With forGood, a frame counts as pending until its acknowledgement is safely on disk.
+      long reportNumber = Lane.nextRisingId(engine);
+      // Only an open relay can report later that an acknowledgement has become durable.
       return new OrderReport(
           writer,
           here,
-          disk,
+          diskId,
           reportNumber,
-          losses,
-          live,
+          lostExecutors,
+          relayIsOpen,
           order.isWaiting(),
-          order.pending(/* forGood= */ live),
-          order.onDisk());
+          openSlots(/* untilAckIsDurable= */ relayIsOpen),
+          closedSlotsWithRows());
     }
   }
 }

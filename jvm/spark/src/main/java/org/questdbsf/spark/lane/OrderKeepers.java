@@ -30,7 +30,7 @@ public final class OrderKeepers {
 
   private final EngineContext engine;
   private final Housekeeper housekeeper;
-  private final SlotSenders.Adoption adoption;
+  private final SlotSenderJudge.Adoption adoption;
   private final Map<String, WeakReference<OrderKeeper>> keepers = new HashMap<>();
   @Nullable private volatile Driver driver; // on a cluster with the plugin
 
@@ -47,7 +47,7 @@ public final class OrderKeepers {
         }
       };
 
-  OrderKeepers(EngineContext engine, Housekeeper housekeeper, SlotSenders.Adoption adoption) {
+  OrderKeepers(EngineContext engine, Housekeeper housekeeper, SlotSenderJudge.Adoption adoption) {
     this.engine = engine;
     this.housekeeper = housekeeper;
     this.adoption = adoption;

@@ -75,7 +75,6 @@ final class OrderWorker {
     requestExchange();
   }
 
-  /** Asks the worker thread for an exchange with the driver. */
   synchronized void requestExchange() {
     wantsExchange = true;
     if (!working) {

@@ -14,10 +14,8 @@ import org.questdbsf.status.SenderState;
  * Collects the connection states and errors of one pool of lanes, of which the worst becomes the
  * query's health on this executor. Keeps no state of its own. Thread-safe.
  *
- * <p>A lane is a sender with its log of unacknowledged rows, which one task uses at a time. The log
- * is in memory or in a slot, a directory below {@code sf_dir}. A slot is halted if an error has
- * stopped its delivery. An adopter sends the rows that ended processes or closed senders have left
- * in slots.
+ * <p>A {@link Lane} is a sender that may keep its rows in a directory, its slot. A slot is halted
+ * if an error has stopped its delivery. An {@link Adopter} sends abandoned slots.
  */
 final class PoolHealth {
   private static final long FIRST_ATTEMPT_TIMEOUT_SECONDS = 5;
@@ -49,7 +47,7 @@ final class PoolHealth {
 
   /** The states of the lanes that have tried to connect, and of the halted and adopted slots. */
   List<Health> states() {
-    List<Lane> reporting = lanes.inspect(this::lanesForHealth);
+    List<Lane> reporting = lanes.withLanesLocked(this::lanesForHealth);
     List<Health> states = new ArrayList<>(List.of(slots.health()));
     opener.waitingForDisk().forEach(state -> states.add(Health.of(state, state.cause())));
     for (Lane lane : reporting) {
@@ -58,7 +56,7 @@ final class PoolHealth {
         // forUser() replaces the name of a temporary staging table with that of the user's table.
         String cause = settings.forUser(state.cause());
         boolean halts = state.kind() == SenderState.Kind.FAILED && lanesUseSlots();
-        states.add(Health.of(state, halts ? SlotWatch.describe(lane.slot(), cause) : cause));
+        states.add(Health.of(state, halts ? SlotWatch.haltedMessage(lane.slot(), cause) : cause));
       }
     }
     if (adopter != null) {

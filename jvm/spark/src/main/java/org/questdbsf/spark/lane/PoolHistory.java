@@ -19,9 +19,9 @@ import org.questdbsf.spark.report.TaskReport;
  * Keeps what a pool must still report about its lanes after they have closed: their counters, their
  * last progress, and how many of their slots have failed. Thread-safe.
  *
- * <p>A lane is a sender with its log of unacknowledged rows, which one task uses at a time. The log
- * is in memory or in a slot, a directory below {@code sf_dir}. A slot that needs an operator is
- * marked with a {@code .failed} file, and counts as failed until that mark is removed.
+ * <p>A {@link Lane} is a sender that may keep its rows in a directory, its slot. A slot that needs
+ * an operator is marked with a {@code .failed} file, and counts as failed until that mark is
+ * removed.
  */
 final class PoolHistory {
   private static final int MAX_CLOSED = 256;
@@ -85,7 +85,7 @@ final class PoolHistory {
   }
 
   /** Stops counting the failed slots that have no mark. May block on the disk. */
-  void checkMarks() {
+  void recheckFailedFiles() {
     if (!checkingMarks.compareAndSet(false, true)) {
       return; // a stuck disk must not take one more thread at each call
     }

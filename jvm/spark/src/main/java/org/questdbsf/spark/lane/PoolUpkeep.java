@@ -13,11 +13,12 @@ import org.questdbsf.spark.plan.Moves;
  * Closes the lanes, pools and adopters that an executor no longer needs, and triggers the periodic
  * checks of its slots.
  *
- * <p>A lane is a sender with its log of unacknowledged rows, which one task uses at a time. The log
- * is in memory or in a slot, a directory below {@code sf_dir}. A pool has the lanes of writes with
- * equal settings. An adopter sends the rows that ended processes or closed senders have left in
- * slots. A run is one start of a stream, or one batch write; later runs have higher numbers. To
- * publish is to send the driver a report.
+ * <ul>
+ *   <li>A lane is a sender with its log of unacknowledged rows, which one task uses at a time.
+ *   <li>A pool has the lanes of writes with equal settings.
+ *   <li>A slot is a directory below {@code sf_dir} that holds one log.
+ *   <li>An adopter sends the rows left in slots by a dead process or a closed sender.
+ * </ul>
  *
  * <p>Thread-safe. A task and the timer may both find that a pool has closed. Only the one that
  * removes the pool from the map releases its adopter, so that happens exactly once.
@@ -30,10 +31,14 @@ final class PoolUpkeep {
   static final int MAX_RESTING = 8;
 
   /** Above this limit, pools close even with something to report. */
-  private static final int MAX_RESTING_WITH_NEWS = 256;
+  private static final int MAX_RESTING_WITH_PENDING_REPORT = 256;
 
   /** A pool, and how long it has been unused; 0 if it has lanes. */
-  private record Resting(String key, MeteredPool pool, long nanos) {}
+  private record PoolAge(String key, MeteredPool pool, long idleNanos) {
+    boolean isResting() {
+      return idleNanos > 0;
+    }
+  }
 
   /**
    * The executor's concurrent map of pools. Tasks add to it at any time; only this class removes.
@@ -60,21 +65,21 @@ final class PoolUpkeep {
 
   /** Call this every second. Never waits: whatever may block goes to a worker thread. */
   void tick() {
-    List<Resting> resting = new ArrayList<>();
+    List<PoolAge> ages = new ArrayList<>();
     pools.forEach(
         (key, pool) -> {
-          pool.lanes().evict();
+          pool.lanes().closeIdleLanes();
           if (pool.history().failedSlots() > 0) {
             // Stop counting the failed slots whose .failed file an operator has removed.
-            housekeeper.runAsync(pool.history()::checkMarks);
+            housekeeper.runAsync(pool.history()::recheckFailedFiles);
           }
-          resting.add(new Resting(key, pool, pool.lanes().unusedNanos()));
+          ages.add(new PoolAge(key, pool, pool.lanes().unusedNanos()));
         });
-    resting.sort(Comparator.comparingLong(Resting::nanos));
-    closeUnused(resting);
+    ages.sort(Comparator.comparingLong(PoolAge::idleNanos));
+    closeUnused(ages);
     pools.values().stream()
         .filter(pool -> pool.adopter() != null)
-        .forEach(this::takeOverFromOldAddress);
+        .forEach(this::handOverFromOldAddress);
     SlotWatch.scanSoon(pools.values().stream().map(MeteredPool::slots).toList(), housekeeper);
     List<Adopter> unneeded = adopters.takeUnneeded();
     if (!unneeded.isEmpty()) {
@@ -99,29 +104,38 @@ final class PoolUpkeep {
    * <p>The old pools stay open while their address works, because rows in flight would be sent
    * twice.
    */
-  private void takeOverFromOldAddress(MeteredPool successor) {
-    successor.adopter().continueTakeOver(); // scans again if a handover was recent
-    LaneSettings run = successor.lastSettings();
+  private void handOverFromOldAddress(MeteredPool successor) {
+    successor.adopter().rescanIfRecentHandover();
+    LaneSettings run = successor.lastRunSettings();
     List<MeteredPool> earlier =
-        pools.values().stream().filter(pool -> Moves.replaces(run, pool.lastSettings())).toList();
-    List<MeteredPool> closing = new ArrayList<>();
-    if (earlier.stream().anyMatch(MeteredPool::isReconnecting)) {
-      for (MeteredPool pool : earlier) {
-        boolean closed = pool.lanes().beginCloseUnlessLent();
-        if (!closed) {
-          continue; // a task still has a lane
-        }
-        boolean removed = pools.values().remove(pool);
-        if (removed) {
-          adopters.release(pool.adopter());
-          closing.add(pool);
-        }
-      }
-    }
+        pools.values().stream()
+            .filter(pool -> Moves.replaces(run, pool.lastRunSettings()))
+            .toList();
+    List<MeteredPool> closing = closeIfDisconnected(earlier);
     List<Adopter> replaced = adopters.takeReplacedBy(run);
     if (!closing.isEmpty() || !replaced.isEmpty()) {
       housekeeper.runAsync(() -> handOver(closing, replaced, successor.adopter()));
     }
+  }
+
+  /** Begins to close these pools if any of them finds no server. Returns those that are closing. */
+  private List<MeteredPool> closeIfDisconnected(List<MeteredPool> earlier) {
+    if (earlier.stream().noneMatch(MeteredPool::isReconnecting)) {
+      return List.of();
+    }
+    List<MeteredPool> closing = new ArrayList<>();
+    for (MeteredPool pool : earlier) {
+      boolean beganClosing = pool.lanes().beginCloseUnlessLent();
+      if (!beganClosing) {
+        continue; // a task still has a lane
+      }
+      boolean removed = pools.values().remove(pool);
+      if (removed) {
+        adopters.release(pool.adopter());
+        closing.add(pool);
+      }
+    }
+    return closing;
   }
 
   /** Waits until the old owners have released their slots, then has the successor look for them. */
@@ -132,27 +146,30 @@ final class PoolUpkeep {
       reporter.publish(pool.lastRun(), pool);
       reporter.remove(pool);
     }
-    successor.takeOver();
+    successor.scanAfterHandover();
   }
 
   /** Closes the pools that have rested too long or are too many, and deletes their empty slots. */
-  private void closeUnused(List<Resting> newestFirst) {
+  private void closeUnused(List<PoolAge> newestFirst) {
     boolean canPublish = reporter.isConnected();
     List<Path> slots = new ArrayList<>();
     int rank = 0; // among the pools without lanes
-    for (Resting resting : newestFirst) {
-      MeteredPool pool = resting.pool();
-      if (resting.nanos() > 0) {
+    for (PoolAge age : newestFirst) {
+      MeteredPool pool = age.pool();
+      if (age.isResting()) {
         rank++;
       }
-      int limit = pool.isQuiet(canPublish) ? MAX_RESTING : MAX_RESTING_WITH_NEWS;
-      boolean closed = pool.closeIfUnused(/* early= */ rank > limit);
+      int limit =
+          pool.canCloseWithoutLosingReports(canPublish)
+              ? MAX_RESTING
+              : MAX_RESTING_WITH_PENDING_REPORT;
+      boolean closed = pool.closeIfUnused(/* tooManyIdlePools= */ rank > limit);
       if (closed) {
         reporter.publish(pool.lastRun(), pool);
-        forget(resting.key(), pool);
+        forget(age.key(), pool);
         // An empty slot proves that its rows were sent, so delete it only if the driver was told.
         if (canPublish && pool.options().commitOn().onDisk()) {
-          pool.progress().forEach(lane -> slots.add(Path.of(lane.slot())));
+          pool.laneSlots().forEach(lane -> slots.add(Path.of(lane.slot())));
         }
       }
     }

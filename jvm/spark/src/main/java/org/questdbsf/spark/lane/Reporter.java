@@ -38,14 +38,11 @@ import org.slf4j.Logger;
  *
  * <p>The data comes from pools of lanes. A lane is a sender with its log of unacknowledged rows,
  * which one task uses at a time. The log is in memory or in a slot, a directory below {@code
- * sf_dir}. An adopter sends the rows that ended processes or closed senders have left in slots.
+ * sf_dir}.
  *
  * <p>A run is one start of a stream, or one batch write; later runs have higher numbers. A report
  * has one {@link Snapshot} over all pools of a query, because a stream that restarts with other
  * settings gets a new pool while the old pool may still be sending.
- *
- * <p>A query is reported on while it has a pool. {@code PoolUpkeep} decides when an idle pool
- * closes.
  */
 public final class Reporter {
   private static final Logger LOG = EscapingLogger.of(Reporter.class);
@@ -61,7 +58,11 @@ public final class Reporter {
   }
 
   /** A channel ends with its Spark application, which a JVM may outlive. */
-  private record Link(Channel channel, SparkEnv application) {}
+  private record Link(Channel channel, SparkEnv application) {
+    boolean isLive() {
+      return application == SparkEnv.get();
+    }
+  }
 
   /** The cumulative counters of one run on this executor. */
   private static final class Series {
@@ -91,7 +92,9 @@ public final class Reporter {
   /** The series of each query's newest run. Guarded by this reporter, as are the pools. */
   private final Map<String, Series> byQuery = new HashMap<>();
 
-  private final MetricValues past = new MetricValues(); // of closed pools and committed tasks
+  /** The counts of closed pools and committed tasks. */
+  private final MetricValues finishedTotals = new MetricValues();
+
   private volatile Link link;
 
   Reporter(EngineContext engine) {
@@ -111,7 +114,7 @@ public final class Reporter {
 
   boolean isConnected() {
     Link to = link;
-    return to != null && to.application() == SparkEnv.get();
+    return to != null && to.isLive();
   }
 
   synchronized void add(MeteredPool pool) {
@@ -120,7 +123,7 @@ public final class Reporter {
 
   synchronized void remove(MeteredPool pool) {
     if (pools.remove(pool)) {
-      past.add(pool.collectTotals());
+      finishedTotals.add(pool.collectTotals());
     }
   }
 
@@ -140,7 +143,7 @@ public final class Reporter {
     if (metric.kind() == SfMetric.Kind.GAUGE) {
       return gauges(pools).get(metric);
     }
-    return past.get(metric)
+    return finishedTotals.get(metric)
         + pools.stream().mapToLong(pool -> pool.collectTotals().get(metric)).sum();
   }
 
@@ -148,84 +151,114 @@ public final class Reporter {
    * Builds a run's report. Call this once for each output, because it adds the output to the
    * executor's totals, and takes the queued events.
    *
-   * @param own the run's pool, even if another batch write has used it since
+   * @param runPool the pool that the run used. {@link #poolsOfQuery} misses it once another batch
+   *     write has reused it
    */
-  TaskReport report(RunId run, MeteredPool own, TaskReport.Output output) {
-    return report(run, own, output, /* listed= */ null);
+  TaskReport report(RunId run, MeteredPool runPool, TaskReport.Output output) {
+    return report(run, runPool, output, /* allSlotDirectories= */ null);
   }
 
   /**
    * As above, with a listing of {@code sf_dir}.
    *
-   * @param listed all slot directories, with or without rows; null if they were not listed
+   * @param allSlotDirectories all slot directories, with or without rows; null if they were not
+   *     listed
    */
   synchronized TaskReport report(
-      RunId run, MeteredPool own, TaskReport.Output output, @Nullable List<SlotStatus> listed) {
-    output.addTo(past);
+      RunId run,
+      MeteredPool runPool,
+      TaskReport.Output output,
+      @Nullable List<SlotStatus> allSlotDirectories) {
+    output.addTo(finishedTotals);
     Set<MeteredPool> sources = poolsOfQuery(run);
-    sources.add(own);
+    sources.add(runPool);
     Series series = touchSeries(run);
+    Snapshot snapshot = takeSnapshot(series, runPool, sources, allSlotDirectories);
+    OrderReport undelivered = undeliveredBatches(runPool);
+    return new TaskReport(output, snapshot, collect(sources, MeteredPool::takeEvents), undelivered);
+  }
+
+  /** The caller must hold this reporter's monitor. */
+  private Snapshot takeSnapshot(
+      Series series,
+      MeteredPool runPool,
+      Set<MeteredPool> sources,
+      @Nullable List<SlotStatus> allSlotDirectories) {
     // Read the slots first. Rows that have left a slot are then sure to be in the counters and in
     // the receipts (the acknowledged transactions), which are read later.
-    List<SlotStatus> foundByLastScan = surveyOf(own, sources);
-    List<SlotStatus> inLanes = collect(sources, MeteredPool::progress);
-    Reading reading = readUntilAdoptedSlotsAreStable(sources, series);
+    List<SlotStatus> scannedSlotsWithRows = lastScanOf(runPool, sources);
+    List<SlotStatus> laneSlots = collect(sources, MeteredPool::laneSlots);
+    AdoptedSlotsAndGauges reading = takeCountsUntilSlotsAreStable(sources, series);
     // This number rises even across JVMs, whose executor ids may repeat.
-    long snapshotNumber = Lane.nextIncarnation(engine);
-    boolean hasSurvey = foundByLastScan != null;
-    boolean hasListing = listed != null;
-    Snapshot snapshot =
-        new Snapshot(
-            ExecutorId.here(),
-            series.run,
-            series.id,
-            snapshotNumber,
-            reading.gauges.add(series.counters),
-            worst(collect(sources, MeteredPool::health)),
-            own.disk(),
-            Stream.of(inLanes, reading.adopted, foundByLastScan, listed)
-                .filter(Objects::nonNull)
-                .flatMap(List::stream)
-                .distinct()
-                .toList(),
-            hasSurvey,
-            hasListing,
-            collect(sources, MeteredPool::receipts).stream().distinct().toList(),
-            engine.clock().nanoTime());
-    // On a cluster, other executors must learn which batches are undelivered here, to wait for
-    // them.
-    boolean sharesOrder = own.order() != null && !TaskSlots.isLocal();
-    OrderReport order = sharesOrder ? own.order().report() : null;
-    return new TaskReport(output, snapshot, collect(sources, MeteredPool::takeEvents), order);
+    long snapshotNumber = Lane.nextRisingId(engine);
+    ExecutorId executor = ExecutorId.here();
+    MetricValues metrics = reading.gauges.add(series.counters);
+    Health health = worst(collect(sources, MeteredPool::health));
+    String diskId = runPool.diskId();
+    List<SlotStatus> slots =
+        Stream.of(laneSlots, reading.adopted, scannedSlotsWithRows, allSlotDirectories)
+            .filter(Objects::nonNull)
+            .flatMap(List::stream)
+            .distinct()
+            .toList();
+    boolean wasScanned = scannedSlotsWithRows != null;
+    boolean hasAllDirectories = allSlotDirectories != null;
+    var receipts = collect(sources, MeteredPool::receipts).stream().distinct().toList();
+    return new Snapshot(
+        executor,
+        series.run,
+        series.id,
+        snapshotNumber,
+        metrics,
+        health,
+        diskId,
+        slots,
+        wasScanned,
+        hasAllDirectories,
+        receipts,
+        engine.clock().nanoTime());
+  }
+
+  /**
+   * The batches that other executors must wait for. Null in local mode, or without {@code sf_dir}.
+   */
+  @Nullable
+  private static OrderReport undeliveredBatches(MeteredPool pool) {
+    if (pool.order() == null || TaskSlots.isLocal()) {
+      return null;
+    }
+    return pool.order().report();
   }
 
   /** The slots that were taken over from earlier senders, and the gauges of the same moment. */
-  private record Reading(List<SlotStatus> adopted, MetricValues gauges) {}
+  private record AdoptedSlotsAndGauges(List<SlotStatus> adopted, MetricValues gauges) {}
 
   /**
    * Moves the pools' new counts to the series. Reads again if an adopted slot has changed
    * meanwhile, or the report could count a slot as drained before listing it.
    */
-  private synchronized Reading readUntilAdoptedSlotsAreStable(
+  private synchronized AdoptedSlotsAndGauges takeCountsUntilSlotsAreStable(
       Set<MeteredPool> sources, Series series) {
     while (true) {
       List<SlotStatus> adopted = collect(sources, MeteredPool::adopted);
       MetricValues gauges = gauges(sources);
+      // Each count is handed out once, so a repeat counts nothing twice.
       sources.forEach(pool -> series.counters.add(pool.takeNewCounts()));
       if (adopted.equals(collect(sources, MeteredPool::adopted))) {
-        return new Reading(adopted, gauges);
+        return new AdoptedSlotsAndGauges(adopted, gauges);
       }
     }
   }
 
   /**
-   * The survey of {@code sf_dir}: the slots outside lanes in which the last scan found rows. Null
-   * before any scan. Falls back on another pool with the same directory, because a stream's first
-   * micro-batch may open a second pool that has not scanned yet.
+   * The slots outside lanes in which the last scan of {@code sf_dir} found rows. Null before any
+   * scan. Falls back on another pool with the same directory, because a stream's first micro-batch
+   * may open a second pool that has not scanned yet.
    */
-  private static List<SlotStatus> surveyOf(MeteredPool own, Set<MeteredPool> all) {
-    Optional<String> sfDir = own.options().text(SfOption.SF_DIR);
-    return Stream.concat(Stream.of(own), all.stream())
+  @Nullable
+  private static List<SlotStatus> lastScanOf(MeteredPool runPool, Set<MeteredPool> all) {
+    Optional<String> sfDir = runPool.options().text(SfOption.SF_DIR);
+    return Stream.concat(Stream.of(runPool), all.stream())
         .filter(pool -> pool.options().text(SfOption.SF_DIR).equals(sfDir))
         .map(pool -> pool.slots().survey())
         .filter(Objects::nonNull)
@@ -253,7 +286,7 @@ public final class Reporter {
   private synchronized Series touchSeries(RunId run) {
     Series series = byQuery.get(run.queryId());
     if (series == null || series.run.number() < run.number()) {
-      series = new Series(run, Lane.nextIncarnation(engine));
+      series = new Series(run, Lane.nextRisingId(engine));
       byQuery.put(run.queryId(), series);
     }
     series.lastUsed = engine.clock().nanoTime();
@@ -275,8 +308,10 @@ public final class Reporter {
     for (SfMetric metric : SfMetric.values()) {
       MetricSum sum = new MetricSum(metric);
       byPool.forEach(
-          (pool, gauges) ->
-              sum.add(pool.options().text(SfOption.SF_DIR).orElse(""), gauges.get(metric)));
+          (pool, gauges) -> {
+            String sfDir = pool.options().text(SfOption.SF_DIR).orElse("");
+            sum.add(sfDir, gauges.get(metric));
+          });
       all.add(metric, sum.value());
     }
     return all;
@@ -296,13 +331,13 @@ public final class Reporter {
   }
 
   /** As {@link #publishAll}, for one run. The events of a lost report go into the next report. */
-  void publish(RunId run, MeteredPool own) {
+  void publish(RunId run, MeteredPool runPool) {
     Link to = link;
-    if (to == null || to.application() != SparkEnv.get()) {
+    if (to == null || !to.isLive()) {
       return; // everything waits for the next commit
     }
     Series series = touchSeries(run);
-    TaskReport report = report(run, own, TaskReport.Output.NONE);
+    TaskReport report = report(run, runPool, TaskReport.Output.NONE);
     boolean idle = collect(poolsOfQuery(run), MeteredPool::openLanes).isEmpty();
     if (idle && report.events().isEmpty() && report.snapshot().repeats(series.published)) {
       return;
@@ -311,7 +346,7 @@ public final class Reporter {
       to.channel().send(report);
       series.published = report.snapshot();
     } catch (IOException | RuntimeException e) {
-      own.events().putBack(report.events());
+      runPool.events().putBack(report.events());
       LOG.warn("Cannot reach the driver; the next report will include {}.", report, e);
     }
   }

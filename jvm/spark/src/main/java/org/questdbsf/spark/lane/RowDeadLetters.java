@@ -48,15 +48,15 @@ import org.slf4j.Logger;
  *   <li>The columns that hold the designated timestamp and the table's name: {@code timestamp} and
  *       {@code table_column}.
  *   <li>How a replay checks the values: {@code types}, {@code rules}, {@code ntz_zone} and {@code
- *       session_zone}. Without these, it goes by the value and the table's column.
+ *       session_zone}. If these are absent, a replay infers the type from the JSON value and the
+ *       target column.
  *   <li>The values and their hash: {@code row} and {@code row_hash}.
  * </ul>
  *
  * <p>With {@code json_column}, an input row is a JSON message that may yield several table rows.
- * The key {@code json} then holds that column's name, the session's zone, and each field's path,
- * type and format. If only some rows were stored, {@code count} there is the number of the
- * message's rows, and {@code positions} lists those that were not stored. If a JSON object was
- * split into rows, {@code keys_digest} is a digest of the keys of the stored rows.
+ * The key {@code json} then says how to parse it, and which of its rows are missing. For example, a
+ * {@code count} of 3 with one entry in {@code positions} means that two of three rows were stored.
+ * {@link MessageLetters} writes that part.
  */
 public final class RowDeadLetters {
   private static final Logger LOG = EscapingLogger.of(RowDeadLetters.class);
@@ -65,10 +65,10 @@ public final class RowDeadLetters {
   private final StructType schema;
   private final TaskRef task;
   private final SfOptions options;
-  private final ZoneId session;
+  private final ZoneId sessionZone;
   private final Clock clock;
   private final LetterLimit limit;
-  private final Map<String, ColumnType> targets = new HashMap<>();
+  private final Map<String, ColumnType> columnTypes = new HashMap<>();
 
   /** Null unless the rows come from JSON messages. */
   private MessageLetters messages;
@@ -81,23 +81,22 @@ public final class RowDeadLetters {
 
   private long rows;
   private long expiredRows;
-  private int source; // the partition that the rows come from
+  private int sourcePartition; // the task's own, or the upstream task's after a shuffle
   private SfException firstError;
 
   /**
    * Creates the writer for one task attempt.
    *
    * @param settings must include {@code dead_letter_dir}
-   * @param task see {@link #task}
    */
   public RowDeadLetters(LaneSettings settings, TaskRef task, StructType schema, Clock clock) {
     this.clock = clock;
     this.dir = settings.letters();
-    this.session = settings.recorded().session();
-    settings.plan().inOrder().forEach(column -> targets.put(column.name(), column.target()));
+    this.sessionZone = settings.recorded().session();
+    settings.plan().inOrder().forEach(column -> columnTypes.put(column.name(), column.target()));
     this.schema = schema;
     this.task = task;
-    this.source = task.partition();
+    this.sourcePartition = task.partition();
     this.options = settings.options();
     this.limit = LetterLimit.of(settings, task);
   }
@@ -115,37 +114,40 @@ public final class RowDeadLetters {
    * Identifies an attempt of a task. The attempt's name becomes part of its dead letters' file
    * names.
    */
-  public static TaskRef task(LaneSettings settings, long epoch, int partition, long taskId) {
+  public static TaskRef task(LaneSettings settings, long batch, int partition, long taskId) {
     DeadLetterDir dir = settings.letters();
-    String attempt = dir == null ? null : dir.origin().attempt(epoch, partition, taskId);
-    return new TaskRef(settings.queryId(), epoch, partition, attempt);
+    String attempt = dir == null ? null : dir.origin().attempt(batch, partition, taskId);
+    return new TaskRef(settings.queryId(), batch, partition, attempt);
   }
 
   /**
    * Writes a row to the file.
    *
-   * @param limitedAs the partition against whose {@code max_dead_letter_rows} the row counts
-   * @param part given if some rows of the message are stored
-   * @throws SfException with the row's error, if the row would exceed a hard {@link LetterLimit};
-   *     DISK_FAILED
+   * @param limitPartition identifies the upstream task against whose {@code max_dead_letter_rows}
+   *     the row counts
+   * @param part the rejected rows of a partly stored JSON message; null if the whole input row was
+   *     rejected
+   * @throws SfException the row's error, if the limit is exceeded and is set to fail the task at
+   *     once; DISK_FAILED if the file cannot be written
    */
   public void add(
       InternalRow row,
-      long number,
-      int limitedAs,
+      long rowNumber,
+      int limitPartition,
       @Nullable MessageLetters.Part part,
       SfException reason) {
     int badRows = part == null ? 1 : part.positions().size();
     int allRows = part == null ? 1 : part.count();
-    limit.countRefusal(limitedAs, badRows, allRows, reason);
-    byte[] line = line(row, number, part, reason).getBytes(StandardCharsets.UTF_8);
+    limit.countRefusal(limitPartition, badRows, allRows, reason);
+    byte[] line = line(row, rowNumber, part, reason).getBytes(StandardCharsets.UTF_8);
     try {
       if (file == null) {
         file = new DeadLetterFile(dir, fileName(task.attempt()));
       }
       file.write(line);
     } catch (IOException | RuntimeException | LinkageError e) {
-      throw failed("save row %s (%s)".formatted(number, reason.detail()), e);
+      // A LinkageError can mean that a jar of the file system is missing.
+      throw failed("save row %s (%s)".formatted(rowNumber, reason.detail()), e);
     }
     if (rows == 0) {
       firstError = reason;
@@ -161,8 +163,8 @@ public final class RowDeadLetters {
   }
 
   /**
-   * Deletes the file of an attempt that has committed. A failure is only logged, because a leftover
-   * file loses no data.
+   * Deletes the file that an attempt has committed, if its output is discarded. A failure is only
+   * logged, because a leftover file loses no data.
    */
   public static void delete(DeadLetterDir dir, String attempt) {
     try {
@@ -174,7 +176,7 @@ public final class RowDeadLetters {
 
   /** Says that the next rows are those of another task, which a shuffle has brought here. */
   public void beginSource(int partition) {
-    source = partition;
+    sourcePartition = partition;
   }
 
   /**
@@ -182,7 +184,7 @@ public final class RowDeadLetters {
    * rows of one more upstream task.
    */
   public static void renewLimit(LaneSettings settings, TaskRef task) {
-    LetterLimit.of(settings, task).nextSource();
+    LetterLimit.of(settings, task).addUpstreamTask();
   }
 
   private SfException failed(String step, Throwable cause) {
@@ -192,7 +194,8 @@ public final class RowDeadLetters {
             .formatted(task.partition(), step, dir, DeadLetterDir.shown(cause)));
   }
 
-  private String line(InternalRow row, long number, MessageLetters.Part part, SfException reason) {
+  private String line(
+      InternalRow row, long rowNumber, MessageLetters.Part part, SfException reason) {
     RowFault fault = reason instanceof RowFault known ? known : null;
     ObjectNode line = Json.object().put("at", clock.now().toString());
     String table = fault == null ? options.text(SfOption.TABLE).orElse(null) : fault.table();
@@ -200,7 +203,7 @@ public final class RowDeadLetters {
     line.put("column", fault == null ? null : fault.column());
     line.put("code", reason.code().name()).put("reason", reason.detail());
     line.put("query_id", task.queryId()).put("batch", task.batch());
-    line.put("partition", source).put("row_number", number);
+    line.put("partition", sourcePartition).put("row_number", rowNumber);
     line.put("timestamp", options.text(SfOption.TIMESTAMP).orElse(null));
     line.put("table_column", options.text(SfOption.TABLE_COLUMN).orElse(null));
     ObjectNode types = line.putObject("types");
@@ -209,9 +212,10 @@ public final class RowDeadLetters {
     }
     SenderSettings.rules(options).toMap().forEach(line.putObject("rules")::put);
     line.put("ntz_zone", options.get(SfOption.NTZ_ZONE));
-    line.put("session_zone", options.on(SfOption.RECORD_TYPES) ? session.getId() : null);
+    line.put("session_zone", options.on(SfOption.RECORD_TYPES) ? sessionZone.getId() : null);
     StringBuilder values = new StringBuilder(256);
     if (messages == null) {
+      // SHOWN writes invalid UTF-8 as Base64 instead of failing.
       JsonText.struct(values, row, schema, JsonText.Invalid.SHOWN);
     } else {
       line.set("json", messages.layout(part));
@@ -227,7 +231,7 @@ public final class RowDeadLetters {
   /** The kind to record for a field, which tells a replay how to decode its JSON value. */
   private String kind(StructField field) {
     SparkType type = SparkType.of(field.dataType());
-    ColumnType target = targets.get(field.name());
+    ColumnType target = columnTypes.get(field.name());
     if (target == null) {
       return "SKIPPED"; // the field is not written to any column
     }
@@ -235,6 +239,7 @@ public final class RowDeadLetters {
       return "JSON";
     }
     if (type.valueKind() == null) {
+      // TIME and the intervals have no column type of their own, and are saved as numbers.
       return type == SparkType.TIME ? "NANOS_OF_DAY" : ValueKind.INTEGER.name();
     }
     return type.valueKind().name();

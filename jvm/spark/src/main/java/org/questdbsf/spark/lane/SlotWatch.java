@@ -39,10 +39,12 @@ import org.slf4j.Logger;
  *
  * <ul>
  *   <li>Waiting: this query's adopter is sending it, or will.
- *   <li>Halted: an error, which is stored in the slot, has stopped its delivery.
  *   <li>Left to others: somebody else has locked it, or another query's adopter will send it.
  *   <li>Stranded: nobody will send it. It is reported with a shell command that does.
  * </ul>
+ *
+ * <p>Any of them may also be halted: an error, which is stored in the slot, has stopped its
+ * delivery.
  *
  * <p>A scan has two results: the <em>survey</em>, which lists the slots with rows except those left
  * to others, and the health, which names a halted slot.
@@ -103,8 +105,7 @@ final class SlotWatch {
     return survey;
   }
 
-  /** Whether the last scan has found rows. */
-  boolean seesRows() {
+  boolean hasRowsOnDisk() {
     List<SlotStatus> last = survey;
     return last != null && !last.isEmpty();
   }
@@ -119,7 +120,7 @@ final class SlotWatch {
   private static void scanThoseDue(List<SlotWatch> all) {
     for (SlotWatch watch : all) {
       if (watch.mayScan()) {
-        watch.scan(/* always= */ false);
+        watch.scan(/* force= */ false);
       }
     }
   }
@@ -130,13 +131,13 @@ final class SlotWatch {
 
   /** Scans now. May block on the disk. */
   void scan() {
-    scan(/* always= */ true);
+    scan(/* force= */ true);
   }
 
-  private void scan(boolean always) {
+  private void scan(boolean force) {
     scanning.lock();
     try {
-      if (sfDir != null && (always || isDue())) {
+      if (sfDir != null && (force || isDue())) {
         scannedAt = engine.clock().nanoTime();
         updateSurveyAndHealth(SlotDirectory.list(sfDir, engine.disk()));
       }
@@ -150,7 +151,8 @@ final class SlotWatch {
   }
 
   /**
-   * Whether to scan now: always while there are rows or errors, and otherwise every ten seconds.
+   * Whether to scan now: always while there are rows or errors or the adopter is sending, and
+   * otherwise every ten seconds.
    */
   @GuardedBy("scanning")
   private boolean isDue() throws IOException {
@@ -176,26 +178,37 @@ final class SlotWatch {
         continue; // it has no files with rows, or was set aside
       }
       boolean isHalted =
-          stranded.isInScope(slot) && SlotDirectory.hasError(slot.directory(), engine.disk());
+          concernsThisQuery(slot) && SlotDirectory.hasError(slot.directory(), engine.disk());
       if (isHalted) {
         String text = SlotDirectory.error(slot.directory(), engine.disk());
-        halted.add(describe(slot.directory().toString(), text.isEmpty() ? NO_CAUSE : text));
+        halted.add(haltedMessage(slot.directory().toString(), text.isEmpty() ? NO_CAUSE : text));
       }
-      boolean sends = adopter != null && adopter.sends(slot);
-      if (!sends && isLeftToOthers(slot, isHalted)) {
+      boolean ownAdopterSends = adopter != null && adopter.sends(slot);
+      if (!ownAdopterSends && isLeftToOthers(slot, isHalted)) {
         continue;
       }
       long rows = count(slot, nextCounters);
       if (rows > 0) {
         // A halted slot for this query's own database is not stranded: the health reports it.
-        boolean waitsForThisQuery = sends || (isHalted && stranded.hasOwnTarget(slot));
-        SlotStatus.Stranding stranding = waitsForThisQuery ? null : stranded.explain(slot);
+        boolean isWaiting = ownAdopterSends || (isHalted && targetsThisQuerysDatabase(slot));
+        SlotStatus.Stranding stranding = isWaiting ? null : stranded.explain(slot);
         found.add(SlotStatus.found(slot.directory().toString(), rows, stranding));
       }
     }
     counters = nextCounters;
     health = halted.isEmpty() ? Health.OK : haltedHealth(halted);
     survey = found;
+  }
+
+  /** Whether the slot has this query's {@code sender_id}, or {@code drain_orphans=all} is set. */
+  @GuardedBy("scanning")
+  private boolean concernsThisQuery(SlotInfo slot) {
+    return stranded.isInScope(slot);
+  }
+
+  @GuardedBy("scanning")
+  private boolean targetsThisQuerysDatabase(SlotInfo slot) {
+    return stranded.hasOwnTarget(slot);
   }
 
   /** Whether the holder of a slot's lock, or another query's adopter, accounts for the slot. */
@@ -230,7 +243,7 @@ final class SlotWatch {
         SenderState.Kind.FAILED, since, causes.get(0) + more, /* host= */ null, /* attempts= */ 0);
   }
 
-  static String describe(String slot, String cause) {
+  static String haltedMessage(String slot, String cause) {
     return "slot " + slot + " is halted: " + cause;
   }
 
@@ -239,7 +252,7 @@ final class SlotWatch {
    * no rows. Null if {@code sf_dir} cannot be read. May block on the disk.
    */
   @Nullable
-  List<SlotStatus> list() {
+  List<SlotStatus> listAllDirectories() {
     List<SlotStatus> listed = new ArrayList<>();
     try {
       if (sfDir == null || Files.notExists(sfDir)) {

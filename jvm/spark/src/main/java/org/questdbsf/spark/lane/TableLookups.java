@@ -28,12 +28,11 @@ import org.questdbsf.status.SenderState;
  * the sender's background thread, the <em>send loop</em>, checks each table before it sends rows.
  *
  * <p>A row is <em>old</em> if its time is more than about an hour ago. It may then belong to a
- * read-only partition. Listing partitions is costly, so they are only fetched for old rows. A
- * table's <em>recorded types</em> are the Spark types from which its columns were created.
+ * read-only partition. Listing partitions is costly, so they are only fetched for old rows.
  */
 final class TableLookups {
   /** A table that refuses a row is looked up again, at most this often. */
-  private static final long RECHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long REFRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private static final long RETRY_MILLIS = 250;
 
@@ -46,8 +45,8 @@ final class TableLookups {
 
   private final Clock clock = EngineContext.shared().clock();
 
-  /** When each table's last {@link #recheck} ended, in clock nanoseconds. */
-  private final Map<String, Long> recheckedAt = new HashMap<>();
+  /** When each table's last {@link #refreshIfDue} ended, in clock nanoseconds. */
+  private final Map<String, Long> refreshedAt = new HashMap<>();
 
   /**
    * Once set, the first lookup of a table also lists its partitions, as they are probably needed.
@@ -61,7 +60,7 @@ final class TableLookups {
 
   /** Starts afresh for a new run: a start of a stream, or a batch write. */
   void beginRun() {
-    recheckedAt.clear();
+    refreshedAt.clear();
     runHasOldRows = false;
   }
 
@@ -72,84 +71,88 @@ final class TableLookups {
 
   /** Forgets the tables with these lower-case names, which the lane no longer uses. */
   void forget(Set<String> idle) {
-    recheckedAt.keySet().removeIf(table -> idle.contains(Names.fold(table)));
+    refreshedAt.keySet().removeIf(table -> idle.contains(Names.fold(table)));
   }
 
   /** Whether the driver saw the table when the query started. */
-  static boolean driverSawTable(LaneSettings task) {
-    return task.times() != null;
+  static boolean driverSawTable(LaneSettings settings) {
+    return settings.times() != null; // the driver reads the accepted times from the table
   }
 
   /**
-   * Returns the table's cached state, or looks it up. Null if the driver has already settled all
-   * column types, or if {@link #lookUp} gets no answer.
+   * Returns the table's cached state, or fetches it. Null if nothing is cached and the driver has
+   * settled all column types, or if {@link #fetch} gets no answer.
    */
   @Nullable
-  TableState knownOrLookedUp(String table, LaneSettings task) throws InterruptedException {
-    boolean driverPlanSuffices =
-        driverSawTable(task)
-            && !task.plan().hasGuesses()
-            && !task.recorded().isUnknown(task.plan(), task.options());
+  TableState cachedOrFetch(String table, LaneSettings settings) throws InterruptedException {
+    boolean driverPlanSuffices = driverSettledAllTypes(settings);
     TableState known = check.known().get(table);
     if (known == null) {
-      return driverPlanSuffices ? null : lookUp(table, task, /* again= */ false, runHasOldRows);
+      return driverPlanSuffices
+          ? null
+          : fetch(table, settings, /* bypassCache= */ false, runHasOldRows);
     }
+    // Recorded types are the Spark types from which the table's columns were created.
     boolean lacksRecordedTypes =
-        known.recorded() == null && task.options().on(SfOption.RECORD_TYPES);
-    return lacksRecordedTypes ? lookUp(table, task, /* again= */ false, runHasOldRows) : known;
+        known.recorded() == null && settings.options().on(SfOption.RECORD_TYPES);
+    return lacksRecordedTypes
+        ? fetch(table, settings, /* bypassCache= */ false, runHasOldRows)
+        : known;
+  }
+
+  private static boolean driverSettledAllTypes(LaneSettings settings) {
+    if (!driverSawTable(settings) || settings.plan().hasGuesses()) {
+      return false;
+    }
+    boolean needsRecordedTypes = settings.recorded().isUnknown(settings.plan(), settings.options());
+    return !needsRecordedTypes;
   }
 
   /**
    * Looks a table up again after a row was refused, without waiting long. Null if there is no
-   * answer, or if the last recheck was too recent.
-   *
-   * @param forOldRows whether the row was refused for its age
+   * answer, or if the last refresh was too recent.
    */
   @Nullable
-  TableState recheck(String table, LaneSettings task, boolean forOldRows)
+  TableState refreshIfDue(String table, LaneSettings settings, boolean withPartitions)
       throws InterruptedException {
-    Long at = recheckedAt.get(table);
-    if (at != null && clock.nanoTime() - at < RECHECK_NANOS) {
+    Long at = refreshedAt.get(table);
+    if (at != null && clock.nanoTime() - at < REFRESH_NANOS) {
       return null;
     }
     try {
-      return check
-          .known()
-          .forRows(task.table(table), /* recheck= */ true, forOldRows, /* patient= */ false);
+      return askServer(
+          table, settings, /* bypassCache= */ true, withPartitions, /* patient= */ false);
     } catch (SqlFailure e) {
-      return null; // the send loop reports an outage
+      return null; // declared, but only a patient call throws it
     } finally {
-      recheckedAt.put(table, clock.nanoTime());
+      refreshedAt.put(table, clock.nanoTime());
     }
   }
 
   /**
-   * Looks a table up. A task that stores its rows on disk tries briefly, and gets null without an
-   * answer. Any other task retries, while the send loop looks for a server and reports the outage.
-   * It gets null only if the server refuses the statement, or no longer allows this login any SQL.
+   * Looks a table up.
    *
-   * @param again whether to ask even if the table's state is known
-   * @param forOldRows whether the read-only partitions are needed too
+   * <ul>
+   *   <li>A task that stores its rows on disk tries briefly, and gets null without an answer.
+   *   <li>Any other task retries, while the send loop looks for a server and reports the outage. It
+   *       gets null only if the server refuses the statement, or from {@link #askServer}.
+   * </ul>
    */
   @Nullable
-  TableState lookUp(String table, LaneSettings task, boolean again, boolean forOldRows)
+  TableState fetch(String table, LaneSettings settings, boolean bypassCache, boolean withPartitions)
       throws InterruptedException {
-    long budget = task.config().reconnectMaxDurationMillis();
+    long budget = settings.config().reconnectMaxDurationMillis();
     Wait wait = Wait.every(clock, RETRY_MILLIS).atMost(budget);
     try {
       while (true) {
         try {
-          // Unless it is patient, forRows() returns null for a failure instead of throwing.
-          boolean patient = !task.options().commitOn().onDisk();
-          return check.known().forRows(task.table(table), again, forOldRows, patient);
+          boolean patient = !settings.options().commitOn().onDisk();
+          return askServer(table, settings, bypassCache, withPartitions, patient);
         } catch (SqlFailure e) {
           if (e.isStatementError()) {
             return null; // the send loop refuses a table that cannot be read
           }
-          // Tell the send loop why this task is waiting, until endWait().
-          check.awaited(
-              "table '%s' cannot be looked up: %s%s".formatted(table, e.describe(), e.doubt()),
-              e.causeKind());
+          beginWait(table, e);
           awaitConnection(table, budget, wait, e);
         }
       }
@@ -159,17 +162,44 @@ final class TableLookups {
   }
 
   /**
+   * Makes one attempt, unless the cache has the answer. Null if the server no longer allows this
+   * login any SQL.
+   *
+   * @param patient if false, waits only briefly, and returns null for a failure instead of throwing
+   */
+  @Nullable
+  private TableState askServer(
+      String table,
+      LaneSettings settings,
+      boolean bypassCache,
+      boolean withPartitions,
+      boolean patient)
+      throws SqlFailure, InterruptedException {
+    var tableCache = check.known();
+    var spec = settings.table(table);
+    return tableCache.forRows(spec, bypassCache, withPartitions, patient);
+  }
+
+  /** Tells the send loop why this task is waiting. */
+  private void beginWait(String table, SqlFailure failure) {
+    String cause = failure.describe();
+    String hint = failure.doubt();
+    check.awaited(
+        "table '%s' cannot be looked up: %s%s".formatted(table, cause, hint), failure.causeKind());
+  }
+
+  /**
    * Pauses until the sender is no longer reconnecting. Throws if the time was up before this pause,
    * so a connection that returns during the pause gets one more lookup.
    */
   private void awaitConnection(String table, long budgetMillis, Wait wait, SqlFailure failure)
       throws InterruptedException {
-    boolean late = wait.isOver();
+    boolean budgetWasSpent = wait.isOver();
     do {
       wait.pause();
-      sender.checkError();
+      sender.checkError(); // throws once the sender gives up
     } while (sender.state().kind() == SenderState.Kind.RECONNECTING);
-    if (late) {
+    if (budgetWasSpent) {
       throw new SfException(
           ErrorCode.OUTAGE_BUDGET_EXHAUSTED,
           "table '%s' could not be looked up for %s ms (reconnect_max_duration_millis): %s."

@@ -33,7 +33,7 @@ public final class TaskLanes {
   public TaskLanes(LanePools pools, LaneSettings settings) {
     this.pools = pools;
     this.settings = settings;
-    this.pool = pools.of(settings);
+    this.pool = pools.getOrCreatePool(settings);
   }
 
   /**
@@ -62,7 +62,7 @@ public final class TaskLanes {
       return;
     }
     if (committed || settings.options().commitOn().onDisk()) {
-      ended.lane().clearBlocks();
+      ended.lane().endTask();
       ended.pool().giveBack(ended.lane());
     } else {
       ended.pool().discard(ended.lane());

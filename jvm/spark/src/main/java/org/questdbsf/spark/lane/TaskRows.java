@@ -28,7 +28,8 @@ import org.questdbsf.spark.report.TaskRef;
 
 /**
  * Writes one Spark task's rows to its lane. A lane is a sender with its log of unacknowledged rows,
- * which one task uses at a time. Not thread-safe.
+ * which one task uses at a time. All rows go to one table, or, with the option {@code
+ * table_column}, each row names its table. Not thread-safe.
  *
  * <p>Rows are encoded into one buffer for each table, a <em>block</em>. A <em>binding</em> ties the
  * block to an encoder for the table's current column types. A full block is <em>published</em>:
@@ -57,7 +58,7 @@ public final class TaskRows {
   private final int tableOrdinal;
 
   private final int maxRowsPerFrame;
-  private final long frameBytes;
+  private final long configuredFrameBytes;
   private final TaskRef task;
   private final Clock clock;
 
@@ -72,7 +73,7 @@ public final class TaskRows {
 
   private TableBuffer lastBuffer; // received the last row; null before the first
 
-  @Nullable private LongSupplier rowNumbers; // see numberWith
+  @Nullable private LongSupplier stagingRowIds; // see numberWith
 
   /** The size of the lane's dictionary at the last check of a block. */
   private long symbolBytes;
@@ -92,7 +93,7 @@ public final class TaskRows {
   private long lastFsn = -1;
   private long ackWaitNanos;
 
-  /** A table's block and its size tracking. The fields change only through the methods here. */
+  /** A table's block and its size tracking. */
   private static final class TableBuffer {
     RowEncoder.Binding binding;
     TableBlock block;
@@ -168,38 +169,39 @@ public final class TaskRows {
 
     this.tableOrdinal = settings.plan().tableOrdinal();
     this.maxRowsPerFrame = sender.frameRows();
-    this.frameBytes = settings.options().number(SfOption.FRAME_BYTES).orElseThrow();
+    this.configuredFrameBytes = settings.options().number(SfOption.FRAME_BYTES).orElseThrow();
     this.firstFsn = sender.publishedFsn() + 1;
     if (tableOrdinal < 0) {
-      this.onlyBuffer =
-          new TableBuffer(
-              lane.tables().binding(settings.plan().table(), settings, /* fault= */ null));
+      this.onlyBuffer = new TableBuffer(lane.tables().binding(settings.plan().table(), settings));
     } else {
       this.onlyBuffer = null;
     }
   }
 
   /**
-   * Sets the source of row numbers for a write that goes through a temporary staging table, which
+   * Sets the source of row ids for a write that goes through a temporary staging table, which
    * stores them in an extra column. Such a write has only one table.
    */
-  public void numberWith(LongSupplier numbers) {
-    rowNumbers = numbers;
-    onlyBuffer.binding.encoder().numberWith(numbers);
+  public void numberWith(LongSupplier ids) {
+    stagingRowIds = ids;
+    onlyBuffer.binding.encoder().numberWith(ids);
   }
 
   public Lane lane() {
     return lane;
   }
 
-  /** The binding whose block ends with the last row, until {@link #publishDue}. */
+  /**
+   * The binding that took the last row. Call this before {@link #publishDue}, which may empty its
+   * block.
+   */
   public RowEncoder.Binding lastBinding() {
     return lastBuffer.binding;
   }
 
   /**
-   * The deduplication keys of the last row's table; empty if there is no row or the table was not
-   * seen.
+   * The deduplication keys of the last row's table; empty if there is no row, or no lookup has
+   * found the table on the server.
    */
   public Optional<List<String>> keysOfLastTable() {
     return lastBuffer == null ? Optional.empty() : lane.tables().keys(lastBuffer.block.table());
@@ -274,13 +276,14 @@ public final class TaskRows {
     try {
       buffer.binding.encoder().fill(row, buffer.binding);
     } catch (RowFault fault) {
-      RowEncoder.Binding current = lane.tables().binding(buffer.block.table(), settings, fault);
+      RowEncoder.Binding current =
+          lane.tables().bindingAfterRefusal(buffer.block.table(), settings, fault);
       if (current == buffer.binding) {
         throw fault;
       }
       publish(buffer);
       buffer.use(current);
-      current.encoder().numberWith(rowNumbers);
+      current.encoder().numberWith(stagingRowIds);
       fill(row, buffer);
     }
   }
@@ -292,7 +295,8 @@ public final class TaskRows {
    *     servers have lowered their cap
    */
   public void publishDue() throws InterruptedException {
-    boolean large = onlyBuffer == null && bufferedBytes >= Math.max(frameBytes, MAX_BUFFERED_BYTES);
+    boolean large =
+        onlyBuffer == null && bufferedBytes >= Math.max(configuredFrameBytes, MAX_BUFFERED_BYTES);
     if (unpublishedRows >= maxRowsPerFrame || large) {
       publishAll();
     } else if (lastBuffer.block.rows() >= lastBuffer.nextCheckRow) {
@@ -305,7 +309,7 @@ public final class TaskRows {
     long symbolBytesNow = dictionaryBytes();
     long newSymbolBytes = symbolBytesNow - symbolBytes;
     symbolBytes = symbolBytesNow;
-    if (sender.mustRetire()) { // the dictionary is full
+    if (isDictionaryFull()) {
       publishAll();
       return;
     }
@@ -346,7 +350,7 @@ public final class TaskRows {
               .formatted(Lane.MAX_TASK_TABLES, Lane.MAX_CONNECTION_TABLES));
     }
     UTF8String copy = name.copy(); // Spark reuses the memory of its rows
-    TableBuffer fresh = new TableBuffer(lane.tables().binding(table, settings, /* fault= */ null));
+    TableBuffer fresh = new TableBuffer(lane.tables().binding(table, settings));
     byTable.put(copy, fresh);
     return fresh;
   }
@@ -403,10 +407,11 @@ public final class TaskRows {
     if (settings.staged() != null) { // a write through a staging table may have a size limit
       settings.staged().checkSize(publishedBytes + bytes);
     }
-    RowRange named = new RowRange(task, buffer.block.table(), buffer.firstRow, buffer.lastRow);
+    RowRange rowRange = new RowRange(task, buffer.block.table(), buffer.firstRow, buffer.lastRow);
     lane.tables().saveSpecs(); // a later process needs the columns to send a log on disk
     buffer.noteOldRows(lane.tables());
-    lane.frameRows().begin(sender.publishedFsn() + 1, named, sender.ackedFsn());
+    // Record the rows of the coming frames, and forget those of acknowledged frames.
+    lane.frameRows().begin(sender.publishedFsn() + 1, rowRange, sender.ackedFsn());
     try {
       lastFsn = sender.publish(buffer.block);
     } finally {
@@ -416,7 +421,11 @@ public final class TaskRows {
     unpublishedRows = Math.max(0, unpublishedRows - rows);
     bufferedBytes -= buffer.bufferedBytes;
     buffer.resetAfterPublish();
-    dictionaryFull |= sender.mustRetire();
+    dictionaryFull |= isDictionaryFull();
+  }
+
+  private boolean isDictionaryFull() {
+    return sender.mustRetire();
   }
 
   private long dictionaryBytes() {
@@ -431,7 +440,7 @@ public final class TaskRows {
     return dictionaryFull;
   }
 
-  /** Whether a row for one more table would be refused. */
+  /** Whether the task is at its table limit, so that a row for one more table would be refused. */
   public boolean hasMostTables() {
     return byTable.size() >= Lane.MAX_TASK_TABLES;
   }

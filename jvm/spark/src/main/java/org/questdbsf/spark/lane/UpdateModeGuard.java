@@ -22,22 +22,23 @@ import org.questdbsf.target.SlotTarget;
  */
 final class UpdateModeGuard {
   private final LaneSettings settings;
-  private final SlotTarget own;
+  private final SlotTarget target;
   private final Housekeeper housekeeper;
   private final EngineContext engine;
   private volatile boolean passed;
 
   UpdateModeGuard(
-      LaneSettings settings, SlotTarget own, Housekeeper housekeeper, EngineContext engine) {
+      LaneSettings settings, SlotTarget target, Housekeeper housekeeper, EngineContext engine) {
     this.settings = settings;
-    this.own = own;
+    this.target = target;
     this.housekeeper = housekeeper;
     this.engine = engine;
   }
 
   /**
-   * Reads {@code sf_dir}, until the check has passed once. Unreadable entries count only if they
-   * are slots of the same sender_id, since {@code sf_dir} may contain anything.
+   * Throws if {@code sf_dir} holds unsent rows for this target. Does nothing once it has passed.
+   * Unreadable entries count only if they are slots of the same sender_id, since {@code sf_dir} may
+   * contain anything.
    *
    * @throws SfException CONFIG_CONFLICT naming the slot
    */
@@ -50,10 +51,12 @@ final class UpdateModeGuard {
       return;
     }
     if (options.commitOn().onDisk()) {
-      return; // not in update mode, which SparkRules refuses with commit_on=store
+      // This is an append: commit_on=store is refused with update mode and with version_column.
+      return;
     }
     List<SlotInfo> slots;
     try {
+      // Only worker threads touch a slot's files, because Spark may interrupt a task's thread.
       slots = housekeeper.call(() -> SlotDirectory.list(Path.of(dir.get()), engine.disk())).get();
     } catch (ExecutionException e) {
       throw new SfException(
@@ -68,7 +71,7 @@ final class UpdateModeGuard {
                 .formatted(slot.directory(), slot.problem().get()));
       }
       // Segments are the files that hold rows. A quarantined slot was set aside, and is not sent.
-      if (slot.hasSegments() && !slot.quarantined() && isFor(own, slot)) {
+      if (slot.hasSegments() && !slot.quarantined() && isFor(target, slot)) {
         throw OptionRules.conflict(
             ("outputMode(\"update\") or version_column: slot %s holds rows for the same target that"
                     + " were not sent yet, and an older value among them could replace a newer one."
@@ -81,12 +84,12 @@ final class UpdateModeGuard {
   }
 
   /** Whether the slot's {@code .target} file names the same target as this write. */
-  private static boolean isFor(SlotTarget own, SlotInfo slot) {
+  private static boolean isFor(SlotTarget target, SlotInfo slot) {
     if (slot.target().isEmpty()) {
       return false;
     }
     try {
-      return SlotTarget.fromMap(slot.name(), slot.target()).difference(own).isEmpty();
+      return SlotTarget.fromMap(slot.name(), slot.target()).difference(target).isEmpty();
     } catch (SfException e) {
       return true; // unreadable target: assume it matches
     }

@@ -18,7 +18,7 @@
  *       AfterStop} releases the slots of a stopped application. {@code DiskId} and {@code
  *       SlotTargets} identify a slot's disk and servers.
  *   <li>The order of batches: {@code OrderKeepers} has an {@code OrderKeeper} for each writer,
- *       which works through an {@code OrderWorker} and asks {@code SlotSenders} who will send a
+ *       which works through an {@code OrderWorker} and asks {@code SlotSenderJudge} who will send a
  *       slot. {@code UpdateModeGuard} refuses updates that older rows on disk could overwrite.
  *   <li>Reports: {@code MeteredPool} measures a pool with a {@code PoolHistory}, a {@code
  *       PoolHealth} and an {@code EventQueue}, and {@code Reporter} tells the driver.

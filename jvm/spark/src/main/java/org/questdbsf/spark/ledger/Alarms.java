@@ -95,7 +95,7 @@ final class Alarms {
   }
 
   /** Ends any alarm that these slots (directories of unsent rows) are out of reach. */
-  void withdraw(UnfoundSlots found) {
+  void withdrawOrphanedAlarm(UnfoundSlots found) {
     for (Alarm alarm : List.copyOf(standing)) {
       if (alarm.isAbout(found)) {
         standing.remove(alarm);

@@ -19,7 +19,7 @@ import org.questdbsf.spark.report.Verdict;
 final class AuditSchedule {
   private static final long AUDIT_MILLIS = 1000; // the pause between audits that events ask for
   private static final long ROUTINE_AUDIT_MILLIS = 300_000;
-  private static final long SOON_MILLIS = 10_000; // see isDueSoon
+  private static final long DUE_SOON_MILLIS = 10_000;
   private static final long SECRET_POLL_MILLIS = 2000;
 
   /** A server that has just started may not list all its tables yet. */
@@ -79,7 +79,7 @@ final class AuditSchedule {
 
   /** Whether an audit is due so soon that a caller who wants current results should run it now. */
   boolean isDueSoon() {
-    return audit.isDueWithin(SOON_MILLIS);
+    return audit.isDueWithin(DUE_SOON_MILLIS);
   }
 
   /** Whether the login was refused too recently to be tried again. */
@@ -107,7 +107,7 @@ final class AuditSchedule {
    * Schedules another audit after a failure that may pass, or if a newest mark's table is missing.
    */
   void retryIfNeeded(Audits.Outcome outcome, List<Mark> newest) {
-    if (failedAudits.isLasting()) {
+    if (failedAudits.isPermanent()) {
       tasks.logOnce(
           "The ledger cannot be checked without SQL, so a loss of rows on the server goes"
               + " unnoticed: "

@@ -10,45 +10,48 @@ import org.questdbsf.net.ConnectSettings;
 /**
  * Detects that a server has lost a stream's rows, as after a restore from a backup. A mark is a
  * transaction that QuestDB has acknowledged, and an audit asks the server whether it still has the
- * marks. It also finds suspended tables, whose transactions QuestDB has stopped applying. Blocking.
+ * marks. It also finds suspended tables, whose transactions QuestDB has stopped applying. {@link
+ * #audit} and {@link #suspended} block on the network.
  */
 public interface Audits {
   /**
    * The outcome of an audit of all marks.
    *
-   * @param failure why some server was not asked
+   * @param result which marks are present, and which are lost
+   * @param suspended the names of the suspended tables
+   * @param failure why a server could not be audited; null if none has failed
    */
   record Outcome(Result result, Set<String> suspended, @Nullable Failure failure) {}
 
   /** Why an audit has failed. */
   record Failure(Kind kind, String cause) {
-    /** Of the failures of several servers, the first kind in this order decides on the retry. */
+    /** Ordered by priority: if several servers fail, the earliest kind decides when to retry. */
     public enum Kind {
       LOGIN_REFUSED,
-      /** The server is away or busy. */
+      /** A transient failure: the server is unreachable or busy. */
       PASSING,
       /** The server refuses a statement, or its answer cannot be read. */
       REFUSED,
       /** SQL is not available to this login, and has never been. */
-      NO_SQL,
+      SQL_UNAVAILABLE,
       /** The user has set {@code sql_path=off}. */
-      TURNED_OFF
+      AUDITS_DISABLED
     }
   }
 
   /**
-   * Learns how to reach some hosts.
+   * Registers the addresses and the login to audit with.
    *
-   * @param all whether the stream has no other server, so that these hosts have taken the place of
-   *     any that an earlier run wrote to
+   * @param areOnlyHosts true if the stream writes to no other server. Marks from the addresses of
+   *     earlier runs are then checked against these hosts too
    */
-  void use(ConnectSettings settings, boolean all);
+  void use(ConnectSettings settings, boolean areOnlyHosts);
 
   /** The host's database id and clock offset as of its last audit; null before the first. */
   @Nullable
   Mark.Identity identity(String host);
 
-  /** Whether a host's marks can be audited, and no audit has been tried. */
+  /** Whether the host awaits its first audit. False if no registered host can answer for it. */
   boolean isUnasked(String host);
 
   /** Whether a server is known to refuse SQL until the password or token is renewed. */
@@ -59,11 +62,12 @@ public interface Audits {
   /**
    * Checks which of {@code marks} the servers still have.
    *
-   * @param newest the latest marks, whose tables are also checked for suspension
+   * @param newestMarks the most recent of {@code marks}, at most one for each table, newest first.
+   *     Their tables are also checked for suspension
    */
-  Outcome audit(List<Mark> marks, List<Mark> newest) throws InterruptedException;
+  Outcome audit(List<Mark> marks, List<Mark> newestMarks) throws InterruptedException;
 
-  /** The marks' tables that are suspended; null if a server does not tell. */
+  /** The marks' tables that are suspended; null if a server could not be queried. */
   @Nullable
   Set<String> suspended(List<Mark> marks) throws InterruptedException;
 }

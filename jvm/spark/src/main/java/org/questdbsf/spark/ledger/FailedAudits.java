@@ -14,11 +14,11 @@ final class FailedAudits {
   private static final long FIRST_RETRY_MILLIS = 1000;
   private static final long MAX_RETRY_MILLIS = 60_000;
 
-  /** A caller that waits for an audit may have a refused login tried again after this time. */
+  /** After a refused login, even an explicitly requested audit waits this long. */
   private static final long LOGIN_BACKOFF_MILLIS = 10_000;
 
-  /** How many refused audits are not reported. One may just have met a table being dropped. */
-  private static final int MAX_UNSHOWN = 2;
+  /** How many refused queries are not reported. A concurrent DROP TABLE can cause one. */
+  private static final int MAX_UNSHOWN_REFUSED = 2;
 
   /** How many unanswered audits are not reported, so that a server's restart goes unmentioned. */
   private static final int MAX_UNSHOWN_UNANSWERED = 3;
@@ -36,7 +36,8 @@ final class FailedAudits {
 
   /** Resets the backoff for an outage or a refused login, since a connection has succeeded. */
   void reconnected() {
-    if (is(Kind.PASSING) || is(Kind.LOGIN_REFUSED)) {
+    boolean wasUnanswered = is(Kind.PASSING);
+    if (wasUnanswered || is(Kind.LOGIN_REFUSED)) {
       count = 0;
     }
   }
@@ -46,16 +47,18 @@ final class FailedAudits {
   }
 
   /** Whether another attempt would fail too. */
-  boolean isLasting() {
-    return is(Kind.NO_SQL) || is(Kind.TURNED_OFF);
+  boolean isPermanent() {
+    return is(Kind.SQL_UNAVAILABLE) || is(Kind.AUDITS_DISABLED);
   }
 
   /** Whether the login was refused too recently to be tried again. */
   boolean isLoginBackingOff(long nowMillis) {
-    boolean isStillRefused = is(Kind.LOGIN_REFUSED) && count > 0;
+    boolean noReconnectSince = count > 0;
+    boolean isStillRefused = is(Kind.LOGIN_REFUSED) && noReconnectSince;
     return isStillRefused && nowMillis - lastMillis < LOGIN_BACKOFF_MILLIS;
   }
 
+  /** The pause before the next attempt. Call this only right after recording a failure. */
   long retryMillis() {
     if (is(Kind.LOGIN_REFUSED)) {
       return MAX_RETRY_MILLIS;
@@ -81,13 +84,14 @@ final class FailedAudits {
     boolean shown =
         switch (last.kind()) {
           case PASSING -> count > MAX_UNSHOWN_UNANSWERED;
-          case REFUSED -> count > MAX_UNSHOWN || ended;
-          case LOGIN_REFUSED, NO_SQL -> true;
-          case TURNED_OFF -> false;
+          case REFUSED -> count > MAX_UNSHOWN_REFUSED || ended;
+          case LOGIN_REFUSED, SQL_UNAVAILABLE -> true;
+          case AUDITS_DISABLED -> false;
         };
     if (!shown) {
       return Verdict.OK;
     }
+    // The text follows the word "unknown".
     return Verdict.unknown(
         "whether rows were lost: the ledger cannot be checked: " + Escaping.message(last.cause()));
   }

@@ -28,6 +28,8 @@ import org.questdbsf.audit.Mark;
  */
 final class Ledger {
   static final int MAX_ENTRIES = 128;
+  private static final int MAX_STARTS = 3 * MAX_ENTRIES;
+  private static final BatchStart BEGINNING_OF_STREAM = new BatchStart(0, null, List.of());
 
   /** The most marks in an entry, one for each table. A few tables suffice to reveal a restore. */
   static final int MAX_MARKS = 8;
@@ -39,10 +41,12 @@ final class Ledger {
   private static final long PAUSE_MILLIS = 1000;
 
   /**
-   * Marks that came while {@code from} was the first undelivered batch, the newest first. An entry
-   * without marks stands for rows that were lost, and counts as a part of the next.
+   * Marks that arrived together. The names of the components are keys of the stored JSON.
    *
-   * @param sampled whether the marks of further tables were left out
+   * @param from the first batch that was undelivered when the marks arrived
+   * @param atMillis when the newest mark arrived
+   * @param marks the newest first
+   * @param sampled whether some tables are omitted, because of {@link #MAX_MARKS}
    */
   record Entry(long from, long atMillis, List<Mark> marks, boolean sampled) {
     /** Merges two entries, keeping the highest transaction of each table. */
@@ -66,11 +70,14 @@ final class Ledger {
   /** The oldest entry comes first. There are at most {@link #MAX_ENTRIES}. */
   private final List<Entry> entries = new ArrayList<>();
 
-  /** Where batches began, by batch. Has gaps, for which an earlier start serves. */
+  /**
+   * Each batch's position in the source, to tell the user where to read again. A missing batch uses
+   * the nearest earlier one.
+   */
   private final NavigableMap<Long, BatchStart> starts = new TreeMap<>();
 
   /** All batches before this batch are acknowledged. Never decreases. */
-  private long undelivered;
+  private long firstUndelivered;
 
   /**
    * Continues a stored ledger.
@@ -78,10 +85,10 @@ final class Ledger {
    * @param firstBatch the first batch that this run executes. Spark writes all batches from there
    *     on again
    */
-  Ledger(List<Entry> stored, List<BatchStart> known, long undelivered, long firstBatch) {
-    this.undelivered = Math.min(undelivered, firstBatch);
+  Ledger(List<Entry> stored, List<BatchStart> known, long firstUndelivered, long firstBatch) {
+    this.firstUndelivered = Math.min(firstUndelivered, firstBatch);
     stored.stream().filter(entry -> entry.from < firstBatch).forEach(entries::add);
-    known.stream().filter(start -> start.batch() <= firstBatch).forEach(this::began);
+    known.stream().filter(start -> start.batch() <= firstBatch).forEach(this::recordStart);
   }
 
   /** A ledger without history, which begins at this batch. */
@@ -90,21 +97,21 @@ final class Ledger {
   }
 
   /** The first batch whose rows are not known to be acknowledged. */
-  long undelivered() {
-    return undelivered;
+  long firstUndelivered() {
+    return firstUndelivered;
   }
 
   /** Records that all earlier batches are acknowledged. Their marks must have been added. */
-  void deliveredBefore(long batch) {
-    undelivered = Math.max(undelivered, batch);
+  void markDeliveredBefore(long batch) {
+    firstUndelivered = Math.max(firstUndelivered, batch);
   }
 
   void add(Mark mark) {
-    Entry next = new Entry(undelivered, mark.atMillis(), List.of(mark), /* sampled= */ false);
+    Entry next = new Entry(firstUndelivered, mark.atMillis(), List.of(mark), /* sampled= */ false);
     Entry last = entries.isEmpty() ? null : entries.get(entries.size() - 1);
     boolean continuesLast =
         last != null
-            && last.from == undelivered
+            && last.from == firstUndelivered
             && Math.abs(next.atMillis - last.atMillis) < PAUSE_MILLIS;
     if (continuesLast) {
       entries.set(entries.size() - 1, last.mergedWith(next));
@@ -119,36 +126,37 @@ final class Ledger {
   /**
    * Appends what this run has recorded before the stored ledger was read.
    *
-   * @param advances whether to take over which batches {@code recent} counts as delivered; false if
-   *     its transactions may include older rows, which an earlier run left on an executor's disk
+   * @param trustsDelivery whether to take over which batches {@code recent} counts as delivered;
+   *     false if its transactions may include older rows, which an earlier run left on an
+   *     executor's disk
    */
-  void append(Ledger recent, boolean advances) {
+  void append(Ledger recent, boolean trustsDelivery) {
     for (Entry entry : recent.entries) {
-      if (advances) {
-        deliveredBefore(entry.from);
+      if (trustsDelivery) {
+        markDeliveredBefore(entry.from);
       }
-      entries.add(new Entry(undelivered, entry.atMillis, entry.marks, entry.sampled));
+      entries.add(new Entry(firstUndelivered, entry.atMillis, entry.marks, entry.sampled));
       if (entries.size() > MAX_ENTRIES) {
         mergeClosestPair(entry.atMillis);
       }
     }
-    recent.starts.values().forEach(this::began);
+    recent.starts.values().forEach(this::recordStart);
   }
 
   /**
    * Whether a new mark hints at a restore: after a pause, its table has a lower transaction number
    * than before, or is another table of the same name.
    */
-  boolean isBehind(Mark next) {
+  boolean suggestsRestore(Mark next) {
     return newestMarks().stream()
-        .filter(last -> last.table().equals(next.table()))
+        .filter(last -> last.table().equals(next.table())) // the same name
         .filter(last -> next.atMillis() - last.atMillis() >= PAUSE_MILLIS)
         .anyMatch(last -> !last.isOfSameTable(next) || next.transaction() < last.transaction());
   }
 
   /**
-   * Merges the two neighbours that span the least time for their age. The first and the last entry
-   * stay.
+   * Merges the two neighbours with the smallest ratio of time covered to age, so that recent
+   * history stays fine-grained. The first and the last entry stay.
    */
   private void mergeClosestPair(long now) {
     int best = 1;
@@ -170,9 +178,9 @@ final class Ledger {
   }
 
   /** Records where a batch began. A start without a time does not replace a known start. */
-  void began(BatchStart start) {
+  void recordStart(BatchStart start) {
     starts.merge(start.batch(), start, (old, now) -> now.time() == null ? old : now);
-    if (starts.size() > 3 * MAX_ENTRIES) {
+    if (starts.size() > MAX_STARTS) {
       forgetStarts();
     }
   }
@@ -182,14 +190,14 @@ final class Ledger {
    * a long outage has left many undelivered batches, drops every second one of those too.
    */
   private void forgetStarts() {
-    Set<Long> named = new HashSet<>();
-    entries.forEach(entry -> named.add(starts.floorKey(entry.from)));
-    named.add(starts.floorKey(undelivered));
-    starts.headMap(undelivered).keySet().retainAll(named);
-    List<Long> ahead = List.copyOf(starts.tailMap(undelivered, false).keySet());
-    if (ahead.size() > MAX_ENTRIES) {
-      for (int i = 0; i < ahead.size() - 1; i += 2) {
-        starts.remove(ahead.get(i));
+    Set<Long> referenced = new HashSet<>();
+    entries.forEach(entry -> referenced.add(starts.floorKey(entry.from)));
+    referenced.add(starts.floorKey(firstUndelivered));
+    starts.headMap(firstUndelivered).keySet().retainAll(referenced);
+    List<Long> undeliveredBatches = List.copyOf(starts.tailMap(firstUndelivered, false).keySet());
+    if (undeliveredBatches.size() > MAX_ENTRIES) {
+      for (int i = 0; i < undeliveredBatches.size() - 1; i += 2) {
+        starts.remove(undeliveredBatches.get(i));
       }
     }
   }
@@ -197,7 +205,7 @@ final class Ledger {
   /** The latest known start that is not after this batch's. */
   BatchStart startOf(long batch) {
     Map.Entry<Long, BatchStart> known = starts.floorEntry(batch);
-    return known == null ? new BatchStart(0, null, List.of()) : known.getValue();
+    return known == null ? BEGINNING_OF_STREAM : known.getValue();
   }
 
   /** All marks, those of the oldest entry first. */
@@ -228,9 +236,7 @@ final class Ledger {
       if (isFirstLoss) {
         first = OptionalLong.of(firstBatchOf(entry, kept));
       }
-      // The entry at which a loss begins stays even without marks, so that firstBatchOf() can
-      // extend a later loss back to its batch.
-      boolean standsForLoss = isFirstLoss || entry.marks.isEmpty();
+      boolean standsForLoss = isFirstLoss || isLossPlaceholder(entry);
       if (standsForLoss || !marks.isEmpty()) {
         kept.add(new Entry(entry.from, entry.atMillis, marks, entry.sampled));
       }
@@ -240,25 +246,32 @@ final class Ledger {
     return first;
   }
 
+  /**
+   * An entry without marks is a placeholder for an earlier loss. If the next entry is lost too,
+   * reading again starts at the placeholder's batch.
+   */
+  private static boolean isLossPlaceholder(Entry entry) {
+    return entry.marks.isEmpty();
+  }
+
   /** The batch from which the source must be read again to make up for a lost entry. */
   private static long firstBatchOf(Entry lost, List<Entry> before) {
     int at = before.size() - 1;
     long from = lost.from;
-    while (at >= 0 && before.get(at).marks.isEmpty()) {
+    while (at >= 0 && isLossPlaceholder(before.get(at))) {
       from = before.get(at).from;
       at--;
     }
-    // The server's backup may have been taken within a sampled entry, between two of its tables.
-    boolean previousIsSampled = at >= 0 && before.get(at).sampled;
-    return previousIsSampled ? before.get(at).from : from;
+    // The rows of omitted tables may be lost unnoticed, so such an entry is read again too.
+    boolean previousOmitsTables = at >= 0 && before.get(at).sampled;
+    return previousOmitsTables ? before.get(at).from : from;
   }
 
   List<Entry> entries() {
     return List.copyOf(entries);
   }
 
-  /** Prunes the batch starts that are no longer needed, and returns the rest for saving. */
-  List<BatchStart> starts() {
+  List<BatchStart> pruneAndListStarts() {
     forgetStarts();
     return List.copyOf(starts.values());
   }

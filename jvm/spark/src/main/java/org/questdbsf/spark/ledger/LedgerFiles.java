@@ -35,13 +35,13 @@ import org.slf4j.Logger;
  * Stores a stream's ledger, and a file for each alarm about missing rows, in the checkpoint's
  * folder {@code questdb-sf}. The ledger is a record in a stream's checkpoint of where the rows of
  * each micro-batch went, by which the sink notices lost rows. Spark's own files ({@code commits},
- * {@code offsets}, {@code metadata}) are only read. A parameter {@code query} is the id of the
- * streaming query.
+ * {@code offsets}, {@code metadata}) are only read. {@link DeadLetterDir} is used only for its
+ * helpers for Hadoop paths.
  *
  * <p>The ledger has two copies that are overwritten in turn, so a crash spoils one copy at most,
  * and an object store needs no rename. Each copy has two lines of JSON: the format with a checksum,
- * and the content. On a local disk a copy is overwritten in place. So a write that comes just after
- * the stream's end creates no file, which would disturb a program that deletes the checkpoint.
+ * and the content. On a local disk a copy is overwritten in place. That creates no file, so a late
+ * write cannot disturb a program that is deleting the checkpoint.
  */
 public final class LedgerFiles implements LedgerStorage {
   private static final Logger LOG = EscapingLogger.of(LedgerFiles.class);
@@ -65,19 +65,18 @@ public final class LedgerFiles implements LedgerStorage {
     this.folder = new Path(this.checkpoint, "questdb-sf");
   }
 
-  /** A path as messages show it to users. */
-  private String shown(Path path) {
+  private String displayPath(Path path) {
     return isLocal() ? DeadLetterDir.localFile(path).getPath() : DeadLetterDir.shown(path);
   }
 
   @Override
   public String shown(String name) {
-    return shown(new Path(folder, name));
+    return displayPath(new Path(folder, name));
   }
 
   @Override
   public String toString() {
-    return shown(folder);
+    return displayPath(folder);
   }
 
   private boolean isLocal() {
@@ -107,7 +106,7 @@ public final class LedgerFiles implements LedgerStorage {
   }
 
   @Override
-  public Loaded load(String query) throws IOException {
+  public Loaded load(String queryId) throws IOException {
     Stored newest = null;
     List<String> damaged = new ArrayList<>();
     for (int i = 0; i < 2; i++) {
@@ -118,11 +117,11 @@ public final class LedgerFiles implements LedgerStorage {
           continue;
         }
         boolean isNewer = newest == null || stored.sequence() > newest.sequence();
-        if (stored.query().equals(query) && isNewer) {
+        if (stored.query().equals(queryId) && isNewer) {
           newest = stored;
         }
       } catch (IOException e) {
-        // Hadoop reports a local file that may not be read as missing.
+        // Hadoop reports an unreadable local file as missing, so check.
         if (exists(copyName(i))) {
           throw new IOException(copyName(i) + " cannot be read: " + e.getMessage(), e);
         }
@@ -136,9 +135,9 @@ public final class LedgerFiles implements LedgerStorage {
     try (InputStream in = files.open(new Path(checkpoint, "offsets/" + batch))) {
       String text = new String(in.readNBytes(MAX_BYTES), UTF_8);
       // The first two lines are a version, and the batch's time and settings.
-      long offsets = crc(text.lines().skip(2).collect(Collectors.joining("\n")));
+      long offsetsChecksum = crc(text.lines().skip(2).collect(Collectors.joining("\n")));
       Matcher time = PLANNED_AT.matcher(text);
-      return new BatchPlan(offsets, time.find() ? Long.valueOf(time.group(1)) : null);
+      return new BatchPlan(offsetsChecksum, time.find() ? Long.valueOf(time.group(1)) : null);
     } catch (FileNotFoundException e) {
       return BatchPlan.UNKNOWN;
     }
@@ -151,12 +150,12 @@ public final class LedgerFiles implements LedgerStorage {
 
   /**
    * Tells a copied checkpoint from a moved one: after a copy, the query still has a separate ledger
-   * at its former {@code location}. Returns true if that cannot be checked.
+   * at its former location. Returns true if that cannot be checked.
    */
   @Override
-  public boolean mayBeCopyOf(String location, String query) {
+  public boolean mayBeCopyOf(String formerLocation, String queryId) {
     try {
-      String authority = new Path(location).toUri().getAuthority();
+      String authority = new Path(formerLocation).toUri().getAuthority();
       boolean isOnOtherCluster =
           authority != null && !authority.equals(checkpoint.toUri().getAuthority());
       if (isOnOtherCluster) {
@@ -164,7 +163,7 @@ public final class LedgerFiles implements LedgerStorage {
       }
       // The former location may be just another path to this checkpoint. The ledger read from
       // there then holds the current location, which this run has just saved.
-      Stored original = new LedgerFiles(location, conf).load(query).newest();
+      Stored original = new LedgerFiles(formerLocation, conf).load(queryId).newest();
       return original != null && !location().equals(original.location());
     } catch (IOException | RuntimeException e) {
       LOG.debug("Cannot tell whether the checkpoint was moved or copied.", e);
@@ -174,10 +173,10 @@ public final class LedgerFiles implements LedgerStorage {
 
   /**
    * For each recorded batch of {@code exactly_once} from {@code first} on, whether it was written
-   * through {@code foreachBatch}. Only such batches have a list of writes.
+   * through {@code foreachBatch}. Only {@code foreachBatch} records a list of writes.
    */
-  public List<Boolean> usedForeachBatch(String query, long first) throws IOException {
-    Stored stored = load(query).newest();
+  public List<Boolean> usedForeachBatch(String queryId, long first) throws IOException {
+    Stored stored = load(queryId).newest();
     if (stored == null || stored.attempts() == null) {
       return List.of();
     }
@@ -188,12 +187,11 @@ public final class LedgerFiles implements LedgerStorage {
   }
 
   /**
-   * Returns a message if the stored ledger shows that rows may not have reached QuestDB: an alarm's
-   * file still exists, or committed rows may wait in a slot, which is an executor's directory of
-   * unacknowledged rows. Asks no server.
+   * Returns a warning if the stored ledger shows that rows may not have reached QuestDB: an alarm's
+   * file still exists, or committed rows may wait on an executor's disk. Asks no server.
    */
-  public Optional<String> doubt(String query) throws IOException {
-    Stored stored = load(query).newest();
+  public Optional<String> doubt(String queryId) throws IOException {
+    Stored stored = load(queryId).newest();
     if (stored == null) {
       return Optional.empty();
     }
@@ -202,19 +200,18 @@ public final class LedgerFiles implements LedgerStorage {
         return Optional.of(alarm.warning(shown(alarm.fileName())));
       }
     }
-    boolean waits = stored.undelivered() < nextBatch() && !stored.slots().isEmpty();
-    if (!waits) {
+    long firstUndelivered = stored.undelivered();
+    boolean committedRowsMayWait = firstUndelivered < nextBatch() && !stored.slots().isEmpty();
+    if (!committedRowsMayWait) {
       return Optional.empty();
     }
     return Optional.of(
         UnfoundSlots.describe(stored.slots()) + ". The next write of its foreachBatch sends them.");
   }
 
-  /**
-   * Whether rows of this batch or an earlier one may wait in a slot, as far as the ledger knows.
-   */
-  public boolean hasWaitingRows(String query, long batch) throws IOException {
-    Stored stored = load(query).newest();
+  /** Whether the ledger says that rows up to this batch may wait on an executor's disk. */
+  public boolean hasWaitingRows(String queryId, long batch) throws IOException {
+    Stored stored = load(queryId).newest();
     return stored != null && stored.undelivered() <= batch && !stored.slots().isEmpty();
   }
 
@@ -243,31 +240,31 @@ public final class LedgerFiles implements LedgerStorage {
   }
 
   @Override
-  public void save(Stored ledger, boolean creates) throws IOException {
+  public void save(Stored ledger, boolean createIfMissing) throws IOException {
     String content = new String(json.writeValueAsBytes(ledger), UTF_8);
     String head = "{\"format\":%s,\"crc32c\":%s}".formatted(FORMAT, crc(content));
-    write(copyName(ledger.sequence()), head + "\n" + content + "\n", creates);
+    write(copyName(ledger.sequence()), head + "\n" + content + "\n", createIfMissing);
   }
 
   @Override
   public void write(Alarm alarm) throws IOException {
-    write(alarm.fileName(), alarm.json(shown(alarm.fileName())), /* creates= */ true);
+    write(alarm.fileName(), alarm.json(shown(alarm.fileName())), /* createIfMissing= */ true);
   }
 
   /**
    * Writes a file, unless the checkpoint has been deleted, as its missing {@code metadata} shows.
    *
-   * @param creates whether a missing local file may be created. Remote files are always created
-   *     anew
+   * @param createIfMissing whether a missing local file may be created. Remote files are always
+   *     created anew
    */
-  private void write(String name, String text, boolean creates) throws IOException {
+  private void write(String name, String text, boolean createIfMissing) throws IOException {
     Path file = new Path(folder, name);
     deleteChecksum(name);
     boolean overwritten = isLocal() && overwrite(local(name), text);
     if (overwritten) {
       return;
     }
-    boolean mayCreate = creates || !isLocal();
+    boolean mayCreate = createIfMissing || !isLocal();
     if (mayCreate && files.exists(new Path(checkpoint, "metadata"))) {
       try (OutputStream out = files.create(file, /* overwrite= */ true)) {
         out.write(text.getBytes(UTF_8));

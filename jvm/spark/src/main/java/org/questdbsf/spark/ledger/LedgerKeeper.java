@@ -32,17 +32,22 @@ import org.questdbsf.spark.report.Verdict;
  *       to dismiss the alarm.
  * </ul>
  *
- * <p>Thread-safe. Each method but {@link #lendThread} only queues its work, in the order of the
- * calls, so no micro-batch waits for a file or a server, and no failure here ends a stream. Until
- * the stored ledger is read, the run's records gather in memory and nothing is overwritten.
+ * <p>It also watches for suspended tables and, with {@code exactly_once}, checks that a retried
+ * batch has the same row ids.
+ *
+ * <p>Thread-safe. File and server work is queued in order on the keeper's thread, so no failure
+ * here ends a stream. If the files fail on that thread, which may lack credentials, the stream's
+ * thread does the file work; see {@link #lendThread}. Until the stored ledger is read, the run's
+ * records gather in memory and nothing is overwritten.
  */
 public final class LedgerKeeper implements LedgerInput {
   private static final long AT_ONCE = 0;
-  private static final long SAVE_MILLIS = 200; // the least pause between routine saves
+  private static final long MIN_SAVE_GAP_MILLIS = 200;
   private static final long POLL_MILLIS = 2000;
+  private static final long UNKNOWN_BATCH = Long.MAX_VALUE;
 
   /** How long executors get to start on the hosts that have an earlier run's slots. */
-  private static final long EXECUTORS_MILLIS = 30_000;
+  private static final long EXECUTOR_START_TIMEOUT_MILLIS = 30_000;
 
   private final String queryId;
   private final LedgerStorage files;
@@ -50,35 +55,37 @@ public final class LedgerKeeper implements LedgerInput {
   private final Consumer<String> warnings;
   private final Runnable onChange;
   private final long beganMillis;
-  private final KeeperTasks tasks;
-  private final DebouncedTask sync; // runs syncFiles(), once for any number of requests
-  private final DebouncedTask poll; // runs poll() likewise
+  private final KeeperTasks workQueue;
+  private final DebouncedTask sync;
+  private final DebouncedTask poll;
   private final StorageRetries retries;
 
-  /** The first batch that this run executes, or the highest long until known. Never increases. */
-  private final AtomicLong firstBatch = new AtomicLong(Long.MAX_VALUE);
+  /** The first batch that this run executes. Never increases. */
+  private final AtomicLong firstBatch = new AtomicLong(UNKNOWN_BATCH);
 
-  private volatile boolean isNew; // the checkpoint is known to have begun in this run
+  private volatile boolean isNewCheckpoint; // known to have begun in this run
   private volatile boolean hasRowIds; // the stream uses exactly_once
   private volatile Findings findings = Findings.NONE; // replaced only by updateFindings()
   private volatile boolean ended; // set by end() or close(), and never cleared
 
-  // Used only within the tasks.
-  private final Audits servers;
+  // Used only by the work queue's jobs.
+  private final Audits auditor;
   private final Alarms alarms;
   private final SlotSearch slotSearch;
-  private final SuspensionPoller suspended;
+  private final SuspensionPoller suspensionPoller;
   private final RowIdCheck rowIds;
   private final AuditSchedule auditSchedule;
-  private final LedgerCopies copies;
+  private final LedgerCopies copies; // the ledger has two files, and each save writes one
 
   private Ledger ledger = Ledger.empty(/* firstBatch= */ 0);
   private List<SlotUse> slots = List.of(); // the slots that this run uses
   private List<SlotUse> earlierSlots = List.of(); // the slots that were unfound at the load
   private boolean loaded; // the stored ledger was read; nothing is saved before that
-  private boolean awaitsLateAudit; // storage failures delayed the load; no audit since
-  private long deliveredBefore; // the first batch with unacknowledged rows, as last reported
+  private long firstUndeliveredBatch; // as last reported
   private boolean audited; // an audit of this run has succeeded
+
+  /** True from a load that storage errors delayed until the next audit. */
+  private boolean awaitsLateAudit;
 
   /**
    * Creates a keeper that does nothing until {@link #open}.
@@ -89,14 +96,14 @@ public final class LedgerKeeper implements LedgerInput {
   public LedgerKeeper(
       String queryId,
       LedgerStorage files,
-      Audits servers,
+      Audits auditor,
       Scheduler scheduler,
       Clock clock,
       Consumer<String> warnings,
       Runnable onChange) {
     this.queryId = queryId;
     this.files = files;
-    this.servers = servers;
+    this.auditor = auditor;
     this.clock = clock;
     this.warnings = warnings;
     this.onChange = onChange;
@@ -104,24 +111,28 @@ public final class LedgerKeeper implements LedgerInput {
     this.alarms = new Alarms(files, warnings);
     this.rowIds = new RowIdCheck(files, warnings);
     this.retries = new StorageRetries(files, warnings);
-    this.tasks = new KeeperTasks(scheduler, clock, retries::warn, this::updateFindings);
-    this.sync = tasks.debounced(() -> syncFiles(/* byCaller= */ false));
-    this.auditSchedule = new AuditSchedule(servers, clock, tasks, this::audit);
+    this.workQueue = new KeeperTasks(scheduler, clock, retries::warn, this::updateFindings);
+    this.sync = workQueue.debounced(() -> syncFiles(/* onStreamThread= */ false));
+    this.auditSchedule = new AuditSchedule(auditor, clock, workQueue, this::audit);
     this.copies = new LedgerCopies(files);
-    this.poll = tasks.debounced(this::poll);
+    this.poll = workQueue.debounced(this::poll);
     this.slotSearch = new SlotSearch(alarms, clock, beganMillis);
-    this.suspended =
-        new SuspensionPoller(servers, clock, tasks, () -> ledger.newestMarks(), () -> ended);
+    this.suspensionPoller =
+        new SuspensionPoller(auditor, clock, workQueue, () -> ledger.newestMarks(), () -> ended);
   }
 
-  /** What the ledger contributes to the stream's health, as of the last finished task. */
+  /** What the ledger contributes to the stream's health, as of the last finished job. */
   public Findings findings() {
     return findings;
   }
 
-  /** Whether an earlier run may have left a ledger that this run has not read. */
+  /**
+   * Whether earlier runs are unverified: their ledger is not loaded, or was loaded late and is not
+   * audited yet.
+   */
   public boolean isUnread() {
-    return findings.alarm().state() == Verdict.State.UNKNOWN;
+    Verdict lossVerdict = findings.alarm();
+    return lossVerdict.state() == Verdict.State.UNKNOWN;
   }
 
   /** Turns on the checks of {@code exactly_once}. Call this before {@link #open}. */
@@ -137,24 +148,24 @@ public final class LedgerKeeper implements LedgerInput {
   /**
    * Reads the ledger. Call this first.
    *
-   * @param earlier completes when no earlier keeper writes to these files any more
-   * @param batch the batch that the run is executing, or the highest long before the first batch
-   * @param isNew whether the checkpoint is known to have begun in this run
+   * @param previousKeeperClosed completes when no earlier keeper writes to these files any more
+   * @param batch the batch that the run is executing, or {@code Long.MAX_VALUE} before the first
+   * @param isNewCheckpoint whether the checkpoint is known to have begun in this run
    */
-  public void open(CompletableFuture<?> earlier, long batch, boolean isNew) {
-    this.isNew = isNew;
+  public void open(CompletableFuture<?> previousKeeperClosed, long batch, boolean isNewCheckpoint) {
+    this.isNewCheckpoint = isNewCheckpoint;
     firstBatch.set(batch);
     updateFindings();
-    tasks.run(
+    workQueue.run(
         () -> {
-          earlier.join();
+          previousKeeperClosed.join();
           sync.runNow();
         });
   }
 
   /** Whether the files fail on the keeper's thread, which may lack the stream's credentials. */
   public boolean needsThread() {
-    return retries.needsCaller();
+    return retries.needsStreamThread();
   }
 
   /**
@@ -162,7 +173,7 @@ public final class LedgerKeeper implements LedgerInput {
    */
   public void lendThread() throws InterruptedException {
     if (needsThread()) {
-      tasks.runHere(() -> syncFiles(/* byCaller= */ true));
+      workQueue.runHere(() -> syncFiles(/* onStreamThread= */ true));
     }
   }
 
@@ -170,9 +181,9 @@ public final class LedgerKeeper implements LedgerInput {
    * Does all pending work on the files, beginning with the load. After a failure, schedules a retry
    * and returns false.
    *
-   * @param byCaller whether this runs on the thread that called {@link #lendThread}
+   * @param onStreamThread whether this runs on the thread that called {@link #lendThread}
    */
-  private boolean syncFiles(boolean byCaller) {
+  private boolean syncFiles(boolean onStreamThread) {
     try {
       if (!loaded) {
         load();
@@ -181,17 +192,17 @@ public final class LedgerKeeper implements LedgerInput {
         slotSearch.dismiss(dismissed);
         copies.markChanged();
       }
-      rowIds.checkBatches();
+      rowIds.warnIfRetriesDiffer();
       while (copies.needsSave()) {
         writeLedger();
-        retries.saved(byCaller);
+        retries.saved(onStreamThread);
       }
       if (hasRowIds) {
-        rowIds.checkLocation(queryId, firstBatch.get());
+        rowIds.warnIfCheckpointCopied(queryId, firstBatch.get());
       }
       return true;
     } catch (IOException | RuntimeException e) {
-      boolean shouldRetry = retries.failed(e, byCaller, ended);
+      boolean shouldRetry = retries.failed(e, onStreamThread, ended);
       if (shouldRetry) {
         sync.runWithin(retries.pauseMillis());
       }
@@ -199,9 +210,8 @@ public final class LedgerKeeper implements LedgerInput {
     }
   }
 
-  /** Whether earlier runs may have left a ledger that is not read yet. */
-  private boolean lacksHistory() {
-    return !loaded && !isNew && firstBatch.get() > 0;
+  private boolean mayHaveUnloadedLedger() {
+    return !loaded && !isNewCheckpoint && firstBatch.get() > 0;
   }
 
   /** Reads the stored ledger, and appends what this run has recorded in the meantime. */
@@ -210,27 +220,36 @@ public final class LedgerKeeper implements LedgerInput {
     updateFindings(); // a new stream's health need not wait for the files
     LedgerStorage.Loaded found = files.load(queryId);
     LedgerStorage.Stored stored = found.newest();
-    final Ledger recent = ledger; // what this run has recorded so far
+    final Ledger recordedBeforeLoad = ledger; // what this run has recorded so far
     if (stored == null) {
       ledger = Ledger.empty(first);
     } else {
       resume(stored, first);
     }
-    boolean isMissing = stored == null && lacksHistory();
+    warnIfMissingOrDamaged(found, first);
+    auditIfLoadWasDelayed();
+    loaded = true;
+    // While a slot is unfound, older rows may still come, so no further batch counts as delivered.
+    ledger.append(recordedBeforeLoad, /* trustsDelivery= */ !slotSearch.hasUnfound());
+    slotSearch.compareDeferred(this::slotsCompared);
+    advanceDelivered();
+  }
+
+  private void warnIfMissingOrDamaged(LedgerStorage.Loaded found, long first) {
+    boolean isMissing = found.newest() == null && mayHaveUnloadedLedger();
     if (isMissing || !found.damaged().isEmpty()) {
       warnings.accept(found.warning(files, first));
     }
-    // After a delayed load, the health stays unknown until the loaded marks have been audited.
-    if (lacksHistory() && needsThread()) {
+  }
+
+  /** After a delayed load, the health stays unknown until the loaded marks have been audited. */
+  private void auditIfLoadWasDelayed() {
+    boolean loadWasDelayed = mayHaveUnloadedLedger() && retries.needsStreamThread();
+    if (loadWasDelayed) {
       awaitsLateAudit = true;
       // Queue the audit directly, because end() turns scheduled audits off.
-      tasks.run(auditSchedule::runNow);
+      workQueue.run(auditSchedule::runNow);
     }
-    loaded = true;
-    // While a slot is unfound, older rows may still come, so no further batch counts as delivered.
-    ledger.append(recent, /* advances= */ !slotSearch.hasUnfound());
-    slotSearch.compareDeferred(this::slotsCompared);
-    advanceDelivered();
   }
 
   /** Takes over an earlier run's state. {@code first} is the first batch of this run. */
@@ -250,49 +269,57 @@ public final class LedgerKeeper implements LedgerInput {
     auditSchedule.requestAtOnce();
   }
 
-  /** Registers a server to audit. {@code only} says that the stream writes to no other. */
-  public void writesTo(ConnectSettings settings, boolean only) {
-    tasks.run(
+  /** Registers a server to audit. */
+  public void writesTo(ConnectSettings settings, boolean isOnlyServer) {
+    workQueue.run(
         () -> {
-          servers.use(settings, only);
-          if (ledger.marks().stream().anyMatch(mark -> servers.isUnasked(mark.host()))) {
+          auditor.use(settings, isOnlyServer);
+          if (ledger.marks().stream().anyMatch(mark -> awaitsFirstAudit(mark.host()))) {
             auditSchedule.requestAtOnce();
           }
         });
+  }
+
+  private boolean awaitsFirstAudit(String host) {
+    return auditor.isUnasked(host);
   }
 
   /** Records a batch before its tasks start, and again with its rows once all have finished. */
   public void attempted(long batch, @Nullable Long rows, @Nullable IdDigest ids) {
     firstBatch.accumulateAndGet(batch, Math::min);
     if (hasRowIds) {
-      tasks.run(
+      workQueue.run(
           () -> {
             rowIds.add(batch, rows, ids);
-            saveSoon(SAVE_MILLIS);
+            saveSoon(MIN_SAVE_GAP_MILLIS);
           });
     }
   }
 
-  /** Records a write with row ids in {@code foreachBatch}. An option that is not set is empty. */
+  /**
+   * Records a write with row ids in {@code foreachBatch}. {@code table} and {@code senderId} are
+   * empty strings if not configured.
+   */
   public void attempted(
       long batch, String table, String senderId, @Nullable Long rows, @Nullable IdDigest ids) {
-    tasks.run(() -> rowIds.addWrite(batch, new RowIdCheck.Write(table, senderId, rows, ids)));
+    workQueue.run(() -> rowIds.addWrite(batch, new RowIdCheck.Write(table, senderId, rows, ids)));
     attempted(batch, /* rows= */ null, /* ids= */ null);
   }
 
+  /** Records where in the source a batch began. */
   @Override
   public void began(BatchStart start) {
-    firstBatch.compareAndSet(Long.MAX_VALUE, start.batch());
-    tasks.run(
+    firstBatch.compareAndSet(UNKNOWN_BATCH, start.batch());
+    workQueue.run(
         () -> {
-          ledger.began(start);
-          saveSoon(SAVE_MILLIS);
+          ledger.recordStart(start);
+          saveSoon(MIN_SAVE_GAP_MILLIS);
         });
   }
 
   @Override
   public void acknowledged(Receipt receipt, long atMillis) {
-    tasks.run(() -> addMark(receipt, atMillis));
+    workQueue.run(() -> addMark(receipt, atMillis));
   }
 
   private void addMark(Receipt receipt, long atMillis) {
@@ -305,37 +332,36 @@ public final class LedgerKeeper implements LedgerInput {
             receipt.directory(),
             receipt.transaction(),
             atMillis,
-            servers.identity(host),
+            auditor.identity(host),
             /* committedMicros= */ null);
-    // Audit early if this server was never audited, or if the table's numbers have gone back.
-    if (servers.isUnasked(host) || ledger.isBehind(mark)) {
+    if (awaitsFirstAudit(host) || ledger.suggestsRestore(mark)) {
       auditSchedule.requestSoon();
     }
     ledger.add(mark);
     auditSchedule.requestRoutine();
-    saveSoon(SAVE_MILLIS);
+    saveSoon(MIN_SAVE_GAP_MILLIS);
   }
 
   /** Records that all rows before this batch are acknowledged, and which slots the run uses. */
   @Override
   public void deliveredBefore(long batch, List<SlotUse> inUse) {
-    tasks.run(
+    workQueue.run(
         () -> {
-          deliveredBefore = batch;
+          firstUndeliveredBatch = batch;
           advanceDelivered();
           // A new slot is saved at once: after a kill, the next run notices the loss of a slot
           // only if the ledger names that slot.
           boolean hasNewSlot =
               inUse.stream().anyMatch(slot -> slots.stream().noneMatch(slot::isSame));
           slots = inUse;
-          saveSoon(hasNewSlot ? AT_ONCE : SAVE_MILLIS);
+          saveSoon(hasNewSlot ? AT_ONCE : MIN_SAVE_GAP_MILLIS);
         });
   }
 
   /** Takes an executor's list of the slots on its disk. */
   @Override
   public void looked(SeenSlots seen) {
-    tasks.run(
+    workQueue.run(
         () -> {
           if (loaded) {
             slotSearch.compare(seen, this::slotsCompared);
@@ -352,24 +378,24 @@ public final class LedgerKeeper implements LedgerInput {
 
   @Override
   public void reconnected() {
-    tasks.run(auditSchedule::requestAfterReconnect);
+    workQueue.run(auditSchedule::requestAfterReconnect);
   }
 
   @Override
   public void sawSuspendedTable() {
-    tasks.run(suspended::startPolling);
+    workQueue.run(suspensionPoller::startPolling);
   }
 
   /** Asks the servers for all marks, and raises an alarm if one is lost. */
   private void audit() throws InterruptedException {
     List<Mark> marks = ledger.marks();
-    List<Mark> newest = ledger.newestMarks();
-    if (marks.isEmpty() || lacksHistory()) {
+    List<Mark> newestMarks = ledger.newestMarks(); // their tables are checked for suspension
+    if (marks.isEmpty() || mayHaveUnloadedLedger()) {
       auditSchedule.recordEnd(/* failure= */ null);
       awaitsLateAudit = false;
       return;
     }
-    Audits.Outcome outcome = servers.audit(marks, newest);
+    Audits.Outcome outcome = auditor.audit(marks, newestMarks);
     LogAudit.Result result = outcome.result();
     OptionalLong firstLostBatch = ledger.apply(result); // also removes the lost marks
     firstLostBatch.ifPresent(batch -> alarms.raise(lossAlarm(marks, result, batch)));
@@ -378,9 +404,9 @@ public final class LedgerKeeper implements LedgerInput {
     awaitsLateAudit = false;
     if (outcome.failure() == null) {
       audited = true;
-      suspended.update(outcome.suspended());
+      suspensionPoller.update(outcome.suspended());
     }
-    auditSchedule.retryIfNeeded(outcome, newest);
+    auditSchedule.retryIfNeeded(outcome, newestMarks);
     poll.runWithin(POLL_MILLIS);
   }
 
@@ -392,7 +418,7 @@ public final class LedgerKeeper implements LedgerInput {
     return new Alarm(Verdict.State.LOST, clock.epochMillis(), cause, ledger.startOf(batch));
   }
 
-  /** Checks what sends no event: deleted alarm files, and the end of the wait for executors. */
+  /** Polls for deleted alarm files, and for the executors' start timeout. */
   private void poll() throws InterruptedException {
     if (!alarms.standing().isEmpty() || slotSearch.hasUnfound()) {
       poll.runWithin(POLL_MILLIS);
@@ -400,8 +426,8 @@ public final class LedgerKeeper implements LedgerInput {
     if (!alarms.standing().isEmpty()) {
       sync.runNow(); // also notices deleted alarm files
     }
-    if (clock.epochMillis() - beganMillis >= EXECUTORS_MILLIS) {
-      slotSearch.giveUpOnUnfound(() -> saveSoon(AT_ONCE));
+    if (clock.epochMillis() - beganMillis >= EXECUTOR_START_TIMEOUT_MILLIS) {
+      slotSearch.raiseOrphanedAlarms(() -> saveSoon(AT_ONCE));
     }
   }
 
@@ -411,7 +437,7 @@ public final class LedgerKeeper implements LedgerInput {
    */
   private void advanceDelivered() {
     if (slotSearch.isOver()) {
-      ledger.deliveredBefore(deliveredBefore);
+      ledger.markDeliveredBefore(firstUndeliveredBatch);
     }
   }
 
@@ -425,27 +451,27 @@ public final class LedgerKeeper implements LedgerInput {
         new LedgerStorage.Stored(
             queryId,
             copies.nextSequence(),
-            ledger.undelivered(),
+            ledger.firstUndelivered(),
             ledger.entries(),
-            ledger.starts(),
+            ledger.pruneAndListStarts(),
             slots,
-            slotSearch.groups(),
+            slotSearch.unfoundGroups(),
             alarms.standing(),
             files.location(),
             rowIds.attempts());
     copies.save(content, ended);
   }
 
-  /** Recomputes {@link #findings}. Runs after every task. */
+  /** Recomputes {@link #findings}. Runs after every job. */
   private void updateFindings() {
     Verdict ofAlarms = alarms.verdict();
-    boolean isUnchecked = lacksHistory() || awaitsLateAudit;
+    boolean isUnchecked = mayHaveUnloadedLedger() || awaitsLateAudit;
     Verdict ofHistory = isUnchecked ? Verdict.unknown(retries.unreadReason()) : Verdict.OK;
     Findings now =
         new Findings(
             ofAlarms.or(ofHistory),
-            suspended.names(),
-            suspended.since(),
+            suspensionPoller.names(),
+            suspensionPoller.since(),
             slotSearch.unfoundSlots(),
             earlierSlots,
             ledger.newestMarks().stream().map(Mark::table).collect(Collectors.toSet()),
@@ -460,27 +486,29 @@ public final class LedgerKeeper implements LedgerInput {
   /**
    * Brings the findings up to date for a waiting caller: loads, audits if due, and saves.
    *
-   * @param audits whether to audit the servers in any case
+   * @param forceAudit whether to audit the servers in any case
    * @return why the last audit has failed, or null
    */
-  public CompletableFuture<String> settle(boolean audits) {
-    var answer =
-        new AtomicReference<>("its keeper has failed or stopped"); // unless the task sets it
-    return tasks
+  public CompletableFuture<String> settle(boolean forceAudit) {
+    // "Its" is the ledger's. This answer stays unless the job completes.
+    var answer = new AtomicReference<>("its keeper has failed or stopped");
+    return workQueue
         .submit(
             () -> {
-              catchUp(audits);
+              catchUp(forceAudit);
               answer.set(
-                  lacksHistory() ? "its files have not been read" : auditSchedule.failureCause());
+                  mayHaveUnloadedLedger()
+                      ? "its files have not been read"
+                      : auditSchedule.failureCause());
             })
         .thenApply(ran -> answer.get());
   }
 
-  private void catchUp(boolean audits) throws InterruptedException {
+  private void catchUp(boolean forceAudit) throws InterruptedException {
     if (!loaded) {
       sync.runNow();
     }
-    boolean due = audits || isUnread() || auditSchedule.isDueSoon();
+    boolean due = forceAudit || isUnread() || auditSchedule.isDueSoon();
     if (due && !auditSchedule.isLoginBackingOff()) {
       auditSchedule.runNow();
     }
@@ -491,21 +519,21 @@ public final class LedgerKeeper implements LedgerInput {
   /** Does the last audit of a stream that has ended. Later acknowledgements are still recorded. */
   public CompletableFuture<?> end() {
     ended = true;
-    return tasks.submit(
+    return workQueue.submit(
         () -> {
-          sync.runNow();
+          sync.runNow(); // loads the ledger, if needed
           if (auditSchedule.isDueSoon()) {
             auditSchedule.runNow();
           }
           auditSchedule.stopScheduling();
           poll.stopScheduling();
-          sync.runNow();
+          sync.runNow(); // saves the audit's result
         });
   }
 
   /** Saves the ledger, and leaves its files to another keeper. */
   public CompletableFuture<?> close() {
     ended = true;
-    return tasks.stop(sync::runNow);
+    return workQueue.stop(sync::runNow);
   }
 }

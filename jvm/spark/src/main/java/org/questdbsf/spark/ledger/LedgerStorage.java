@@ -5,10 +5,10 @@ import java.util.List;
 import javax.annotation.Nullable;
 
 /**
- * The folder that holds a stream's ledger, and a file for each alarm about missing rows. The ledger
- * is a record in a stream's checkpoint of where the rows of each micro-batch went, by which the
- * sink notices lost rows. It is stored in two copies that are overwritten in turn, so a crash
- * spoils at most one. {@code toString} names the folder for users. Blocking.
+ * Stores a stream's ledger and its alarm files, and reads Spark's batch records from the same
+ * checkpoint. The ledger is a record in a stream's checkpoint of where the rows of each micro-batch
+ * went, by which the sink notices lost rows. It is stored in two copies that are overwritten in
+ * turn, so a crash spoils at most one. {@code toString} names the folder for users. Blocking.
  */
 public interface LedgerStorage {
   /**
@@ -20,10 +20,12 @@ public interface LedgerStorage {
    * @param entries the acknowledged transactions, with their batches
    * @param starts the source offsets at which batches began
    * @param slots the directories in which the run's executors keep unacknowledged rows
-   * @param unfound such directories of earlier runs, whose disks no executor has listed since
-   * @param location where the checkpoint was when this was saved; null in a ledger of 0.6.0
-   * @param attempts what the latest batches of {@code exactly_once} wrote; null in a ledger of
-   *     0.6.0
+   * @param unfound such directories of earlier runs that no executor has seen since; they may still
+   *     hold rows
+   * @param location where the checkpoint was when this was saved; null if written by connector
+   *     version 0.6.0
+   * @param attempts what the latest batches of {@code exactly_once} wrote; null if written by
+   *     connector version 0.6.0
    */
   record Stored(
       String query,
@@ -59,16 +61,20 @@ public interface LedgerStorage {
   /** The batch after the last batch that Spark has committed. */
   long nextBatch() throws IOException;
 
-  /** Reads both copies. The ledger of another query, whose checkpoint is gone, does not count. */
+  /** Reads both copies, ignoring any with another query id. */
   Loaded load(String query) throws IOException;
 
-  /** Overwrites the older copy. A local file is created only if {@code creates} is set. */
-  void save(Stored ledger, boolean creates) throws IOException;
+  /**
+   * Overwrites the older copy.
+   *
+   * @param createIfMissing if false, nothing is saved when the local file is missing. Remote files
+   *     are always created
+   */
+  void save(Stored ledger, boolean createIfMissing) throws IOException;
 
   /** Writes the file {@link Alarm#fileName}. */
   void write(Alarm alarm) throws IOException;
 
-  /** Whether the folder has this file. */
   boolean exists(String name) throws IOException;
 
   /** Deletes a file of the folder, if the file exists. */
@@ -77,10 +83,10 @@ public interface LedgerStorage {
   /**
    * What Spark has planned for a batch.
    *
-   * @param offsets a checksum of the offsets at which the batch ends
+   * @param offsetsChecksum a checksum of the offsets at which the batch ends
    * @param atMillis when Spark planned the batch, which a retry keeps
    */
-  record BatchPlan(@Nullable Long offsets, @Nullable Long atMillis) {
+  record BatchPlan(@Nullable Long offsetsChecksum, @Nullable Long atMillis) {
     static final BatchPlan UNKNOWN = new BatchPlan(null, null);
   }
 
@@ -94,12 +100,15 @@ public interface LedgerStorage {
     return toString();
   }
 
-  /** False if the checkpoint at an earlier {@link #location} is gone, or is this checkpoint. */
+  /**
+   * Whether this checkpoint may have been copied rather than moved: a separate checkpoint of this
+   * query may still exist at {@code location}.
+   */
   default boolean mayBeCopyOf(String location, String query) {
     return false;
   }
 
-  /** Where a file is, for users. */
+  /** A file's path as messages display it. */
   default String shown(String name) {
     return this + "/" + name;
   }

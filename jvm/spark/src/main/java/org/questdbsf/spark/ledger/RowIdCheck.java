@@ -35,7 +35,8 @@ final class RowIdCheck {
   private static final int MAX_WRITES = 16;
 
   /**
-   * The latest attempt at a batch. A ledger of 0.7.0 lacks {@code plannedAt} and {@code ids}.
+   * The latest attempt at a batch, as stored in JSON. A ledger written by connector version 0.7.0
+   * lacks {@code plannedAt} and {@code ids}.
    *
    * @param offsets a checksum of the source offsets at which the batch ends
    * @param rows known once all tasks have finished, as {@code ids} is
@@ -74,16 +75,19 @@ final class RowIdCheck {
   /** The latest checked attempt at each of the last {@link #MAX_BATCHES} batches. */
   private final NavigableMap<Long, Attempt> attempts = new TreeMap<>();
 
-  /** The batches that wait for {@link #checkBatches}. */
-  private final NavigableMap<Long, Output> uncheckedRows = new TreeMap<>();
+  /** The batches that wait for {@link #warnIfRetriesDiffer}. */
+  private final NavigableMap<Long, Output> uncheckedBatches = new TreeMap<>();
 
-  /** The writes that wait for {@link #checkBatches}, by batch. */
+  /** The writes that wait for {@link #warnIfRetriesDiffer}, by batch. */
   private final Map<Long, List<Write>> uncheckedWrites = new HashMap<>();
 
   /** The tables that this run has written to while repeating {@link #lastOfEarlierRuns}. */
   private final Set<String> repeatedTables = new HashSet<>();
 
-  /** Where the ledger was saved before; null if that is here, is unknown, or has been checked. */
+  /**
+   * The ledger's previous path, if the checkpoint was moved or copied. {@link
+   * #warnIfCheckpointCopied} clears it.
+   */
   @Nullable private String formerLocation;
 
   /** The last batch that an earlier run has attempted, or -1. */
@@ -104,19 +108,19 @@ final class RowIdCheck {
   void resume(LedgerStorage.Stored stored) {
     Objects.requireNonNullElse(stored.attempts(), List.<Attempt>of())
         .forEach(attempt -> attempts.put(attempt.batch(), attempt));
-    // Without stored attempts, go by the last batch whose rows were all acknowledged.
-    lastOfEarlierRuns = attempts.isEmpty() ? stored.undelivered() - 1 : attempts.lastKey();
+    long lastDeliveredBatch = stored.undelivered() - 1;
+    lastOfEarlierRuns = attempts.isEmpty() ? lastDeliveredBatch : attempts.lastKey();
     formerLocation = files.location().equals(stored.location()) ? null : stored.location();
   }
 
   /** Queues a batch for the check. Call this at the batch's start, and again with its rows. */
   void add(long batch, @Nullable Long rows, @Nullable IdDigest ids) {
-    uncheckedRows.put(batch, new Output(rows, ids));
-    if (uncheckedRows.size() > MAX_BATCHES) {
+    uncheckedBatches.put(batch, new Output(rows, ids));
+    if (uncheckedBatches.size() > MAX_BATCHES) {
       // The first batch stays, since it may be the retry of an earlier run's batch.
-      Long second = uncheckedRows.higherKey(uncheckedRows.firstKey());
-      uncheckedRows.remove(second);
-      uncheckedWrites.keySet().retainAll(uncheckedRows.keySet());
+      Long second = uncheckedBatches.higherKey(uncheckedBatches.firstKey());
+      uncheckedBatches.remove(second);
+      uncheckedWrites.keySet().retainAll(uncheckedBatches.keySet());
     }
   }
 
@@ -126,16 +130,16 @@ final class RowIdCheck {
   }
 
   /** Compares the added batches with their earlier attempts. The ledger must have been read. */
-  void checkBatches() throws IOException {
-    while (!uncheckedRows.isEmpty()) {
-      long batch = uncheckedRows.firstKey();
+  void warnIfRetriesDiffer() throws IOException {
+    while (!uncheckedBatches.isEmpty()) {
+      long batch = uncheckedBatches.firstKey();
       Attempt old = attempts.getOrDefault(batch, unknownAttempt(batch));
       BatchPlan plan =
           batch == lastChecked
               ? new BatchPlan(old.offsets(), old.plannedAt())
               : files.planOf(batch);
       Output before = new Output(old.rows(), old.ids());
-      Output now = uncheckedRows.remove(batch);
+      Output now = uncheckedBatches.remove(batch);
       warnIfWoundBack(batch, old, plan);
       warnIfOutputDiffers(batch, before, now);
       // Until this attempt has finished, keep the earlier attempt's counts to compare with.
@@ -143,7 +147,8 @@ final class RowIdCheck {
       List<Write> writes = checkWrites(old);
       attempts.put(
           batch,
-          new Attempt(batch, plan.offsets(), latest.rows(), writes, plan.atMillis(), latest.ids()));
+          new Attempt(
+              batch, plan.offsetsChecksum(), latest.rows(), writes, plan.atMillis(), latest.ids()));
       lastChecked = batch;
       if (attempts.size() > MAX_BATCHES) {
         attempts.pollFirstEntry();
@@ -158,12 +163,14 @@ final class RowIdCheck {
 
   /** An ordinary restart repeats only the last batch, and with the same plan. */
   private void warnIfWoundBack(long batch, Attempt old, BatchPlan plan) {
-    if (differ(old.offsets(), plan.offsets())) {
-      warn(batch, "other offsets, so the checkpoint was wound back");
+    if (differ(old.offsets(), plan.offsetsChecksum())) {
+      warnCameBackWith(batch, "other offsets, so the checkpoint was wound back");
     } else if (differ(old.plannedAt(), plan.atMillis())) {
-      warn(batch, "input that Spark has planned anew, so the checkpoint was wound back");
+      warnCameBackWith(
+          batch, "input that Spark has planned anew, so the checkpoint was wound back");
     } else if (!attempts.containsKey(batch) && batch < lastOfEarlierRuns) {
-      warn(batch, "offsets that the ledger cannot compare, after the checkpoint was wound back");
+      warnCameBackWith(
+          batch, "offsets that the ledger cannot compare, after the checkpoint was wound back");
     }
   }
 
@@ -182,14 +189,15 @@ final class RowIdCheck {
       // In a retried batch, an unknown sender_id is suspicious only in the first write to a table.
       // The earlier run may have died before it made the later writes.
       boolean isRetriedBatch = old.batch() == lastOfEarlierRuns;
-      boolean isFirstToTable = isRetriedBatch && !repeatedTables.contains(write.table());
-      if (isFirstToTable) {
+      boolean isFirstRetriedWriteToTable =
+          isRetriedBatch && !repeatedTables.contains(write.table());
+      if (isFirstRetriedWriteToTable) {
         repeatedTables.add(write.table());
       }
       if (before != null) {
         warnIfOutputDiffers(old.batch(), before.output(), write.output());
-      } else if (isFirstToTable && hasWriteTo(write.table(), known)) {
-        warn(old.batch(), "another sender_id in its first write to a table");
+      } else if (isFirstRetriedWriteToTable && hasWriteTo(write.table(), known)) {
+        warnCameBackWith(old.batch(), "another sender_id in its first write to a table");
       }
       boolean hasFinished = write.rows() != null;
       if (before == null || hasFinished) {
@@ -205,22 +213,23 @@ final class RowIdCheck {
 
   private void warnIfOutputDiffers(long batch, Output before, Output now) {
     if (differ(before.rows(), now.rows())) {
-      warn(batch, "%s rows instead of %s".formatted(now.rows(), before.rows()));
+      warnCameBackWith(batch, "%s rows instead of %s".formatted(now.rows(), before.rows()));
     }
     if (before.ids() == null || now.ids() == null) {
       return;
     }
     // Dead letters are refused rows that were set aside. A corrected job or table may accept them
     // now, so destinations are compared only if the number of dead letters is the same.
-    boolean asManyLetters = before.ids().letters() == now.ids().letters();
+    boolean sameDeadLetterCount = before.ids().letters() == now.ids().letters();
     // `groups` hashes how many rows each timestamp or source message has. `destinations` hashes
     // which ids went to which table, and which to the dead letters.
-    boolean sameGroups = before.ids().groups() == now.ids().groups();
-    boolean sameDestinations = before.ids().destinations() == now.ids().destinations();
-    if (!sameGroups) {
-      warn(batch, "other times or messages");
-    } else if (asManyLetters && !sameDestinations) {
-      warn(batch, "other ids for a table or for its dead letters, as a random function causes");
+    boolean sameGroupSizes = before.ids().groups() == now.ids().groups();
+    boolean sameRouting = before.ids().destinations() == now.ids().destinations();
+    if (!sameGroupSizes) {
+      warnCameBackWith(batch, "other times or messages");
+    } else if (sameDeadLetterCount && !sameRouting) {
+      warnCameBackWith(
+          batch, "other ids for a table or for its dead letters, as a random function causes");
     }
   }
 
@@ -228,7 +237,7 @@ final class RowIdCheck {
     return before != null && now != null && !before.equals(now);
   }
 
-  private void warn(long batch, String change) {
+  private void warnCameBackWith(long batch, String change) {
     if (!warned) {
       warned = true;
       String batches =
@@ -242,7 +251,7 @@ final class RowIdCheck {
   }
 
   /** Warns of a copied checkpoint. The ledger must have been saved in its new place. */
-  void checkLocation(String query, long firstBatch) {
+  void warnIfCheckpointCopied(String query, long firstBatch) {
     if (formerLocation != null && files.mayBeCopyOf(formerLocation, query)) {
       warnings.accept(
           "exactly_once may not hold from micro-batch %s on: the checkpoint %s is a copy of %s, and both give the same ids. If both write to one table, their rows replace or double each other. Then give one stream a new checkpoint, and replace only the range of time that they have written since, as questdb-sf manual rerunning shows. If the original has not run since the copy and never will, do nothing."

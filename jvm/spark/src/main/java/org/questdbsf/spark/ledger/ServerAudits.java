@@ -44,14 +44,14 @@ public final class ServerAudits implements Audits {
   private final Set<String> withoutSql = new HashSet<>();
 
   /**
-   * The host to ask about marks from an address that this run does not use. If the stream has only
-   * one server, that server has taken the old address's place. Otherwise null.
+   * Asked about marks whose address is no longer configured: the healthiest endpoint, or null if
+   * the stream may also write elsewhere.
    */
-  @Nullable private String onlyServer;
+  @Nullable private String fallbackHost;
 
-  /** Registers hosts. {@code all} says that the stream writes to no others. */
+  /** Registers the addresses and the login to audit with. */
   @Override
-  public void use(ConnectSettings settings, boolean all) {
+  public void use(ConnectSettings settings, boolean areOnlyHosts) {
     SqlOverHttp sql = new SqlOverHttp(settings);
     for (Endpoint host : settings.endpoints()) {
       byHost.put(host.toString(), new LogAudit(sql, host));
@@ -59,7 +59,8 @@ public final class ServerAudits implements Audits {
         withoutSql.add(host.toString());
       }
     }
-    onlyServer = all ? sql.server().byHealth(settings.endpoints()).get(0).toString() : null;
+    fallbackHost =
+        areOnlyHosts ? sql.server().byHealth(settings.endpoints()).get(0).toString() : null;
   }
 
   @Nullable
@@ -68,28 +69,36 @@ public final class ServerAudits implements Audits {
     return identities.get(host);
   }
 
+  /** Whether the host awaits its first audit. */
   @Override
   public boolean isUnasked(String host) {
-    String asked = byHost.containsKey(host) ? host : onlyServer;
-    return asked != null && !tried.contains(asked);
+    String target = hostToAsk(host);
+    return target != null && !tried.contains(target);
   }
 
+  /** Whether a server refuses SQL until the password or token is renewed. */
   @Override
   public boolean awaitsRotation() {
     return byHost.values().stream().anyMatch(LogAudit::awaitsRotation);
   }
 
+  /**
+   * Checks which of {@code marks} the servers still have.
+   *
+   * @param newestMarks the most recent marks, newest first; their tables are checked for suspension
+   */
   @Override
-  public Outcome audit(List<Mark> marks, List<Mark> newest) throws InterruptedException {
+  public Outcome audit(List<Mark> marks, List<Mark> newestMarks) throws InterruptedException {
     LogAudit.Result result = new LogAudit.Result();
     Set<String> suspended = new TreeSet<>();
     List<Failure> failures = new ArrayList<>();
-    String writesTo = newest.isEmpty() ? null : hostOf(newest.get(0));
+    String currentHost = newestMarks.isEmpty() ? null : hostOf(newestMarks.get(0));
     for (Map.Entry<String, List<Mark>> group : groupByHost(marks).entrySet()) {
       String host = group.getKey();
       tried.add(host);
       try {
-        suspended.addAll(judgeWithFailover(host, writesTo, group.getValue(), newest, result));
+        suspended.addAll(
+            auditWithFailover(host, currentHost, group.getValue(), newestMarks, result));
       } catch (SqlFailure e) {
         failures.add(new Failure(kindOf(host, e), host + ": " + e.describe()));
       } catch (SfException e) { // as when only the executors have the secret
@@ -108,50 +117,54 @@ public final class ServerAudits implements Audits {
    * Audits marks on their own host, and returns its suspended tables. If that host fails and the
    * stream has moved on to another, audits them there instead, and returns no tables.
    *
-   * @param writesTo the host of the newest mark, if known
+   * @param currentHost the host of the newest mark, if known
    */
-  private Set<String> judgeWithFailover(
+  private Set<String> auditWithFailover(
       String host,
-      @Nullable String writesTo,
+      @Nullable String currentHost,
       List<Mark> marks,
-      List<Mark> newest,
+      List<Mark> newestMarks,
       LogAudit.Result result)
       throws SqlFailure, InterruptedException {
     try {
-      return judge(host, marks, newest, /* afterFailover= */ false, result);
+      return auditOnHost(host, marks, newestMarks, /* afterFailover= */ false, result);
     } catch (SqlFailure e) {
-      boolean hasFailedOver = writesTo != null && !writesTo.equals(host);
+      boolean hasFailedOver = currentHost != null && !currentHost.equals(host);
       if (!hasFailedOver) {
         throw e;
       }
-      judge(writesTo, marks, newest, /* afterFailover= */ true, result);
+      auditOnHost(currentHost, marks, newestMarks, /* afterFailover= */ true, result);
       return Set.of();
     }
   }
 
   private Failure.Kind kindOf(String host, SqlFailure failure) {
     if (withoutSql.contains(host)) {
-      return Failure.Kind.TURNED_OFF;
-    } else if (failure.isNoSql() && !failure.isWithdrawn()) {
-      // SQL has never worked for this login; "withdrawn" would mean that it once did.
-      return Failure.Kind.NO_SQL;
+      return Failure.Kind.AUDITS_DISABLED;
+    } else if (sqlNeverWorked(failure)) {
+      return Failure.Kind.SQL_UNAVAILABLE;
     } else if (failure.isRefusedLogin()) {
       return Failure.Kind.LOGIN_REFUSED;
     }
-    return failure.isPermanent() ? Failure.Kind.REFUSED : Failure.Kind.PASSING;
+    boolean isTransient = !failure.isPermanent();
+    return isTransient ? Failure.Kind.PASSING : Failure.Kind.REFUSED;
+  }
+
+  private static boolean sqlNeverWorked(SqlFailure failure) {
+    return failure.isNoSql() && !failure.isWithdrawn();
   }
 
   /**
    * Asks a host for marks, and records in {@code result} which it has or has lost. Returns the
-   * suspended tables among those of {@code newest}.
+   * suspended tables among those of {@code newestMarks}.
    *
-   * @param afterFailover whether the marks' own host is down. A replica has the same data directory
-   *     and must have the marks. Any other server never had the marks
+   * @param afterFailover true if {@code host} stands in for the marks' own host. Then only marks of
+   *     the same database are checked, since only a replica can have them
    */
-  private Set<String> judge(
+  private Set<String> auditOnHost(
       String host,
       List<Mark> marks,
-      List<Mark> newest,
+      List<Mark> newestMarks,
       boolean afterFailover,
       LogAudit.Result result)
       throws SqlFailure, InterruptedException {
@@ -161,14 +174,17 @@ public final class ServerAudits implements Audits {
         () -> {
           Mark.Identity server = audit.identify();
           identities.put(host, server);
-          List<Mark> own =
+          List<Mark> expectedHere =
               marks.stream()
                   .filter(mark -> !afterFailover || mark.isOfSameDatabase(server))
                   .toList();
-          return own.isEmpty() ? Set.of() : audit.judge(own, newest, server, result);
+          return expectedHere.isEmpty()
+              ? Set.of()
+              : audit.judge(expectedHere, newestMarks, server, result);
         });
   }
 
+  /** The marks' tables that are suspended; null if a server could not be asked. */
   @Nullable
   @Override
   public Set<String> suspended(List<Mark> marks) throws InterruptedException {
@@ -184,7 +200,7 @@ public final class ServerAudits implements Audits {
     }
   }
 
-  /** Leaves out the marks of a server that {@code foreachBatch} has not written to in this run. */
+  /** Groups marks by the host to ask, skipping those that have none. */
   private Map<String, List<Mark>> groupByHost(List<Mark> marks) {
     return marks.stream()
         .filter(mark -> hostOf(mark) != null)
@@ -193,6 +209,11 @@ public final class ServerAudits implements Audits {
 
   @Nullable
   private String hostOf(Mark mark) {
-    return byHost.containsKey(mark.host()) ? mark.host() : onlyServer;
+    return hostToAsk(mark.host());
+  }
+
+  @Nullable
+  private String hostToAsk(String host) {
+    return byHost.containsKey(host) ? host : fallbackHost;
   }
 }

@@ -16,15 +16,19 @@ import org.questdbsf.spark.report.Verdict;
  * <p>A slot of an earlier run is <i>unfound</i> until an executor of this run sends a listing of
  * that {@code sf_dir}. If the listing lacks the slot, the user gets a LOST alarm. If no listing
  * comes in time, the user gets an ORPHANED alarm, which a later listing withdraws. Not thread-safe.
+ *
+ * <p>The {@code onChange} callbacks let the caller save the search's state.
  */
 final class SlotSearch {
   private static final int MAX_DEFERRED = 1024;
 
   private final Alarms alarms;
   private final Clock clock;
-  private final long beganMillis; // when this run began
 
-  /** The unfound slots, in one group for each batch from which rows may be missing. */
+  /** A directory created after this time is a new slot, even if it has an old slot's name. */
+  private final long runStartMillis;
+
+  /** The unfound slots, grouped by the first batch whose rows they may hold. */
   private final List<UnfoundSlots> unfound = new ArrayList<>();
 
   /**
@@ -32,10 +36,10 @@ final class SlotSearch {
    */
   private final Map<List<String>, SeenSlots> deferred = new LruMap<>(MAX_DEFERRED);
 
-  SlotSearch(Alarms alarms, Clock clock, long beganMillis) {
+  SlotSearch(Alarms alarms, Clock clock, long runStartMillis) {
     this.alarms = alarms;
     this.clock = clock;
-    this.beganMillis = beganMillis;
+    this.runStartMillis = runStartMillis;
   }
 
   /** Takes over the slots that the previous run was still searching for. */
@@ -49,56 +53,57 @@ final class SlotSearch {
   }
 
   /** Keeps the first listing of each directory for {@link #compareDeferred}. */
-  void defer(SeenSlots seen) {
-    List<String> place = Arrays.asList(seen.by().executor().host(), seen.by().disk(), seen.sfDir());
-    deferred.putIfAbsent(place, seen);
+  void defer(SeenSlots listing) {
+    List<String> place =
+        Arrays.asList(listing.by().executor().host(), listing.by().disk(), listing.sfDir());
+    deferred.putIfAbsent(place, listing);
   }
 
   /** Compares the deferred listings. Call this once the earlier runs' slots have been added. */
-  void compareDeferred(Runnable afterEachGroup) {
-    deferred.values().forEach(seen -> compare(seen, afterEachGroup));
+  void compareDeferred(Runnable onChange) {
+    deferred.values().forEach(listing -> compare(listing, onChange));
     deferred.clear();
   }
 
   /** Adds slots that may hold rows from this batch on, merging them into that batch's group. */
   void addUnfound(BatchStart from, List<SlotUse> more) {
     List<SlotUse> all = new ArrayList<>(more);
-    for (UnfoundSlots same : List.copyOf(unfound)) {
-      if (same.from().batch() == from.batch()) {
-        unfound.remove(same);
-        same.slots().stream().filter(slot -> !more.contains(slot)).forEach(all::add);
+    for (UnfoundSlots group : List.copyOf(unfound)) {
+      if (group.from().batch() == from.batch()) {
+        unfound.remove(group);
+        group.slots().stream().filter(slot -> !more.contains(slot)).forEach(all::add);
       }
     }
     unfound.add(new UnfoundSlots(from, all));
   }
 
   /** Ends the search for the slots that belong in a listed directory: each is there or lost. */
-  void compare(SeenSlots seen, Runnable afterEachGroup) {
-    for (UnfoundSlots before : List.copyOf(unfound)) {
-      List<SlotUse> gone = before.goneFrom(seen, beganMillis);
+  void compare(SeenSlots listing, Runnable onChange) {
+    for (UnfoundSlots group : List.copyOf(unfound)) {
+      List<SlotUse> gone = group.goneFrom(listing, runStartMillis);
       if (!gone.isEmpty()) {
         String cause = "sf_dir was emptied, although " + UnfoundSlots.describe(gone);
-        alarms.raise(new Alarm(Verdict.State.LOST, clock.epochMillis(), cause, before.from()));
+        alarms.raise(new Alarm(Verdict.State.LOST, clock.epochMillis(), cause, group.from()));
       }
-      UnfoundSlots rest = before.after(seen);
-      unfound.remove(before);
+      UnfoundSlots rest = group.withoutSlotsCoveredBy(listing);
+      unfound.remove(group);
       if (rest.slots().isEmpty()) {
-        alarms.withdraw(before);
+        alarms.withdrawOrphanedAlarm(group);
       } else {
         unfound.add(rest);
       }
-      afterEachGroup.run();
+      onChange.run();
     }
   }
 
   /** Raises an ORPHANED alarm for each group of unfound slots that has none yet. */
-  void giveUpOnUnfound(Runnable afterEachAlarm) {
+  void raiseOrphanedAlarms(Runnable onChange) {
     for (UnfoundSlots group : unfound) {
       if (!alarms.standsFor(group)) {
         String cause =
             UnfoundSlots.describe(group.slots()) + ", where no executor of this run has looked";
         alarms.raise(new Alarm(Verdict.State.ORPHANED, clock.epochMillis(), cause, group.from()));
-        afterEachAlarm.run();
+        onChange.run();
       }
     }
   }
@@ -116,7 +121,7 @@ final class SlotSearch {
     return unfound.stream().allMatch(alarms::standsFor);
   }
 
-  List<UnfoundSlots> groups() {
+  List<UnfoundSlots> unfoundGroups() {
     return List.copyOf(unfound);
   }
 }

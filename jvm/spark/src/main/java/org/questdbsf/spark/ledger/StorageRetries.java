@@ -10,11 +10,13 @@ import org.questdbsf.spark.deadletter.DeadLetterDir;
  * the sink notices lost rows.
  *
  * <p>A background thread normally does that work. Some storage gives credentials only to the
- * stream's own thread, here named the <i>caller</i>, so after a failure the caller tries too.
+ * stream's own thread, so after a failure that thread tries too. {@code KeeperTasks} lets only one
+ * of them in at a time; methods marked "any thread" need no such guard.
  */
 final class StorageRetries {
   private static final long MIN_PAUSE_MILLIS = 200;
   private static final long MAX_PAUSE_MILLIS = 60_000;
+  private static final int MAX_DOUBLINGS = 10;
   private static final int MAX_SILENT_FAILURES = 4;
 
   /** A stream that has ended must not keep a thread for ever. */
@@ -22,10 +24,10 @@ final class StorageRetries {
 
   private final LedgerStorage files;
   private final Consumer<String> warnings;
-  private volatile boolean needsCaller; // set by a failure, cleared by a save in the background
+  private volatile boolean needsStreamThread;
   private volatile boolean warned; // never cleared
   @Nullable private String cause; // why the latest failure happened; null before any failure
-  private boolean callerHasAccess; // the latest save ran on the caller's thread
+  private boolean streamThreadHasAccess; // the latest save ran on that thread
   private int failures; // since the latest save
   private int failuresAfterEnd; // since the stream's end; a save does not reset this
 
@@ -34,33 +36,32 @@ final class StorageRetries {
     this.warnings = warnings;
   }
 
-  /** Whether the background thread has failed since its last save. Any thread. */
-  boolean needsCaller() {
-    return needsCaller;
+  /** Whether the stream's thread should try the next save. Any thread. */
+  boolean needsStreamThread() {
+    return needsStreamThread;
   }
 
-  /**
-   * Records a successful save. If the caller made it, the caller is needed for the next one too.
-   */
-  void saved(boolean byCaller) {
-    needsCaller = byCaller;
-    callerHasAccess = byCaller;
+  /** Records a successful save. If the stream's thread made it, it makes the next one too. */
+  void saved(boolean onStreamThread) {
+    needsStreamThread = onStreamThread;
+    streamThreadHasAccess = onStreamThread;
     failures = 0;
   }
 
   /**
-   * Records a failure, and returns whether to retry in the background. A failure of the caller
-   * warns at once. Background failures do not warn while the caller's saves make up for them.
+   * Records a failure, and returns whether to retry in the background. A failure on the stream's
+   * thread warns at once. Background failures do not warn while that thread's saves make up for
+   * them.
    *
    * @param ended whether the stream has ended
    */
-  boolean failed(Exception e, boolean byCaller, boolean ended) {
+  boolean failed(Exception e, boolean onStreamThread, boolean ended) {
     cause = DeadLetterDir.shown(e);
-    needsCaller = true;
+    needsStreamThread = true;
     failures++;
     boolean hasTriedEnough = ended || failures > MAX_SILENT_FAILURES;
-    boolean noThreadCanSave = !callerHasAccess && hasTriedEnough;
-    if (byCaller || noThreadCanSave) {
+    boolean noThreadCanSave = !streamThreadHasAccess && hasTriedEnough;
+    if (onStreamThread || noThreadCanSave) {
       warn(e);
     }
     if (!ended) {
@@ -71,11 +72,11 @@ final class StorageRetries {
   }
 
   long pauseMillis() {
-    int doublings = Math.min(failures - 1, 10);
+    int doublings = Math.min(failures - 1, MAX_DOUBLINGS);
     return Math.min(MAX_PAUSE_MILLIS, MIN_PAUSE_MILLIS << doublings);
   }
 
-  /** What follows "unknown" in the health of a stream whose ledger is unread. */
+  /** Completes the health text, as in "unknown until the ledger in X is read". */
   String unreadReason() {
     return "until the ledger in " + files + " is read" + (cause == null ? "" : ": " + cause);
   }

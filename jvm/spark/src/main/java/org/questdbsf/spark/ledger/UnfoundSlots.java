@@ -14,7 +14,7 @@ record UnfoundSlots(BatchStart from, List<SlotUse> slots) {
   private static final int MAX_NAMED = 3;
 
   /** The slots that are still unfound after an executor's listing. */
-  UnfoundSlots after(SeenSlots seen) {
+  UnfoundSlots withoutSlotsCoveredBy(SeenSlots seen) {
     return new UnfoundSlots(from, slots.stream().filter(slot -> !seen.covers(slot)).toList());
   }
 

@@ -69,7 +69,7 @@ class AdopterTest {
     executor.pools.closeLanes();
     executor.pass(Duration.ofSeconds(1));
     LaneSettings next = Planned.stream("next", Planned.store(dir, "drain_orphans", "own"));
-    executor.pools.of(next);
+    executor.pools.getOrCreatePool(next);
     Supplier<Snapshot> now = () -> executor.pools.report(next).orElseThrow().snapshot();
     Await.until("the scan", () -> !now.get().slots(SlotStatus.State.DRAINED).isEmpty());
     assertEquals(
@@ -87,8 +87,8 @@ class AdopterTest {
     executor.pools.closeLanes();
     LaneSettings draining = Planned.stream("draining", Planned.store(dir, "drain_orphans", "own"));
     LaneSettings idle = Planned.stream("idle", Planned.store(dir));
-    executor.pools.of(draining);
-    executor.pools.of(idle);
+    executor.pools.getOrCreatePool(draining);
+    executor.pools.getOrCreatePool(idle);
     Await.until("a drainer", () -> executor.value(draining, SfMetric.DRAINERS_ACTIVE) == 1);
     executor.pass(Duration.ofHours(2));
     assertTrue(executor.pools.report(draining).isPresent());
@@ -107,7 +107,7 @@ class AdopterTest {
     executor.pools.closeLanes();
 
     LaneSettings next = keepingLetters("next", "127.0.0.1:" + server.port(), "own");
-    executor.pools.of(next);
+    executor.pools.getOrCreatePool(next);
 
     executor.awaitInTime("the drop", () -> executor.value(next, SfMetric.ROWS_DROPPED) == 1);
     assertEquals(1, executor.snapshot(next).metrics().expiredRows());
@@ -170,7 +170,7 @@ class AdopterTest {
         LanePools pools = new LanePools(engine)) {
       TaskLanes task = new TaskLanes(pools, run);
       new TestExecutor.Loan(task, task.borrow()).publishRow(); // its age needs the clock
-      Adopter adopter = pools.of(run).adopter();
+      Adopter adopter = pools.getOrCreatePool(run).adopter();
       long listed = 0;
       for (int reading = 1; reading <= 10; reading++) {
         clock.atReading(reading, () -> adopter.drained("orphan", 0));

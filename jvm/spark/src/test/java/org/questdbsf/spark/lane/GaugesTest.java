@@ -58,9 +58,9 @@ class GaugesTest {
     executor.awaitInTime("the lane fails", loan.lane()::failed);
     loan.giveBack();
     assertEquals(1, executor.value(settings, SfMetric.FAILED_SLOTS));
-    PoolHistory history = executor.pools.of(settings).history();
+    PoolHistory history = executor.pools.getOrCreatePool(settings).history();
     Await.until("the lane is closed", () -> !history.closedLanes().isEmpty());
-    history.checkMarks();
+    history.recheckFailedFiles();
     assertEquals(1, executor.value(settings, SfMetric.FAILED_SLOTS));
     Files.delete(Path.of(loan.lane().slot(), ".failed"));
     executor.awaitInTime(
@@ -86,7 +86,7 @@ class GaugesTest {
                 firstWithDrain.compareAndSet(null, report.snapshot());
               }
             });
-    executor.pools.of(
+    executor.pools.getOrCreatePool(
         Planned.stream(
             "q", Planned.store(dir, "addr", addr, "table", table, "drain_orphans", "own")));
     executor.awaitInTime(

@@ -75,7 +75,7 @@ class LanePoolTest {
     LaneSettings first = inBudget("first", "384k");
     executor.borrow(first).giveBack();
     executor.borrow(inBudget("second", "384k"));
-    assertEquals(List.of(), executor.pools.of(first).openLanes());
+    assertEquals(List.of(), executor.pools.getOrCreatePool(first).openLanes());
   }
 
   @Test
@@ -99,12 +99,12 @@ class LanePoolTest {
     Loan loan = executor.borrow(settings);
 
     for (int n = 0; n < 1000; n++) {
-      loan.lane().tables().binding("table" + n, settings, null);
+      loan.lane().tables().binding("table" + n, settings);
     }
     loan.giveBack();
     Loan same = executor.borrow(settings);
     assertSame(loan.lane(), same.lane());
-    same.lane().tables().binding("one more", settings, null);
+    same.lane().tables().binding("one more", settings);
     same.giveBack();
     assertNotSame(loan.lane(), executor.borrow(settings).lane());
   }
@@ -115,7 +115,7 @@ class LanePoolTest {
     Loan sending = executor.borrow(settings).publishRow();
     executor.borrow(settings).giveBack();
     sending.giveBack();
-    MeteredPool pool = executor.pools.of(settings);
+    MeteredPool pool = executor.pools.getOrCreatePool(settings);
     executor.pass(Duration.ofSeconds(9));
     assertEquals(2, pool.openLanes().size());
     executor.pass(Duration.ofSeconds(1));

@@ -92,7 +92,7 @@ class LanePoolsTest {
     assertEquals(2, executor.pools.reporter().value(SfMetric.FRAMES_WRITTEN));
 
     LaneSettings adopting = Planned.stream("later", Planned.store(dir, "drain_orphans", "own"));
-    executor.pools.of(adopting);
+    executor.pools.getOrCreatePool(adopting);
     Await.until("two drainers", () -> executor.value(adopting, SfMetric.DRAINERS_ACTIVE) == 2);
     executor.pools.closeLanes();
     assertEquals(List.of(false, false), locked());
@@ -102,11 +102,11 @@ class LanePoolsTest {
   @Test
   void anUnusedPoolClosesAfterAnHour() {
     LaneSettings settings = Planned.stream("q");
-    MeteredPool pool = executor.pools.of(settings);
+    MeteredPool pool = executor.pools.getOrCreatePool(settings);
     executor.pass(Duration.ofHours(1));
-    assertSame(pool, executor.pools.of(settings));
+    assertSame(pool, executor.pools.getOrCreatePool(settings));
     executor.pass(Duration.ofSeconds(1));
-    assertNotSame(pool, executor.pools.of(settings));
+    assertNotSame(pool, executor.pools.getOrCreatePool(settings));
   }
 
   @Test

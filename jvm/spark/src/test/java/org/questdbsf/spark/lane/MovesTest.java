@@ -33,7 +33,7 @@ class MovesTest {
     executor.borrow(run("q", 1, 1, "db")).publishRow().giveBack();
     for (LaneSettings moved : new LaneSettings[] {run("q", 2, 2, "db"), run("q", 3, 1, "db")}) {
       executor.pools.look(moved);
-      Adopter adopter = executor.pools.of(moved).adopter();
+      Adopter adopter = executor.pools.getOrCreatePool(moved).adopter();
       executor.awaitInTime("the slot is adopted", adopter::isDraining);
     }
   }
@@ -46,11 +46,11 @@ class MovesTest {
     StuckDisk disk = new StuckDisk("open", stopped.senderId() + "-0", 1);
     TestExecutor slow = new TestExecutor(disk.io());
     try {
-      slow.pools.of(stopped);
+      slow.pools.getOrCreatePool(stopped);
       disk.awaitStuck();
       slow.borrow(stopped).giveBack();
 
-      Adopter successor = slow.pools.of(run("q", 2, 2, "db")).adopter();
+      Adopter successor = slow.pools.getOrCreatePool(run("q", 2, 2, "db")).adopter();
       slow.awaitInTime("the old pool is gone", () -> slow.pools.report(stopped).isEmpty());
       Await.until("the scan has passed the locked slot", successor::isAtRest);
       disk.letGo();

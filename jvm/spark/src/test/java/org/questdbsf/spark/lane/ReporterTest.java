@@ -87,11 +87,11 @@ class ReporterTest {
     Loan old = executor.borrow(settings).publishRow();
     awaitOutage(settings);
     LaneSettings other = Planned.stream("other");
-    executor.pools.of(other);
+    executor.pools.getOrCreatePool(other);
     assertEquals(Health.OK, executor.snapshot(other).health());
 
     LaneSettings restarted = Planned.run(true, new RunId("q", 2), "frame_rows", "7");
-    executor.pools.of(restarted);
+    executor.pools.getOrCreatePool(restarted);
     Snapshot snapshot = executor.snapshot(restarted);
     assertEquals(0, snapshot.metrics().get(FRAMES));
     assertEquals(1, snapshot.metrics().get(SfMetric.UNACKED_FRAMES));
@@ -116,10 +116,10 @@ class ReporterTest {
   /** Each JVM counts on from the clock of the host, not from its own start. */
   @Test
   void incarnationsFollowTheClock() {
-    long first = Lane.nextIncarnation(executor.engine());
-    assertEquals(first + 1, Lane.nextIncarnation(executor.engine()));
+    long first = Lane.nextRisingId(executor.engine());
+    assertEquals(first + 1, Lane.nextRisingId(executor.engine()));
     executor.pass(Duration.ofMillis(1));
-    assertEquals(executor.clock.epochMillis() << 16, Lane.nextIncarnation(executor.engine()));
+    assertEquals(executor.clock.epochMillis() << 16, Lane.nextRisingId(executor.engine()));
   }
 
   @Test

@@ -36,7 +36,7 @@ class RestingPoolsTest {
   @TempDir Path dir;
   private final List<TaskReport> received = new CopyOnWriteArrayList<>();
 
-  private LaneSettings adopting(String senderId, String token) {
+  private LaneSettings adopterSettings(String senderId, String token) {
     String[] options =
         Planned.store(dir, "drain_orphans", "own", "token", token, "sf_max_segment_bytes", "64k");
     LaneSettings planned = Planned.stream(senderId, options);
@@ -47,7 +47,7 @@ class RestingPoolsTest {
   /** Opens a pool, a moment after the last. */
   private Adopter open(LaneSettings settings) {
     executor.clock.pass(1_000_000);
-    return executor.pools.of(settings).adopter();
+    return executor.pools.getOrCreatePool(settings).adopter();
   }
 
   private boolean isOpen(LaneSettings settings) {
@@ -62,7 +62,8 @@ class RestingPoolsTest {
   private void awaitOnly(List<Adopter> kept) throws Exception {
     Await.until("their scans end", () -> kept.stream().allMatch(Adopter::isAtRest));
     executor.awaitInTime(
-        kept.size() + " adopters are left", () -> executor.pools.adopting().size() == kept.size());
+        kept.size() + " adopters are left",
+        () -> executor.pools.adopterSettings().size() == kept.size());
     Await.until(
         "no other is held", () -> Reachable.from(executor, Adopter.class).equals(Set.copyOf(kept)));
   }
@@ -71,30 +72,31 @@ class RestingPoolsTest {
   void rotatedTokensLeaveAFewPoolsAndThenOneAdopterThatStillAdopts() throws Exception {
     executor.pools.reporter().connect(received::add);
     List<Adopter> adopters =
-        IntStream.range(0, 20).mapToObj(n -> open(adopting("job", "token" + n))).toList();
+        IntStream.range(0, 20).mapToObj(n -> open(adopterSettings("job", "token" + n))).toList();
     executor.pass(REST);
-    assertFalse(isOpen(adopting("job", "token11")));
-    assertTrue(isOpen(adopting("job", "token12")));
+    assertFalse(isOpen(adopterSettings("job", "token11")));
+    assertTrue(isOpen(adopterSettings("job", "token12")));
     awaitOnly(adopters.subList(20 - PoolUpkeep.MAX_RESTING, 20));
     executor.pass(HOURS);
     Adopter last = adopters.get(19);
     awaitOnly(List.of(last));
     Await.until("no pool is held", () -> Reachable.from(executor, MeteredPool.class).isEmpty());
 
-    neighbour.borrow(adopting("job", "other")).publishRow();
+    neighbour.borrow(adopterSettings("job", "other")).publishRow();
     neighbour.pools.closeLanes();
-    last.leftAlone(); // scans at once; its timer does not follow this clock
+    last.onLastPoolClosed(); // scans at once; its timer does not follow this clock
     Await.until("the orphan is adopted", last::isDraining);
   }
 
   @Test
   void ofManyAdoptersTheOldestEndUnlessFramesWaitInTheirSlots() throws Exception {
-    neighbour.borrow(adopting("failed", "t")).publishRow();
+    neighbour.borrow(adopterSettings("failed", "t")).publishRow();
     neighbour.pools.closeLanes();
     Files.writeString(dir.resolve("failed-0/.failed"), "until an operator has looked");
-    List<Adopter> kept = new ArrayList<>(List.of(open(adopting("failed", "t"))));
-    open(adopting("oldest", "t"));
-    IntStream.range(0, Adopters.MAX_KEPT).forEach(n -> kept.add(open(adopting("q" + n, "t"))));
+    List<Adopter> kept = new ArrayList<>(List.of(open(adopterSettings("failed", "t"))));
+    open(adopterSettings("oldest", "t"));
+    IntStream.range(0, Adopters.MAX_KEPT)
+        .forEach(n -> kept.add(open(adopterSettings("q" + n, "t"))));
     executor.pass(HOURS);
     awaitOnly(kept);
   }
@@ -116,11 +118,11 @@ class RestingPoolsTest {
 
   @Test
   void aPoolWithAHaltedSlotGoesOnReportingIt() throws Exception {
-    neighbour.borrow(adopting("failed", "t")).publishRow();
+    neighbour.borrow(adopterSettings("failed", "t")).publishRow();
     neighbour.pools.closeLanes();
     Files.writeString(dir.resolve("failed-0/.failed"), "until an operator has looked");
     executor.pools.reporter().connect(received::add);
-    LaneSettings halted = adopting("failed", "t");
+    LaneSettings halted = adopterSettings("failed", "t");
     open(halted);
     Await.until("the scan", () -> executor.value(halted, SfMetric.FAILED_SLOTS) == 1);
     openOthers();
@@ -133,7 +135,7 @@ class RestingPoolsTest {
     executor.pools.reporter().connect(received::add);
     List<String> ids = IntStream.range(0, 3).mapToObj(n -> "spark-" + UUID.randomUUID()).toList();
     for (String id : List.of(ids.get(0), ids.get(1), "named")) {
-      neighbour.borrow(adopting(id, "t"));
+      neighbour.borrow(adopterSettings(id, "t"));
     }
     neighbour.pools.closeLanes();
     FileTime old = FileTime.from(executor.clock.now().minus(Duration.ofDays(2)));
@@ -141,7 +143,7 @@ class RestingPoolsTest {
     Files.setLastModifiedTime(dir.resolve("named-0"), old);
     Files.setLastModifiedTime(dir.resolve(ids.get(1) + "-0"), FileTime.from(executor.clock.now()));
 
-    executor.borrow(adopting(ids.get(2), "t")).giveBack();
+    executor.borrow(adopterSettings(ids.get(2), "t")).giveBack();
     Await.until("the stale slot goes", () -> Files.notExists(dir.resolve(ids.get(0) + "-0")));
     Await.until(
         "the pool's own slot goes",

@@ -63,7 +63,7 @@ public final class TestExecutor implements AfterEachCallback {
   /** Lets time pass, and does the periodic clean-up. */
   public void pass(Duration time) {
     clock.pass(time.toNanos());
-    pools.evict();
+    pools.tick();
   }
 
   /** Waits while time passes, as back-off and time-outs need it to. */

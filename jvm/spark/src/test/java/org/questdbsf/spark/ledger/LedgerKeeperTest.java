@@ -260,7 +260,7 @@ class LedgerKeeperTest {
     Mark early = new Mark("host", "t", 1, "t~1", 2, 5000, null, null);
     Ledger stored = new Ledger(List.of(), List.of(), 3, 4);
     stored.add(old);
-    stored.deliveredBefore(4);
+    stored.markDeliveredBefore(4);
     Ledger recent = new Ledger(List.of(), List.of(), 0, 0);
     recent.add(early);
     stored.append(recent, true);

@@ -22,9 +22,9 @@ class LedgerTest {
 
   /** A batch whose one transaction has the batch's number. */
   private void deliver(long batch, long atMillis) {
-    ledger.began(new BatchStart(batch, "at " + atMillis, List.of("" + batch)));
+    ledger.recordStart(new BatchStart(batch, "at " + atMillis, List.of("" + batch)));
     ledger.add(mark(1, batch, atMillis));
-    ledger.deliveredBefore(batch + 1);
+    ledger.markDeliveredBefore(batch + 1);
   }
 
   private OptionalLong lose(Predicate<Mark> which) {
@@ -61,7 +61,7 @@ class LedgerTest {
       deliver(batch, batch * step);
     }
     assertEquals(Ledger.MAX_ENTRIES, ledger.entries().size());
-    assertTrue(ledger.starts().size() <= Ledger.MAX_ENTRIES + 1);
+    assertTrue(ledger.pruneAndListStarts().size() <= Ledger.MAX_ENTRIES + 1);
     long backup = batches - TimeUnit.DAYS.toMillis(7) / step;
     long named = lose(mark -> mark.transaction() >= backup).orElseThrow();
     assertEquals(named, ledger.startOf(named).batch());
@@ -82,12 +82,12 @@ class LedgerTest {
       long committed = 0;
       for (long transaction = 0; transaction < 1000; transaction++) {
         committed += random.nextInt(2);
-        long batch = random.nextLong(ledger.undelivered(), committed + 1);
+        long batch = random.nextLong(ledger.firstUndelivered(), committed + 1);
         now += random.nextInt(20) == 0 ? 5000 : 10;
-        ledger.began(new BatchStart(committed, "", List.of()));
+        ledger.recordStart(new BatchStart(committed, "", List.of()));
         ledger.add(mark(random.nextInt(tables), transaction, now));
         firstLost = transaction >= backup ? Math.min(firstLost, batch) : firstLost;
-        ledger.deliveredBefore(random.nextInt(8) == 0 ? batch : 0);
+        ledger.markDeliveredBefore(random.nextInt(8) == 0 ? batch : 0);
       }
       long named = lose(mark -> mark.transaction() >= backup).orElseThrow();
       assertTrue(ledger.startOf(named).batch() <= firstLost, "seed " + seed);
@@ -97,7 +97,7 @@ class LedgerTest {
   @Test
   void aLowerNumberAfterAPauseDoesNotReplaceTheEvidence() {
     ledger.add(mark(1, 70, 0));
-    assertTrue(ledger.isBehind(mark(1, 11, 3000)));
+    assertTrue(ledger.suggestsRestore(mark(1, 11, 3000)));
     ledger.add(mark(1, 90, 3000)); // another feed has overtaken the number
     assertEquals(List.of(70L, 90L), ledger.marks().stream().map(Mark::transaction).toList());
   }
@@ -107,8 +107,9 @@ class LedgerTest {
     for (int batch = 0; batch < 5; batch++) {
       deliver(batch, 1000 * batch);
     }
-    ledger = new Ledger(ledger.entries(), ledger.starts(), ledger.undelivered(), 3);
-    assertEquals(3, ledger.undelivered());
+    ledger =
+        new Ledger(ledger.entries(), ledger.pruneAndListStarts(), ledger.firstUndelivered(), 3);
+    assertEquals(3, ledger.firstUndelivered());
     assertEquals(OptionalLong.empty(), lose(mark -> mark.transaction() >= 3));
   }
 
@@ -116,9 +117,9 @@ class LedgerTest {
   void aLongOutageKeepsFewStartsAndItsFirst() {
     deliver(0, 0);
     for (int batch = 1; batch < 10_000; batch++) {
-      ledger.began(new BatchStart(batch, "", List.of()));
+      ledger.recordStart(new BatchStart(batch, "", List.of()));
     }
-    assertTrue(ledger.starts().size() <= 3 * Ledger.MAX_ENTRIES);
-    assertEquals(1, ledger.startOf(ledger.undelivered()).batch());
+    assertTrue(ledger.pruneAndListStarts().size() <= 3 * Ledger.MAX_ENTRIES);
+    assertEquals(1, ledger.startOf(ledger.firstUndelivered()).batch());
   }
 }

@@ -11,13 +11,13 @@ import org.questdbsf.slot.dir.SlotInfo;
 
 /**
  * Judges who will send a slot that a scan has found on this executor's disk, and that is not open
- * in this process. The answer decides whether the rows of later batches wait for that slot.
+ * in this process. To keep batches in order, the rows of later batches may have to wait for it.
  * Thread-safe.
  *
  * <p>A slot is a directory below {@code sf_dir} that holds one sender's log of unacknowledged rows.
- * It holds them in groups called frames. A process locks a slot while it writes or sends it.
+ * A process locks a slot while it writes or sends it.
  */
-final class SlotSenders {
+final class SlotSenderJudge {
   /**
    * The adopters of this process. An adopter sends the rows that ended processes or closed senders
    * have left in slots.
@@ -27,7 +27,7 @@ final class SlotSenders {
     boolean sends(SlotInfo slot);
 
     /** Whether the last attempt to send a slot has failed. */
-    boolean hasFailed(SlotInfo slot);
+    boolean awaitsRetry(SlotInfo slot);
 
     /** Whether each adopter of a slot has failed, and pauses before its next attempt. */
     boolean backsOff(SlotInfo slot);
@@ -37,63 +37,72 @@ final class SlotSenders {
   }
 
   private final EngineContext engine;
-  private final Adoption adoption;
+  private final Adoption adopters;
   private final BooleanSupplier canAskDriver;
 
   /** Whether the driver knows a running executor that holds a slot and reports on it. */
   private final Predicate<SlotInfo> heldByExecutor;
 
   /** The slots that the adopters were asked to scan for, until each slot is opened. */
-  private final Set<String> announced = ConcurrentHashMap.newKeySet();
+  private final Set<String> alerted = ConcurrentHashMap.newKeySet();
 
-  SlotSenders(
+  SlotSenderJudge(
       EngineContext engine,
-      Adoption adoption,
+      Adoption adopters,
       BooleanSupplier canAskDriver,
       Predicate<SlotInfo> heldByExecutor) {
     this.engine = engine;
-    this.adoption = adoption;
+    this.adopters = adopters;
     this.canAskDriver = canAskDriver;
     this.heldByExecutor = heldByExecutor;
   }
 
   /**
-   * Call this when this process opens a slot. If it is left again, the adopters are alerted again.
+   * Call this when this process opens a slot. If it is later closed with unsent rows, the adopters
+   * are alerted again.
    */
   void slotOpened(String name) {
-    announced.remove(name);
+    alerted.remove(name);
   }
 
   /**
    * Tells a scan who will send a slot that is not open here, and alerts the adopters to a new slot.
-   * Later frames do not wait for a slot that NOBODY sends. If the sender is UNKNOWN or UNREPORTED,
-   * they wait only while the slot makes progress.
+   *
+   * <ul>
+   *   <li>THIS_PROCESS: an adopter here.
+   *   <li>REPORTED: an executor that the driver knows has locked it.
+   *   <li>UNREPORTED: some other process has locked it.
+   *   <li>UNKNOWN: the driver cannot be asked, or a retry is pending.
+   *   <li>NOBODY: later rows do not wait for it.
+   * </ul>
+   *
+   * <p>For UNREPORTED and UNKNOWN, later rows wait only while the slot makes progress.
    */
   ClosedSlots.Sender judgeAndAlertAdopters(SlotInfo slot) {
-    boolean adopts = !slot.failed() && adoption.sends(slot);
+    boolean needsOperator = slot.failed();
+    boolean adopts = !needsOperator && adopters.sends(slot);
     if (!adopts && !slot.locked()) {
       return ClosedSlots.Sender.NOBODY;
     }
-    if (!adopts && canAskDriver.getAsBoolean()) {
+    boolean lockedByOthers = !adopts && slot.locked();
+    if (lockedByOthers && canAskDriver.getAsBoolean()) {
       return heldByExecutor.test(slot)
           ? ClosedSlots.Sender.REPORTED
           : ClosedSlots.Sender.UNREPORTED;
     }
-    notifyAdopters(slot);
+    alertAdoptersOnce(slot);
     return senderJudgedLocally(slot, adopts);
   }
 
-  /**
-   * Judges a slot that this process adopts, or whose lock holder the driver cannot be asked for.
-   */
+  /** Judges without the driver: this process adopts the slot, or the driver cannot be asked. */
   private ClosedSlots.Sender senderJudgedLocally(SlotInfo slot, boolean adopts) {
-    boolean hasError = !slot.locked() && SlotDirectory.hasError(slot.directory(), engine.disk());
-    if (hasError && adoption.backsOff(slot)) {
-      // Let later rows go ahead now. They would give up waiting before the adopter retries, and
-      // their job may stop meanwhile.
+    boolean hasStoredError =
+        !slot.locked() && SlotDirectory.hasError(slot.directory(), engine.disk());
+    if (hasStoredError && adopters.backsOff(slot)) {
+      // Later rows would stop waiting before the adopter retries, so do not delay them.
       return ClosedSlots.Sender.NOBODY;
     }
-    boolean halted = hasError || adoption.hasFailed(slot);
+    boolean halted = hasStoredError || adopters.awaitsRetry(slot);
     if (adopts && !halted) {
       return ClosedSlots.Sender.THIS_PROCESS;
     }
@@ -101,13 +110,13 @@ final class SlotSenders {
   }
 
   /** Makes the adopters scan once for each free slot. */
-  private void notifyAdopters(SlotInfo slot) {
+  private void alertAdoptersOnce(SlotInfo slot) {
     if (slot.locked()) {
       return;
     }
-    boolean isNew = announced.add(slot.name());
+    boolean isNew = alerted.add(slot.name());
     if (isNew) {
-      adoption.scanFor(slot);
+      adopters.scanFor(slot);
     }
   }
 }
