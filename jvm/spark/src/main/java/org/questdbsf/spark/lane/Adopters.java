@@ -72,7 +72,7 @@ final class Adopters implements SlotSenderJudge.Adoption {
 
   /** Removes the adopters that are no longer needed. The caller closes them. */
   synchronized List<Adopter> takeUnneeded() {
-    // Read each lastUse once, because it may change during the sort.
+    // Read each number once, because it may change during the sort.
     record Use(Entry entry, long at) {}
     List<Use> newestFirst =
         all.values().stream()
