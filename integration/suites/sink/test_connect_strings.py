@@ -281,10 +281,13 @@ WITHOUT_ADDRESS = """
     from pathlib import Path
     from questdb_sf.spark import SinkOptions, plan
     from tests.harness.spark import session, sql_tab
+    from tests.harness.waiting import eventually
 
     spark = session("variable", Path(sys.argv[1]))
     frame = spark.range(10).selectExpr("id", "timestamp_micros(id) AS ts")
     options = SinkOptions(table="t", timestamp="ts", create_table=True)
+    # A plan gives the server only seconds, which a new JVM may spend on loading TLS.
+    eventually("an answer", lambda: plan(frame, options).table != "unknown")
     print(options.to_options(), plan(frame, options).table)
     frame.write.format("questdb-sf").options(**options).mode("append").save()
     print(json.dumps(sql_tab(spark, after=-1)), spark.sparkContext.getConf().getAll())
@@ -302,7 +305,14 @@ def test_the_variable_names_the_server(guarded: Any, certificate: Path, tmp_path
         "SSL_CERT_FILE": str(certificate / "roots.pem"),
     }
     work = tmp_path / "spark"
-    shown = ran(WITHOUT_ADDRESS, str(work), guarded.addr, env=environment, cwd=REPOSITORY)
+    shown = ran(
+        WITHOUT_ADDRESS,
+        str(work),
+        guarded.addr,
+        seconds=2 * PATIENCE_SECONDS,
+        env=environment,
+        cwd=REPOSITORY,
+    )
     guarded.assert_count("t", 10)
     assert "missing" in shown.splitlines()[0]
     assert "AUTH_FAILED" in shown.splitlines()[-1]
