@@ -61,7 +61,9 @@ final class RecordTrials {
       RecordedTypes.forget(server, successor);
       box.db().requireApplied(box.name("types"));
       Expect.equal(
-          "the record's rows after the table was forgotten", 0L, box.db().count(box.name("types")));
+          "the record's rows after the table was forgotten",
+          0L,
+          box.db().countFrom(box.name("types")));
     }
     if (problem.isPresent()) {
       throw new NotOffered(
