@@ -172,10 +172,10 @@ public final class Advice {
   }
 
   private static String withoutMarkdown(String text) {
-    // "[words](page.md#part)" becomes "words (questdb-sf manual page)".
+    // "[words](losses.md#part)" becomes "words (questdb-sf manual losses)".
     String withoutLinks =
         text.replaceAll("\\[([^]]*)]\\((\\w+)[^)]*\\)", "$1 (questdb-sf manual $2)");
-    // "`page.md`" becomes "questdb-sf manual page".
+    // "`losses.md`" becomes "questdb-sf manual losses".
     return withoutLinks.replaceAll("`(\\w+)\\.md`", "questdb-sf manual $1").replace("`", "");
   }
 
