@@ -30,7 +30,7 @@ public interface SlotFormat {
    */
   void start(Marks marks, long activeBase) throws IOException;
 
-  /** Records a new segment, before its first frame. Producer's thread; does not wait for the disk. */
+  /** Records a new segment, before its first frame. Producer's thread; waits for no disk. */
   void began(long baseFsn);
 
   /** Forces what {@link #began} recorded. The segments must be forced first. */
