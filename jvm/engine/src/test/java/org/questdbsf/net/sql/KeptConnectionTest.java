@@ -2,6 +2,7 @@ package org.questdbsf.net.sql;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.questdbsf.fixture.RawServer.PATIENCE_MILLIS;
 import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.util.List;
@@ -63,7 +64,7 @@ class KeptConnectionTest {
   @Test
   void oneConnectionTakesAllQueries() throws Exception {
     try (RawServer server = new RawServer(answering(5, ""))) {
-      Session session = session(server.endpoint(), 5000);
+      Session session = session(server.endpoint(), PATIENCE_MILLIS);
       for (int i = 0; i < 5; i++) {
         assertEquals(1, ask(session));
         Request request = requests.take();
@@ -83,7 +84,7 @@ class KeptConnectionTest {
           peer.readRequest(); // and hangs up
         };
     try (RawServer server = new RawServer(script)) {
-      Session session = session(server.endpoint(), 5000);
+      Session session = session(server.endpoint(), PATIENCE_MILLIS);
       assertEquals(1, ask(session));
       assertEquals(2, ask(session));
       assertThrows(SqlFailure.class, () -> session.ask("DROP TABLE t"));
@@ -94,14 +95,14 @@ class KeptConnectionTest {
   @Test
   void aServerThatClosesIsAskedThroughAnotherConnection() throws Exception {
     try (RawServer server = new RawServer(answering(2, ""))) {
-      Session session = session(server.endpoint(), 5000);
+      Session session = session(server.endpoint(), PATIENCE_MILLIS);
       for (int i = 0; i < 6; i++) {
         assertEquals(1 + i / 2, ask(session));
       }
     }
     connections.set(0);
     try (RawServer server = new RawServer(answering(1, "Connection: close\r\n"))) {
-      Session session = session(server.endpoint(), 5000);
+      Session session = session(server.endpoint(), PATIENCE_MILLIS);
       assertEquals(1, ask(session));
       assertEquals(2, ask(session));
     }
@@ -121,7 +122,7 @@ class KeptConnectionTest {
           }
         };
     try (RawServer server = new RawServer(script)) {
-      Session session = session(server.endpoint(), 5000);
+      Session session = session(server.endpoint(), PATIENCE_MILLIS);
       assertEquals(1, ask(session));
       gone.await();
       assertEquals(2, ask(session));
@@ -140,9 +141,9 @@ class KeptConnectionTest {
           peer.readByte();
         };
     try (RawServer server = new RawServer(script)) {
-      Session session = session(server.endpoint(), 300);
-      assertEquals(1, ask(session));
-      SqlFailure failure = assertThrows(SqlFailure.class, () -> ask(session));
+      assertEquals(1, ask(session(server.endpoint(), PATIENCE_MILLIS)));
+      Session hasty = session(server.endpoint(), 300);
+      SqlFailure failure = assertThrows(SqlFailure.class, () -> ask(hasty));
       assertNames(failure.getMessage(), "300 ms");
       assertEquals(1, connections.get());
     }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.RawServer.PATIENCE_MILLIS;
 import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.net.URLDecoder;
@@ -48,14 +49,18 @@ class SqlOverHttpTest {
   private SqlResult query(Script script, String sql) throws Exception {
     try (RawServer server = new RawServer(script)) {
       Endpoint e = server.endpoint();
-      return new SqlOverHttp(settings(e, () -> "Basic eA==", 5000)).query(e, sql);
+      return new SqlOverHttp(settings(e, () -> "Basic eA==", PATIENCE_MILLIS)).query(e, sql);
     }
   }
 
   private SqlFailure failureOf(Script script) throws Exception {
+    return failureWithin(PATIENCE_MILLIS, script);
+  }
+
+  private SqlFailure failureWithin(int millis, Script script) throws Exception {
     try (RawServer server = new RawServer(script)) {
       Endpoint e = server.endpoint();
-      SqlOverHttp http = new SqlOverHttp(settings(e, Credentials.NONE, 1000));
+      SqlOverHttp http = new SqlOverHttp(settings(e, Credentials.NONE, millis));
       SqlFailure failure = assertThrows(SqlFailure.class, () -> http.query(e, "select 1"));
       assertTrue(failure.getMessage().contains(e.toString()), failure.getMessage());
       return failure;
@@ -194,7 +199,8 @@ class SqlOverHttpTest {
   @Test
   void boundsTheWait() throws Exception {
     SqlFailure failure =
-        failureOf(
+        failureWithin(
+            1000,
             peer -> {
               peer.readRequest();
               peer.endedByFin();

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.RawServer.PATIENCE_MILLIS;
 import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.io.IOException;
@@ -259,7 +260,7 @@ class ConnectAttemptTest extends UpgradeFixture {
       Endpoint e = server.endpoint();
       Credentials credentials = () -> Credentials.bearer("token" + rotation.incrementAndGet());
       for (int i = 1; i <= 2; i++) {
-        QwpConnection.open(e, settings(e, credentials, 3000, false), events).close(0);
+        QwpConnection.open(e, settings(e, credentials, PATIENCE_MILLIS, false), events).close(0);
         assertEquals("Bearer token" + i, seen.poll(10, TimeUnit.SECONDS));
       }
     }

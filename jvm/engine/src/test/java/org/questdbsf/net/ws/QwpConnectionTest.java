@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.RawServer.PATIENCE_MILLIS;
 
 import io.netty.buffer.ByteBuf;
 import java.util.List;
@@ -30,7 +31,14 @@ public class QwpConnectionTest {
 
   public static ConnectSettings settings(Endpoint endpoint, Credentials credentials) {
     return new ConnectSettings(
-        List.of(endpoint), false, TlsSettings.SYSTEM, credentials, 5000, 5000, false, "t/1");
+        List.of(endpoint),
+        false,
+        TlsSettings.SYSTEM,
+        credentials,
+        PATIENCE_MILLIS,
+        PATIENCE_MILLIS,
+        false,
+        "t/1");
   }
 
   public static void send(QwpConnection connection, byte[] message) {
@@ -65,7 +73,7 @@ public class QwpConnectionTest {
         byte[] message = {1, 2, 3, 4, 5};
         send(c, message);
         assertEquals(new ServerReply.Ok(0, List.of(new TableTxn("t", 9))), events.reply());
-        c.close(5000);
+        c.close(PATIENCE_MILLIS);
         Frame data = frames.take();
         assertTrue(data.fin() && data.masked() && data.opcode() == 2);
         assertArrayEquals(message, data.payload());

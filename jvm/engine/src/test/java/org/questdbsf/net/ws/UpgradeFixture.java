@@ -3,6 +3,7 @@ package org.questdbsf.net.ws;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.RawServer.PATIENCE_MILLIS;
 
 import java.util.List;
 import org.questdbsf.fixture.RawServer;
@@ -30,7 +31,9 @@ abstract class UpgradeFixture {
       ConnectFailure failure =
           assertThrows(
               ConnectFailure.class,
-              () -> QwpConnection.open(e, settings(e, Credentials.NONE, 3000, durable), events));
+              () ->
+                  QwpConnection.open(
+                      e, settings(e, Credentials.NONE, PATIENCE_MILLIS, durable), events));
       assertEquals(e, failure.endpoint());
       assertTrue(failure.getMessage().contains(e.toString()), failure.getMessage());
       assertEquals(List.of(), events.order, "no event of a connection that never was");

@@ -3,6 +3,7 @@ package org.questdbsf.net.ws;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.RawServer.PATIENCE_MILLIS;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -121,7 +122,7 @@ class UpgradeTest extends UpgradeFixture {
             })) {
       Endpoint e = server.endpoint();
       try (QwpConnection c =
-          QwpConnection.open(e, settings(e, Credentials.NONE, 3000, true), events)) {
+          QwpConnection.open(e, settings(e, Credentials.NONE, PATIENCE_MILLIS, true), events)) {
         assertTrue(c.durableAck());
         assertEquals(Integer.MAX_VALUE, c.maxBatchBytes());
         c.close(0);
@@ -138,7 +139,8 @@ class UpgradeTest extends UpgradeFixture {
               peer.readFrame();
             })) {
       Endpoint e = server.endpoint();
-      QwpConnection c = QwpConnection.open(e, settings(e, Credentials.NONE, 3000, false), events);
+      QwpConnection c =
+          QwpConnection.open(e, settings(e, Credentials.NONE, PATIENCE_MILLIS, false), events);
       assertFalse(c.durableAck());
       assertEquals(0, c.maxBatchBytes());
       assertEquals("", c.role());
