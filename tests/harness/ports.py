@@ -39,3 +39,14 @@ def connect_port_held() -> Iterator[None]:
     with Path(__file__).open("rb") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         yield
+
+
+@contextlib.contextmanager
+def delayed_outage() -> Iterator[str]:
+    """An address that leaves connections waiting until the block ends, and refuses them afterwards.
+
+    A sender gives up only after a failed attempt, so a short outage budget cannot end it within the block.
+    """
+    port = free_port()
+    with socket.create_server(("127.0.0.1", port)):
+        yield f"127.0.0.1:{port}"

@@ -15,7 +15,7 @@ import questdb_sf.sender
 from questdb_sf.errors import DeliveryError, UseError
 from questdb_sf.sender import ErrorEvent, Micros, Sender, _packer, _unclosed
 from questdb_sf.sender._jvm import jvm
-from tests.harness.ports import free_port
+from tests.harness.ports import delayed_outage, free_port
 from tests.harness.relay import Relay
 from tests.harness.sending import DRAIN_SECONDS, open_sender, times
 from tests.harness.server import ServerProcess
@@ -204,8 +204,9 @@ def test_dropped_senders_in_cycles_do_not_pile_up(monkeypatch: pytest.MonkeyPatc
 
 
 def test_the_loss_of_a_dropped_senders_rows_is_logged(caplog: pytest.LogCaptureFixture) -> None:
-    conf = f"ws::addr=127.0.0.1:{free_port()};initial_connect_retry=async;reconnect_max_duration_millis=300;"
-    add(Sender(conf), "never", 1, 2)
+    with delayed_outage() as down:
+        conf = f"ws::addr={down};initial_connect_retry=async;reconnect_max_duration_millis=300;"
+        add(Sender(conf), "never", 1, 2)
     eventually("the warning", lambda: "closed with 2 rows in memory" in caplog.text)
 
 

@@ -13,7 +13,7 @@ from questdb_sf.sender._jvm import jvm
 from questdb_sf.sender._settings import config_of
 from questdb_sf.sender._tables import PartitionBy
 from questdb_sf.spark import SinkOptions
-from tests.harness.ports import free_port
+from tests.harness.ports import delayed_outage, free_port
 from tests.harness.relay import Relay
 from tests.harness.sending import START, ran
 from tests.harness.waiting import PATIENCE_SECONDS
@@ -98,10 +98,12 @@ def test_drain_waits_for_the_acknowledgement(server, table):
 
 
 def test_drain_raises_when_the_sender_gives_up():
-    down = f"127.0.0.1:{free_port()}"
-    sender = Sender(addr=down, initial_connect_retry="async", reconnect_max_duration_millis=1000)
-    with pytest.raises(DeliveryError) as caught, sender:
+    with delayed_outage() as down:
+        sender = Sender(
+            addr=down, initial_connect_retry="async", reconnect_max_duration_millis=1000
+        )
         sender.row("t", columns={"x": 1}, at=Micros(START))
+    with pytest.raises(DeliveryError) as caught, sender:
         sender.drain()
     assert caught.value.code is ErrorCode.OUTAGE_BUDGET_EXHAUSTED
     assert "drain" in [entry.name for entry in caught.traceback]

@@ -21,6 +21,7 @@ import org.questdbsf.config.ConnectString;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fixture.ManualClock;
 import org.questdbsf.fixture.RawServer.Request;
 import org.questdbsf.fixture.Recorder;
 import org.questdbsf.fixture.ScriptServer;
@@ -29,6 +30,7 @@ import org.questdbsf.fixture.ScriptServer.Upgrade;
 import org.questdbsf.fixture.Senders;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.SenderError;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
 import org.questdbsf.status.SenderState;
@@ -233,13 +235,16 @@ class ConnectingTest {
     try (ScriptServer server = new ScriptServer(script)) {
       SenderBuilder builder = Senders.builder(server.address(), "");
       builder.pacer(new ReconnectPacer(ReconnectPacer.MAX_PER_SECOND));
+      long began = System.nanoTime();
       try (Sender sender = builder.build()) {
         Senders.publish(sender, "t", 0, 1);
         assertTrueEventually(() -> server.connections() > 30, "enough to measure");
         Long[] at = server.upgradeNanos.toArray(new Long[0]);
+        // The server may see an attempt late, but sees it before the next one begins.
+        long beforeAttempt = began;
         for (int i = 0; i + 20 < at.length; i++) {
-          // The server's clock sees the connections a little later than they were allowed.
-          assertTrue(at[i + 20] - at[i] > 900_000_000L, "21 connections in a second");
+          assertTrue(at[i + 20] - beforeAttempt >= 1_000_000_000L, "21 connections in a second");
+          beforeAttempt = at[i];
         }
         sender.discard();
       }
@@ -307,18 +312,23 @@ class ConnectingTest {
 
   @Test
   void aServerThatSaysNothingIsPingedAndThenLeft() throws Exception {
-    Recorder silent = new Recorder((session, sequence, n, message) -> {});
+    ManualClock clock = new ManualClock();
+    // A PING is due after a second. The rest of the timeout passes when that PING has arrived.
+    Recorder silent = new Recorder((session, sequence, n, message) -> clock.passMillis(1000));
+    silent.onPing = () -> clock.passMillis(1500);
     silent.pong = false;
     Recorder alive = accepting();
-    try (ScriptServer first = new ScriptServer(silent);
+    try (EngineContext context = clock.newContext();
+        ScriptServer first = new ScriptServer(silent);
         ScriptServer second = new ScriptServer(alive);
         Sender sender =
             Senders.builder(first.address() + "," + second.address(), "ack_timeout_millis=2500;")
+                .context(context)
                 .build()) {
       Senders.publish(sender, "t", 0, 1);
       sender.awaitAcked(0);
       alive.database.assertComplete("t", 1);
-      assertTrue(silent.pings.size() == 1 || silent.pings.size() == 2, silent.pings.toString());
+      assertEquals(1, silent.pings.size());
       assertFalse(silent.all().isEmpty());
     }
   }

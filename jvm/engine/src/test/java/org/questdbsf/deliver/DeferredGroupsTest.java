@@ -66,7 +66,7 @@ class DeferredGroupsTest {
     if (deferred) {
       encoder.array()[5] |= MessageHeader.FLAG_DEFER_COMMIT;
     }
-    ring.append(encoder.array(), 0, encoder.length(), 1000, () -> "");
+    ring.append(encoder.array(), 0, encoder.length(), -1, () -> "");
   }
 
   private void start(ScriptServer server, String keys) throws InterruptedException {
@@ -232,7 +232,7 @@ class DeferredGroupsTest {
     Senders.addRow(block, 7);
     MessageEncoder encoder = new MessageEncoder();
     encoder.encode(block, 0, 1, other, 0, 1);
-    ring.append(encoder.array(), 0, encoder.length(), 1000, () -> "");
+    ring.append(encoder.array(), 0, encoder.length(), -1, () -> "");
     ReplayPlan plan = new ReplayPlan(ring, List.of());
     SymbolEpochs epochs = plan.epochs(false);
     SymbolDictionary read = epochs.current();

@@ -8,7 +8,9 @@ import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -47,11 +49,15 @@ class KnownRefusalsTest {
   /** Refuses so many times, then takes all. */
   private static Recorder refusing(int times, int status, String text) {
     AtomicInteger left = new AtomicInteger(times);
+    return refusingWhile(() -> left.getAndDecrement() > 0, status, text);
+  }
+
+  private static Recorder refusingWhile(BooleanSupplier refuses, int status, String text) {
     Recorder[] self = new Recorder[1];
     self[0] =
         new Recorder(
             (session, sequence, n, message) -> {
-              if (left.getAndDecrement() > 0) {
+              if (refuses.getAsBoolean()) {
                 session.nack(status, sequence, text);
               } else {
                 self[0].accept(session, sequence, message);
@@ -159,13 +165,17 @@ class KnownRefusalsTest {
   @ParameterizedTest
   @EnumSource(ConfigPreset.class)
   void aFullDiskIsWaitedFor(ConfigPreset defaults) throws Exception {
-    Recorder script = refusing(20, 6, FULL);
+    AtomicBoolean stateWasSeen = new AtomicBoolean();
+    AtomicInteger refusals = new AtomicInteger(20);
+    Recorder script =
+        refusingWhile(() -> refusals.getAndDecrement() > 0 || !stateWasSeen.get(), 6, FULL);
     try (ScriptServer server = new ScriptServer(script);
         Sender sender = builder(server, QUICK_POISON, defaults).build()) {
       Senders.publish(sender, "t", 0, 1);
       Senders.publish(sender, "t", 1, 2);
-      assertTrueEventually(() -> sender.state().kind() == SenderState.Kind.REJECTING, "rejecting");
-      assertTrue(sender.state().cause().contains(FULL), sender.state().cause());
+      SenderState rejecting = Senders.awaitState(sender, SenderState.Kind.REJECTING);
+      stateWasSeen.set(true);
+      assertTrue(rejecting.cause().contains(FULL), rejecting.cause());
       sender.awaitAcked(1);
       script.database.assertComplete("t", 2);
       assertEquals(0, sender.counters().framesDropped());

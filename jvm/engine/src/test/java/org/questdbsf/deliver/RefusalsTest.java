@@ -10,6 +10,7 @@ import static org.questdbsf.fixture.Database.assertTrueEventually;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.config.ConfigPreset;
@@ -285,10 +286,11 @@ class RefusalsTest {
   void theSinkWaitsForATableThatTakesNothing() throws Exception {
     Recorder[] holder = new Recorder[1];
     AtomicInteger refusals = new AtomicInteger(40);
+    AtomicBoolean stateWasSeen = new AtomicBoolean();
     Recorder script =
         new Recorder(
             (session, sequence, n, message) -> {
-              if (refusals.getAndDecrement() > 0) {
+              if (refusals.getAndDecrement() > 0 || !stateWasSeen.get()) {
                 session.nack(0x09, sequence, "table is busy");
               } else {
                 holder[0].accept(session, sequence, message);
@@ -301,8 +303,9 @@ class RefusalsTest {
                 .policyDefaults(ConfigPreset.SINK)
                 .build()) {
       publish(sender, 3);
-      assertTrueEventually(() -> sender.state().kind() == SenderState.Kind.REJECTING, "rejecting");
-      assertTrue(sender.state().cause().contains("table is busy"));
+      SenderState rejecting = Senders.awaitState(sender, SenderState.Kind.REJECTING);
+      stateWasSeen.set(true);
+      assertTrue(rejecting.cause().contains("table is busy"));
       sender.awaitAcked(2);
       script.database.assertComplete("t", 3);
       assertEquals(SenderState.Kind.OK, sender.state().kind());

@@ -203,6 +203,7 @@ class LargeRowsTest {
       sender.cancelRow();
       script.upgrades = connection -> Upgrade.accept(CAP, "300000");
       row(sender, 2, 10).atNow();
+      Senders.flushPatiently(sender);
       assertTrue(sender.drain(30_000));
       assertEquals(List.of(0L, 2L), script.database.all("wide"));
     }

@@ -108,7 +108,7 @@ class LifecycleTest {
         Sender sender =
             Senders.open(server, SMALL + "sf_append_deadline_millis=1000;auto_flush=off;")) {
       Senders.writeRow(sender, "t", 0);
-      sender.flush();
+      Senders.flushPatiently(sender);
       assertTrueEventually(() -> script.all().size() == 1, "connected");
       int n = 1;
       SfException thrown = null;
@@ -126,7 +126,7 @@ class LifecycleTest {
       long before = sender.publishedFsn();
       assertTrueEventually(() -> script.all().size() == before + 1, "sent what was published");
       server.run(() -> server.open.forEach(s -> s.ok(s.received() - 1)));
-      sender.flush();
+      Senders.flushPatiently(sender);
       assertEquals(before + 1, sender.publishedFsn(), "the row that waited, once");
       assertTrueEventually(() -> script.all().size() == before + 2, "sent");
       server.run(() -> server.open.forEach(s -> s.ok(s.received() - 1)));

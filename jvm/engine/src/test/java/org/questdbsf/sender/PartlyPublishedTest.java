@@ -322,16 +322,21 @@ class PartlyPublishedTest {
       add(block, 5000, 7000);
       server.run(() -> server.open.forEach(s -> s.ok(s.received() - 1)));
       assertTrueEventually(() -> sender.ackedFsn() >= published, "space");
-      assertThrows(SfException.class, () -> sender.publish(block));
+      overfill(sender, block);
       assertTrueEventually(() -> silent.all().contains(5000L), "from its first row on");
     }
   }
 
-  /** Publishes more than the ring holds. */
-  private static void overfill(Sender sender, TableBlock block) {
-    SfException thrown = assertThrows(SfException.class, () -> sender.publish(block));
-    assertEquals(ErrorCode.BACKPRESSURE_TIMEOUT, thrown.code());
-    assertTrue(sender.publishedFsn() > 0, "some frames were published");
+  /** Publishes more than the ring holds. Tries again if no segment was ready by the deadline. */
+  private static void overfill(Sender sender, TableBlock block) throws InterruptedException {
+    long firstFsn = sender.publishedFsn() + 1;
+    assertTrueEventually(
+        () -> {
+          SfException thrown = assertThrows(SfException.class, () -> sender.publish(block));
+          assertEquals(ErrorCode.BACKPRESSURE_TIMEOUT, thrown.code());
+          return sender.publishedFsn() > firstFsn;
+        },
+        "some frames were published");
   }
 
   private static void add(TableBlock block, long from, long to) {

@@ -30,6 +30,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.Database;
 import org.questdbsf.fixture.FaultyDiskIo;
+import org.questdbsf.fixture.Recorder;
 import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.Senders;
 import org.questdbsf.fixture.SlotFiles;
@@ -89,9 +90,13 @@ class SlotFormatsTest {
     return "symbol-" + (n % 2 == 0 ? n : n / 8 * 2);
   }
 
+  private static void writeRow(Sender sender, long n) throws InterruptedException {
+    sender.table("t").symbol("own", symbol(n)).longColumn(Database.NUMBER, n).atNow();
+  }
+
   private static long write(Sender sender, long from, long to) throws InterruptedException {
     for (long n = from; n < to; n++) {
-      sender.table("t").symbol("own", symbol(n)).longColumn(Database.NUMBER, n).atNow();
+      writeRow(sender, n);
       if (n % 10 == 9) {
         sender.flush();
       }
@@ -301,8 +306,17 @@ class SlotFormatsTest {
   @Test
   void aSlotOfFormatOneWaitsRatherThanRedefineItsSymbols() throws Exception {
     String keys = "sf_format=1;sf_max_segment_bytes=4k;sf_append_deadline_millis=50;";
-    try (Sender sender = builder(NOBODY, keys).build()) {
-      SfException e = assertThrows(SfException.class, () -> write(sender, 0, 2_000));
+    Recorder away = Recorder.accepting();
+    away.upgrades = connection -> ScriptServer.Upgrade.refuse(503);
+    try (ScriptServer server = new ScriptServer(away);
+        Sender sender = builder(server.address(), keys).build()) {
+      for (long n = 0; n < 600; n++) {
+        writeRow(sender, n);
+        if (n % 10 == 9) {
+          Senders.flushPatiently(sender);
+        }
+      }
+      SfException e = assertThrows(SfException.class, () -> write(sender, 600, 2_000));
       assertEquals(ErrorCode.BACKPRESSURE_TIMEOUT, e.code());
       sender.discard();
     }

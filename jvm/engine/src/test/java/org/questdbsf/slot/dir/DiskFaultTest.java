@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.Database.assertTrueEventually;
 import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.io.IOException;
@@ -310,6 +311,7 @@ class DiskFaultTest {
       FaultyDiskIo io = new FaultyDiskIo();
       io.full(true);
       try (Slot slot = fix.open("s", io)) {
+        assertTrueEventually(slot.ring()::lacksDiskSpace, "the keeper has found no space");
         SfException e =
             assertThrows(
                 SfException.class,
@@ -335,6 +337,7 @@ class DiskFaultTest {
               fix.budget.open(SlotFixture.SEGMENT),
               fix.keeper,
               DiskIo.PRODUCTION)) {
+        assertTrueEventually(slot.ring()::lacksDiskSpace, "the keeper has found no space");
         SfException e =
             assertThrows(
                 SfException.class, () -> slot.ring().append(new byte[9], 0, 9, 200, () -> ""));

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.Database.assertTrueEventually;
 
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
@@ -75,11 +76,19 @@ class MemoryRingTest {
       for (int i = 0; i < 4; i++) {
         ring.append(frame, 0, frame.length, -1, () -> "");
       }
-      SfException e =
-          assertThrows(
-              SfException.class, () -> ring.append(frame, 0, frame.length, 50, () -> "DETAIL"));
-      assertEquals(ErrorCode.BACKPRESSURE_TIMEOUT, e.code());
-      assertTrue(e.getMessage().contains("8192") && e.getMessage().contains("DETAIL"), e::toString);
+      // A wait counts as a stall only once the keeper has found the budget used up.
+      assertTrueEventually(
+          () -> {
+            SfException e =
+                assertThrows(
+                    SfException.class,
+                    () -> ring.append(frame, 0, frame.length, 50, () -> "DETAIL"));
+            assertEquals(ErrorCode.BACKPRESSURE_TIMEOUT, e.code());
+            assertTrue(e.getMessage().contains("DETAIL"), e::toString);
+            assertTrue(e.getMessage().contains("8192"), e::toString);
+            return ring.backpressureStalls() > 0;
+          },
+          "a stall");
       assertEquals(1, ring.backpressureStalls());
       ring.acknowledge(1);
       assertEquals(4, ring.append(frame, 0, frame.length, 20_000, () -> ""));
