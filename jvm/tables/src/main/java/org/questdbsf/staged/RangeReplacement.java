@@ -173,12 +173,11 @@ final class RangeReplacement {
     if (!targetMayLackRows()) {
       return e;
     }
-    // The errors of checkBeforeDrop() say that the table is unchanged. On a retry that may be
-    // false, since the first drop may have run, so that statement is removed.
-    String reason = target.reasonOf(e);
-    boolean saidUnchanged = !reason.equals(e.detail());
-    Throwable cause = saidUnchanged ? e.getCause() : e;
-    return new SfException(e.code(), failureMessage(reason, hasBackup), cause);
+    if (e instanceof AbortedWrite aborted) {
+      // This error calls the table unchanged, but an earlier try to drop may have run.
+      return new SfException(e.code(), failureMessage(aborted.reason(), hasBackup), e.getCause());
+    }
+    return new SfException(e.code(), failureMessage(e.detail(), hasBackup), e);
   }
 
   /** Whether the replacement may have begun, so that the target may lack rows. */

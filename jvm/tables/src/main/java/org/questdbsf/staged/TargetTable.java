@@ -29,8 +29,6 @@ final class TargetTable {
    */
   private static final Pattern INCIDENTAL = Pattern.compile("^[^(]*| CAPACITY [0-9]+");
 
-  private static final String RUN_AGAIN = ". Run the write again.";
-
   static final String ALTERED = "it was altered, dropped or recreated meanwhile";
 
   private final StagingSql db;
@@ -49,9 +47,8 @@ final class TargetTable {
   static TargetTable existing(StagingSql db, String given) throws SqlFailure, InterruptedException {
     String name = db.require(given).name();
     // The temporary table is made by CREATE TABLE (LIKE ...), which does not see an ALTER that is
-    // still in the write-ahead log. Waiting for the log needs only the name.
-    TargetTable nameOnly = new TargetTable(db, name, /* table= */ null);
-    nameOnly.requireApplied();
+    // still in the write-ahead log.
+    requireApplied(db, name);
     return db.repeatIfServerCrashed(
         Sql.identifier(name), () -> new TargetTable(db, name, db.require(name)));
   }
@@ -116,7 +113,7 @@ final class TargetTable {
    * log.
    */
   void requireSameDefinition() throws SqlFailure, InterruptedException {
-    requireApplied();
+    requireApplied(db, name);
     boolean altered =
         db.repeatIfServerCrashed(Sql.identifier(name), () -> isAltered(db.find(name).orElse(null)));
     if (altered) {
@@ -142,7 +139,7 @@ final class TargetTable {
     String suspended = "SELECT 1 FROM wal_tables() WHERE suspended AND name = " + literal(name);
     if (!db.rows(suspended).isEmpty()) {
       throw abortedWrite(
-          ErrorCode.TABLE_SUSPENDED, "it is suspended, so first run " + resume(), null);
+          ErrorCode.TABLE_SUSPENDED, "it is suspended, so first run " + resumeSql(name), null);
     }
   }
 
@@ -150,16 +147,18 @@ final class TargetTable {
    * Waits until the table's log is applied. It may hold an ALTER that was acknowledged, and that no
    * query shows yet.
    */
-  private void requireApplied() throws SqlFailure, InterruptedException {
+  private static void requireApplied(StagingSql db, String name)
+      throws SqlFailure, InterruptedException {
     if (!db.awaitApplied(name)) {
-      throw abortedWrite(
+      String reason =
           "the server does not apply its write-ahead log, which may hold an ALTER TABLE. If it is"
               + " suspended, run "
-              + resume());
+              + resumeSql(name);
+      throw AbortedWrite.unchanged(ErrorCode.TABLE_MISMATCH, name, reason, /* cause= */ null);
     }
   }
 
-  private String resume() {
+  private static String resumeSql(String name) {
     return statement("ALTER TABLE %s RESUME WAL", name);
   }
 
@@ -175,20 +174,9 @@ final class TargetTable {
   }
 
   SfException abortedWrite(ErrorCode code, String why, Throwable cause) {
-    return new SfException(code, unchangedPrefix() + why + RUN_AGAIN, cause);
-  }
-
-  /** The {@code why} of an error from {@link #abortedWrite}; the whole text of any other. */
-  String reasonOf(SfException error) {
-    String text = error.detail();
-    if (text.startsWith(unchangedPrefix()) && text.endsWith(RUN_AGAIN)) {
-      return text.substring(unchangedPrefix().length(), text.length() - RUN_AGAIN.length());
+    if (table == null) {
+      return AbortedWrite.notCreated(code, name, why, cause);
     }
-    return text;
-  }
-
-  private String unchangedPrefix() {
-    String outcome = table == null ? "was not created" : "was not changed and keeps its rows";
-    return "table '%s' %s: ".formatted(name, outcome);
+    return AbortedWrite.unchanged(code, name, why, cause);
   }
 }

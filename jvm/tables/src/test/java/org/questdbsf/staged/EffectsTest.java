@@ -58,6 +58,14 @@ class EffectsTest extends WithDays {
   }
 
   @Test
+  void aTableWhoseLogIsNotAppliedIsCalledUnchanged() {
+    create("");
+    String stuck = "(SELECT name, true suspended, sequencerTxn, 0L writerTxn FROM wal_tables())";
+    gateway.restate = query -> query.replace("wal_tables()", stuck);
+    assertRefused("keeps its rows: the server does not apply", () -> replaceThird("b"));
+  }
+
+  @Test
   void aRefusalAfterTheRemovalKeepsTheNewRows() {
     create("");
     SqlGateway.Answer refusal = SqlGateway.Answer.error(400, "unknown function name: now()");

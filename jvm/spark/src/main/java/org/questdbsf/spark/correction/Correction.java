@@ -12,7 +12,7 @@ import org.questdbsf.config.ConnectKey;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
-import org.questdbsf.net.PortProbe;
+import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.spark.driver.StartCheck;
 import org.questdbsf.spark.options.ForeignAddress;
 import org.questdbsf.spark.options.OptionDraft;
@@ -53,7 +53,10 @@ public final class Correction {
 
   /** Whether other options could cure an error. */
   public static boolean suits(SfException error) {
-    return OF_STATEMENTS.contains(error.code()) || error.detail().contains(PortProbe.ADVICE);
+    boolean isWrongPort =
+        error.getCause() instanceof ConnectFailure failure
+            && failure.kind() == ConnectFailure.Kind.WRONG_PORT;
+    return OF_STATEMENTS.contains(error.code()) || isWrongPort;
   }
 
   /** Whether a condition names a column. Only Spark's plan can show whether it is a range. */

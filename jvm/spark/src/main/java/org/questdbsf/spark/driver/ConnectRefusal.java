@@ -43,7 +43,13 @@ final class ConnectRefusal {
     }
     boolean waitMayHelp = !round.only(Kind.WRONG_PORT);
     String message = waitMayHelp ? withAdvice(round.describe()) : round.describe() + ".";
-    return new SfException(ErrorCode.CONNECT_FAILED, message, first);
+    // A wrong port as the cause makes the error show a corrected statement.
+    ConnectFailure cause =
+        round.failures().stream()
+            .filter(e -> e.kind() == Kind.WRONG_PORT)
+            .findFirst()
+            .orElse(first);
+    return new SfException(ErrorCode.CONNECT_FAILED, message, cause);
   }
 
   private static String withAdvice(String fault) {
