@@ -34,7 +34,7 @@ import org.slf4j.Logger;
  * <p>An instance serves one call of {@link #run}.
  */
 final class OverwriteCommit {
-  // The steps of a write log under its name.
+  // All steps of a staged write share one logger.
   private static final Logger LOG = EscapingLogger.of(StagedWrite.class);
 
   private final CommitContext context;
@@ -81,21 +81,35 @@ final class OverwriteCommit {
    */
   TimeRanges run(Replaced replaced, FreshIds freshIds, boolean isLikeTarget)
       throws SqlFailure, InterruptedException {
+    if (rows.count() > 0 && replaced instanceof Replaced.Touched touched) {
+      return replaceDaysWithNewRows(touched, freshIds, isLikeTarget);
+    }
     TimeRanges times = TimeRanges.none();
-    // These two are set only for a dynamic overwrite, which replaces the days with new rows.
-    DynamicMode dynamic = null;
-    ZoneId dayZone = null;
     if (replaced instanceof Replaced.All) {
       times = TimeRanges.all();
     } else if (replaced instanceof Replaced.Times given) {
       times = given.ranges();
       staging.checks(rows).requireWithin(times);
-    } else if (rows.count() > 0 && replaced instanceof Replaced.Touched touched) {
-      dynamic = new DynamicMode(db, target.table(), touched);
-      dayZone = touched.zone();
-      times = dynamic.times(rows.stagingFromClause(target.table(), staging.span()));
     }
+    carryOut(lockAndPlan(times, freshIds, isLikeTarget), /* dayZone= */ null);
+    return times;
+  }
+
+  /** Spark's dynamic partition overwrite. */
+  private TimeRanges replaceDaysWithNewRows(
+      Replaced.Touched touched, FreshIds freshIds, boolean isLikeTarget)
+      throws SqlFailure, InterruptedException {
+    DynamicMode dynamic = new DynamicMode(db, target.table(), touched);
+    TimeRanges times = dynamic.times(rows.stagingFromClause(target.table(), staging.span()));
     Decision decision = lockAndPlan(times, freshIds, isLikeTarget);
+    carryOut(decision, touched.zone());
+    long removedRows = decision.locked() == null ? 0 : decision.locked().oldRowCount();
+    warnOfColumn(dynamic, times, removedRows);
+    return times;
+  }
+
+  /** Runs the plan. Only a dynamic overwrite has a {@code dayZone}, which its errors name. */
+  private void carryOut(Decision decision, ZoneId dayZone) throws SqlFailure, InterruptedException {
     plan = decision.plan();
     LockedTimes locked = decision.locked();
     switch (plan) {
@@ -109,11 +123,6 @@ final class OverwriteCommit {
       case SWAP -> swap(locked.claim());
       default -> {} // NOTHING; the plans of a creation or an append do not get here
     }
-    if (dynamic != null) {
-      long removedRows = locked == null ? 0 : locked.oldRowCount();
-      warnOfColumn(dynamic, times, removedRows);
-    }
-    return times;
   }
 
   /** Locks the ranges first, so that no other staged write changes what the plan is chosen from. */

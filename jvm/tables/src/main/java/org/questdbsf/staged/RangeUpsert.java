@@ -53,37 +53,51 @@ final class RangeUpsert {
   /**
    * Returns an upsert that would replace every old row, if there is one. Changes nothing.
    *
-   * <p>Tasks may replace a null key by a generated id, which matches no old row. The caller then
-   * normally drops the partitions instead. If those also hold rows outside the ranges, the upsert
-   * is tried with the nulls restored, provided that this merges no new rows.
-   *
    * @param generatedIds recognizes the generated ids; null if there are none
    */
   static Optional<RangeUpsert> ifPossible(
       CommitContext context, LockedTimes locked, Staging staging, FreshIds generatedIds)
       throws SqlFailure, InterruptedException {
     TargetTable target = context.target();
-    Claim claim = locked.claim();
-    long oldRowCount = locked.oldRowCount();
-    if (oldRowCount == 0 || !target.supportsUpsert()) {
+    if (locked.oldRowCount() == 0 || !target.supportsUpsert()) {
       return Optional.empty();
     }
-    TimeRanges times = claim.times();
-    KeyCover cover = new KeyCover(context.db(), target.table(), staging.asFilled(), claim.rows());
-    UnaryOperator<String> columnSql = NewRows::columnSql;
-    boolean covers = cover.coversOldKeys(times, oldRowCount, columnSql);
-    boolean needsNullsBack =
-        !covers && generatedIds != null && target.partitions().wouldRemoveOtherRows(times);
-    if (needsNullsBack) {
-      columnSql = generatedIds::sqlRestoringNulls;
-      covers =
-          cover.coversOldKeys(times, oldRowCount, columnSql) && cover.keepsApart(times, columnSql);
+    KeyCover cover =
+        new KeyCover(context.db(), target.table(), staging.asFilled(), locked.claim().rows());
+    Optional<UnaryOperator<String>> columnSql =
+        sqlMatchingOldKeys(cover, target, locked, generatedIds);
+    if (columnSql.isEmpty()) {
+      return Optional.empty();
     }
     // The server would silently discard rows that are upserted into read-only partitions.
-    if (!covers || target.partitions().readOnly().overlaps(staging.span())) {
+    if (target.partitions().readOnly().overlaps(staging.span())) {
       return Optional.empty();
     }
-    return Optional.of(new RangeUpsert(context, locked, staging, columnSql));
+    return Optional.of(new RangeUpsert(context, locked, staging, columnSql.get()));
+  }
+
+  /** Finds a way to select the staged columns in which every old key has a new row. */
+  private static Optional<UnaryOperator<String>> sqlMatchingOldKeys(
+      KeyCover cover, TargetTable target, LockedTimes locked, FreshIds generatedIds)
+      throws SqlFailure, InterruptedException {
+    TimeRanges times = locked.claim().times();
+    UnaryOperator<String> asStaged = NewRows::columnSql;
+    if (cover.coversOldKeys(times, locked.oldRowCount(), asStaged)) {
+      return Optional.of(asStaged);
+    }
+    // Tasks fill null keys with generated ids, which match no old row. Putting the nulls back is
+    // the last resort, for partitions that cannot be dropped because they have other rows too.
+    boolean needsNullsBack =
+        generatedIds != null && target.partitions().wouldRemoveOtherRows(times);
+    if (!needsNullsBack) {
+      return Optional.empty();
+    }
+    UnaryOperator<String> withNulls = generatedIds::sqlRestoringNulls;
+    if (!cover.coversOldKeys(times, locked.oldRowCount(), withNulls)) {
+      return Optional.empty();
+    }
+    boolean newKeysStayDistinct = cover.keepsApart(times, withNulls);
+    return newKeysStayDistinct ? Optional.of(withNulls) : Optional.empty();
   }
 
   /** Replaces the rows by their keys. A failure leaves the old rows or the new ones. */

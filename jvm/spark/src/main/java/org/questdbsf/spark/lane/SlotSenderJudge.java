@@ -80,33 +80,38 @@ final class SlotSenderJudge {
    */
   ClosedSlots.Sender judgeAndAlertAdopters(SlotInfo slot) {
     boolean needsOperator = slot.failed();
-    boolean adopts = !needsOperator && adopters.sends(slot);
-    if (!adopts && !slot.locked()) {
-      return ClosedSlots.Sender.NOBODY;
+    boolean isAdoptedHere = !needsOperator && adopters.sends(slot);
+    if (isAdoptedHere) {
+      alertAdoptersOnce(slot);
+      return judgeAdopted(slot);
     }
-    boolean lockedByOthers = !adopts && slot.locked();
-    if (lockedByOthers && canAskDriver.getAsBoolean()) {
-      return heldByExecutor.test(slot)
-          ? ClosedSlots.Sender.REPORTED
-          : ClosedSlots.Sender.UNREPORTED;
+    if (slot.locked()) {
+      return judgeLockedElsewhere(slot);
     }
-    alertAdoptersOnce(slot);
-    return senderJudgedLocally(slot, adopts);
+    return ClosedSlots.Sender.NOBODY;
   }
 
-  /** Judges without the driver: this process adopts the slot, or the driver cannot be asked. */
-  private ClosedSlots.Sender senderJudgedLocally(SlotInfo slot, boolean adopts) {
-    boolean hasStoredError =
+  private ClosedSlots.Sender judgeLockedElsewhere(SlotInfo slot) {
+    if (!canAskDriver.getAsBoolean()) {
+      return ClosedSlots.Sender.UNKNOWN;
+    }
+    if (heldByExecutor.test(slot)) {
+      return ClosedSlots.Sender.REPORTED;
+    }
+    return ClosedSlots.Sender.UNREPORTED;
+  }
+
+  private ClosedSlots.Sender judgeAdopted(SlotInfo slot) {
+    boolean haltedOnError =
         !slot.locked() && SlotDirectory.hasError(slot.directory(), engine.disk());
-    if (hasStoredError && adopters.backsOff(slot)) {
-      // Later rows would stop waiting before the adopter retries, so do not delay them.
+    if (haltedOnError && adopters.backsOff(slot)) {
+      // The adopters' pause outlasts the patience of later rows, so waiting would be in vain.
       return ClosedSlots.Sender.NOBODY;
     }
-    boolean halted = hasStoredError || adopters.awaitsRetry(slot);
-    if (adopts && !halted) {
-      return ClosedSlots.Sender.THIS_PROCESS;
+    if (haltedOnError || adopters.awaitsRetry(slot)) {
+      return ClosedSlots.Sender.UNKNOWN; // a retry may still send the slot
     }
-    return ClosedSlots.Sender.UNKNOWN; // the lock's holder or a retry may still send the slot
+    return ClosedSlots.Sender.THIS_PROCESS;
   }
 
   /** Makes the adopters scan once for each free slot. */

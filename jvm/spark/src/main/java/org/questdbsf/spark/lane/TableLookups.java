@@ -85,19 +85,19 @@ final class TableLookups {
    */
   @Nullable
   TableState cachedOrFetch(String table, LaneSettings settings) throws InterruptedException {
-    boolean driverPlanSuffices = driverSettledAllTypes(settings);
-    TableState known = check.known().get(table);
-    if (known == null) {
-      return driverPlanSuffices
-          ? null
-          : fetch(table, settings, /* bypassCache= */ false, runHasOldRows);
+    TableState cached = check.known().get(table);
+    if (needsFetch(cached, settings)) {
+      return fetch(table, settings, /* bypassCache= */ false, runHasOldRows);
+    }
+    return cached;
+  }
+
+  private static boolean needsFetch(@Nullable TableState cached, LaneSettings settings) {
+    if (cached == null) {
+      return !driverSettledAllTypes(settings);
     }
     // Recorded types are the Spark types from which the table's columns were created.
-    boolean lacksRecordedTypes =
-        known.recorded() == null && settings.options().on(SfOption.RECORD_TYPES);
-    return lacksRecordedTypes
-        ? fetch(table, settings, /* bypassCache= */ false, runHasOldRows)
-        : known;
+    return cached.recorded() == null && settings.options().on(SfOption.RECORD_TYPES);
   }
 
   private static boolean driverSettledAllTypes(LaneSettings settings) {
@@ -135,7 +135,7 @@ final class TableLookups {
    * <ul>
    *   <li>A task that stores its rows on disk tries briefly, and gets null without an answer.
    *   <li>Any other task retries, while the send loop looks for a server and reports the outage. It
-   *       gets null only if the server refuses the statement, or from {@link #askServer}.
+   *       gets null only if the server refuses the statement, or allows this login no SQL.
    * </ul>
    */
   @Nullable
@@ -150,7 +150,7 @@ final class TableLookups {
           return askServer(table, settings, bypassCache, withPartitions, patient);
         } catch (SqlFailure e) {
           if (e.isStatementError()) {
-            return null; // the send loop refuses a table that cannot be read
+            return null; // the send loop will meet the same refusal, and report it
           }
           beginWait(table, e);
           awaitConnection(table, budget, wait, e);

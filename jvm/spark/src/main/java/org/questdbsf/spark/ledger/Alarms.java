@@ -44,7 +44,7 @@ final class Alarms {
     for (Alarm alarm : stored) {
       if (!dismissed.contains(alarm)) {
         standing.add(alarm);
-        warnings.accept(alarm.warning(files.shown(alarm.fileName())));
+        warn(alarm);
       }
     }
     return dismissed;
@@ -56,15 +56,29 @@ final class Alarms {
     if (isNew) {
       standing.add(alarm);
       unwritten.add(alarm);
-      try {
-        syncFiles();
-      } catch (IOException e) {
-        unwritten.add(alarm); // takeDismissed() tries again, and reports the failure
-      }
-      warnings.accept(alarm.warning(files.shown(alarm.fileName())));
+      trySyncFiles();
+      warn(alarm);
     }
   }
 
+  private void warn(Alarm alarm) {
+    warnings.accept(alarm.warning(pathOf(alarm)));
+  }
+
+  /** Where the user finds an alarm's file. */
+  private String pathOf(Alarm alarm) {
+    return files.shown(alarm.fileName());
+  }
+
+  private void trySyncFiles() {
+    try {
+      syncFiles();
+    } catch (IOException e) {
+      // The work stays queued. takeDismissed() tries again, and reports the failure.
+    }
+  }
+
+  /** Deletes the files of withdrawn alarms, and writes the files of new alarms. */
   private void syncFiles() throws IOException {
     for (Alarm alarm : List.copyOf(withdrawn)) {
       files.delete(alarm.fileName());
@@ -94,10 +108,10 @@ final class Alarms {
     return dismissed;
   }
 
-  /** Ends any alarm that these slots (directories of unsent rows) are out of reach. */
-  void withdrawOrphanedAlarm(UnfoundSlots found) {
+  /** Ends any alarm about these slots (directories of unsent rows), which have now turned up. */
+  void withdrawFor(UnfoundSlots slots) {
     for (Alarm alarm : List.copyOf(standing)) {
-      if (alarm.isAbout(found)) {
+      if (alarm.isAbout(slots)) {
         standing.remove(alarm);
         unwritten.remove(alarm);
         withdrawn.add(alarm);
@@ -117,7 +131,7 @@ final class Alarms {
   Verdict verdict() {
     return standing.stream()
         .sorted(Comparator.comparingLong(alarm -> alarm.from().batch()))
-        .map(alarm -> alarm.verdict(files.shown(alarm.fileName())))
-        .reduce(Verdict.OK, Verdict::or);
+        .map(alarm -> alarm.verdict(pathOf(alarm)))
+        .reduce(Verdict.OK, Verdict::or); // keeps the worse verdict, or the first of two equals
   }
 }

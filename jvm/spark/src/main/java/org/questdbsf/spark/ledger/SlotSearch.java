@@ -88,7 +88,7 @@ final class SlotSearch {
       UnfoundSlots rest = group.withoutSlotsCoveredBy(listing);
       unfound.remove(group);
       if (rest.slots().isEmpty()) {
-        alarms.withdrawOrphanedAlarm(group);
+        alarms.withdrawFor(group);
       } else {
         unfound.add(rest);
       }

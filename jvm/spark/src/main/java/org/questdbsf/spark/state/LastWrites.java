@@ -10,32 +10,35 @@ import org.questdbsf.spark.report.Verdict;
  * catch an error, so the stream goes on although a table gets no rows.
  */
 final class LastWrites {
-  /** How a write has ended. A later write has a higher number in {@code write}. */
-  private record Outcome(long write, long batch, Verdict failure) {}
-
   /**
-   * By {@link WriteSpec#tableKey}. An outcome is forgotten when a write ends two micro-batches
-   * later.
+   * How a write has ended.
+   *
+   * @param writeNumber higher for a write that began later
+   * @param result OK, or the write's failure
    */
+  private record Outcome(long writeNumber, long batch, Verdict result) {}
+
+  /** By the server's address and the table's name. Covers the two latest micro-batches. */
   private final Map<List<String>, Outcome> byTable = new LinkedHashMap<>();
 
   /**
    * Records how a write has ended. The write that began last wins, because a failure may be
    * reported after its successful retry.
-   *
-   * @param failure OK for a success
    */
-  void ended(WriteSpec write, long batch, Verdict failure) {
+  void ended(WriteSpec write, long batch, Verdict result) {
+    // A table that the function no longer writes must not keep the stream unhealthy.
     byTable.values().removeIf(old -> old.batch < batch - 1);
-    byTable.merge(
-        write.tableKey(),
-        new Outcome(write.run().number(), batch, failure),
-        (known, next) -> next.write < known.write ? known : next);
+    long writeNumber = write.run().number();
+    Outcome known = byTable.get(write.tableKey());
+    boolean isSuperseded = known != null && known.writeNumber > writeNumber;
+    if (!isSuperseded) {
+      byTable.put(write.tableKey(), new Outcome(writeNumber, batch, result));
+    }
   }
 
-  /** The first failure in the micro-batches before {@code batch}; OK if there is none. */
+  /** The worst failure in the micro-batches before {@code batch}; OK if there is none. */
   Verdict failureBefore(long batch) {
     return QueryHealth.worst(
-        byTable.values().stream().filter(last -> last.batch < batch).map(Outcome::failure));
+        byTable.values().stream().filter(last -> last.batch < batch).map(Outcome::result));
   }
 }

@@ -33,12 +33,16 @@ public final class WriteState {
   /** An executor's cumulative counters, as of the snapshot with this number. */
   private record Series(MetricValues counters, long number) {}
 
-  /** The query that made the write. After a restart, it differs from {@code destination.query}. */
+  /** The query that made the write. */
   final QueryState query;
 
-  /** Where the rows go, with the health of the connections. */
+  /**
+   * Where the rows go, with the health of the connections. A restarted query takes the destination
+   * over, and is then its {@code query}.
+   */
   final Destination destination;
 
+  /** The write's totals over all executors. */
   final MetricValues counters = new MetricValues();
 
   /** Each executor's series by their ids, which grow. The runs of a sink share this map. */
@@ -53,12 +57,13 @@ public final class WriteState {
   /** False until the table and settings are checked, which a stream does at its first input. */
   boolean passedChecks;
 
+  /** Why the write has failed; OK until then. */
   Verdict failure = Verdict.OK;
 
   /**
-   * Null unless the write has a twin. A twin is a hidden second record of a write that a {@code
-   * foreachBatch} makes on another thread. It lets the session's {@code await_visible} wait for
-   * that write as for any batch write.
+   * A second record of this write, or null. Only a write that a {@code foreachBatch} makes on
+   * another thread has two: this record belongs to the stream, and the twin to the Spark session.
+   * Both the stream and the session can then wait for the rows.
    */
   @Nullable WriteState twin;
 
@@ -106,9 +111,9 @@ public final class WriteState {
   MetricValues advanceCounters(Snapshot snapshot) {
     var known = series.computeIfAbsent(snapshot.executor(), key -> new TreeMap<>());
     Series last = known.get(snapshot.series());
-    boolean evicted = known.size() == MAX_SERIES && snapshot.series() < known.firstKey();
+    boolean seriesIsForgotten = known.size() == MAX_SERIES && snapshot.series() < known.firstKey();
     boolean outdated = last != null && snapshot.number() <= last.number;
-    if (evicted || outdated) {
+    if (seriesIsForgotten || outdated) {
       return new MetricValues();
     }
     MetricValues current = snapshot.metrics().counters();
@@ -122,8 +127,11 @@ public final class WriteState {
     // This is the first snapshot of its series. If it is of another run, its counts so far are not
     // this write's, and only later increases count.
     boolean isOfThisRun = snapshot.run().equals(spec.run());
+    if (!isOfThisRun) {
+      return new MetricValues();
+    }
     MetricValues zero = new MetricValues();
-    return isOfThisRun ? current.since(zero) : zero;
+    return current.since(zero);
   }
 
   void forgetExecutor(String executorId) {
@@ -133,7 +141,7 @@ public final class WriteState {
   /** Whether the newest report of some executor has this write's id. */
   boolean isReportedOn() {
     return destination.group.reports.values().stream()
-        .map(last -> last.snapshot().run().queryId())
+        .map(last -> last.snapshot().run().queryId()) // Spark calls a write's id queryId
         .anyMatch(writeId -> writeId.equals(id()));
   }
 }
