@@ -42,7 +42,8 @@ import org.slf4j.Logger;
  *
  * <p>"Times" are ranges of the designated timestamp. A write locks its times, and shows by a
  * heartbeat that it is alive. If it dies, the next write finishes its work. A swap commits by
- * renaming the staging table to replace the target.
+ * renaming the staging table to replace the target. A rival is another writer that creates the
+ * table before this write can.
  *
  * <p>Steps throw {@link SfException}, whose message says where the rows are. Blocking and
  * interruptible; one thread at a time.
@@ -59,27 +60,25 @@ public final class StagedWrite {
   private final List<String> notes = new ArrayList<>();
   private Consumer<String> warnings = text -> LOG.warn("{}", text);
 
-  // The request. It changes if a dynamic overwrite finds no time column, or if a creation finds
-  // that another writer, a rival, has created the table first. The kinds of Replaced are:
-  // None = append, All = overwrite, Times = given ranges, Touched = days that get new rows.
-  private Replaced replaced;
+  // The request, which setReplaced() and defineTable() may revise.
+  private Replaced replaced; // which old rows go; None for an append
   private Plan.Aim aim; // follows from `replaced`, unless the write defines the table
   private TableCreation.IfNameTaken ifTableExists; // null unless the write is a creation
 
   // Set by prepare().
   private StagingSql db;
   private Leftovers otherWrites;
-  private boolean refused; // some host has answered with an error
+  private boolean anyHostRefused;
 
   // Set by useTarget(): in prepare(), and again for a rival's table.
-  private StagingTables names; // starts with the user's spelling, and then gets the server's
-  private CommitContext context;
+  private StagingTables names; // until then, the target's name is in the user's spelling
+  private CommitContext context; // holds the target and the lock
 
   // Set before the tasks run.
   private Staging staging; // null until defineTable() or open()
-  private boolean isLikeTarget; // an overwrite's staging table has the target's definition
+  private boolean isSwapCandidate; // all rows go, and both tables have the same definition
   private Numbering numbering = Numbering.NONE;
-  private boolean serverTime; // the rows get their timestamps from the server
+  private boolean timedByServer; // the rows get their timestamps from the server
   private FreshIds freshIds; // null unless the tasks generate UUIDs for null keys
 
   // How far the write has come, for close().
@@ -176,7 +175,7 @@ public final class StagedWrite {
     try {
       Retry.within(timeoutMillis).first(sql.server(), hosts, this::prepareOn);
     } catch (ConnectFailure e) {
-      throw stagingError(refused, e.getMessage());
+      throw stagingError(anyHostRefused, e.getMessage());
     }
   }
 
@@ -193,16 +192,24 @@ public final class StagedWrite {
       // The result is ignored: live writes are checked when the lock is taken.
       otherWrites.recoverAndListLiveClaims();
       useTarget(isCreation() ? TargetTable.absent(db, table()) : TargetTable.existing(db, table()));
-      // A dynamic overwrite (Touched) replaces the days that get new rows. A table without a
-      // visible time column has no days, so all its rows are replaced.
-      if (replaced instanceof Replaced.Touched && DynamicMode.isTimeless(target().table())) {
-        setReplaced(new Replaced.All());
-      }
-      checkEarly();
+      replaceAllIfTableHasNoDays();
+      requireOtherRowsSurvive();
       return host;
     } catch (SqlFailure e) {
-      refused |= wasAnswered(e);
+      anyHostRefused |= wasAnswered(e);
       throw e.on(host);
+    }
+  }
+
+  /** Whether the write replaces the days (or shorter partitions) that get new rows. */
+  private boolean isDynamicOverwrite() {
+    return replaced instanceof Replaced.Touched;
+  }
+
+  /** A table without a visible time column has no days for a dynamic overwrite to choose from. */
+  private void replaceAllIfTableHasNoDays() {
+    if (isDynamicOverwrite() && DynamicMode.isTimeless(target().table())) {
+      setReplaced(new Replaced.All());
     }
   }
 
@@ -231,7 +238,7 @@ public final class StagedWrite {
   }
 
   /** Refuses, before any task runs, a write that would destroy rows which it does not replace. */
-  private void checkEarly() throws SqlFailure, InterruptedException {
+  private void requireOtherRowsSurvive() throws SqlFailure, InterruptedException {
     if (replaced instanceof Replaced.Times times && !target().supportsUpsert()) {
       // Without an upsert, whole partitions are dropped.
       target().partitions().requireRemovable(times.ranges());
@@ -284,25 +291,23 @@ public final class StagedWrite {
     if (!isCreation()) {
       aim = Plan.Aim.REDEFINE;
     }
-    createStaging(statement);
+    createStagingOnce(statement);
   }
 
-  private void createStaging(String statement) throws InterruptedException {
-    if (staging == null) {
-      cleanupPolicy.set(CleanupPolicy.Kind.DROP_TEMPORARY_TABLES);
-      try {
-        staging = new Staging(db, target(), names, statement);
-        isLikeTarget = aim == Plan.Aim.REPLACE_ALL && target().isLike(stagingName());
-      } catch (SqlFailure e) {
-        throw stagingError(wasAnswered(e), e.getMessage());
-      }
-      heartbeat.start(db, stagingName());
-      LOG.info(
-          "New rows of table '{}' go to staging table '{}' on {}",
-          table(),
-          stagingName(),
-          db.host());
+  private void createStagingOnce(String statement) throws InterruptedException {
+    if (staging != null) {
+      return;
     }
+    cleanupPolicy.set(CleanupPolicy.Kind.DROP_TEMPORARY_TABLES);
+    try {
+      staging = new Staging(db, target(), names, statement);
+      isSwapCandidate = aim == Plan.Aim.REPLACE_ALL && target().isLike(stagingName());
+    } catch (SqlFailure e) {
+      throw stagingError(wasAnswered(e), e.getMessage());
+    }
+    heartbeat.start(db, stagingName());
+    LOG.info(
+        "New rows of table '{}' go to staging table '{}' on {}", table(), stagingName(), db.host());
   }
 
   /**
@@ -314,15 +319,15 @@ public final class StagedWrite {
    */
   public Numbering chooseNumbering(Collection<String> columns, boolean timedByServer) {
     TableDescription table = definition();
-    if (timedByServer && replaced instanceof Replaced.Touched) {
+    if (timedByServer && isDynamicOverwrite()) {
       throw new SfException(
           ErrorCode.CONFIG_MISSING,
           "a dynamic overwrite of table '%s' needs rows with their own times, and these get the server's. Set timestamp, or create the table with PARTITIONED BY (days(ts)). To replace all rows, set partitionOverwriteMode=static."
               .formatted(table()));
     }
-    serverTime = timedByServer;
+    this.timedByServer = timedByServer;
     if (Numbering.fits(table, columns)) {
-      boolean keysTellRowsApart = !table.dedupKeys().isEmpty() && !serverTime;
+      boolean keysTellRowsApart = !table.dedupKeys().isEmpty() && !timedByServer;
       numbering = keysTellRowsApart ? Numbering.ATTEMPTS : Numbering.ROWS;
     }
     return numbering;
@@ -348,20 +353,18 @@ public final class StagedWrite {
 
   /** Readies the staging table for the tasks. */
   public void open() throws InterruptedException {
-    createStaging(/* statement= */ null);
+    createStagingOnce(/* statement= */ null);
     lateRowsMayArrive = true;
     try {
-      staging.addHiddenColumn(numbering, serverTime);
+      staging.addHiddenColumn(numbering, timedByServer);
     } catch (SqlFailure e) {
       throw stagingError(wasAnswered(e), e.getMessage());
     }
   }
 
-  /**
-   * After {@link #open}, makes an overwrite work in place, so that {@code verify} can test that.
-   */
+  /** Lets the {@code verify} command test an overwrite in place. Call it after {@link #open}. */
   public void ruleOutSwap() {
-    isLikeTarget = false;
+    isSwapCandidate = false;
   }
 
   /** Moves the rows of these tasks to the table. Call this once the rows are acknowledged. */
@@ -369,8 +372,8 @@ public final class StagedWrite {
     lateRowsMayArrive = sent.hadRetries();
     try {
       NewRows rows = staging.awaitRows(sent);
-      TimeRanges replacedTimes = isCreation() ? commitCreation(rows) : changeTable(rows);
-      sweep(replacedTimes);
+      TimeRanges replacedTimes = isCreation() ? commitCreation(rows) : commitToExistingTable(rows);
+      dropLeftoverTables(replacedTimes);
       committed = true;
     } catch (SqlFailure e) {
       throw errorBeforeChange(e);
@@ -381,28 +384,30 @@ public final class StagedWrite {
   private TimeRanges commitCreation(NewRows rows) throws SqlFailure, InterruptedException {
     TableDescription finished = staging.finish(rows);
     heartbeat.stop();
-    boolean gotName = TableCreation.commit(db, finished, table(), cleanupPolicy);
-    Plan plan = planCreation(gotName);
+    boolean wasRenamed = TableCreation.commit(db, finished, table(), cleanupPolicy);
+    Plan plan = planCreation(wasRenamed);
+    if (plan == Plan.RENAME) {
+      return TimeRanges.all();
+    }
     String alreadyExists =
         "table '%s' already exists: another writer created it while this statement ran"
             .formatted(table());
     String advice =
         ", so nothing was written. To add the rows to it, use INSERT INTO or mode(\"append\").";
-    if (plan == Plan.RENAME) {
-      return TimeRanges.all();
-    } else if (plan == Plan.GIVE_WAY) {
+    if (plan == Plan.GIVE_WAY) {
       note("The " + alreadyExists + advice);
       return TimeRanges.none();
-    } else if (plan == Plan.REFUSE) {
+    }
+    if (plan == Plan.REFUSE) {
       throw new SfException(ErrorCode.TABLE_MISMATCH, alreadyExists + advice);
     }
     return writeToRivalTable(finished, rows, alreadyExists);
   }
 
-  /** RENAME if the write got the table's name; otherwise the plan for {@link #ifTableExists}. */
-  private Plan planCreation(boolean gotName) {
+  /** RENAME if the new table has the target's name by now; otherwise how to treat the rival. */
+  private Plan planCreation(boolean wasRenamed) {
     Set<Plan.Fact> facts = EnumSet.noneOf(Plan.Fact.class);
-    addIf(facts, Plan.Fact.NAME_TAKEN, !gotName);
+    addIf(facts, Plan.Fact.NAME_TAKEN, !wasRenamed);
     addIf(facts, Plan.Fact.IF_NOT_EXISTS, ifTableExists == TableCreation.IfNameTaken.SKIP);
     addIf(facts, Plan.Fact.MAY_USE_EXISTING, ifTableExists != TableCreation.IfNameTaken.FAIL);
     return Plan.of(aim, facts);
@@ -423,10 +428,10 @@ public final class StagedWrite {
     boolean adds = ifTableExists == TableCreation.IfNameTaken.APPEND;
     setReplaced(adds ? new Replaced.None() : new Replaced.All());
     useTarget(found);
-    NewRows own = staging.retarget(found, finished, rows);
+    NewRows stagedRows = staging.retarget(found, finished, rows);
     heartbeat.start(db, stagingName());
-    TimeRanges times = changeTable(own);
-    if (own.count() > 0 || !adds) {
+    TimeRanges times = commitToExistingTable(stagedRows);
+    if (stagedRows.count() > 0 || !adds) {
       note(
           "The %s, so the new rows were %s."
               .formatted(alreadyExists, adds ? "added to it" : "put in place of its own"));
@@ -435,19 +440,24 @@ public final class StagedWrite {
   }
 
   /** Commits a write to a table that exists, and returns the replaced times. */
-  private TimeRanges changeTable(NewRows rows) throws SqlFailure, InterruptedException {
-    if (aim != Plan.Aim.ADD_ROWS) {
-      overwrite = new OverwriteCommit(context, aim, staging, rows, heartbeat);
-      return overwrite.run(replaced, freshIds, isLikeTarget);
+  private TimeRanges commitToExistingTable(NewRows rows) throws SqlFailure, InterruptedException {
+    if (aim == Plan.Aim.ADD_ROWS) {
+      commitAppend(rows);
+      return TimeRanges.none();
     }
+    overwrite = new OverwriteCommit(context, aim, staging, rows, heartbeat);
+    return overwrite.run(replaced, freshIds, isSwapCandidate);
+  }
+
+  private void commitAppend(NewRows rows) throws SqlFailure, InterruptedException {
     Set<Plan.Fact> facts = EnumSet.noneOf(Plan.Fact.class);
     addIf(facts, Plan.Fact.HAS_NEW_ROWS, rows.count() > 0);
     if (Plan.of(aim, facts) == Plan.APPEND) {
       // A creation that has turned into an append was never promised a single transaction.
-      boolean atomic = ifTableExists == null;
-      new RangeAppend(context).run(staging, rows, otherWrites, serverTime, atomic);
+      boolean beganAsCreation = ifTableExists != null;
+      boolean atomic = !beganAsCreation;
+      new RangeAppend(context).run(staging, rows, otherWrites, timedByServer, atomic);
     }
-    return TimeRanges.none();
   }
 
   /**
@@ -461,7 +471,7 @@ public final class StagedWrite {
     TimeRanges times = ((Replaced.Times) replaced).ranges();
     try {
       new RangeDelete(context, otherWrites, heartbeat).run(times, savesHistory);
-      sweep(times);
+      dropLeftoverTables(times);
       committed = true;
     } catch (SqlFailure e) {
       throw errorBeforeChange(e);
@@ -479,9 +489,9 @@ public final class StagedWrite {
   }
 
   /** Drops what dead writes have left. Never throws, because this write has succeeded. */
-  private void sweep(TimeRanges times) {
+  private void dropLeftoverTables(TimeRanges replacedTimes) {
     try {
-      Set<String> left = otherWrites.sweep(times);
+      Set<String> left = otherWrites.sweep(replacedTimes);
       if (!left.isEmpty()) {
         note(
             "Other writes to table '%s' may have left the tables %s. Unless one is still running, drop them when you no longer need their rows."

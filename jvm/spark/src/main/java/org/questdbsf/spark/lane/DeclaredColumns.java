@@ -18,7 +18,8 @@ import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
  * or a later process if the log is on disk. Not thread-safe.
  *
  * <p>A {@link Lane} is a sender whose log holds rows in groups called frames. A table's set of
- * columns only grows, because older frames may still be in the log.
+ * columns only grows, because older frames may still be in the log. A <em>spec</em> says what the
+ * rows require of a table, such as these columns.
  */
 final class DeclaredColumns {
   private final Sender sender;
@@ -45,19 +46,28 @@ final class DeclaredColumns {
    */
   void declare(TableSpec spec, RowPlan plan) {
     String name = Names.fold(spec.table());
+    Set<TableSpec.Column> columns = unionOfColumns(name, spec, plan);
+    registerWithSendLoop(spec, columns);
+    // A spec may also name time zones, in which whoever sends the rows must convert timestamps.
+    // The zones are not compared, so such a spec is always saved.
+    boolean hasTimeZones = !spec.uncastZones().isEmpty();
+    if (haveChanged(columns, spec, plan) || hasTimeZones) {
+      hasUnsavedSpecs = true;
+    }
+    declared.put(name, columns);
+  }
+
+  private Set<TableSpec.Column> unionOfColumns(String name, TableSpec spec, RowPlan plan) {
     Set<TableSpec.Column> columns = new LinkedHashSet<>(spec.columns());
     columns.addAll(declared.getOrDefault(name, Set.of()));
     for (ColumnPlan column : plan.columns()) {
       columns.add(toSpecColumn(column));
     }
-    TableSpec merged = spec.with(List.copyOf(columns), spec.designatedType());
-    check.require(merged); // only registers the spec
-    // A later process needs the zones of unconverted timestamps, which haveChanged() ignores.
-    boolean hasZonesToSave = !spec.uncastZones().isEmpty();
-    if (haveChanged(columns, spec, plan) || hasZonesToSave) {
-      hasUnsavedSpecs = true;
-    }
-    declared.put(name, columns);
+    return columns;
+  }
+
+  private void registerWithSendLoop(TableSpec spec, Set<TableSpec.Column> columns) {
+    check.require(spec.with(List.copyOf(columns), spec.designatedType()));
   }
 
   private static TableSpec.Column toSpecColumn(ColumnPlan column) {
@@ -74,9 +84,12 @@ final class DeclaredColumns {
     if (before != null) {
       return !columns.equals(before);
     }
-    // The initial spec of a fixed table was saved when the lane opened.
-    boolean hasFixedTable = plan.table() != null;
-    return !hasFixedTable || !columns.equals(Set.copyOf(spec.columns()));
+    boolean rowsNameTheirTables = plan.table() == null;
+    if (rowsNameTheirTables) {
+      return true;
+    }
+    // The write has one table, whose initial spec was saved when the lane opened.
+    return !columns.equals(Set.copyOf(spec.columns()));
   }
 
   /**

@@ -69,21 +69,23 @@ final class LaneTables {
     }
   }
 
-  /** Why a row was refused, as far as a new binding can help. */
-  private record Refusal(boolean wasTooOld, @Nullable String columnNeedingNanos) {
+  /**
+   * Why a row was refused, as far as a new binding can help.
+   *
+   * @param columnNeedingNanos a timestamp column whose value was too precise for the plan, or null
+   */
+  private record Refusal(boolean wasOldRow, @Nullable String columnNeedingNanos) {
     static final Refusal NONE = new Refusal(false, null);
   }
 
   private final Sender sender;
 
-  /**
-   * The send loop's check of tables. Its {@code known()} caches what the server has said of them.
-   */
+  /** The send loop's check of tables, which also caches what the server has said of them. */
   private final TableCheck check;
 
   private final TableLookups lookups;
 
-  /** For each table, whether the tasks or the send loop cast its timestamps. */
+  /** Who casts each table's timestamps, as to whole days for a DATE: the tasks or the loop. */
   private final CastOwners casts = new CastOwners();
 
   /** The columns that were announced to the sender. */
@@ -117,7 +119,7 @@ final class LaneTables {
     CachedBinding last = bindingsByTable.get(table);
     // Make a new table's block now, so that a bad name throws before the table is marked as in use.
     TableBlock block = last == null ? sender.newBlock(table) : null;
-    check.known().touch(table);
+    markInUse(table);
     TableState state = lookups.cachedOrFetch(table, settings);
     // Do not reuse a binding that lets old rows pass: the server may list the partitions this time.
     boolean isCurrent = last != null && !last.oldRowsUnchecked && last.agreesWith(state);
@@ -136,6 +138,11 @@ final class LaneTables {
     usesTableColumn = !hasFixedTable(settings);
   }
 
+  /** Keeps the table from being forgotten as idle. */
+  private void markInUse(String table) {
+    check.known().touch(table);
+  }
+
   private static boolean hasFixedTable(LaneSettings settings) {
     return settings.plan().table() != null;
   }
@@ -144,8 +151,7 @@ final class LaneTables {
     return state != null && state.table() != null;
   }
 
-  /** Whether the older partitions have not been listed. */
-  private static boolean isIncomplete(ReadOnlyPartitions partitions) {
+  private static boolean lacksOldPartitions(ReadOnlyPartitions partitions) {
     return partitions.unknownBefore() > 0;
   }
 
@@ -157,27 +163,33 @@ final class LaneTables {
       throws InterruptedException {
     beginIfNewRun(settings);
     CachedBinding last = bindingsByTable.get(table);
-    check.known().touch(table);
-    boolean wasTooOld = wasRefusedAsOld(last.binding);
-    if (wasTooOld) {
+    markInUse(table);
+    boolean wasOldRow = wasRefusedAsOld(last.binding);
+    if (wasOldRow) {
       lookups.expectOldRows();
     }
-    boolean partitionsUnknown = wasTooOld && isIncomplete(last.readOnly);
-    TableState state;
-    if (partitionsUnknown) {
-      state = lookups.fetch(table, settings, /* bypassCache= */ false, /* withPartitions= */ true);
-    } else {
-      state = lookups.refreshIfDue(table, settings, wasTooOld);
+    if (wasOldRow && lacksOldPartitions(last.readOnly)) {
+      return rebindWithOldPartitions(table, settings, fault);
     }
-    // If the table's precision is unknown, retry with nanoseconds, and let the send loop check.
-    boolean lostPrecision = state == null && fault.getCause() instanceof LostPrecision;
-    String columnNeedingNanos = lostPrecision ? fault.column() : null;
-    boolean mayFitNow = partitionsUnknown || columnNeedingNanos != null || !last.agreesWith(state);
-    if (!mayFitNow) {
-      return last.binding;
-    }
-    return rebind(
-        table, settings, state, new Refusal(wasTooOld, columnNeedingNanos), /* block= */ null);
+    TableState state = lookups.refreshIfDue(table, settings, /* withPartitions= */ wasOldRow);
+    Refusal refusal = new Refusal(wasOldRow, columnNeedingNanos(fault, state));
+    boolean mayFitNow = refusal.columnNeedingNanos != null || !last.agreesWith(state);
+    return mayFitNow ? rebind(table, settings, state, refusal, /* block= */ null) : last.binding;
+  }
+
+  /** Handles the first old row, for which the server must list the table's partitions. */
+  private RowEncoder.Binding rebindWithOldPartitions(
+      String table, LaneSettings settings, RowFault fault) throws InterruptedException {
+    TableState state =
+        lookups.fetch(table, settings, /* bypassCache= */ false, /* withPartitions= */ true);
+    Refusal refusal = new Refusal(/* wasOldRow= */ true, columnNeedingNanos(fault, state));
+    return rebind(table, settings, state, refusal, /* block= */ null);
+  }
+
+  /** An unknown table may take nanoseconds, so the row keeps them, and the send loop checks. */
+  @Nullable
+  private static String columnNeedingNanos(RowFault fault, @Nullable TableState state) {
+    return state == null && fault.getCause() instanceof LostPrecision ? fault.column() : null;
   }
 
   /** Reads and clears the last timestamp that the binding refused for its age. */
@@ -199,33 +211,33 @@ final class LaneTables {
       @Nullable TableBlock block)
       throws InterruptedException {
     CachedBinding last = bindingsByTable.get(table);
-    TableState state = requireCompatible(table, settings, cachedState, refusal.wasTooOld);
-    RowPlan plan = nextPlan(table, settings, state, last, refusal.columnNeedingNanos);
-    // The times that the table accepts, by its TTL and its read-only partitions.
-    LaneSettings.Times acceptedTimes =
-        TableLookups.driverSawTable(settings) ? settings.times() : LaneSettings.Times.ALL;
-    ReadOnlyPartitions readOnly = state == null ? acceptedTimes.readOnly() : state.readOnly();
-    boolean oldRowsUnchecked = refusal.wasTooOld && isIncomplete(readOnly);
+    TableState state = requireCompatible(table, settings, cachedState, refusal.wasOldRow);
+    RowPlan plan =
+        state != null
+            ? fitPlan(table, settings, state)
+            : planForUnknownTable(table, settings, last, refusal.columnNeedingNanos);
+    LaneSettings.Times timesAtStart = acceptedTimesAtStart(settings);
+    ReadOnlyPartitions readOnly = state == null ? timesAtStart.readOnly() : state.readOnly();
+    boolean oldRowsUnchecked = refusal.wasOldRow && lacksOldPartitions(readOnly);
     if (oldRowsUnchecked) {
-      // Assume that the unlisted partitions are writable, and leave old rows to the send loop.
+      // The lookup brought no list. Let old rows pass, and leave their check to the send loop.
       readOnly = readOnly.asFarAsKnown();
     }
     RowEncoder.Binding binding;
     if (last != null && last.isMadeFrom(plan, readOnly)) {
       binding = last.binding;
     } else {
-      if (block == null) {
-        block = sender.newBlock(table);
-      }
-      binding =
-          newBinding(
-              block,
-              plan,
-              settings,
-              new LaneSettings.Times(acceptedTimes.ttlFloorMicros(), readOnly));
+      TableBlock emptyBlock = block != null ? block : sender.newBlock(table);
+      var acceptedTimes = new LaneSettings.Times(timesAtStart.ttlFloorMicros(), readOnly);
+      binding = newBinding(emptyBlock, plan, settings, acceptedTimes);
     }
     bindingsByTable.put(table, new CachedBinding(binding, state, readOnly, oldRowsUnchecked));
     return binding;
+  }
+
+  /** The table's TTL limit and read-only partitions, if the driver saw them at the run's start. */
+  private static LaneSettings.Times acceptedTimesAtStart(LaneSettings settings) {
+    return TableLookups.driverSawTable(settings) ? settings.times() : LaneSettings.Times.ALL;
   }
 
   /**
@@ -233,12 +245,12 @@ final class LaneTables {
    */
   @Nullable
   private TableState requireCompatible(
-      String table, LaneSettings settings, @Nullable TableState state, boolean wasTooOld)
+      String table, LaneSettings settings, @Nullable TableState state, boolean withPartitions)
       throws InterruptedException {
     if (problems(table, settings, state).isEmpty()) {
       return state;
     }
-    TableState freshState = lookups.fetch(table, settings, /* bypassCache= */ true, wasTooOld);
+    TableState freshState = lookups.fetch(table, settings, /* bypassCache= */ true, withPartitions);
     List<String> problems = problems(table, settings, freshState);
     if (!problems.isEmpty()) {
       throw new SfException(
@@ -248,24 +260,20 @@ final class LaneTables {
     return freshState;
   }
 
-  /**
-   * The plan for a new binding. If the table is unknown, keeps the last plan, and widens the
-   * refused column to nanoseconds. If truncation is allowed, widens all timestamps; the send loop
-   * truncates them.
-   */
-  private RowPlan nextPlan(
+  private RowPlan fitPlan(String table, LaneSettings settings, @Nullable TableState state) {
+    return casts.fitPlanAndAssignCasts(Names.fold(table), settings, state);
+  }
+
+  /** Keeps the last plan, if there is one, and widens the refused column to nanoseconds. */
+  private RowPlan planForUnknownTable(
       String table,
       LaneSettings settings,
-      @Nullable TableState state,
       @Nullable CachedBinding last,
       @Nullable String columnNeedingNanos) {
-    if (state != null) {
-      return casts.fitPlanAndAssignCasts(Names.fold(table), settings, state);
-    }
     RowPlan plan =
-        last != null
-            ? last.binding.encoder().plan()
-            : casts.fitPlanAndAssignCasts(Names.fold(table), settings, /* lookup= */ null);
+        last != null ? last.binding.encoder().plan() : fitPlan(table, settings, /* state= */ null);
+    // If truncation is allowed, all timestamps are widened. The send loop truncates them later,
+    // when the table's precision is known.
     boolean mayTruncate = SenderSettings.rules(settings.options()).cutsTimes();
     return plan.withNanos(column -> mayTruncate || column.equals(columnNeedingNanos));
   }
@@ -309,13 +317,7 @@ final class LaneTables {
 
   private RowEncoder.Binding newBinding(
       TableBlock block, RowPlan plan, LaneSettings settings, LaneSettings.Times acceptedTimes) {
-    TableSpec spec = settings.table(block.table());
-    if (casts.isCastByLoop(Names.fold(block.table()))) {
-      // Tell the send loop that these times are not cast yet, and in which zones to cast them.
-      var castZonesByColumn = settings.recorded().zones(settings.plan(), settings.options());
-      spec = spec.withUncast(castZonesByColumn);
-    }
-    declared.declare(spec, plan);
+    declared.declare(specForSendLoop(block.table(), settings), plan);
     ColumnPlan time = plan.designated();
     DesignatedRange range = null;
     if (time != null) {
@@ -328,6 +330,16 @@ final class LaneTables {
         .bind(block, range);
   }
 
+  /** What the send loop must require of a table, and which timestamps it has yet to cast. */
+  private TableSpec specForSendLoop(String table, LaneSettings settings) {
+    TableSpec spec = settings.table(table);
+    if (!casts.isCastByLoop(Names.fold(table))) {
+      return spec;
+    }
+    var castZonesByColumn = settings.recorded().zones(settings.plan(), settings.options());
+    return spec.withUncast(castZonesByColumn);
+  }
+
   /** Saves the tables' columns beside a log on disk. Call this before a block goes to the log. */
   void saveSpecs() {
     declared.saveSpecs();
@@ -336,9 +348,12 @@ final class LaneTables {
   /** Discards unpublished rows at the end of a task, and forgets idle tables. */
   void endTask() {
     bindingsByTable.values().forEach(table -> table.binding.block().clear());
-    if (!usesTableColumn) {
-      return;
+    if (usesTableColumn) {
+      forgetIdleTables();
     }
+  }
+
+  private void forgetIdleTables() {
     Set<String> idle = Set.copyOf(check.known().forgetIdle()); // names in lower case
     if (idle.isEmpty()) {
       return;

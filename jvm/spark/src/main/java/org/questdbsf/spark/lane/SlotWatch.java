@@ -165,38 +165,34 @@ final class SlotWatch {
       return true;
     }
     return SlotDirectory.names(sfDir, engine.disk()).stream()
-        .anyMatch(name -> SlotDirectory.hasError(sfDir.resolve(name), engine.disk()));
+        .anyMatch(name -> hasStoredError(sfDir.resolve(name)));
   }
 
   @GuardedBy("scanning")
   private void updateSurveyAndHealth(List<SlotInfo> slots) throws IOException {
     Map<String, WaitingRows> nextCounters = new HashMap<>();
     List<SlotStatus> found = new ArrayList<>();
-    List<String> halted = new ArrayList<>();
+    List<String> haltedMessages = new ArrayList<>();
     for (SlotInfo slot : slots) {
       if (!slot.hasSegments() || slot.quarantined()) {
         continue; // it has no files with rows, or was set aside
       }
-      boolean isHalted =
-          concernsThisQuery(slot) && SlotDirectory.hasError(slot.directory(), engine.disk());
+      boolean isHalted = concernsThisQuery(slot) && hasStoredError(slot.directory());
       if (isHalted) {
-        String text = SlotDirectory.error(slot.directory(), engine.disk());
-        halted.add(haltedMessage(slot.directory().toString(), text.isEmpty() ? NO_CAUSE : text));
+        haltedMessages.add(readHaltedMessage(slot));
       }
       boolean ownAdopterSends = adopter != null && adopter.sends(slot);
       if (!ownAdopterSends && isLeftToOthers(slot, isHalted)) {
         continue;
       }
-      long rows = count(slot, nextCounters);
+      long rows = countRows(slot, nextCounters);
       if (rows > 0) {
-        // A halted slot for this query's own database is not stranded: the health reports it.
-        boolean isWaiting = ownAdopterSends || (isHalted && targetsThisQuerysDatabase(slot));
-        SlotStatus.Stranding stranding = isWaiting ? null : stranded.explain(slot);
+        SlotStatus.Stranding stranding = ownAdopterSends ? null : strandingOf(slot, isHalted);
         found.add(SlotStatus.found(slot.directory().toString(), rows, stranding));
       }
     }
     counters = nextCounters;
-    health = halted.isEmpty() ? Health.OK : haltedHealth(halted);
+    health = haltedMessages.isEmpty() ? Health.OK : haltedHealth(haltedMessages);
     survey = found;
   }
 
@@ -206,9 +202,26 @@ final class SlotWatch {
     return stranded.isInScope(slot);
   }
 
+  private boolean hasStoredError(Path slot) {
+    return SlotDirectory.hasError(slot, engine.disk());
+  }
+
+  private String readHaltedMessage(SlotInfo slot) throws IOException {
+    String error = SlotDirectory.error(slot.directory(), engine.disk());
+    return haltedMessage(slot.directory().toString(), error.isEmpty() ? NO_CAUSE : error);
+  }
+
+  /**
+   * Why nobody sends a slot, and the command that does. Null for a halted slot whose rows are for
+   * this query's own database, because the health reports that slot.
+   */
+  @Nullable
   @GuardedBy("scanning")
-  private boolean targetsThisQuerysDatabase(SlotInfo slot) {
-    return stranded.hasOwnTarget(slot);
+  private SlotStatus.Stranding strandingOf(SlotInfo slot, boolean isHalted) {
+    if (isHalted && stranded.hasOwnTarget(slot)) {
+      return null;
+    }
+    return stranded.explain(slot);
   }
 
   /** Whether the holder of a slot's lock, or another query's adopter, accounts for the slot. */
@@ -224,7 +237,7 @@ final class SlotWatch {
    * vanished has none. An unreadable slot counts as one row, so that nobody takes it for empty.
    */
   @GuardedBy("scanning")
-  private long count(SlotInfo slot, Map<String, WaitingRows> nextCounters) {
+  private long countRows(SlotInfo slot, Map<String, WaitingRows> nextCounters) {
     WaitingRows counter =
         counters.getOrDefault(slot.name(), new WaitingRows(slot.directory(), engine.disk()));
     nextCounters.put(slot.name(), counter);

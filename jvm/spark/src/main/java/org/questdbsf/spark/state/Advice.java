@@ -71,40 +71,48 @@ public final class Advice {
    * @param waitsSince when the reconnect timeout began to run; null if no start is known
    */
   static Verdict of(Health health, String where, WriteSpec write, @Nullable Instant waitsSince) {
+    return Verdict.of(health, where, adviceForWrite(health, write, waitsSince));
+  }
+
+  private static String adviceForWrite(
+      Health health, WriteSpec write, @Nullable Instant waitsSince) {
     SfOptions options = write.options();
     SenderConfig config = write.settings().config();
     String server = config.endpoints().get(0).toString();
     Timeout timeout = new Timeout(config.reconnectMaxDurationMillis(), waitsSince);
-    String meanwhile =
-        options.commitOn().onDisk()
-            ? "Rows are kept on disk. " + timeout.sentence("They are sent when the cause is gone.")
-            : timeout.sentence(outlook(health, "write"));
+    String meanwhile = whatHappensMeanwhile(health, options, timeout);
     if (isUnknownRefusal(health)) {
-      return Verdict.of(health, where, investigate(server) + meanwhile);
+      return investigate(server) + meanwhile;
     }
     if (health.kind() == SenderState.Kind.RECONNECTING && health.causeKind() == CauseKind.LOGIN) {
-      String cure =
-          "Make the server and the job agree on the login, or the write fails with AUTH_FAILED. ";
-      return Verdict.of(
-          health, where, cure + "A secret in a file is read again without a restart.");
+      return "Make the server and the job agree on the login, or the write fails with AUTH_FAILED. "
+          + "A secret in a file is read again without a restart.";
     }
-    String advice =
-        switch (health.kind()) {
-          case RECONNECTING -> reconnect(server) + meanwhile;
-          case UNANSWERED ->
-              "After a 401, renew the login. Otherwise check the server's log and disk. "
-                  + meanwhile;
-          case REJECTING ->
-              "Look up the server's message with questdb-sf manual troubleshooting. " + meanwhile;
-          case BACKPRESSURE ->
-              "Make the server faster. To go on meanwhile, raise sf_max_total_bytes or free disk"
-                  + " space.";
-          // FAILED: an error has stopped the sending. Its code says how to cure it.
-          default ->
-              cure(FailureCause.codeIn(String.valueOf(health.cause())), "Fix the cause.")
-                  + options.text(SfOption.SF_DIR).map(Advice::restartOrRepair).orElse("");
-        };
-    return Verdict.of(health, where, advice);
+    return switch (health.kind()) {
+      case RECONNECTING -> reconnect(server) + meanwhile;
+      case UNANSWERED ->
+          "After a 401, renew the login. Otherwise check the server's log and disk. " + meanwhile;
+      case REJECTING ->
+          "Look up the server's message with questdb-sf manual troubleshooting. " + meanwhile;
+      case BACKPRESSURE ->
+          "Make the server faster. To go on meanwhile, raise sf_max_total_bytes or free disk"
+              + " space.";
+      default -> adviceForFailedSender(health, options);
+    };
+  }
+
+  private static String whatHappensMeanwhile(Health health, SfOptions options, Timeout timeout) {
+    if (options.commitOn().onDisk()) {
+      return "Rows are kept on disk. "
+          + timeout.sentence(/* ifUnlimited= */ "They are sent when the cause is gone.");
+    }
+    return timeout.sentence(/* ifUnlimited= */ outlook(health, "write"));
+  }
+
+  private static String adviceForFailedSender(Health health, SfOptions options) {
+    Optional<ErrorCode> code = FailureCause.codeIn(String.valueOf(health.cause()));
+    return cure(code, /* otherwise= */ "Fix the cause.")
+        + options.text(SfOption.SF_DIR).map(Advice::restartOrRepair).orElse("");
   }
 
   /** A server that is away comes back. A server that refuses may go on refusing for ever. */
@@ -152,18 +160,23 @@ public final class Advice {
   public static Verdict failed(Instant at, String cause, boolean isStream) {
     String forForeignError =
         "The error is not the sink's, and the driver's log has its stack trace. Fix its cause.";
-    String cure = cure(FailureCause.codeOf(String.valueOf(cause)), forForeignError);
+    String cure = cure(leadingCode(cause), forForeignError);
     return Verdict.of(State.FAILED, at, cause, cure + howToRepeat(cause, isStream));
   }
 
   /** Says how to repeat the failed write or stream, and what that may duplicate. */
   private static String howToRepeat(String cause, boolean isStream) {
-    if (FailureCause.codeOf(String.valueOf(cause)).orElse(null) == ErrorCode.OUTCOME_UNKNOWN) {
+    if (leadingCode(cause).orElse(null) == ErrorCode.OUTCOME_UNKNOWN) {
       return ""; // the code's own cure says whether to repeat the write
     }
     return (isStream ? " Then restart from the same checkpoint." : " Then run the write again.")
         + " Any rows of the failed batch that have arrived are then stored twice, unless the table"
         + " has dedup keys.";
+  }
+
+  /** Empty unless the error is the sink's own, whose text begins with its code. */
+  private static Optional<ErrorCode> leadingCode(String cause) {
+    return FailureCause.codeOf(String.valueOf(cause));
   }
 
   /** The cure of an error code, without its Markdown. */

@@ -27,6 +27,7 @@ import org.questdbsf.spark.report.Verdict;
  *   <li>The ledger is a record in a stream's checkpoint, by which the sink notices lost rows.
  *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
  *       acknowledges them. Its name has the writer's {@code sender_id}.
+ *   <li>A slot is the stream's own if the stream is responsible for its rows.
  *   <li>In a survey, the driver runs a job that asks the executors which slots they have on disk.
  *   <li>A destination is one target of the stream's writes.
  * </ul>
@@ -44,7 +45,7 @@ final class StreamState {
   /** Shows each new health verdict to the user. Must not block. */
   final Consumer<Verdict> display;
 
-  /** What the ledger has last found. */
+  /** The ledger's latest results, such as its alarm and the slots of earlier runs. */
   Findings findings;
 
   /** Whether a later run has been started, which takes over at its first write. */
@@ -65,14 +66,14 @@ final class StreamState {
   final LedgerFeed ledger;
   final StreamSurveys surveys = new StreamSurveys();
 
-  private final Moment began;
+  private final Moment runBegan;
 
   StreamState(
       @Nullable LedgerInput ledger, Findings findings, Consumer<Verdict> display, Moment began) {
     this.ledger = new LedgerFeed(ledger, began);
     this.findings = findings;
     this.display = display;
-    this.began = began;
+    this.runBegan = began;
   }
 
   void writeBegan(WriteState write) {
@@ -93,8 +94,9 @@ final class StreamState {
   /** Records how a write of a {@code foreachBatch} has ended. */
   void writeEnded(WriteState write) {
     runningWrites.remove(write);
-    // A write whose tasks never began has NO_BATCH, the highest number, and gets the open batch.
-    lastWrites.ended(write.spec, Math.min(write.batch, openBatch), write.failure);
+    // If the write's tasks never began, its batch is still the highest possible number.
+    long batch = Math.min(write.batch, openBatch);
+    lastWrites.ended(write.spec, batch, write.failure);
   }
 
   void readHealthChanged(ReadWait read) {
@@ -135,9 +137,9 @@ final class StreamState {
   }
 
   private boolean hasVanished(WaitingSlot slot, SeenSlots seen) {
-    boolean isOfEarlierRun = slot.sinceNanos() - began.nanos() < 0;
+    boolean isOfEarlierRun = slot.sinceNanos() - runBegan.nanos() < 0;
     // A directory that was created since the run began is a new slot, so the old one is gone.
-    long runBeganMillis = began.instant().toEpochMilli();
+    long runBeganMillis = runBegan.instant().toEpochMilli();
     return isOfEarlierRun && seen.misses(slot.ledgerEntry(), runBeganMillis);
   }
 
@@ -153,17 +155,21 @@ final class StreamState {
    * @param surveyed whether all surveys are done; until then, any batch may have rows on disk
    */
   void updateLedger(List<WaitingSlot> waiting, boolean surveyed) {
+    ledger.reportDelivery(firstUndeliveredBatch(waiting, surveyed), waiting);
+  }
+
+  private long firstUndeliveredBatch(List<WaitingSlot> waiting, boolean surveyed) {
     long firstUndelivered = surveyed ? openBatch : NOTHING_DELIVERED;
     for (WaitingSlot slot : waiting) {
       if (slot.isOwn()) {
-        // A slot that is known only from a survey has WaitingSlot.FOUND, below every batch.
+        // If a slot's batch is unknown, its number is -1, so no batch counts as delivered.
         firstUndelivered = Math.min(firstUndelivered, slot.batch());
       } else if (isLedgerUnread()) {
-        // This slot may yet turn out to be an earlier run's.
+        // The slot seems to be another writer's, but the ledger may list it as an earlier run's.
         firstUndelivered = Math.min(firstUndelivered, NOTHING_DELIVERED);
       }
     }
-    ledger.reportDelivery(firstUndelivered, waiting);
+    return firstUndelivered;
   }
 
   private boolean isLedgerUnread() {
