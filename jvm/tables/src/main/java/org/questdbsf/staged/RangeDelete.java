@@ -28,12 +28,8 @@ record RangeDelete(CommitContext context, Leftovers leftovers, Heartbeat heartbe
    *     the times have no lower bound
    */
   void run(TimeRanges times, boolean savesHistory) throws SqlFailure, InterruptedException {
-    boolean hasRows = context.db().count(context.target().table(), times) > 0;
-    if (!hasRows) {
-      List<Claim> liveClaims = leftovers.recoverAndListLiveClaims();
-      if (liveClaims.isEmpty()) {
-        return; // no live write is about to fill the ranges
-      }
+    if (hasNothingToDelete(times)) {
+      return;
     }
     startHeartbeatOrDoWithoutClaim();
     if (times.isEmpty()) {
@@ -45,6 +41,16 @@ record RangeDelete(CommitContext context, Leftovers leftovers, Heartbeat heartbe
       boolean lacksLowerBound = times.contains(Instant.EPOCH);
       new RangeReplacement(context, locked).delete(savesHistory && lacksLowerBound);
     }
+  }
+
+  /** Whether the times have no rows, and no live write may be about to fill them. */
+  private boolean hasNothingToDelete(TimeRanges times) throws SqlFailure, InterruptedException {
+    boolean hasRows = context.db().count(context.target().table(), times) > 0;
+    if (hasRows) {
+      return false;
+    }
+    List<Claim> liveClaims = leftovers.recoverAndListLiveClaims();
+    return liveClaims.isEmpty();
   }
 
   private void startHeartbeatOrDoWithoutClaim() throws SqlFailure, InterruptedException {

@@ -72,20 +72,12 @@ final class Adopters implements SlotSenderJudge.Adoption {
 
   /** Removes the adopters that are no longer needed. The caller closes them. */
   synchronized List<Adopter> takeUnneeded() {
-    // Read each number once, because it may change during the sort.
-    record Use(Entry entry, long at) {}
-    List<Use> newestFirst =
-        all.values().stream()
-            .map(entry -> new Use(entry, entry.adopter.useSequence()))
-            .sorted(Comparator.comparingLong(Use::at).reversed())
-            .toList();
     List<Adopter> unneeded = new ArrayList<>();
     Set<Map<ConnectKey, String>> configsSeen = new HashSet<>();
-    for (Use use : newestFirst) {
-      Entry entry = use.entry();
+    for (Entry entry : mostRecentlyUsedFirst()) {
       boolean replaced = configsSeen.contains(entry.withoutSecrets);
       configsSeen.add(entry.withoutSecrets);
-      // Ask isAtRest before seesFrames: a scan that ends in between may have found frames.
+      // Ask isAtRest before hasFoundUnsentRows: a scan that ends in between may have found rows.
       boolean idle = entry.pools == 0 && entry.adopter.isAtRest();
       if (!idle) {
         continue;
@@ -98,6 +90,16 @@ final class Adopters implements SlotSenderJudge.Adoption {
       }
     }
     return unneeded;
+  }
+
+  private List<Entry> mostRecentlyUsedFirst() {
+    // Read each sequence number once, because it may change during the sort.
+    record Use(Entry entry, long sequence) {}
+    return all.values().stream()
+        .map(entry -> new Use(entry, entry.adopter.useSequence()))
+        .sorted(Comparator.comparingLong(Use::sequence).reversed())
+        .map(Use::entry)
+        .toList();
   }
 
   @Override

@@ -65,6 +65,16 @@ final class PoolUpkeep {
 
   /** Call this every second. Never waits: whatever may block goes to a worker thread. */
   void tick() {
+    List<PoolAge> newestFirst = tidyPoolsAndListByAge();
+    closeUnusedPools(newestFirst);
+    pools.values().stream()
+        .filter(pool -> pool.adopter() != null)
+        .forEach(this::handOverFromOldAddress);
+    SlotWatch.scanSoon(pools.values().stream().map(MeteredPool::slots).toList(), housekeeper);
+    closeUnneededAdopters();
+  }
+
+  private List<PoolAge> tidyPoolsAndListByAge() {
     List<PoolAge> ages = new ArrayList<>();
     pools.forEach(
         (key, pool) -> {
@@ -76,11 +86,10 @@ final class PoolUpkeep {
           ages.add(new PoolAge(key, pool, pool.lanes().unusedNanos()));
         });
     ages.sort(Comparator.comparingLong(PoolAge::idleNanos));
-    closeUnused(ages);
-    pools.values().stream()
-        .filter(pool -> pool.adopter() != null)
-        .forEach(this::handOverFromOldAddress);
-    SlotWatch.scanSoon(pools.values().stream().map(MeteredPool::slots).toList(), housekeeper);
+    return ages;
+  }
+
+  private void closeUnneededAdopters() {
     List<Adopter> unneeded = adopters.takeUnneeded();
     if (!unneeded.isEmpty()) {
       housekeeper.runAsync(() -> unneeded.forEach(Adopter::close));
@@ -105,6 +114,7 @@ final class PoolUpkeep {
    * twice.
    */
   private void handOverFromOldAddress(MeteredPool successor) {
+    // A slot may stay locked briefly after an earlier handover, so one scan can miss the slot.
     successor.adopter().rescanIfRecentHandover();
     LaneSettings run = successor.lastRunSettings();
     List<MeteredPool> earlier =
@@ -150,29 +160,37 @@ final class PoolUpkeep {
   }
 
   /** Closes the pools that have rested too long or are too many, and deletes their empty slots. */
-  private void closeUnused(List<PoolAge> newestFirst) {
+  private void closeUnusedPools(List<PoolAge> newestFirst) {
     boolean canPublish = reporter.isConnected();
-    List<Path> slots = new ArrayList<>();
-    int rank = 0; // among the pools without lanes
+    List<Path> unusedSlots = new ArrayList<>();
+    int restingSoFar = 0;
     for (PoolAge age : newestFirst) {
       MeteredPool pool = age.pool();
       if (age.isResting()) {
-        rank++;
+        restingSoFar++;
       }
-      int limit =
-          pool.canCloseWithoutLosingReports(canPublish)
-              ? MAX_RESTING
-              : MAX_RESTING_WITH_PENDING_REPORT;
-      boolean closed = pool.closeIfUnused(/* tooManyIdlePools= */ rank > limit);
-      if (closed) {
-        reporter.publish(pool.lastRun(), pool);
-        forget(age.key(), pool);
-        // An empty slot proves that its rows were sent, so delete it only if the driver was told.
-        if (canPublish && pool.options().commitOn().onDisk()) {
-          pool.laneSlots().forEach(lane -> slots.add(Path.of(lane.slot())));
-        }
+      boolean tooManyResting = restingSoFar > maxRestingFor(pool, canPublish);
+      boolean closed = pool.closeIfUnused(tooManyResting);
+      if (!closed) {
+        continue;
+      }
+      reporter.publish(pool.lastRun(), pool);
+      forget(age.key(), pool);
+      // An empty slot proves that its rows were sent, so delete it only if the driver was told.
+      if (canPublish && pool.options().commitOn().onDisk()) {
+        pool.laneSlots().forEach(lane -> unusedSlots.add(Path.of(lane.slot())));
       }
     }
+    deleteEmptySlots(unusedSlots);
+  }
+
+  private static int maxRestingFor(MeteredPool pool, boolean canPublish) {
+    return pool.canCloseWithoutLosingReports(canPublish)
+        ? MAX_RESTING
+        : MAX_RESTING_WITH_PENDING_REPORT;
+  }
+
+  private void deleteEmptySlots(List<Path> slots) {
     if (!slots.isEmpty()) {
       housekeeper.runAsync(
           () -> slots.stream().distinct().forEach(slot -> EmptySlots.remove(slot, engine)));

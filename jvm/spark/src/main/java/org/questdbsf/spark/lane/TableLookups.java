@@ -97,7 +97,8 @@ final class TableLookups {
       return !driverSettledAllTypes(settings);
     }
     // Recorded types are the Spark types from which the table's columns were created.
-    return cached.recorded() == null && settings.options().on(SfOption.RECORD_TYPES);
+    boolean lacksRecordedTypes = cached.recorded() == null;
+    return lacksRecordedTypes && settings.options().on(SfOption.RECORD_TYPES);
   }
 
   private static boolean driverSettledAllTypes(LaneSettings settings) {
@@ -141,8 +142,8 @@ final class TableLookups {
   @Nullable
   TableState fetch(String table, LaneSettings settings, boolean bypassCache, boolean withPartitions)
       throws InterruptedException {
-    long budget = settings.config().reconnectMaxDurationMillis();
-    Wait wait = Wait.every(clock, RETRY_MILLIS).atMost(budget);
+    long budgetMillis = settings.config().reconnectMaxDurationMillis();
+    Wait wait = Wait.every(clock, RETRY_MILLIS).atMost(budgetMillis);
     try {
       while (true) {
         try {
@@ -152,8 +153,8 @@ final class TableLookups {
           if (e.isStatementError()) {
             return null; // the send loop will meet the same refusal, and report it
           }
-          beginWait(table, e);
-          awaitConnection(table, budget, wait, e);
+          tellSendLoopOfWait(table, e);
+          pauseOrGiveUp(table, budgetMillis, wait, e);
         }
       }
     } finally {
@@ -180,8 +181,8 @@ final class TableLookups {
     return tableCache.forRows(spec, bypassCache, withPartitions, patient);
   }
 
-  /** Tells the send loop why this task is waiting. */
-  private void beginWait(String table, SqlFailure failure) {
+  /** The send loop keeps this reason until {@code check.endWait()}. */
+  private void tellSendLoopOfWait(String table, SqlFailure failure) {
     String cause = failure.describe();
     String hint = failure.doubt();
     check.awaited(
@@ -192,7 +193,7 @@ final class TableLookups {
    * Pauses until the sender is no longer reconnecting. Throws if the time was up before this pause,
    * so a connection that returns during the pause gets one more lookup.
    */
-  private void awaitConnection(String table, long budgetMillis, Wait wait, SqlFailure failure)
+  private void pauseOrGiveUp(String table, long budgetMillis, Wait wait, SqlFailure failure)
       throws InterruptedException {
     boolean budgetWasSpent = wait.isOver();
     do {

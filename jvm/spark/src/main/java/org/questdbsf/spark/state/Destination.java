@@ -30,10 +30,15 @@ import org.questdbsf.status.SenderState;
  *       QuestDB. Writes with equal settings share their lanes, as a {@link LaneGroup}.
  *   <li>A write is one {@code save()} or streaming sink. The driver checks the server before the
  *       write's tasks start.
+ *   <li>A link is the driver's record of one executor's connection health.
  *   <li>A run lasts from one start of a query to its stop.
  * </ul>
  */
 final class Destination {
+  // An announcement names the executor that found the health, and has a suffix that follows the
+  // query's id in the log. These constants stand for no executor and no suffix.
+  private static final ExecutorId FROM_DRIVER = null;
+  private static final String NO_LOG_LINE = null;
 
   final LaneGroup group;
 
@@ -72,7 +77,7 @@ final class Destination {
    */
   boolean superseded;
 
-  /** Whether an executor has reported since {@link #resetHealth}, or has kept its link then. */
+  /** Whether an executor has reported since {@link #resetHealth}, or a link has survived it. */
   boolean anyExecutorReported;
 
   /** The counts of written and dropped rows, which {@link #query} updates. */
@@ -140,13 +145,12 @@ final class Destination {
   void outageFoundAtStart(WriteState write, Health outage) {
     healthAtStart = outage;
     boolean isNews = write.query.announcer.recordAndCheckIfNew(write, outage);
-    if (isNews) {
-      String logSuffix = null; // follows the query's id in the log; null logs nothing
-      if (write.spec.kind() == WriteSpec.Kind.FOREACH_BATCH) { // other writes log in their checks
-        logSuffix = Advice.outageAtStart(outage, write.spec);
-      }
-      write.query.announcer.announceHealth(write, /* from= */ null, outage, logSuffix);
+    if (!isNews) {
+      return;
     }
+    boolean wasLoggedByChecks = write.spec.kind() != WriteSpec.Kind.FOREACH_BATCH;
+    String logSuffix = wasLoggedByChecks ? NO_LOG_LINE : Advice.outageAtStart(outage, write.spec);
+    write.query.announcer.announceHealth(write, FROM_DRIVER, outage, logSuffix);
   }
 
   /**
@@ -263,8 +267,8 @@ final class Destination {
    */
   void driverFailedToConnect(Health health, boolean holdsBatch) {
     if (healthOnDriver.isOk()) {
-      String logSuffix = holdsBatch ? null : ", driver: health is " + health.text();
-      query.announcer.announceHealth(newestWrite, /* from= */ null, health, logSuffix);
+      String logSuffix = holdsBatch ? NO_LOG_LINE : ", driver: health is " + health.text();
+      query.announcer.announceHealth(newestWrite, FROM_DRIVER, health, logSuffix);
     }
     if (holdsBatch) {
       batchHeldSince = health.since();
@@ -281,6 +285,17 @@ final class Destination {
 
   /** Ends the outages that the driver has found, and announces the recovery. */
   void serverAnsweredDriver() {
+    countReconnectIfBatchWasHeld();
+    final boolean recovered = !healthOnDriver.isOk() || !healthAtStart.isOk();
+    endOutageAtStart();
+    healthOnDriver = Health.OK;
+    batchHeldSince = null;
+    if (recovered) {
+      announceRecoveryOnDriver();
+    }
+  }
+
+  private void countReconnectIfBatchWasHeld() {
     // The driver counts its attempts only while it holds back a batch, and its successes likewise.
     boolean heldForOutage = batchHeldSince != null && !healthOnDriver.isOk();
     boolean wasConnectedBefore = healthAtStart.isOk(); // a first connection is no reconnect
@@ -290,19 +305,13 @@ final class Destination {
           /* executor= */ null,
           new MetricValues().add(SfMetric.RECONNECTS_SUCCEEDED, 1));
     }
-    final boolean recovered = !healthOnDriver.isOk() || !healthAtStart.isOk();
-    endOutageAtStart();
-    healthOnDriver = Health.OK;
-    batchHeldSince = null;
-    if (recovered) {
-      query.announcer.outageEnded(newestWrite);
-      query.updateHealth();
-      query.announcer.announceHealth(
-          newestWrite,
-          /* from= */ null,
-          Health.OK,
-          ": QuestDB answers; health is " + query.health.shownVerdict.health());
-    }
+  }
+
+  private void announceRecoveryOnDriver() {
+    query.announcer.outageEnded(newestWrite);
+    query.updateHealth();
+    String logSuffix = ": QuestDB answers; health is " + query.health.shownVerdict.health();
+    query.announcer.announceHealth(newestWrite, FROM_DRIVER, Health.OK, logSuffix);
   }
 
   /** Whether an executor is reconnecting. Before any report, the checks at the start decide. */

@@ -37,13 +37,14 @@ import org.questdbsf.spark.report.Verdict;
  *       lanes that it uses.
  *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
  *       acknowledges them.
+ *   <li>A verdict is a health state with its cause and advice.
  *   <li>A refused query has failed validation before any write began.
  *   <li>The ledger is a record in a stream's checkpoint, by which the sink notices lost rows.
  *   <li>{@code await_visible} is the user's call that waits until written rows can be queried.
  * </ul>
  */
 public final class QueryState {
-  private static final int MAX_NAMES = 5;
+  private static final int MAX_NAMES_SHOWN = 5;
 
   /** Beyond so many, destinations without recent writes or trouble are forgotten. */
   private static final int MAX_IDLE_DESTINATIONS = 16;
@@ -320,7 +321,10 @@ public final class QueryState {
 
   /** Recomputes the verdict, and tells the handlers, the ledger and Spark what has changed. */
   void refreshAndAnnounce() {
-    updateDropsHealthAndWait();
+    destinations.values().forEach(destination -> drops.updateShare(destination, driver.now));
+    updateHealth();
+    updateWaitingForServerSince();
+    excuseThrownDropsIfStreamRecovered();
     if (newestWrite == null || destinations.isEmpty()) {
       return; // refused, restarted, or so old that the driver has forgotten the query
     }
@@ -328,19 +332,18 @@ public final class QueryState {
       announcer.announceChanges();
     }
     if (stream != null) {
-      stream.updateLedger(health.slots, health.surveyed);
+      boolean rowsOfEarlierRunsAreKnown = health.surveyed;
+      stream.updateLedger(health.slots, rowsOfEarlierRunsAreKnown);
       stream.display.accept(health.shownVerdict);
     }
     releaseIdleDestinations();
   }
 
-  private void updateDropsHealthAndWait() {
-    destinations.values().forEach(destination -> drops.updateShare(destination, driver.now));
-    updateHealth();
-    updateWaitingForServerSince();
+  /** A stream has recovered once each table keeps at least half of its latest rows. */
+  private void excuseThrownDropsIfStreamRecovered() {
     boolean isRunningStream = stream != null && running;
     if (drops.hasDropsOfFailedWait() && isRunningStream && health.drops.goodRowsFlow()) {
-      excuseThrownDrops(); // the feed has recovered
+      excuseThrownDrops();
     }
   }
 
@@ -363,9 +366,12 @@ public final class QueryState {
   /** Only for a stream, since no other query has several destinations. */
   private boolean isIdle(Destination destination) {
     boolean hasWorkOrTrouble = health.liveDestinations.contains(destination);
-    return !health.isRecent(destination)
-        && !hasWorkOrTrouble
-        && !stream.surveys.destinations().contains(destination);
+    return !health.isRecent(destination) && !hasWorkOrTrouble && !isNewestForItsSlots(destination);
+  }
+
+  /** Whether this is the newest destination with its {@code sf_dir} and {@code sender_id}. */
+  private boolean isNewestForItsSlots(Destination destination) {
+    return stream.surveys.destinations().contains(destination);
   }
 
   /** Whether this is an ended batch write, and a later query has taken over its lanes. */
@@ -413,20 +419,27 @@ public final class QueryState {
    * If the stream has restarted with a {@linkplain Moves new address} for the same database, moves
    * the tables of the old address to the new one.
    */
-  private void followMoves() {
+  private void moveTablesToNewAddresses() {
     List<WriteState> writes =
         destinations.values().stream().map(destination -> destination.newestWrite).toList();
     List<WriteState> current = writes.stream().filter(write -> write.query == this).toList();
     List<WriteState> ofEarlierRuns = writes.stream().filter(write -> write.query != this).toList();
     for (WriteState earlier : ofEarlierRuns) {
-      List<Endpoint> address = earlier.connectSettings.endpoints();
-      if (current.stream().noneMatch(write -> write.connectSettings.endpoints().equals(address))) {
-        current.stream()
-            .filter(write -> Moves.replaces(write.spec.settings(), earlier.spec.settings()))
-            .findFirst()
-            .ifPresent(write -> tables.move(address, write.connectSettings));
-      }
+      moveTablesIfAddressChanged(earlier, current);
     }
+  }
+
+  private void moveTablesIfAddressChanged(WriteState earlier, List<WriteState> current) {
+    List<Endpoint> oldAddress = earlier.connectSettings.endpoints();
+    boolean isStillUsed =
+        current.stream().anyMatch(write -> write.connectSettings.endpoints().equals(oldAddress));
+    if (isStillUsed) {
+      return;
+    }
+    current.stream()
+        .filter(write -> Moves.replaces(write.spec.settings(), earlier.spec.settings()))
+        .findFirst()
+        .ifPresent(write -> tables.move(oldAddress, write.connectSettings));
   }
 
   /**
@@ -435,11 +448,13 @@ public final class QueryState {
    * tables of its earlier runs.
    */
   List<WrittenTables.OnServer> refreshWrittenTables() {
-    followMoves();
+    moveTablesToNewAddresses();
     addLedgerTablesToEveryServer();
+    if (isStream() || counters.get(SfMetric.ROWS_WRITTEN) > 0) {
+      return tables.copyAll();
+    }
     // A batch write without rows needs no wait, unless a host has acknowledged rows of its lanes.
-    boolean wrote = isStream() || counters.get(SfMetric.ROWS_WRITTEN) > 0;
-    return tables.copyAll().stream().filter(server -> wrote || !server.hosts().isEmpty()).toList();
+    return tables.copyAll().stream().filter(server -> !server.hosts().isEmpty()).toList();
   }
 
   private void addLedgerTablesToEveryServer() {
@@ -469,10 +484,10 @@ public final class QueryState {
         destinations.values().stream().map(destination -> destination.newestWrite.spec);
     List<String> names =
         Stream.concat(writes, Stream.of(spec)).flatMap(property).distinct().toList();
-    if (names.size() <= MAX_NAMES) {
+    if (names.size() <= MAX_NAMES_SHOWN) {
       return String.join(separator, names);
     }
-    String shown = String.join(separator, names.subList(0, MAX_NAMES));
-    return shown + " and " + (names.size() - MAX_NAMES) + " more";
+    String shown = String.join(separator, names.subList(0, MAX_NAMES_SHOWN));
+    return shown + " and " + (names.size() - MAX_NAMES_SHOWN) + " more";
   }
 }

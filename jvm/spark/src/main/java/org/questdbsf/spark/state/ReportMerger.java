@@ -82,18 +82,25 @@ final class ReportMerger {
     LaneGroup group = write.destination.group;
     Health before = group.health(snapshot.executor());
     boolean isBetweenCommits = report.output().equals(TaskReport.Output.NONE);
-    boolean accepted = !executorRemoved && group.storeIfNewest(snapshot, driver.now);
-    if (accepted) {
+    boolean isUpToDate = !executorRemoved && group.storeIfNewest(snapshot, driver.now);
+    if (isUpToDate) {
       shareServerHealth(write, before, snapshot.health(), increase);
       boolean listsAllUnsentSlots = snapshot.surveyed();
       if (listsAllUnsentSlots) {
         slots.recordSurvey(group, snapshot);
       }
     } else if (isBetweenCommits) {
-      // count() has added this report's drops to the recent dropped share. But the report is
-      // outdated and brings no task's rows, so the drops are of older rows.
-      write.destination.drops.recentShare.takeBackDrops(increase);
+      excludeFromRecentDrops(write, increase);
     }
+  }
+
+  /**
+   * A query's health depends on the share of its latest rows that were dropped, and {@link #count}
+   * adds all drops to that share. But the drops of an outdated report between commits are of older
+   * rows.
+   */
+  private static void excludeFromRecentDrops(WriteState write, MetricValues increase) {
+    write.destination.drops.recentShare.takeBackDrops(increase);
   }
 
   /**
@@ -123,8 +130,8 @@ final class ReportMerger {
       driver.markChanged(destination.query);
       destination.markReported();
       if (!executorRemoved) {
-        // Health comes from the executor's newest snapshot, which may not be this one.
-        destination.updateHealth(group.reports.get(snapshot.executor()).snapshot(), increase);
+        Snapshot newestOfExecutor = group.reports.get(snapshot.executor()).snapshot();
+        destination.updateHealth(newestOfExecutor, increase);
       }
       // A staged write's receipts are for its temporary staging table, not for the user's table.
       if (!write.spec.usesStagingTable()) {
@@ -159,8 +166,14 @@ final class ReportMerger {
       slots.orphan(group, snapshot.executor().id(), driver.now);
     }
     slots.releaseDelivered(snapshot);
+    checkForVanishedSlots(write, snapshot);
+  }
 
-    // A listing for an earlier run is ignored, because it may be older than the slots it lacks.
+  /**
+   * Has a stream look for its slots in an executor's listing of {@code sf_dir}. A listing for an
+   * earlier run of the stream is ignored, because slots may have been created since.
+   */
+  private void checkForVanishedSlots(WriteState write, Snapshot snapshot) {
     // A restart hands the destination to the new run, while the write keeps the old one.
     QueryState query = write.destination.query;
     boolean isOfCurrentRun = snapshot.run().equals(write.spec.run()) && query == write.query;

@@ -15,6 +15,8 @@ import org.questdbsf.spark.report.Verdict;
  *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
  *       acknowledges them. It is stranded if only an operator can send it. The query's "own" slots
  *       are all but the stranded slots of other writers.
+ *   <li>Drops are rows that the sink has dropped instead of writing them.
+ *   <li>The ledger is a record in a stream's checkpoint, by which the sink notices lost rows.
  *   <li>A batch write is superseded once a later one has taken over its unsent rows.
  * </ul>
  */
@@ -66,9 +68,13 @@ final class WaitRules {
   /** A halted sender is fatal only if an executor also reports a slot as failed. */
   private boolean ownsFailedSlot() {
     return health.laneVerdict.state() == Verdict.State.HALTED
-        && health.liveDestinations.stream()
-            .anyMatch(destination -> destination.group.gauge(SfMetric.FAILED_SLOTS, now) > 0)
+        && anyExecutorReportsFailedSlot()
         && !query.isSuperseded();
+  }
+
+  private boolean anyExecutorReportsFailedSlot() {
+    return health.liveDestinations.stream()
+        .anyMatch(destination -> destination.group.gauge(SfMetric.FAILED_SLOTS, now) > 0);
   }
 
   /**
@@ -94,10 +100,15 @@ final class WaitRules {
    * have sent those rows.
    */
   private boolean mayJudgeDrops() {
-    if (dropsNoLongerMatter() || !health.surveyed) {
-      return false;
-    }
-    return health.slots.stream().noneMatch(slot -> slot.isOwn() && !slot.holdsCommittedRows());
+    boolean disksAreScanned = health.surveyed;
+    return !dropsNoLongerMatter()
+        && disksAreScanned
+        && health.slots.stream().noneMatch(WaitRules::holdsOwnLeftoverRows);
+  }
+
+  /** Leftover rows are known from a disk scan or a checkpoint, and not from a task's commit. */
+  private static boolean holdsOwnLeftoverRows(WaitingSlot slot) {
+    return slot.isOwn() && !slot.holdsCommittedRows();
   }
 
   /** Whether a later query has taken over, or the caller of a batch write has had its error. */

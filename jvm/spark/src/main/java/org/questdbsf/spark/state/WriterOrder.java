@@ -32,6 +32,9 @@ import org.questdbsf.spark.state.UnreportedSlots.Origin;
  *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
  *       acknowledges them.
  *   <li>A {@link Stamp} is a batch's position in the order.
+ *   <li>An {@link Entry} is one item of the view: a slot with its executor and disk.
+ *   <li>An executor's rows are held up if its health is not OK, or if QuestDB has left them
+ *       unacknowledged for a second.
  *   <li>A slot is in reach while its rows can be expected to be sent. Later rows wait for such a
  *       slot. They overtake a slot that is out of reach, with a warning.
  *   <li>The plugin is the optional {@code SfPlugin}, by which executors report each change at once.
@@ -53,7 +56,7 @@ final class WriterOrder {
   private static final long BATCH_WRITE_HOST_WAIT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /** An executor's newest report, when it came, and whether its rows were held up. */
-  private record LastReport(OrderReport report, long at, boolean isHeldUp) {
+  private record LastReport(OrderReport report, long receivedNanos, boolean isHeldUp) {
     /** Without the plugin, only slots that are held up are shown. */
     boolean showsSlots() {
       return viaPlugin(report) || isHeldUp;
@@ -67,12 +70,12 @@ final class WriterOrder {
   /** The slots that may have rows although no running executor reports on them. */
   private final UnreportedSlots unreported = new UnreportedSlots();
 
-  private Map<String, String> hosts = new HashMap<>(); // at the last batch, by executor id
+  private Map<String, String> hostByExecutorId = new HashMap<>();
 
   /**
    * The batch of which executors may have rows that they have not reported; null if there is none.
    */
-  @Nullable private Stamp unsettled;
+  @Nullable private Stamp unsettledBatch;
 
   /** Whether any executor has reported that it has the plugin. Never becomes false again. */
   private boolean hasPlugin;
@@ -105,26 +108,26 @@ final class WriterOrder {
       boolean allWillScan,
       Collection<SlotUse> leftByEarlierApplication) {
     if (!executors.isEmpty()) {
-      Set.copyOf(hosts.keySet()).stream()
+      Set.copyOf(hostByExecutorId.keySet()).stream()
           .filter(id -> !executors.containsKey(id))
           .forEach(this::executorLost);
-      awaitNewHosts(executors.values(), allWillScan);
-      hosts = new HashMap<>(executors);
+      expectSlotsOnNewHosts(executors.values(), allWillScan);
+      hostByExecutorId = new HashMap<>(executors);
     }
-    awaitEarlierSlots(leftByEarlierApplication);
+    expectEarlierSlots(leftByEarlierApplication);
   }
 
-  private void awaitNewHosts(Collection<String> current, boolean allWillScan) {
+  private void expectSlotsOnNewHosts(Collection<String> current, boolean allWillScan) {
     for (String host : Set.copyOf(current)) {
-      if (!hosts.containsValue(host)) {
+      if (!hostByExecutorId.containsValue(host)) {
         long patience = allWillScan ? REACH_TIMEOUT_NANOS : BATCH_WRITE_HOST_WAIT_NANOS;
-        addUnreported(
-            placeholder(host, /* disk= */ null, "the slots of " + host), patience, Origin.NEW_HOST);
+        Entry allSlots = placeholder(host, /* disk= */ null, "the slots of " + host);
+        addUnreported(allSlots, patience, Origin.NEW_HOST);
       }
     }
   }
 
-  private void awaitEarlierSlots(Collection<SlotUse> leftByEarlierApplication) {
+  private void expectEarlierSlots(Collection<SlotUse> leftByEarlierApplication) {
     List<Entry> left =
         leftByEarlierApplication.stream()
             .map(slot -> placeholder(slot.host(), slot.disk(), slot.host() + ":" + slot.slot()))
@@ -148,22 +151,22 @@ final class WriterOrder {
   }
 
   /** Makes later rows wait for an entry for so long, unless a report already covers its disk. */
-  private void addUnreported(Entry entry, long nanos, Origin origin) {
+  private void addUnreported(Entry entry, long patienceNanos, Origin origin) {
     if (!unreported.contains(entry)) {
-      unreported.add(entry, origin, nanoTime.getAsLong() + nanos);
+      unreported.add(entry, origin, nanoTime.getAsLong() + patienceNanos);
       reports.values().forEach(last -> unreported.removeCoveredBy(last.report));
     }
   }
 
   /** Records the batch whose tasks run from now on. */
   void batchBegan(Stamp batch) {
-    unsettled = batch;
+    unsettledBatch = batch;
   }
 
   /** Records that a batch has committed without a failed task, so that all its rows are known. */
   void batchCommitted(Stamp batch) {
-    if (batch.equals(unsettled)) {
-      unsettled = null;
+    if (batch.equals(unsettledBatch)) {
+      unsettledBatch = null;
     }
     // Remove the entries that stand for lost executors' unreported rows of this batch.
     unreported.removeIf(entry -> entry.slot().spans().equals(anyRows(batch)));
@@ -185,37 +188,47 @@ final class WriterOrder {
       reports.put(id, new LastReport(report, nanoTime.getAsLong(), isHeldUp));
       unreported.removeCoveredBy(report);
     }
-    boolean executorsAreKnown = !hosts.isEmpty();
-    if (executorsAreKnown && !hosts.containsKey(id)) {
-      hosts.put(id, report.executor().host()); // the next batch finds out if the executor is lost
+    boolean executorsAreKnown = !hostByExecutorId.isEmpty();
+    if (executorsAreKnown && !hostByExecutorId.containsKey(id)) {
+      // If this executor is already lost, the next updateExecutors() notices that.
+      hostByExecutorId.put(id, report.executor().host());
     }
   }
 
   /** Keeps the slots of a removed executor until another executor reports on the same disk. */
   void executorLost(String id) {
     LastReport last = reports.remove(id);
-    String host = hosts.remove(id);
-    if (last == null && host == null) {
-      return;
+    String host = hostByExecutorId.remove(id);
+    if (last != null) {
+      expectSlotsOfLostExecutor(last.report.executor(), last.report.disk(), entriesLeftBy(last));
+    } else if (host != null) {
+      expectSlotsOfLostExecutor(new ExecutorId(host, id), /* disk= */ null, List.of());
     }
-    ExecutorId executor = last == null ? new ExecutorId(host, id) : last.report.executor();
-    String disk = last == null ? null : last.report.disk();
-    List<Entry> entries = new ArrayList<>();
-    if (last != null && last.showsSlots()) {
-      entries.addAll(entries(last.report, /* executorRuns= */ false));
+  }
+
+  private static List<Entry> entriesLeftBy(LastReport last) {
+    if (!last.showsSlots()) {
+      return List.of();
     }
-    entries.removeIf(entry -> !entry.slot().hasRows());
+    return entries(last.report, /* executorRuns= */ false).stream()
+        .filter(entry -> entry.slot().hasRows())
+        .toList();
+  }
+
+  private void expectSlotsOfLostExecutor(
+      ExecutorId executor, @Nullable String disk, List<Entry> lastReported) {
+    List<Entry> entries = new ArrayList<>(lastReported);
     // The executor may have written rows of the running batch after its last report.
-    if (unsettled != null) {
-      entries.add(withoutSender(executor, disk, possibleRowsOf(unsettled, id, executor.host())));
+    if (unsettledBatch != null) {
+      entries.add(withoutSender(executor, disk, possibleRowsOf(unsettledBatch, executor)));
     }
     lastLossSequence = nextSequence.getAsLong();
     long until = nanoTime.getAsLong() + REACH_TIMEOUT_NANOS;
     unreported.addOfLostExecutor(entries, lastLossSequence, until);
   }
 
-  private static PendingSlot possibleRowsOf(Stamp batch, String executorId, String host) {
-    String name = "the slots of executor %s on %s".formatted(executorId, host);
+  private static PendingSlot possibleRowsOf(Stamp batch, ExecutorId executor) {
+    String name = "the slots of executor %s on %s".formatted(executor.id(), executor.host());
     return new PendingSlot(name, anyRows(batch), batch, /* unreachable= */ null);
   }
 
@@ -246,6 +259,13 @@ final class WriterOrder {
    */
   OrderView view() {
     long now = nanoTime.getAsLong();
+    List<Entry> slots = new ArrayList<>(reportedEntries(now));
+    slots.addAll(unreportedEntries(now));
+    boolean anyExecutorWaits = reports.values().stream().anyMatch(last -> last.report.waits());
+    return new OrderView(nextSequence.getAsLong(), lastLossSequence, anyExecutorWaits, slots);
+  }
+
+  private List<Entry> reportedEntries(long now) {
     List<Entry> slots = new ArrayList<>();
     for (LastReport last : reports.values()) {
       if (last.showsSlots()) {
@@ -254,16 +274,21 @@ final class WriterOrder {
             .forEach(entry -> slots.add(markIfOutOfReach(entry, why)));
       }
     }
+    return slots;
+  }
+
+  /** A new host that is not awaited is left out, because the host may have no slots at all. */
+  private List<Entry> unreportedEntries(long now) {
+    List<Entry> slots = new ArrayList<>();
     for (UnreportedSlots.Slot missing : unreported.all()) {
-      String why = missing.origin().whyOutOfReach;
+      String why = missing.origin().whyOutOfReach; // null for a new host
       if (hasPlugin && missing.isAwaitedAt(now)) {
         slots.add(missing.entry());
       } else if (why != null) {
         slots.add(markIfOutOfReach(missing.entry(), why));
       }
     }
-    boolean anyExecutorWaits = reports.values().stream().anyMatch(last -> last.report.waits());
-    return new OrderView(nextSequence.getAsLong(), lastLossSequence, anyExecutorWaits, slots);
+    return slots;
   }
 
   /** Null if the slots of the report are in reach. */
@@ -273,7 +298,7 @@ final class WriterOrder {
       return "executors learn of each other's progress only with"
           + " spark.plugins=org.questdbsf.spark.SfPlugin";
     }
-    return now - last.at >= REACH_TIMEOUT_NANOS ? "its executor does not answer" : null;
+    return now - last.receivedNanos >= REACH_TIMEOUT_NANOS ? "its executor does not answer" : null;
   }
 
   /** Returns a copy that is marked as out of reach, or the entry itself if {@code why} is null. */
@@ -288,6 +313,7 @@ final class WriterOrder {
 
   /** Whether no rows are known or suspected to wait, so that this object may be forgotten. */
   boolean isEmpty() {
-    return unsettled == null && view().slots().stream().noneMatch(entry -> entry.slot().hasRows());
+    return unsettledBatch == null
+        && view().slots().stream().noneMatch(entry -> entry.slot().hasRows());
   }
 }

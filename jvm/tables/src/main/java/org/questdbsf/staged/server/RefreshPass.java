@@ -38,6 +38,9 @@ import org.questdbsf.staged.server.Views.Change;
  * </ol>
  *
  * <p>A view with history gets a warning instead of a full refresh.
+ *
+ * <p>{@link TimeRanges} is a set of times, with {@code and} for the intersection, {@code or} for
+ * the union and {@code not} for the complement.
  */
 final class RefreshPass {
   /**
@@ -62,7 +65,7 @@ final class RefreshPass {
   // What has become of each base so far, by its name in lower case.
 
   /** The views that may show old rows. A warning has named each. */
-  private final Set<String> stale = new HashSet<>();
+  private final Set<String> staleViews = new HashSet<>();
 
   /** The times for which a view was refreshed in place. */
   private final Map<String, TimeRanges> refreshedTimesByView = new HashMap<>();
@@ -100,14 +103,13 @@ final class RefreshPass {
   /** Refreshes a view in place if that is enough, else in full if that is safe, and else warns. */
   private void refreshOrWarn(MaterializedView view, boolean mayRefreshInFull)
       throws SqlFailure, InterruptedException {
-    String base = Names.fold(view.base());
     ViewRefresh refresh = new ViewRefresh(db, view);
     Optional<String> whyNot = rules.objectionToRefresh(view);
     if (whyNot.isPresent()) {
       markStaleAndWarn(view, whyNot.get());
       return;
     }
-    if (stale.contains(base)) {
+    if (staleViews.contains(Names.fold(view.base()))) {
       followStaleBase(view, refresh);
       return;
     }
@@ -149,7 +151,7 @@ final class RefreshPass {
       return Outcome.NEEDS_FULL_REFRESH;
     }
     Partitions base = new Partitions(db, db.require(view.base()));
-    TimeRanges baseSpan = span(base.table());
+    TimeRanges baseSpan = firstToLastRow(base.table());
     if (changeKind != Change.ADDS) {
       return refreshAfterRemoval(view, refresh, base, baseSpan);
     }
@@ -179,16 +181,17 @@ final class RefreshPass {
   private Outcome refreshAfterRemoval(
       MaterializedView view, ViewRefresh refresh, Partitions base, TimeRanges baseSpan)
       throws SqlFailure, InterruptedException {
-    TimeRanges basePartitions = base.filled().and(baseSpan);
+    TimeRanges timesWithBasePartition = base.filled().and(baseSpan);
     ViewBuckets buckets = new ViewBuckets(db, db.require(view.name()), view.sql());
     TimeRanges changedBuckets = buckets.toWholeBuckets(changedIn(view.base(), baseSpan));
     TimeRanges refreshable = changedBuckets.and(baseSpan).minus(view.frozen());
-    refresh.ranges(refreshable, basePartitions);
+    refresh.ranges(refreshable, timesWithBasePartition);
     refresh.incremental();
     refreshedTimesByView.put(Names.fold(view.name()), changedBuckets);
-    boolean keepsRemovedRows = buckets.anyOutside(basePartitions, changedBuckets, base.grain());
+    boolean keepsRemovedRows =
+        buckets.anyOutside(timesWithBasePartition, changedBuckets, base.grain());
     if (keepsRemovedRows) {
-      rules.noteKeptRows(view);
+      rules.noteKeptRows(view); // for the warning, if no full refresh is allowed
       return Outcome.NEEDS_FULL_REFRESH;
     }
     warnIfFrozen(view, changedBuckets.and(baseSpan));
@@ -208,7 +211,7 @@ final class RefreshPass {
   }
 
   /** From the first row of a table to its last, in whole microseconds. */
-  private TimeRanges span(TableDescription of) throws SqlFailure, InterruptedException {
+  private TimeRanges firstToLastRow(TableDescription of) throws SqlFailure, InterruptedException {
     db.requireApplied(of.name());
     Optional<Instant> first = db.timeOfRow(of, TimeRanges.all(), /* row= */ 0);
     Optional<Instant> last = db.newest(of, TimeRanges.all());
@@ -226,8 +229,13 @@ final class RefreshPass {
     noteLostRows(view.name());
     // A DELETE adds no rows that the REFRESH LIMIT could keep out of the view.
     if (changeKind != Change.DELETES && !view.frozen().isEmpty()) {
-      warnIfFrozen(view, writtenTimes.and(span(db.require(view.base()))));
+      warnIfFrozen(view, writtenTimes.and(firstToLastRow(db.require(view.base()))));
     }
+    warnOfStoppedLiveViews(view);
+  }
+
+  private void warnOfStoppedLiveViews(MaterializedView view)
+      throws SqlFailure, InterruptedException {
     for (Object live : Views.live(db, view.name()).orElse(List.of())) {
       warnings.accept(
           "Live view '%s' has stopped, because its base '%s' was refreshed in full. Create it again."
@@ -238,7 +246,7 @@ final class RefreshPass {
   private void warnIfFrozen(MaterializedView view, TimeRanges times) {
     TimeRanges frozen = times.and(view.frozen());
     if (!frozen.isEmpty()) {
-      stale.add(Names.fold(view.name()));
+      staleViews.add(Names.fold(view.name()));
       warnings.accept(
           "Materialized view '%s' does not follow the change of the rows %s, because they are before its REFRESH LIMIT. To compute these times anew, run: %s"
               .formatted(
@@ -250,7 +258,7 @@ final class RefreshPass {
   }
 
   private void markStaleAndWarn(MaterializedView view, String why) {
-    stale.add(Names.fold(view.name()));
+    staleViews.add(Names.fold(view.name()));
     warnings.accept(
         "Materialized view '%s' may be invalid, and show old rows: %s. To rebuild it, run: %s. %s"
             .formatted(
