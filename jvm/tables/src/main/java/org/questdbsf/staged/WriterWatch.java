@@ -15,13 +15,22 @@ import org.questdbsf.staged.server.TimeRanges;
  * time ranges. Ordinary writers ignore that write's lock, so it could destroy rows that they have
  * just added.
  *
- * <p>A plain overwrite of whole partitions is meant to remove whatever is there, and watches
- * nothing. <i>Watched</i> are the replaced ranges that the job has read, and the parts of dropped
- * partitions outside the replaced ranges. For those, the table's write-ahead log is searched for
- * transactions of others.
+ * <p>The <i>replaced</i> ranges are those that the write overwrites or deletes. The <i>watched</i>
+ * ranges are those in which another writer's new row must not be lost. The caller works them out.
+ * For example, with one partition per day:
  *
- * <p>Call {@link #start} just before each try of the change, and the other methods after the
- * change. One thread at a time.
+ * <ul>
+ *   <li>A job reads Monday and overwrites it. Monday is watched, because the job's result lacks any
+ *       row that arrives after the read.
+ *   <li>A job overwrites Monday morning without reading it, and the afternoon is empty. The whole
+ *       partition is dropped, so the afternoon is watched, although it is not replaced.
+ *   <li>A job overwrites all of Monday without reading it. Nothing is watched, because the job is
+ *       meant to remove whatever is there.
+ * </ul>
+ *
+ * <p>The write either upserts the new rows over the old ones, or drops partitions and then inserts.
+ * Call {@link #start} just before each try of that change. Call the other methods afterwards, to
+ * search the table's write-ahead log for transactions of others. One thread at a time.
  */
 final class WriterWatch {
   private final StagingSql db;
@@ -53,9 +62,18 @@ final class WriterWatch {
       transactionsBefore = db.transactionCount(target.name());
       return;
     }
-    window = new LogWindow(db, target.table(), lostUpdateCheck.countsBeforeRead());
-    transactionsBefore = window.lastTransactionAtCheck();
+    openWindowAtEndOfLog();
+    // The window covers the time from now on. This check covers the time since the job's read, for
+    // the part of the replaced ranges that was read.
     lostUpdateCheck.requireUnchanged(replaced);
+  }
+
+  private void openWindowAtEndOfLog() throws SqlFailure, InterruptedException {
+    // The table's row and transaction counts from before the job's read (null without a read) let
+    // the window tell writers that were active all along from new, more suspicious ones.
+    LogWindow.Counts countsAtJobStart = lostUpdateCheck.countsBeforeRead();
+    window = new LogWindow(db, target.table(), countsAtJobStart);
+    transactionsBefore = window.lastTransactionAtCheck(); // the log's length as the window opened
   }
 
   long transactionsBefore() {

@@ -11,8 +11,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import javax.annotation.Nullable;
+import org.questdbsf.admission.KnownTables;
 import org.questdbsf.admission.Receipts;
 import org.questdbsf.admission.SuspendedTables;
 import org.questdbsf.admission.TableCheck;
@@ -89,9 +91,14 @@ final class LaneOpener {
   }
 
   /**
-   * What the openers of all pools share.
+   * What all pools of an executor share. The opener itself does not use the last two components.
    *
+   * @param engine supplies the clock and the other surroundings of all senders
+   * @param housekeeper has the worker threads that open slots
+   * @param deadLetters saves dropped rows to files
+   * @param connections has the limits that follow from {@code max_connections}
    * @param anyAdopterSends whether a background sender delivers an abandoned slot
+   * @param orders the executor-wide registry from which a pool derives {@link PoolServices#orders}
    */
   record Shared(
       EngineContext engine,
@@ -107,7 +114,8 @@ final class LaneOpener {
    *
    * @param suspended records the tables that the server has suspended
    * @param receipts records the transactions that the server has acknowledged
-   * @param orders registers a new slot, so that its rows wait for earlier batches in other slots
+   * @param orders gives a slot its {@link SlotOrder}, which makes the slot's rows wait for earlier
+   *     batches in other slots
    */
   record PoolServices(
       ErrorListener errors,
@@ -291,27 +299,38 @@ final class LaneOpener {
     }
   }
 
-  /** Makes the check that verifies each table on the server before a lane sends its rows. */
+  /** Makes the check that holds back a lane's rows until their table is verified on the server. */
   private TableCheck newTableCheck() {
     SqlOverHttp sql = new SqlOverHttp(config.connectSettings(), engine);
-    // Results that were cached before this run began are checked again.
-    TableCheck check = new TableCheck(sql, services.suspended(), () -> runBegan);
+    LongSupplier cacheValidFrom = () -> runBegan;
+    TableCheck check = new TableCheck(sql, services.suspended(), cacheValidFrom);
     check.recordIn(services.receipts());
-
-    check.begin(newestRun);
-    var healthiest = sql.server().byHealth(config.endpoints()).get(0);
-    check.known().ask(healthiest); // only chooses the server for later lookups
-    if (settings.plan().table() != null) {
-      check.require(settings.table(settings.plan().table()));
+    check.begin(newestRun); // tells the check which run it serves; sends no SQL
+    chooseServerForLookups(check.known(), sql);
+    String table = settings.plan().table();
+    if (table != null) {
+      check.require(settings.table(table));
     }
     return check;
   }
 
+  /** Lets a task look up tables before its lane has connected to a server. */
+  private void chooseServerForLookups(KnownTables tableCache, SqlOverHttp sql) {
+    var healthiestServer = sql.server().byHealth(config.endpoints()).get(0);
+    tableCache.ask(healthiestServer); // only stores the address
+  }
+
   private Lane openLane() throws InterruptedException {
     TableCheck check = newTableCheck();
+    // Rows are sent in groups, called frames. An error names only its frame, so this index
+    // remembers which rows of which task each frame holds.
     FrameRows frameRows = new FrameRows();
     SenderBuilder builder =
-        Sender.builder(config).context(engine).admission(check).budget(budget).outages(outages);
+        Sender.builder(config)
+            .context(engine)
+            .admission(check) // a frame is sent only once the check admits it
+            .budget(budget)
+            .outages(outages);
     builder.connections(shared.connections().of(settings));
     DeadLetterSink sink = shared.deadLetters().ofLane(settings, frameRows, services.warnings());
     if (sink != null) {
@@ -350,8 +369,10 @@ final class LaneOpener {
     if (order != null) {
       builder.order(order);
     }
-    Sender sender =
-        builder.openedSlot(slot).target(SlotTargets.of(config, check.required())).build();
+    builder.openedSlot(slot);
+    // The slot records where its rows must go, in case a later process has to send them.
+    var serversAndTables = SlotTargets.of(config, check.required());
+    Sender sender = builder.target(serversAndTables).build();
     return new Lane(sender, check, slot, order, frameRows, Lane.nextRisingId(engine));
   }
 

@@ -18,8 +18,9 @@ import org.questdbsf.spark.report.IdDigest;
 
 /**
  * Warns when {@code exactly_once} can no longer prevent duplicates. That option gives each row an
- * id, so that a repeated micro-batch replaces its own rows. An id holds the query's id and the
- * batch's number, so that pair must always stand for the same rows.
+ * id, so that a repeated micro-batch replaces its own rows. An id says, for example, "query Q,
+ * batch 7, the third row with the timestamp 12:00:00". (With {@code json_column}, rows are numbered
+ * per source message.) So batch 7 of query Q must always consist of the same rows.
  *
  * <p>This class therefore compares each attempt at a batch with the previous attempt. Attempts
  * survive restarts in the ledger, a file that the sink keeps in the checkpoint. They differ if the
@@ -53,7 +54,11 @@ final class RowIdCheck {
       @Nullable IdDigest ids) {}
 
   /** What the tasks of an attempt have counted; unknown until all have finished. */
-  private record Output(@Nullable Long rows, @Nullable IdDigest ids) {}
+  private record Output(@Nullable Long rows, @Nullable IdDigest ids) {
+    boolean isKnown() {
+      return rows != null;
+    }
+  }
 
   /**
    * A write with row ids in {@code foreachBatch}. The option {@code sender_id} tells apart several
@@ -133,27 +138,35 @@ final class RowIdCheck {
   void warnIfRetriesDiffer() throws IOException {
     while (!uncheckedBatches.isEmpty()) {
       long batch = uncheckedBatches.firstKey();
-      Attempt old = attempts.getOrDefault(batch, unknownAttempt(batch));
-      BatchPlan plan =
-          batch == lastChecked
-              ? new BatchPlan(old.offsets(), old.plannedAt())
-              : files.planOf(batch);
-      Output before = new Output(old.rows(), old.ids());
-      Output now = uncheckedBatches.remove(batch);
-      warnIfWoundBack(batch, old, plan);
-      warnIfOutputDiffers(batch, before, now);
-      // Until this attempt has finished, keep the earlier attempt's counts to compare with.
-      Output latest = now.rows() == null ? before : now;
-      List<Write> writes = checkWrites(old);
-      attempts.put(
-          batch,
-          new Attempt(
-              batch, plan.offsetsChecksum(), latest.rows(), writes, plan.atMillis(), latest.ids()));
+      Attempt previous = attempts.getOrDefault(batch, unknownAttempt(batch));
+      attempts.put(batch, checkCurrentAttempt(batch, previous));
       lastChecked = batch;
       if (attempts.size() > MAX_BATCHES) {
         attempts.pollFirstEntry();
       }
     }
+  }
+
+  /** Takes a batch off the queues, warns if it has changed, and returns the attempt to store. */
+  private Attempt checkCurrentAttempt(long batch, Attempt previous) throws IOException {
+    BatchPlan plan = currentPlan(batch, previous);
+    Output previousOutput = new Output(previous.rows(), previous.ids());
+    Output currentOutput = uncheckedBatches.remove(batch);
+    warnIfWoundBack(batch, previous, plan);
+    warnIfOutputDiffers(batch, previousOutput, currentOutput);
+    List<Write> writes = checkAndMergeWrites(batch, previous.writes());
+
+    // Until the current attempt has finished, keep the previous output to compare with.
+    Output toStore = currentOutput.isKnown() ? currentOutput : previousOutput;
+    return new Attempt(
+        batch, plan.offsetsChecksum(), toStore.rows(), writes, plan.atMillis(), toStore.ids());
+  }
+
+  private BatchPlan currentPlan(long batch, Attempt previous) throws IOException {
+    if (batch == lastChecked) { // the last check has read this plan and stored it
+      return new BatchPlan(previous.offsets(), previous.plannedAt());
+    }
+    return files.planOf(batch);
   }
 
   /** Stands in for a batch without an earlier attempt. A null never counts as a difference. */
@@ -162,10 +175,10 @@ final class RowIdCheck {
   }
 
   /** An ordinary restart repeats only the last batch, and with the same plan. */
-  private void warnIfWoundBack(long batch, Attempt old, BatchPlan plan) {
-    if (differ(old.offsets(), plan.offsetsChecksum())) {
+  private void warnIfWoundBack(long batch, Attempt previous, BatchPlan plan) {
+    if (differ(previous.offsets(), plan.offsetsChecksum())) {
       warnCameBackWith(batch, "other offsets, so the checkpoint was wound back");
-    } else if (differ(old.plannedAt(), plan.atMillis())) {
+    } else if (differ(previous.plannedAt(), plan.atMillis())) {
       warnCameBackWith(
           batch, "input that Spark has planned anew, so the checkpoint was wound back");
     } else if (!attempts.containsKey(batch) && batch < lastOfEarlierRuns) {
@@ -174,67 +187,80 @@ final class RowIdCheck {
     }
   }
 
-  /** Compares a batch's added writes with their earlier attempts, and returns all its writes. */
+  /** Takes a batch's writes off the queue, and returns them merged with its previous writes. */
   @Nullable
-  private List<Write> checkWrites(Attempt old) {
-    List<Write> added = uncheckedWrites.remove(old.batch());
-    if (added == null) {
-      return old.writes();
+  private List<Write> checkAndMergeWrites(long batch, @Nullable List<Write> previousWrites) {
+    List<Write> currentWrites = uncheckedWrites.remove(batch);
+    if (currentWrites == null) {
+      return previousWrites;
     }
     Map<List<String>, Write> known = new LinkedHashMap<>();
-    Objects.requireNonNullElse(old.writes(), List.<Write>of())
+    Objects.requireNonNullElse(previousWrites, List.<Write>of())
         .forEach(write -> known.put(write.key(), write));
-    for (Write write : added) {
-      Write before = known.get(write.key());
-      // In a retried batch, an unknown sender_id is suspicious only in the first write to a table.
-      // The earlier run may have died before it made the later writes.
-      boolean isRetriedBatch = old.batch() == lastOfEarlierRuns;
-      boolean isFirstRetriedWriteToTable =
-          isRetriedBatch && !repeatedTables.contains(write.table());
-      if (isFirstRetriedWriteToTable) {
-        repeatedTables.add(write.table());
-      }
-      if (before != null) {
-        warnIfOutputDiffers(old.batch(), before.output(), write.output());
-      } else if (isFirstRetriedWriteToTable && hasWriteTo(write.table(), known)) {
-        warnCameBackWith(old.batch(), "another sender_id in its first write to a table");
-      }
-      boolean hasFinished = write.rows() != null;
-      if (before == null || hasFinished) {
-        known.put(write.key(), write);
-      }
+    for (Write current : currentWrites) {
+      warnIfSenderIdChanged(batch, current, known);
+      warnIfWriteDiffers(batch, known.get(current.key()), current);
+      known.merge(current.key(), current, RowIdCheck::writeToStore);
     }
     return known.values().stream().limit(MAX_WRITES).toList();
+  }
+
+  private static Write writeToStore(Write previous, Write current) {
+    return current.output().isKnown() ? current : previous;
+  }
+
+  /**
+   * In the batch that a restart repeats, a new {@code sender_id} is suspicious only in the first
+   * write to a table. The earlier run may have died before it made the later writes.
+   */
+  private void warnIfSenderIdChanged(long batch, Write current, Map<List<String>, Write> known) {
+    if (batch != lastOfEarlierRuns) {
+      return;
+    }
+    boolean isFirstWriteToTable = repeatedTables.add(current.table());
+    boolean hasNewSenderId = !known.containsKey(current.key());
+    if (isFirstWriteToTable && hasNewSenderId && hasWriteTo(current.table(), known)) {
+      warnCameBackWith(batch, "another sender_id in its first write to a table");
+    }
   }
 
   private static boolean hasWriteTo(String table, Map<List<String>, Write> writes) {
     return writes.values().stream().anyMatch(write -> write.table().equals(table));
   }
 
-  private void warnIfOutputDiffers(long batch, Output before, Output now) {
-    if (differ(before.rows(), now.rows())) {
-      warnCameBackWith(batch, "%s rows instead of %s".formatted(now.rows(), before.rows()));
+  private void warnIfWriteDiffers(long batch, @Nullable Write previous, Write current) {
+    if (previous != null) {
+      warnIfOutputDiffers(batch, previous.output(), current.output());
     }
-    if (before.ids() == null || now.ids() == null) {
+  }
+
+  private void warnIfOutputDiffers(long batch, Output previous, Output current) {
+    if (differ(previous.rows(), current.rows())) {
+      warnCameBackWith(batch, "%s rows instead of %s".formatted(current.rows(), previous.rows()));
+    }
+    if (previous.ids() != null && current.ids() != null) {
+      warnIfIdsDiffer(batch, previous.ids(), current.ids());
+    }
+  }
+
+  private void warnIfIdsDiffer(long batch, IdDigest previous, IdDigest current) {
+    boolean sameRowCountPerTimeOrMessage = previous.groups() == current.groups();
+    if (!sameRowCountPerTimeOrMessage) {
+      warnCameBackWith(batch, "other times or messages");
       return;
     }
-    // Dead letters are refused rows that were set aside. A corrected job or table may accept them
-    // now, so destinations are compared only if the number of dead letters is the same.
-    boolean sameDeadLetterCount = before.ids().letters() == now.ids().letters();
-    // `groups` hashes how many rows each timestamp or source message has. `destinations` hashes
-    // which ids went to which table, and which to the dead letters.
-    boolean sameGroupSizes = before.ids().groups() == now.ids().groups();
-    boolean sameRouting = before.ids().destinations() == now.ids().destinations();
-    if (!sameGroupSizes) {
-      warnCameBackWith(batch, "other times or messages");
-    } else if (sameDeadLetterCount && !sameRouting) {
+    // Each id goes to a table or, if its row is refused, to the "dead letters". A corrected job or
+    // table may now accept such rows, and their ids then move for a good reason.
+    boolean sameDeadLetterCount = previous.letters() == current.letters();
+    boolean eachIdWentToSamePlace = previous.destinations() == current.destinations();
+    if (sameDeadLetterCount && !eachIdWentToSamePlace) {
       warnCameBackWith(
           batch, "other ids for a table or for its dead letters, as a random function causes");
     }
   }
 
-  private static boolean differ(@Nullable Long before, @Nullable Long now) {
-    return before != null && now != null && !before.equals(now);
+  private static boolean differ(@Nullable Long previous, @Nullable Long current) {
+    return previous != null && current != null && !previous.equals(current);
   }
 
   private void warnCameBackWith(long batch, String change) {

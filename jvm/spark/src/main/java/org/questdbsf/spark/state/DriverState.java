@@ -43,8 +43,9 @@ import org.questdbsf.status.SenderState;
  *       covers the writes of its {@link Caller}: a Spark Connect client, or the whole application.
  * </ul>
  *
- * <p>{@code write.query} is the query that made a write, and {@code write.destination.query} is the
- * one that is now responsible for its rows. They differ only after a stream has restarted.
+ * <p>A restarted stream is a new query, which takes over the old query's destinations. So news of
+ * rows and connections goes to their present owner, {@code write.destination.query}. News of a
+ * write's own start, batches and end goes to the query that made the write, {@code write.query}.
  */
 public final class DriverState {
   /** So many removed executors stay listed. The counts of the others remain in the totals. */
@@ -64,10 +65,7 @@ public final class DriverState {
   final Output output;
   final QueryTable queryTable = new QueryTable(this);
 
-  /**
-   * The sums over all queries, including evicted queries. A {@linkplain #batchWriteBegan twin} adds
-   * nothing, because its stream counts the same rows.
-   */
+  /** The sums over all queries, including evicted queries. Each row counts once. */
   final MetricValues counters = new MetricValues();
 
   final SlotTable slots = new SlotTable(this::markOwnersChanged);
@@ -160,65 +158,72 @@ public final class DriverState {
   }
 
   /**
-   * Registers a write that its session's {@code await_visible} covers.
+   * Registers a batch write as a query of its own, which the caller's {@code await_visible} covers.
    *
-   * <p>If another thread writes the rows of a {@code foreachBatch}, both the stream and the session
-   * must be able to wait for it. For the session, the write gets a twin: a second record, which is
-   * judged like any batch write, but is not listed and announces nothing.
+   * @param stream usually null; set if that stream's {@code foreachBatch} writes on another thread
    */
   public WriteState batchWriteBegan(@Nullable QueryState stream, WriteSpec spec, Caller caller) {
     queryTable.clearThrownFailures(caller); // await_visible does not repeat them after a new write
-    WriteState ofSession = register(/* stream= */ null, spec.asBatchWrite(), caller);
+    WriteState standalone = register(/* streamQuery= */ null, spec.asBatchWrite(), caller);
     if (stream == null) {
-      return ofSession;
+      return standalone;
     }
-    ofSession.query.markAsTwin();
-    WriteState write = writeBegan(stream, spec);
-    write.twin = ofSession;
-    return write;
+    // A wait for the stream must cover the write too, so the write is registered again, there.
+    // The standalone record, now its "twin", gets the same counts but is not listed or announced.
+    standalone.query.markAsTwin();
+    WriteState inStream = writeBegan(stream, spec);
+    inStream.twin = standalone;
+    return inStream;
   }
 
   /**
-   * Records the streams whose {@code foreachBatch} may have made this batch write: each was in a
-   * micro-batch, and had registered no write. A wait for such a stream may cover this write.
+   * Records the streams whose {@code foreachBatch} may have made this batch write, so that a wait
+   * for one of them can cover the write. Each was in a micro-batch and had registered no write.
    */
   public void beganDuring(WriteState write, List<String> streamIds) {
     write.query.confirmation.setPossibleStreams(streamIds);
   }
 
-  private WriteState register(@Nullable QueryState stream, WriteSpec spec, Caller caller) {
+  private WriteState register(@Nullable QueryState streamQuery, WriteSpec spec, Caller caller) {
     // Read this first: adding a query may evict the earlier write with the same id.
-    final WriteState previousRun = queryTable.writes.get(spec.writeId());
-    QueryState query = stream;
-    if (query == null) {
-      query = queryTable.add(spec.queryId(), QueryState.withoutStream(this, spec, caller));
-    }
-    LaneGroup group = queryTable.groups.computeIfAbsent(spec.lanesKey(), LaneGroup::new);
-    Destination destination = query.getOrAddDestination(group);
-    if (spec.kind() == WriteSpec.Kind.SINK) {
-      slots.forgetSurveys(group); // the new run may send other slots, or look elsewhere
-      group.warnedSlots.clear();
-    }
-    group.usedBy(destination);
-
-    WriteState write = new WriteState(spec, query, destination, previousRun);
-    queryTable.writes.put(write.id(), write);
-    destination.writeBegan(write);
-    query.writeBegan(write);
-    markChanged(query);
-    if (stream != null) {
-      query.stream.writeBegan(write);
-      destination.usedInBatch(query.stream.openBatch);
-    }
-    // await_visible must ask about the table from now on. The exception is a foreachBatch that
-    // stores nothing: its user may catch a failed write, so the table counts only after a commit.
-    boolean awaitsTableBeforeCommit =
-        spec.kind() != WriteSpec.Kind.FOREACH_BATCH || spec.commitsOnDisk();
-    if (awaitsTableBeforeCommit) {
+    final WriteState writeOfPreviousRun = queryTable.writes.get(spec.writeId());
+    QueryState query = streamQuery != null ? streamQuery : addStandaloneQuery(spec, caller);
+    Destination destination = joinLaneGroup(query, spec);
+    WriteState write = new WriteState(spec, query, destination, writeOfPreviousRun);
+    addWrite(write);
+    // A foreachBatch may catch a failed write and go on. Unless its rows can be waiting on disk,
+    // await_visible therefore asks about its table only after tasksCommitted().
+    if (spec.kind() != WriteSpec.Kind.FOREACH_BATCH || spec.commitsOnDisk()) {
       write.addOwnTableToAwait();
     }
     queryTable.markQueriesReplacedBy(query);
     return write;
+  }
+
+  private QueryState addStandaloneQuery(WriteSpec spec, Caller caller) {
+    return queryTable.add(spec.queryId(), QueryState.withoutStream(this, spec, caller));
+  }
+
+  private Destination joinLaneGroup(QueryState query, WriteSpec spec) {
+    LaneGroup group = queryTable.groups.computeIfAbsent(spec.lanesKey(), LaneGroup::new);
+    Destination destination = query.getOrAddDestination(group);
+    if (spec.kind() == WriteSpec.Kind.SINK) {
+      slots.forgetSurveys(group); // the new run may send other slots, or have another sf_dir
+      group.warnedSlots.clear();
+    }
+    group.usedBy(destination);
+    return destination;
+  }
+
+  private void addWrite(WriteState write) {
+    queryTable.writes.put(write.id(), write);
+    write.destination.writeBegan(write);
+    write.query.writeBegan(write);
+    markChanged(write.query);
+    if (write.query.stream != null) {
+      write.query.stream.writeBegan(write);
+      write.destination.usedInBatch(write.query.stream.openBatch);
+    }
   }
 
   /**
@@ -274,6 +279,7 @@ public final class DriverState {
   /** The tasks of a micro-batch or of a batch write are about to start. */
   public void batchBegan(WriteState write, long batch) {
     write.batch = batch;
+    // Counts are partial while tasks run, so "were most rows dropped?" keeps its last answer.
     write.query.freezeDropVerdict();
     write.destination.tasksBegan();
     markChanged(write.query);
@@ -306,7 +312,7 @@ public final class DriverState {
 
   /** Takes a report from between two commits. */
   public void reported(TaskReport report) {
-    String writeId = report.snapshot().run().queryId();
+    String writeId = report.snapshot().run().queryId(); // executors call each write a query
     WriteState write = queryTable.writes.get(writeId);
     if (write != null && write.destination.group.users.contains(write.destination)) {
       merger.merge(write, report);
@@ -423,7 +429,7 @@ public final class DriverState {
     }
   }
 
-  /** The job that asks executors to survey {@code sf_dir} has ended. They ran on these hosts. */
+  /** A "look", the Spark job that asks executors for surveys, has ended on these hosts. */
   public void lookEnded(WriteSpec spec, Collection<String> hosts) {
     WriteState write = queryTable.writes.get(spec.writeId());
     boolean isCurrentRunOfStream =

@@ -26,6 +26,8 @@ import org.questdbsf.spark.report.Verdict;
  *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
  *       acknowledges them. An executor adopts a slot that was left behind, in order to send its
  *       rows. Such a backlog may be dropped too, so its rows count in the totals.
+ *   <li>Rows are committed once the driver has seen their Spark task commit. They may still be
+ *       unsent in a slot. The driver knows of other unsent rows from a disk scan or a checkpoint.
  *   <li>{@code await_visible} is the user's call that waits until written rows can be queried. It
  *       throws if most rows were dropped. To excuse drops is to take them out of the totals, so
  *       that they fail no later wait.
@@ -41,7 +43,7 @@ final class QueryDrops {
 
   private final SlotTable slots;
 
-  /** For each adopted slot, the keys of the destinations that have counted the slot's rows. */
+  /** For each adopted slot, the keys of the destinations that have seen the adoption. */
   private final Map<SlotProgress.Adoption, Set<String>> adoptions = new LruMap<>(MAX_ADOPTIONS);
 
   private DropTotals totals = DropTotals.NONE;
@@ -84,19 +86,33 @@ final class QueryDrops {
   }
 
   /**
-   * Adds the rows of an adopted slot to the totals against which drops are measured. Reports repeat
-   * an adoption, so it counts once for the query and once for each destination. Rows that are known
-   * from a task's commit were counted before, and are skipped.
+   * Adds the rows of an adopted slot to the totals against which drops are measured. Executors
+   * report an adoption repeatedly, but it counts once for the query and once for each destination.
    */
   void addAdopted(Destination destination, SlotProgress.Adoption adoption, long rows) {
-    Set<String> counted = adoptions.computeIfAbsent(adoption, key -> new HashSet<>());
-    boolean isNewToQuery = counted.isEmpty();
-    if (isNewToQuery && !slots.wasCommittedBy(adoption, destinations.keySet())) {
+    Set<String> seenByDestinations = adoptions.computeIfAbsent(adoption, key -> new HashSet<>());
+    if (seenByDestinations.contains(destination.group.key)) {
+      return;
+    }
+    if (seenByDestinations.isEmpty()) {
+      addAdoptedToQuery(adoption, rows);
+    }
+    seenByDestinations.add(destination.group.key);
+    addAdoptedToDestination(destination, adoption, rows);
+  }
+
+  private void addAdoptedToQuery(SlotProgress.Adoption adoption, long rows) {
+    boolean alreadyCountedAsCommitted = slots.wasCommittedBy(adoption, destinations.keySet());
+    if (!alreadyCountedAsCommitted) {
       totals = totals.plusRows(rows);
     }
-    String key = destination.group.key;
-    boolean isNewToDestination = counted.add(key);
-    if (isNewToDestination && !slots.wasCommittedBy(adoption, Set.of(key))) {
+  }
+
+  private void addAdoptedToDestination(
+      Destination destination, SlotProgress.Adoption adoption, long rows) {
+    Set<String> ownKey = Set.of(destination.group.key);
+    boolean alreadyCountedAsCommitted = slots.wasCommittedBy(adoption, ownKey);
+    if (!alreadyCountedAsCommitted) {
       destination.drops.addAdoptedBacklog(rows);
     }
   }
@@ -113,15 +129,18 @@ final class QueryDrops {
   /** Updates the dropped share of a destination's latest rows. */
   void updateShare(Destination destination, Moment now) {
     List<WaitingSlot> waiting = waitingSlotsOf(destination);
-    long committedRows = WaitingSlot.rows(waiting, WaitingSlot::holdsCommittedRows);
+    long unsentCommittedRows = WaitingSlot.rows(waiting, WaitingSlot::holdsCommittedRows);
     boolean isSendingAdoptedSlot = destination.group.gauge(SfMetric.DRAINERS_ACTIVE, now) > 0;
-    boolean sendsAdoptedRows =
-        isSendingAdoptedSlot
-            || waiting.stream()
-                .anyMatch(slot -> slot.isUndelivered() && !slot.holdsCommittedRows());
+    boolean hasUnsentAdoptedRows =
+        isSendingAdoptedSlot || waiting.stream().anyMatch(QueryDrops::waitsForAdopter);
     // Unsent rows may yet be dropped, so the share must know of them.
     destination.drops.recentShare.updateAverages(
-        committedRows, sendsAdoptedRows, destination.hasRunningTasks);
+        unsentCommittedRows, hasUnsentAdoptedRows, destination.hasRunningTasks);
+  }
+
+  /** Rows whose commit the driver never saw were left behind, so they are sent by adoption. */
+  private static boolean waitsForAdopter(WaitingSlot slot) {
+    return slot.isUndelivered() && !slot.holdsCommittedRows();
   }
 
   /**
@@ -151,6 +170,10 @@ final class QueryDrops {
    * Excuses the bad rows that the failed wait has reported, and all expired rows. Called once a
    * stream keeps its rows again, or the caller of a batch write writes again. Requires {@link
    * #hasDropsOfFailedWait}.
+   *
+   * <p>Bad rows since that wait stay, because the user has not been told of them. Expired rows are
+   * not split in that way: they never count against a stream's totals, and for a batch write they
+   * all come from the write whose wait has already failed.
    */
   void excuseDropsOfFailedWait() {
     totals = totals.withoutBad(totalsAtFailedWait.bad()).withoutExpired();
