@@ -40,7 +40,7 @@ final class LostUpdateCheck {
   /** The times that the write reads and may replace. */
   private TimeRanges readRanges = TimeRanges.none();
 
-  /** The table's counts before the read; null while {@link #readRanges} is empty. */
+  /** The numbers of transactions and rows; null while {@link #readRanges} is empty. */
   private LogWindow.Counts countsBeforeRead;
 
   /** The checksums of the rows that are read; null where any transaction counts as a change. */
@@ -57,32 +57,33 @@ final class LostUpdateCheck {
    *
    * @param replaced the whole table, given ranges (Times), or the days that get new rows (Touched)
    * @param times the times that the job may read
-   * @param earlierReadTxnByTable for reads that have run already, such as a cached DataFrame's: the
-   *     identity of the table that was read, and how many transactions it had then
+   * @param cachedReads the reads that have run already, such as a cached DataFrame's. Each key is
+   *     the identity of the table that was read, and its value is that table's transaction count
+   *     at the read
    */
-  void remember(Replaced replaced, TimeRanges times, Map<String, Long> earlierReadTxnByTable)
+  void remember(Replaced replaced, TimeRanges times, Map<String, Long> cachedReads)
       throws SqlFailure, InterruptedException {
     readRanges = replaced instanceof Replaced.Times given ? times.and(given.ranges()) : times;
     if (readRanges.isEmpty()) {
       return;
     }
     countsBeforeRead = LogWindow.Counts.of(db, table);
-    requireEarlierReadsCurrent(earlierReadTxnByTable);
+    requireCachedReadsCurrent(cachedReads);
     if (replaced instanceof Replaced.Touched touched) {
       checksums = checksumNewestRows(touched.zone());
     } else if (replaced instanceof Replaced.Times) {
       checksums = Checksums.of(db, table, readRanges, PartitionUnit.DAY);
     }
-    // If a write came while the checksums were taken, they may not describe what the earlier reads
-    // saw.
-    if (!earlierReadTxnByTable.isEmpty() && wasWritten(table.name())) {
+    // Checksums that were taken during a write may not describe what the cached reads saw.
+    if (!cachedReads.isEmpty() && wasWritten(table.name())) {
       checksums = null;
     }
   }
 
-  private void requireEarlierReadsCurrent(Map<String, Long> earlierReadTxnByTable) {
-    Map.Entry<String, Long> current = Map.entry(table.identity(), lastTransactionBeforeRead());
-    if (!earlierReadTxnByTable.entrySet().stream().allMatch(current::equals)) {
+  private void requireCachedReadsCurrent(Map<String, Long> cachedReads) {
+    Map.Entry<String, Long> tableNow = Map.entry(table.identity(), lastTransactionBeforeRead());
+    boolean allSawTableAsItIsNow = cachedReads.entrySet().stream().allMatch(tableNow::equals);
+    if (!allSawTableAsItIsNow) {
       throw target.abortedWrite(
           CHANGED_SINCE_READ
               + ". Spark keeps the rows of that read, so unpersist the DataFrame and load it"
@@ -91,14 +92,19 @@ final class LostUpdateCheck {
   }
 
   private Checksums checksumNewestRows(ZoneId dayZone) throws SqlFailure, InterruptedException {
-    long surplus = db.count(table, readRanges) - MAX_CHECKSUMMED_ROWS;
-    // Skip the oldest rows beyond the limit. Null means no lower bound.
-    Instant from = surplus > 0 ? db.timeOfRow(table, readRanges, surplus).orElse(null) : null;
-    PartitionUnit unit = target.partitions().grain(); // the period of each checksum
-    if (unit == PartitionUnit.DAY && !dayZone.normalized().equals(ZoneOffset.UTC)) {
-      unit = PartitionUnit.HOUR; // a day in the user's zone cuts through two days of UTC
+    long rowsToSkip = db.count(table, readRanges) - MAX_CHECKSUMMED_ROWS;
+    // A null bound leaves the range open on that side.
+    Instant from = rowsToSkip > 0 ? db.timeOfRow(table, readRanges, rowsToSkip).orElse(null) : null;
+    PartitionUnit period = periodOfEachChecksum(dayZone);
+    return Checksums.of(db, table, readRanges.and(TimeRanges.of(from, null)), period);
+  }
+
+  private PartitionUnit periodOfEachChecksum(ZoneId dayZone) {
+    PartitionUnit dayOrShorter = target.partitions().grain();
+    if (dayOrShorter == PartitionUnit.DAY && !dayZone.normalized().equals(ZoneOffset.UTC)) {
+      return PartitionUnit.HOUR; // a day in the user's zone cuts through two days of UTC
     }
-    return Checksums.of(db, table, readRanges.and(TimeRanges.of(from, null)), unit);
+    return dayOrShorter;
   }
 
   private long lastTransactionBeforeRead() {
@@ -134,14 +140,17 @@ final class LostUpdateCheck {
     if (watched.isEmpty() || !wasWritten(table.name())) {
       return;
     }
-    if (checksums != null && !checksums.times().covers(watched)) {
+    if (checksums == null) {
+      throw target.abortedWrite(CHANGED_SINCE_READ);
+    }
+    if (!checksums.times().covers(watched)) {
       throw target.abortedWrite(
           ("this write reads the table, which has been written to since that read, and the dynamic"
                   + " mode can watch only the newest %s rows. Name the times with"
                   + " overwrite(condition)")
               .formatted(MAX_CHECKSUMMED_ROWS));
     }
-    if (checksums == null || !checksums.stillHold(db, watched)) {
+    if (!checksums.stillHold(db, watched)) {
       throw target.abortedWrite(CHANGED_SINCE_READ);
     }
   }

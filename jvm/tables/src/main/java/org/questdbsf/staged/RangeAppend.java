@@ -46,20 +46,31 @@ final class RangeAppend {
     Claim claim =
         lock.take(() -> Claim.toAppend(targetBefore, times, db.count(targetBefore, times), rows));
     leftovers.requireNotRepeated(claim, targetBefore, serverTime);
-    staging.checks(rows).requireWithinTtl(/* replaced= */ TimeRanges.none());
-    staging.checks(rows).requireNoReadOnlyPartition(/* removed= */ TimeRanges.none());
+    requireTargetAccepts(staging, rows);
+
     TableDescription widenedTarget = staging.addMissingColumnsToTarget();
     List<TimeRanges> parts = atomic ? List.of(TimeRanges.all()) : rows.parts(TimeRanges.all());
     // Each insert reads the claim's table, and so fails if another write has taken the lock.
     RowCopy copy = new RowCopy(db, rows, widenedTarget, temporaryTables.claimTable());
     staging.checks(rows).requireAllStillStaged();
+
     long transactionsBefore = db.transactionCount(widenedTarget.name());
-    // The count in the claim predates the lock, so count again. With dedup keys, any old row may
-    // be replaced.
-    long oldRowsThatStay =
-        widenedTarget.dedupKeys().isEmpty() ? db.countVisibleNow(widenedTarget, times) : 0;
+    long oldRowsThatStay = countOldRowsThatStay(widenedTarget, times);
     sendAppend(copy, parts);
     confirmAppend(copy, times, transactionsBefore, oldRowsThatStay);
+  }
+
+  private static void requireTargetAccepts(Staging staging, NewRows rows)
+      throws SqlFailure, InterruptedException {
+    staging.checks(rows).requireWithinTtl(/* replaced= */ TimeRanges.none());
+    staging.checks(rows).requireNoReadOnlyPartition(/* removed= */ TimeRanges.none());
+  }
+
+  /** The count in the claim cannot serve here, because it predates the lock. */
+  private long countOldRowsThatStay(TableDescription table, TimeRanges times)
+      throws SqlFailure, InterruptedException {
+    boolean anyOldRowMayBeReplaced = !table.dedupKeys().isEmpty();
+    return anyOldRowMayBeReplaced ? 0 : db.countVisibleNow(table, times);
   }
 
   /**
@@ -68,8 +79,6 @@ final class RangeAppend {
    */
   private void sendAppend(RowCopy copy, List<TimeRanges> parts)
       throws SqlFailure, InterruptedException {
-    TableDescription table = copy.destination();
-    NewRows rows = copy.rows();
     int done = 0;
     try {
       for (; done < parts.size(); done++) {
@@ -85,23 +94,30 @@ final class RangeAppend {
       }
       StagingSql.keepInterrupt(e);
       cleanupPolicy.set(CleanupPolicy.Kind.KEEP_TABLES_AND_CLAIM);
-      if (parts.size() > 1) {
-        throw new SfException(
-            ErrorCode.OUTCOME_UNKNOWN,
-            "table '%s' may have only a part of the new rows, because adding those %s failed (%s). Table '%s' keeps them all. Copy what is missing, and drop that table."
-                .formatted(
-                    table.name(), parts.get(done), e.getMessage(), temporaryTables.staging()),
-            e);
-      }
-      throw new SfException(
-          ErrorCode.OUTCOME_UNKNOWN,
-          ("the outcome of the atomic append to table '%s' is unknown, because its answer was lost"
-               + " (%s). The table gets all %s rows or none, and nothing was repeated. When"
-               + " query_activity() no longer lists the insert, compare the table with table '%s',"
-               + " which keeps the rows, and drop that one.")
-              .formatted(table.name(), e.getMessage(), rows.count(), temporaryTables.staging()),
-          e);
+      throw parts.size() > 1 ? partlyAppended(copy, parts.get(done), e) : answerLost(copy, e);
     }
+  }
+
+  private SfException partlyAppended(RowCopy copy, TimeRanges failedPart, Exception cause) {
+    String table = copy.destination().name();
+    return new SfException(
+        ErrorCode.OUTCOME_UNKNOWN,
+        ("table '%s' may have only a part of the new rows, because adding those %s failed (%s)."
+                + " Table '%s' keeps them all. Copy what is missing, and drop that table.")
+            .formatted(table, failedPart, cause.getMessage(), temporaryTables.staging()),
+        cause);
+  }
+
+  private SfException answerLost(RowCopy copy, Exception cause) {
+    String table = copy.destination().name();
+    return new SfException(
+        ErrorCode.OUTCOME_UNKNOWN,
+        ("the outcome of the atomic append to table '%s' is unknown, because its answer was lost"
+                + " (%s). The table gets all %s rows or none, and nothing was repeated. When"
+                + " query_activity() no longer lists the insert, compare the table with table '%s',"
+                + " which keeps the rows, and drop that one.")
+            .formatted(table, cause.getMessage(), copy.rows().count(), temporaryTables.staging()),
+        cause);
   }
 
   /**
@@ -125,7 +141,8 @@ final class RangeAppend {
       cleanupPolicy.set(CleanupPolicy.Kind.KEEP_TABLES_AND_CLAIM);
       throw new SfException(
           ErrorCode.OUTCOME_UNKNOWN,
-          "the append of %s rows to table '%s' is not confirmed (%s). Compare the table with table '%s', which keeps the rows, and drop that one."
+          ("the append of %s rows to table '%s' is not confirmed (%s). Compare the table with"
+                  + " table '%s', which keeps the rows, and drop that one.")
               .formatted(
                   copy.rows().count(), target.name(), e.getMessage(), temporaryTables.staging()),
           e);

@@ -39,8 +39,8 @@ public final class TableOverwrite {
   /** A running overwrite finishes both renames within this time. */
   private static final long SWAP_MILLIS = 2_000;
 
-  /** A replaced table that has changed since the last check, and so must get its name back. */
-  private record Changed(SwapSide table, String how) {}
+  /** An old table that has changed since the last check, and so must get its name back. */
+  private record Changed(SwapSide oldTable, String how) {}
 
   private final TargetTable target;
   private final LostUpdateCheck lostUpdateCheck;
@@ -76,32 +76,42 @@ public final class TableOverwrite {
       throws SqlFailure, InterruptedException {
     for (long waited = 0; ; waited += StagingSql.POLL_MILLIS) {
       Map<String, Long> ids = StagingTables.listTargetAndTemporaryTables(sql, host, table);
-      Set<String> tables = ids.keySet();
-      boolean exists = tables.remove(table); // leaves only the temporary tables
-      // The names that release 0.3.0 gave its tables could be a user's own, so those are never
-      // renamed.
-      Optional<StagingTables> legacySwap = StagingTables.legacySwap(table, ids);
-      if (legacySwap.isPresent()) {
-        throw undecided(legacySwap.get(), tables);
-      }
-      List<StagingTables> stopped =
-          StagingTables.groupByWrite(table, tables).stream()
-              .filter(names -> isBetweenRenames(names, tables))
+      boolean exists = ids.keySet().remove(table);
+      Set<String> temporaryTables = ids.keySet();
+      requireNoLegacySwap(table, ids);
+      List<StagingTables> halfDoneSwaps =
+          StagingTables.groupByWrite(table, temporaryTables).stream()
+              .filter(names -> isBetweenRenames(names, temporaryTables))
               .toList();
-      if (stopped.isEmpty()) {
-        if (!exists && !tables.isEmpty()) {
-          LOG.warn(
-              "Table '{}' does not exist, but overwrites of it may have left {}.", table, tables);
+      if (halfDoneSwaps.isEmpty()) {
+        if (!exists) {
+          warnOfLeftovers(table, temporaryTables);
         }
         return exists;
-      } else if (waited >= SWAP_MILLIS) {
-        if (exists || stopped.size() > 1) {
-          throw undecided(stopped.get(0), tables);
+      }
+      if (waited >= SWAP_MILLIS) {
+        if (exists || halfDoneSwaps.size() > 1) {
+          throw userMustDecide(halfDoneSwaps.get(0), temporaryTables);
         }
-        renameBack(sql, host, stopped.get(0).old(), table);
+        renameBack(sql, host, halfDoneSwaps.get(0).old(), table);
         return true;
       }
       sql.context().clock().sleep(StagingSql.POLL_MILLIS);
+    }
+  }
+
+  /** A swap of release 0.3.0 is never repaired, because its tables' names could be a user's own. */
+  private static void requireNoLegacySwap(String table, Map<String, Long> temporaryTableIds) {
+    Optional<StagingTables> legacySwap = StagingTables.legacySwap(table, temporaryTableIds);
+    if (legacySwap.isPresent()) {
+      throw userMustDecide(legacySwap.get(), temporaryTableIds.keySet());
+    }
+  }
+
+  private static void warnOfLeftovers(String table, Set<String> leftovers) {
+    if (!leftovers.isEmpty()) {
+      LOG.warn(
+          "Table '{}' does not exist, but overwrites of it may have left {}.", table, leftovers);
     }
   }
 
@@ -117,7 +127,7 @@ public final class TableOverwrite {
     return tables.contains(names.old()) && newRowsWait;
   }
 
-  private static SfException undecided(StagingTables names, Set<String> left) {
+  private static SfException userMustDecide(StagingTables names, Set<String> left) {
     String fresh = left.contains(names.copy()) ? names.copy() : names.staging();
     return new SfException(
         ErrorCode.TABLE_MISMATCH,
@@ -171,19 +181,10 @@ public final class TableOverwrite {
     lostUpdateCheck.requireUnchanged(TimeRanges.all());
     db = db.withShortRetries();
     TableSwap swap = new TableSwap(db.sql(), db.host(), names);
-    // Each side has the name under which it is parked while the other side is the target.
-    SwapSide fresh = new SwapSide(staging, finished.id());
     // From here on, the write's tables may be the only tables that have the rows.
     cleanupPolicy.set(CleanupPolicy.Kind.KEEP_TABLES);
     try {
-      exchange(swap, new SwapSide(names.old(), target.table().id()), fresh);
-      Optional<Changed> changed = dropUnlessChanged(names.old());
-      if (changed.isPresent()) {
-        exchange(swap, fresh, changed.get().table); // swap back
-        throw target.abortedWrite(
-            "%s. The new rows, and any that others wrote just now, are in table '%s'"
-                .formatted(changed.get().how, staging));
-      }
+      swapAndDropOld(swap, finished.id());
       cleanupPolicy.set(CleanupPolicy.Kind.DROP_TEMPORARY_TABLES);
     } finally {
       swap.lateTables().forEach(this::settleLateTable);
@@ -194,7 +195,22 @@ public final class TableOverwrite {
     LOG.info("Table '{}' was overwritten on {}", names.target(), db.host());
   }
 
-  private void exchange(TableSwap swap, SwapSide outgoing, SwapSide incoming)
+  private void swapAndDropOld(TableSwap swap, long stagingId) throws InterruptedException {
+    // Each side has the name under which it is parked while the other side is the target.
+    SwapSide newTable = new SwapSide(staging, stagingId);
+    SwapSide oldTable = new SwapSide(names.old(), target.table().id());
+    exchangeOrUndo(swap, /* outgoing= */ oldTable, /* incoming= */ newTable);
+    Optional<Changed> changed = dropUnlessChanged(names.old());
+    if (changed.isEmpty()) {
+      return;
+    }
+    exchangeOrUndo(swap, /* outgoing= */ newTable, /* incoming= */ changed.get().oldTable());
+    throw target.abortedWrite(
+        "%s. The new rows, and any that others wrote just now, are in table '%s'"
+            .formatted(changed.get().how(), staging));
+  }
+
+  private void exchangeOrUndo(TableSwap swap, SwapSide outgoing, SwapSide incoming)
       throws InterruptedException {
     try {
       swap.exchange(outgoing, incoming);
@@ -212,8 +228,8 @@ public final class TableOverwrite {
   private boolean undo(TableSwap swap, SwapSide outgoing, SwapSide incoming)
       throws InterruptedException {
     boolean undone = swap.undo(outgoing, incoming);
-    // If the failed exchange was itself the swap back, undoing it leaves the new rows in place.
-    return undone && incoming.name().equals(staging);
+    boolean wasSwappingInNewRows = incoming.name().equals(staging);
+    return undone && wasSwappingInNewRows;
   }
 
   private String failureMessage(TableSwap swap, boolean keepsOld, String why) {
@@ -233,7 +249,7 @@ public final class TableOverwrite {
   }
 
   /**
-   * Drops the replaced table. That table could still change between the last check and the rename,
+   * Drops the old table. That table could still change between the last check and the rename,
    * so the check is repeated. A table that has changed is returned, and not dropped. One that
    * cannot be checked stays too, with a warning.
    */
@@ -241,10 +257,7 @@ public final class TableOverwrite {
     try {
       boolean showsAllChanges = db.awaitApplied(old);
       TableDescription now = db.require(old);
-      Optional<String> change =
-          db.detached(old).isEmpty()
-              ? describeChange(now)
-              : Optional.of("a partition was detached meanwhile");
+      Optional<String> change = describeChange(old, now);
       if (change.isPresent()) {
         return Optional.of(new Changed(new SwapSide(old, now.id()), change.get()));
       }
@@ -280,8 +293,11 @@ public final class TableOverwrite {
     }
   }
 
-  private Optional<String> describeChange(TableDescription now)
+  private Optional<String> describeChange(String old, TableDescription now)
       throws SqlFailure, InterruptedException {
+    if (!db.detached(old).isEmpty()) {
+      return Optional.of("a partition was detached meanwhile");
+    }
     if (target.isAltered(now)) {
       return Optional.of(TargetTable.ALTERED);
     }

@@ -102,20 +102,20 @@ final class Adopter implements DrainListener, AutoCloseable {
   /**
    * Starts draining immediately.
    *
-   * @param first the run for which the adopter is created
+   * @param firstRun the run for which the adopter is created
    * @param orders makes a slot's rows wait for those of earlier batches in other slots
    * @param onEvent called when an event was queued; must not block
    */
   Adopter(
       EngineContext engine,
-      LaneSettings first,
+      LaneSettings firstRun,
       SenderConfig config,
       FrameDeadLetters.OfAdopter deadLetters,
       Supplier<ConnectionBudget> connections,
       OrderKeepers orders,
       Runnable onEvent) {
     this.engine = engine;
-    this.newestSettings = first;
+    this.newestSettings = firstRun;
     this.onEvent = onEvent;
     this.sfDir = config.sfDir().orElseThrow().toAbsolutePath().normalize();
     this.records = new AdopterRecords(engine, sfDir);
@@ -126,12 +126,12 @@ final class Adopter implements DrainListener, AutoCloseable {
         DrainerPool.builder(config, target)
             .context(engine)
             .connections(connections)
-            .orders(slot -> beginSlot(slot, orders, first))
+            .orders(slot -> onSlotOpened(slot, orders, firstRun))
             .listener(this)
-            .amendment(this::amend)
+            .amendment(this::withNewestOptions)
             .suspended(suspended)
             .receipts(receipts)
-            .errorHandlers(this::errorsOf)
+            .errorHandlers(this::errorReceiverFor)
             .deadLetters(deadLetters)
             .start();
   }
@@ -140,15 +140,18 @@ final class Adopter implements DrainListener, AutoCloseable {
    * Called when the drainers have opened a slot, before they send it. Returns what tells them when
    * the slot's rows must wait for earlier batches.
    */
-  private SlotOrder beginSlot(Slot slot, OrderKeepers orders, LaneSettings first)
+  private SlotOrder onSlotOpened(Slot slot, OrderKeepers orders, LaneSettings firstRun)
       throws InterruptedException {
-    long rowsInSlot = deadLetters.beginSlot(slot, config); // also counts the slot's rows
-    boolean isFirstAttempt = adoptionReported.add(slot.name());
-    if (isFirstAttempt) {
-      records.addAdopted(slot.name(), rowsInSlot);
-    }
-    OrderKeeper keeper = orders.of(first, SlotInfo.senderIdOf(slot.name()));
+    long rowsInSlot = deadLetters.beginSlot(slot, config);
+    reportAdoptionOnce(slot.name(), rowsInSlot);
+    OrderKeeper keeper = orders.of(firstRun, SlotInfo.senderIdOf(slot.name()));
     return keeper.orderOf(slot, this::warn);
+  }
+
+  private void reportAdoptionOnce(String slot, long rows) {
+    if (adoptionReported.add(slot)) {
+      records.addAdopted(slot, rows);
+    }
   }
 
   @Override
@@ -178,7 +181,7 @@ final class Adopter implements DrainListener, AutoCloseable {
     return diskId;
   }
 
-  private ErrorReceiver errorsOf(String slot) {
+  private ErrorReceiver errorReceiverFor(String slot) {
     return new ErrorReceiver() {
       @Override
       public void onError(SenderError error) {
@@ -274,18 +277,22 @@ final class Adopter implements DrainListener, AutoCloseable {
     return drainers.active() > 0;
   }
 
-  /**
-   * Whether this adopter is sending a slot, or will. It takes a free slot if {@code drain_orphans}
-   * covers the slot, and the slot was written for the same target database.
-   */
+  /** Whether this adopter is sending a slot, or will. */
   boolean sends(SlotInfo slot) {
     if (slot.locked()) {
       return drainers.holds(slot.name());
     }
-    boolean all = config.drainOrphans() == SenderConfig.DrainOrphans.ALL;
-    boolean inScope =
-        slot.directory().getParent().equals(sfDir) && (all || slot.isOf(config.senderId()));
-    return inScope && OrphanScanner.Orphan.of(slot, target).mismatch() == null;
+    return isCoveredByDrainOrphans(slot) && isForSameDatabase(slot);
+  }
+
+  private boolean isCoveredByDrainOrphans(SlotInfo slot) {
+    boolean coversAllSenders = config.drainOrphans() == SenderConfig.DrainOrphans.ALL;
+    boolean isInSfDir = slot.directory().getParent().equals(sfDir);
+    return isInSfDir && (coversAllSenders || slot.isOf(config.senderId()));
+  }
+
+  private boolean isForSameDatabase(SlotInfo slot) {
+    return OrphanScanner.Orphan.of(slot, target).mismatch() == null;
   }
 
   /** Whether the last attempt to send a slot has failed, and another will follow. */
@@ -369,7 +376,7 @@ final class Adopter implements DrainListener, AutoCloseable {
    * Amends a slot's stored conversion rules, such as the unit of timestamps, by the newest run's
    * options. So a corrected option also frees the stored rows.
    */
-  private TableSpec amend(TableSpec stored) {
+  private TableSpec withNewestOptions(TableSpec stored) {
     LaneSettings settings = newestSettings;
 
     if (!optionsApply(settings, stored)) {
@@ -384,7 +391,8 @@ final class Adopter implements DrainListener, AutoCloseable {
    */
   private static boolean optionsApply(LaneSettings settings, TableSpec stored) {
     String table = settings.plan().table();
-    if (table == null) {
+    boolean usesTableColumn = table == null;
+    if (usesTableColumn) {
       return !settings.options().is(SfOption.DRAIN_ORPHANS, "all");
     }
     return Names.fold(table).equals(Names.fold(stored.table()));

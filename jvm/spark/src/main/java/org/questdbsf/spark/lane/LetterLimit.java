@@ -63,13 +63,16 @@ public final class LetterLimit {
 
     /** Whether the task fails, given the tasks of its batch. */
     public boolean failsAmong(List<Tally> batch) {
-      boolean taskIsMostlyBad = 2 * bad > messages;
+      boolean taskIsMostlyBad = badMinusGood() > 0;
       return exceeded && taskIsMostlyBad && isMostlyBad(batch);
     }
 
     private static boolean isMostlyBad(List<Tally> batch) {
-      double badMinusGood = batch.stream().mapToDouble(task -> 2 * task.bad - task.messages).sum();
-      return badMinusGood > 0;
+      return batch.stream().mapToDouble(Tally::badMinusGood).sum() > 0;
+    }
+
+    private double badMinusGood() {
+      return 2 * bad - messages; // bad - (messages - bad)
     }
   }
 
@@ -77,24 +80,26 @@ public final class LetterLimit {
   private final boolean soft;
   private final String attempt;
 
-  /** How many tasks' rows a shuffle has brought here. The limit applies to each of them. */
+  /**
+   * How many tasks' rows a shuffle has brought to this task. With a limit of 100 and three upstream
+   * tasks, 100 rows of each may be refused, and 300 rows may be bad in all.
+   */
   private long upstreamTasks = 1;
 
-  private long refusedRows; // by the task
+  private final Map<Integer, Long> refusedByUpstreamTask = new HashMap<>();
+  private boolean anyUpstreamTaskExceeded;
+
+  private long refusedTableRows; // by the task
+  private long droppedTableRows; // by the send loop
 
   /** The sum of each input row's share of refused table rows. */
   private double refusedInputRows;
 
-  private final Map<Integer, Long> refusedByUpstreamTask = new HashMap<>();
+  private boolean taskHasEnded;
 
-  private boolean anyUpstreamTaskExceeded;
-
-  private long droppedRows; // by the send loop
+  // These totals include the good rows. They are 0 until the task has ended.
   private long inputRows;
   private long tableRows;
-
-  /** Whether the task has ended. Until then, {@link #inputRows} and {@link #tableRows} are 0. */
-  private boolean ended;
 
   private ErrorCode lastErrorCode;
   private String lastError;
@@ -139,7 +144,7 @@ public final class LetterLimit {
 
   /** Counts an input row of which the task refuses table rows, and throws above a hard limit. */
   synchronized void countRefusal(int upstreamTask, int badRows, int allRows, SfException reason) {
-    refusedRows += badRows;
+    refusedTableRows += badRows;
     refusedInputRows += (double) badRows / allRows;
     long refusedOfUpstreamTask =
         refusedByUpstreamTask.merge(upstreamTask, (long) badRows, Long::sum);
@@ -164,12 +169,12 @@ public final class LetterLimit {
     boolean wasExceeded;
     synchronized (this) {
       wasExceeded = isExceeded();
-      droppedRows += error.rows();
-      lastErrorCode = ErrorCode.VALUE_INVALID;
-      lastError = error.message();
-      boolean driverWillJudge = soft && !ended;
-      if (!isExceeded() || driverWillJudge) {
+      countDrop(error);
+      if (!isExceeded()) {
         return;
+      }
+      if (soft && !taskHasEnded) {
+        return; // the driver will judge this drop, as part of the tally that end() returns
       }
     }
     if (!soft) {
@@ -181,11 +186,22 @@ public final class LetterLimit {
     }
   }
 
+  private void countDrop(SenderError error) {
+    droppedTableRows += error.rows();
+    lastErrorCode = ErrorCode.VALUE_INVALID;
+    lastError = error.message();
+  }
+
   /** Throws if the batch's tasks here have ended, and both they and this task are mostly bad. */
   private void throwIfBatchMostlyBad(TaskRef task) throws DeadLetterSink.Full {
-    List<LetterLimit> batch = batchOf(task);
+    List<LetterLimit> batch = limitsOfSameBatch(task);
     boolean batchHasEnded = batch.stream().allMatch(LetterLimit::hasEnded);
-    if (batchHasEnded && tally().failsAmong(batch.stream().map(LetterLimit::tally).toList())) {
+    if (!batchHasEnded) {
+      return;
+    }
+    Tally ownTally = tally();
+    List<Tally> batchTallies = batch.stream().map(LetterLimit::tally).toList();
+    if (ownTally.failsAmong(batchTallies)) {
       throw new DeadLetterSink.Full(tooMany(limit, "task") + ", and they are most of its rows");
     }
   }
@@ -195,10 +211,10 @@ public final class LetterLimit {
    * again.
    */
   synchronized void undoDrop(SenderError error) {
-    droppedRows -= error.rows();
+    droppedTableRows -= error.rows();
   }
 
-  private static List<LetterLimit> batchOf(TaskRef task) {
+  private static List<LetterLimit> limitsOfSameBatch(TaskRef task) {
     Map<TaskRef, LetterLimit> all = LIMIT_BY_TASK.in(EngineContext.shared());
     synchronized (all) {
       List<TaskRef> ofBatch =
@@ -211,15 +227,15 @@ public final class LetterLimit {
   }
 
   /** Records how many input rows a task has had, and how many table rows they have made. */
-  public synchronized Tally end(long allInputRows, long allRows) {
+  public synchronized Tally end(long allInputRows, long allTableRows) {
     inputRows = allInputRows;
-    tableRows = allRows;
-    ended = true;
+    tableRows = allTableRows;
+    taskHasEnded = true;
     return tally();
   }
 
   private synchronized boolean hasEnded() {
-    return ended;
+    return taskHasEnded;
   }
 
   private synchronized Tally tally() {
@@ -229,12 +245,12 @@ public final class LetterLimit {
   /** Estimates the input rows behind dropped rows from the task's average. */
   private double badInputRows() {
     double inputRowsPerTableRow = tableRows > inputRows ? (double) inputRows / tableRows : 1;
-    return refusedInputRows + droppedRows * inputRowsPerTableRow;
+    return refusedInputRows + droppedTableRows * inputRowsPerTableRow;
   }
 
   private boolean isExceeded() {
     // A dropped row's upstream task is unknown, so drops count against the combined allowance.
-    return anyUpstreamTaskExceeded || refusedRows + droppedRows > limit * upstreamTasks;
+    return anyUpstreamTaskExceeded || refusedTableRows + droppedTableRows > limit * upstreamTasks;
   }
 
   /** The warning for a task that has exceeded a soft limit. */

@@ -32,7 +32,7 @@ import org.slf4j.Logger;
  * in this process. This class tells it about the others, in two ways:
  *
  * <ul>
- *   <li>A <em>scan</em> reads the slots on this disk that are not open here.
+ *   <li>A <em>scan</em> reads the <em>closed</em> slots: those on this disk but not open here.
  *   <li>An <em>exchange</em> sends the driver a report of this executor's slots, and gets back the
  *       driver's <em>view</em> of the slots of all executors. The driver cannot call an executor,
  *       so the exchange is repeated while a frame waits. It needs the Spark plugin; without that,
@@ -58,7 +58,7 @@ final class OrderKeeper implements BatchOrder.Listener {
   private final Relay relay;
   private final String writer;
   private final Path sfDir;
-  private final ExecutorId here = ExecutorId.here();
+  private final ExecutorId thisExecutor = ExecutorId.here();
   private final BatchOrder order;
   private final SlotSenderJudge senderJudge; // decides whether anyone will send a closed slot
   private final ClosedSlots closedSlots;
@@ -96,11 +96,17 @@ final class OrderKeeper implements BatchOrder.Listener {
     this.sfDir = Path.of(settings.options().get(SfOption.SF_DIR)).toAbsolutePath().normalize();
     long driverStartMicros = TaskSlots.driverBegan();
     this.order = new BatchOrder(driverStartMicros, this);
-    var target = SlotTargets.of(SenderSettings.ofAdopter(settings, /* lanes= */ 1), List.of());
+    var targetDatabase =
+        SlotTargets.of(SenderSettings.ofAdopter(settings, /* lanes= */ 1), List.of());
     this.senderJudge = new SlotSenderJudge(engine, adoption, relay::isOpen, this::isHeldByExecutor);
     this.closedSlots =
         new ClosedSlots(
-            sfDir, senderId, target, driverStartMicros, senderJudge::judgeAndAlertAdopters, engine);
+            sfDir,
+            senderId,
+            targetDatabase,
+            driverStartMicros,
+            senderJudge::judgeAndAlertAdopters,
+            engine);
     var steps =
         new OrderWorker.Steps(this::scan, this::exchange, this::anyFrameWaits, this::logFailure);
     this.worker = new OrderWorker(engine.clock(), housekeeper, steps);
@@ -108,6 +114,11 @@ final class OrderKeeper implements BatchOrder.Listener {
       // This placeholder makes frames wait until the driver's first view replaces it.
       setRemoteSlots(List.of(PendingSlot.unseen("other executors")));
     }
+  }
+
+  /** The view's slots with rows that this executor cannot follow by itself. */
+  private List<PendingSlot> remoteSlotsIn(OrderView driverView) {
+    return driverView.seenFrom(thisExecutor, diskId);
   }
 
   private void setRemoteSlots(List<PendingSlot> slots) {
@@ -137,7 +148,7 @@ final class OrderKeeper implements BatchOrder.Listener {
 
   /** Tells from the driver's view whether a running executor holds the slot and reports on it. */
   private boolean isHeldByExecutor(SlotInfo slot) {
-    return view().tends(here.host(), diskId, slot.directory().toString());
+    return view().tends(thisExecutor.host(), diskId, slot.directory().toString());
   }
 
   /** Called when the order needs fresh information on the slots that are not open here. */
@@ -188,7 +199,12 @@ final class OrderKeeper implements BatchOrder.Listener {
   }
 
   private boolean anyFrameWaits() {
-    return order.isWaiting() || view().waits();
+    boolean waitsHere = order.isWaiting();
+    return waitsHere || waitsOnAnyExecutor();
+  }
+
+  private boolean waitsOnAnyExecutor() {
+    return view().waits();
   }
 
   private OrderView view() {
@@ -200,10 +216,14 @@ final class OrderKeeper implements BatchOrder.Listener {
   private void scan() {
     long lostExecutors = view().losses();
     closedSlots.reportTo(order);
+    identifyDiskIfUnknown();
+    lostExecutorsAtScan = lostExecutors;
+  }
+
+  private void identifyDiskIfUnknown() {
     if (diskId == null) {
       diskId = DiskId.of(sfDir);
     }
-    lostExecutorsAtScan = lostExecutors;
   }
 
   /**
@@ -235,7 +255,7 @@ final class OrderKeeper implements BatchOrder.Listener {
       if (executorWasLost) {
         holdFramesUntilRescan(); // that executor may have left its slots here
       }
-      setRemoteSlots(next.seenFrom(here, diskId));
+      setRemoteSlots(remoteSlotsIn(next));
     }
   }
 
@@ -246,11 +266,11 @@ final class OrderKeeper implements BatchOrder.Listener {
    */
   void relayClosed() {
     synchronized (viewLock) {
-      setRemoteSlots(view.seenFrom(here, diskId).stream().map(OrderKeeper::afterStop).toList());
+      setRemoteSlots(remoteSlotsIn(view).stream().map(OrderKeeper::giveUpIfOneBatch).toList());
     }
   }
 
-  private static PendingSlot afterStop(PendingSlot slot) {
+  private static PendingSlot giveUpIfOneBatch(PendingSlot slot) {
     boolean hasOneBatch =
         slot.spans().stream().allMatch(span -> span.stamp().isOfSameBatch(slot.last()));
     if (!hasOneBatch) {
@@ -265,9 +285,9 @@ final class OrderKeeper implements BatchOrder.Listener {
     boolean relayIsOpen = relay.isOpen();
     // Read this before the slots, so that the report never claims too recent a scan.
     long lostExecutors = lostExecutorsAtScan;
-    boolean hasScanned = lostExecutors >= 0;
-    if (diskId == null && hasScanned) {
-      diskId = DiskId.of(sfDir);
+    boolean hasScanned = lostExecutors > NEVER_SCANNED;
+    if (hasScanned) {
+      identifyDiskIfUnknown();
     }
     // Hold the order's own monitor, so that the number and all parts are of the same moment.
     synchronized (order) {
@@ -275,7 +295,7 @@ final class OrderKeeper implements BatchOrder.Listener {
       // Only an open relay can report later that an acknowledgement has become durable.
       return new OrderReport(
           writer,
-          here,
+          thisExecutor,
           diskId,
           reportNumber,
           lostExecutors,

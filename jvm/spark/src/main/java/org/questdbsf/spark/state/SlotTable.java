@@ -58,7 +58,7 @@ final class SlotTable {
   /** Rows that one task has committed, or that a survey has found in one slot. */
   private record PendingRows(long lastFsn, long rows, long atNanos, long batch) {
     static PendingRows foundBySurvey(SlotStatus slot, Moment now) {
-      return new PendingRows(UNKNOWN_FSN, slot.rows(), now.nanos(), WaitingSlot.FOUND);
+      return new PendingRows(UNKNOWN_FSN, slot.rows(), now.nanos(), /* batch= */ WaitingSlot.FOUND);
     }
   }
 
@@ -94,7 +94,7 @@ final class SlotTable {
       this.disk = snapshot.disk();
     }
 
-    WaitingSlot view() {
+    WaitingSlot toWaitingSlot() {
       PendingRows oldest = pending.element();
       return new WaitingSlot(
           executor,
@@ -145,19 +145,22 @@ final class SlotTable {
   }
 
   private void add(LaneGroup group, LaneKey key, Snapshot snapshot, PendingRows added) {
-    Entry entry =
-        entriesAt(key.place()).stream()
-            .filter(known -> known.key.equals(key))
-            .findAny()
-            .orElse(null);
-    if (entry == null) {
-      entry = new Entry(group, key, snapshot);
-      byPlace.computeIfAbsent(key.place(), place -> new ArrayList<>()).add(entry);
-      byGroup.computeIfAbsent(group, lanes -> new LinkedHashSet<>()).add(entry);
-    }
+    Entry entry = findOrCreateEntry(group, key, snapshot);
     entry.pending.add(added);
     entry.rows += added.rows;
-    trim(entry);
+    trim(entry); // a delivery may be reported before the task's commit
+  }
+
+  private Entry findOrCreateEntry(LaneGroup group, LaneKey key, Snapshot snapshot) {
+    for (Entry known : entriesAt(key.place())) {
+      if (known.key.equals(key)) {
+        return known;
+      }
+    }
+    Entry entry = new Entry(group, key, snapshot);
+    byPlace.computeIfAbsent(key.place(), place -> new ArrayList<>()).add(entry);
+    byGroup.computeIfAbsent(group, lanes -> new LinkedHashSet<>()).add(entry);
+    return entry;
   }
 
   /**
@@ -172,7 +175,8 @@ final class SlotTable {
   boolean wasCommittedBy(Adoption adoption, Set<String> groupKeys) {
     return entriesAt(adoption.place()).stream()
         .anyMatch(
-            entry -> groupKeys.contains(entry.group.key) && entry.view().holdsCommittedRows());
+            entry ->
+                groupKeys.contains(entry.group.key) && entry.toWaitingSlot().holdsCommittedRows());
   }
 
   /** Releases the rows that a snapshot shows as delivered. Snapshots may arrive out of order. */
@@ -208,10 +212,12 @@ final class SlotTable {
    * matches by its disk, which a new pod may have mounted on another host.
    */
   private static boolean isSameSlot(Entry entry, Snapshot snapshot, SlotStatus slot) {
-    boolean moved =
+    if (!entry.key.place().slot().equals(slot.slot())) {
+      return false;
+    }
+    boolean isOrphanOnSameDisk =
         entry.orphanedAt != null && entry.disk != null && entry.disk.equals(snapshot.disk());
-    return entry.key.place().slot().equals(slot.slot())
-        && (moved || entry.executor.host().equals(snapshot.executor().host()));
+    return isOrphanOnSameDisk || entry.executor.host().equals(snapshot.executor().host());
   }
 
   /** Removes an entry's delivered rows, and the entry itself if none are left. */
@@ -252,7 +258,7 @@ final class SlotTable {
    * Removes committed rows whose slot no longer exists. The stream reports that loss separately.
    */
   void removeVanished(LaneGroup group, Predicate<WaitingSlot> vanished) {
-    removeIf(byGroup.getOrDefault(group, Set.of()), entry -> vanished.test(entry.view()));
+    removeIf(byGroup.getOrDefault(group, Set.of()), entry -> vanished.test(entry.toWaitingSlot()));
   }
 
   /** Replaces an executor's survey. */
@@ -276,12 +282,20 @@ final class SlotTable {
    * this again if a commit of that executor arrives later.
    */
   void orphan(LaneGroup group, String executorId, Moment now) {
+    replaceSurveysByEntries(group, executorId, now);
+    markEntriesAsOrphans(group, executorId, now);
+  }
+
+  private void replaceSurveysByEntries(LaneGroup group, String executorId, Moment now) {
     for (Snapshot survey : List.copyOf(surveys.getOrDefault(group, Map.of()).values())) {
       if (survey.executor().id().equals(executorId)) {
         surveys.get(group).remove(survey.executor());
         keepFoundRows(group, survey, now);
       }
     }
+  }
+
+  private void markEntriesAsOrphans(LaneGroup group, String executorId, Moment now) {
     for (Entry entry : byGroup.getOrDefault(group, Set.of())) {
       if (entry.executor.id().equals(executorId) && !orphans.contains(entry)) {
         orphans.add(entry);
@@ -294,7 +308,7 @@ final class SlotTable {
   /** Turns the waiting slots of a survey into entries, so that their rows outlast the survey. */
   private void keepFoundRows(LaneGroup group, Snapshot survey, Moment now) {
     for (SlotStatus slot : survey.slots(SlotStatus.State.WAITING)) {
-      if (!isCounted(group, survey, slot)) {
+      if (!hasEntryFor(group, survey, slot)) {
         var found = PendingRows.foundBySurvey(slot, now);
         // The real incarnation is unknown. The survey's number comes from the same counter, so it
         // is above every earlier use of the slot and below every later one.
@@ -315,7 +329,7 @@ final class SlotTable {
   }
 
   /** Whether an entry of the group already has the rows that a survey has found in a slot. */
-  private boolean isCounted(LaneGroup group, Snapshot survey, SlotStatus slot) {
+  private boolean hasEntryFor(LaneGroup group, Snapshot survey, SlotStatus slot) {
     Place place = new Place(survey.executor().host(), slot.slot());
     return Stream.concat(entriesAt(place).stream(), orphans.stream())
         .anyMatch(entry -> entry.group == group && isSameSlot(entry, survey, slot));
@@ -330,9 +344,9 @@ final class SlotTable {
     List<WaitingSlot> slots = new ArrayList<>();
     Map<String, WaitingSlot> found = new TreeMap<>();
     for (LaneGroup group : groups) {
-      byGroup.getOrDefault(group, Set.of()).forEach(entry -> slots.add(entry.view()));
+      byGroup.getOrDefault(group, Set.of()).forEach(entry -> slots.add(entry.toWaitingSlot()));
       for (Snapshot survey : surveys.getOrDefault(group, Map.of()).values()) {
-        addUncounted(survey, groups, found);
+        addSurveyedSlots(survey, groups, found);
       }
     }
     slots.addAll(found.values());
@@ -340,15 +354,15 @@ final class SlotTable {
   }
 
   /** Adds to {@code found} a survey's stranded slots, and its waiting slots that have no entry. */
-  private void addUncounted(
+  private void addSurveyedSlots(
       Snapshot survey, Collection<LaneGroup> groups, Map<String, WaitingSlot> found) {
     BinaryOperator<WaitingSlot> fewerRows =
         BinaryOperator.minBy(Comparator.comparingLong(WaitingSlot::rows));
     for (SlotStatus slot : survey.slots()) {
-      boolean waitsUncounted =
+      boolean waitsWithoutEntry =
           slot.state() == SlotStatus.State.WAITING
-              && groups.stream().noneMatch(group -> isCounted(group, survey, slot));
-      if (slot.state() == SlotStatus.State.STRANDED || waitsUncounted) {
+              && groups.stream().noneMatch(group -> hasEntryFor(group, survey, slot));
+      if (slot.state() == SlotStatus.State.STRANDED || waitsWithoutEntry) {
         WaitingSlot waiting =
             WaitingSlot.withoutCommit(
                 survey.executor(), survey.disk(), slot.slot(), slot.rows(), slot.stranding());

@@ -15,8 +15,14 @@ import org.questdbsf.staged.server.Views.Change;
 
 /**
  * Decides which of a table's materialized views may be refreshed after one write, and keeps the
- * reason for each that may not. Before a DELETE it also backs up the rows that views will lose.
- * Call {@link #classify} first. One thread at a time.
+ * reason for each that may not. One thread at a time, in this order:
+ *
+ * <ol>
+ *   <li>{@link #classify} allows each view any refresh, any but a full refresh, or none.
+ *   <li>Before a DELETE, {@link #saveDeletedRows} may back up the rows that views will lose.
+ *   <li>After the write, {@link #objectionToRefresh} and {@link #objectionToFullRefresh} give the
+ *       decisions.
+ * </ol>
  *
  * <p>A materialized view stores an aggregate of another table or view, its <i>base</i>, by
  * intervals of time called <i>buckets</i>. Its <i>history</i> is the rows whose source rows are
@@ -47,7 +53,7 @@ final class RefreshRules {
    * no rows. If those rows are gone after the write, the partition has expired, and a full refresh
    * would erase history.
    */
-  private TimeRanges untouchedPartOfFirstPartition = TimeRanges.none();
+  private TimeRanges watchedForExpiry = TimeRanges.none();
 
   /** The times before the table's first partition, as it was before the write. */
   private TimeRanges beforeFirstPartition = TimeRanges.none();
@@ -75,15 +81,14 @@ final class RefreshRules {
    * Records why views must not be refreshed, and returns the views that may get a full refresh.
    * Runs either before a write changes the table, or after a write has crashed.
    *
-   * @param removed the times whose rows a crashed write may have removed; empty if the table has
-   *     not been changed
+   * @param removedByCrashedWrite the times whose rows may be gone already; empty before a write
    */
-  List<String> classify(List<MaterializedView> views, TimeRanges removed)
+  List<String> classify(List<MaterializedView> views, TimeRanges removedByCrashedWrite)
       throws SqlFailure, InterruptedException {
     List<String> fullyRefreshable = new ArrayList<>();
     for (MaterializedView view : views) {
       try {
-        if (classifyView(view, removed)) {
+        if (classifyView(view, removedByCrashedWrite)) {
           fullyRefreshable.add(view.name());
         }
       } catch (SqlFailure | SfException e) {
@@ -95,49 +100,66 @@ final class RefreshRules {
   }
 
   /** Returns true if the view may get a full refresh, and otherwise records why not. */
-  private boolean classifyView(MaterializedView view, TimeRanges removed)
+  private boolean classifyView(MaterializedView view, TimeRanges removedByCrashedWrite)
       throws SqlFailure, InterruptedException {
-    boolean beforeChange = removed.isEmpty();
+    boolean isBeforeWrite = removedByCrashedWrite.isEmpty();
     String key = Names.fold(view.name());
-    db.requireApplied(view.name());
-    Partitions base = new Partitions(db, db.require(view.base()));
-    TimeRanges filled = base.filled();
-    boolean isDirect = view.base().equalsIgnoreCase(table);
-    if (isDirect) {
-      noteTableStart(base, filled, beforeChange);
-    }
-    var history = new ViewHistory(db, view, db.require(view.name()), base.table(), filled);
-    TimeRanges deleted = change == Change.DELETES ? replaced : TimeRanges.none();
-    TimeRanges emptiedByCrashedWrite = isDirect ? removed : TimeRanges.none();
-    if (beforeChange && history.wouldRefreshPartlyExpiredBucket(replaced)) {
+    ViewHistory history = inspectBase(view, isBeforeWrite);
+    if (isBeforeWrite && history.wouldRefreshPartlyExpiredBucket(replaced)) {
       whyNoRefresh.put(
           key, REASON_HAS_HISTORY + ", and a refresh of the bucket with the new rows drops them");
-    } else if (change == Change.ADDS && !view.isInvalid()) {
-      // Added rows need no full refresh of a valid view, so skip the search for history.
-      whyNoFullRefresh.put(key, "it may hold history");
-    } else if (history.hasFrozenRowsOutside(deleted)) {
-      whyNoFullRefresh.put(key, "it has rows before its REFRESH LIMIT");
-    } else if (history.existsOutside(emptiedByCrashedWrite)) {
-      whyNoFullRefresh.put(key, REASON_HAS_HISTORY);
-    } else {
-      return true;
+      return false;
     }
-    return false;
+    Optional<String> risk = riskOfFullRefresh(view, history, removedByCrashedWrite);
+    risk.ifPresent(why -> whyNoFullRefresh.put(key, why));
+    return risk.isEmpty();
   }
 
-  /** Notes where the table begins, given the times that have partitions. */
-  private void noteTableStart(Partitions partitions, TimeRanges filled, boolean beforeChange)
+  /** Reads the partitions of the view's base. If the base is the table, notes where it begins. */
+  private ViewHistory inspectBase(MaterializedView view, boolean isBeforeWrite)
       throws SqlFailure, InterruptedException {
-    if (beforeChange) {
-      beforeFirstPartition =
-          filled.isEmpty() ? TimeRanges.all() : TimeRanges.before(filled.start());
-    }
-    if (!filled.isEmpty()) {
-      untouchedPartOfFirstPartition = partitions.partitionAt(filled.start()).minus(replaced);
-      if (db.count(partitions.table(), untouchedPartOfFirstPartition) == 0) {
-        untouchedPartOfFirstPartition = TimeRanges.none();
+    db.requireApplied(view.name());
+    Partitions base = new Partitions(db, db.require(view.base()));
+    TimeRanges timesWithRows = base.filled();
+    if (isDirectlyOverTable(view)) {
+      if (isBeforeWrite) {
+        beforeFirstPartition =
+            timesWithRows.isEmpty() ? TimeRanges.all() : TimeRanges.before(timesWithRows.start());
       }
+      watchFirstPartition(base, timesWithRows);
     }
+    return new ViewHistory(db, view, db.require(view.name()), base.table(), timesWithRows);
+  }
+
+  private boolean isDirectlyOverTable(MaterializedView view) {
+    return view.base().equalsIgnoreCase(table);
+  }
+
+  private void watchFirstPartition(Partitions partitions, TimeRanges timesWithRows)
+      throws SqlFailure, InterruptedException {
+    if (timesWithRows.isEmpty()) {
+      return;
+    }
+    watchedForExpiry = partitions.partitionAt(timesWithRows.start()).minus(replaced);
+    if (db.count(partitions.table(), watchedForExpiry) == 0) {
+      watchedForExpiry = TimeRanges.none();
+    }
+  }
+
+  private Optional<String> riskOfFullRefresh(
+      MaterializedView view, ViewHistory history, TimeRanges removedByCrashedWrite)
+      throws SqlFailure, InterruptedException {
+    if (change == Change.ADDS && !view.isInvalid()) {
+      // Added rows need no full refresh of a valid view, so skip the search for history.
+      return Optional.of("it may hold history");
+    }
+    TimeRanges deleted = change == Change.DELETES ? replaced : TimeRanges.none();
+    if (history.hasFrozenRowsOutside(deleted)) {
+      return Optional.of("it has rows before its REFRESH LIMIT");
+    }
+    // The crashed write has removed its rows on purpose, so their buckets are not history.
+    TimeRanges ignored = isDirectlyOverTable(view) ? removedByCrashedWrite : TimeRanges.none();
+    return history.existsOutside(ignored) ? Optional.of(REASON_HAS_HISTORY) : Optional.empty();
   }
 
   private static String because(String why, Exception cause) {
@@ -177,8 +199,11 @@ final class RefreshRules {
   private void save(MaterializedView view, Consumer<String> warnings)
       throws SqlFailure, InterruptedException {
     SavedHistory backup = new SavedHistory(db, db.require(view.name()));
-    TimeRanges filled = new Partitions(db, db.require(table)).filled();
-    long rows = filled.isEmpty() ? 0 : backup.copyRows(replaced, filled.start(), warnings);
+    TimeRanges timesWithRows = new Partitions(db, db.require(table)).filled();
+    if (timesWithRows.isEmpty()) {
+      return;
+    }
+    long rows = backup.copyRows(replaced, /* baseStart= */ timesWithRows.start(), warnings);
     if (rows > 0) {
       warnings.accept(
           ("This DELETE takes %s rows from materialized view '%s', so they were saved in table"
@@ -208,12 +233,11 @@ final class RefreshRules {
       return Optional.of(
           whyNoFullRefresh.getOrDefault(Names.fold(view.name()), "it may hold history"));
     }
-    return hasOldestPartitionExpired() ? Optional.of(REASON_HAS_HISTORY) : Optional.empty();
+    return hasFirstPartitionExpired() ? Optional.of(REASON_HAS_HISTORY) : Optional.empty();
   }
 
-  private boolean hasOldestPartitionExpired() throws SqlFailure, InterruptedException {
-    return !untouchedPartOfFirstPartition.isEmpty()
-        && db.count(db.require(table), untouchedPartOfFirstPartition) == 0;
+  private boolean hasFirstPartitionExpired() throws SqlFailure, InterruptedException {
+    return !watchedForExpiry.isEmpty() && db.count(db.require(table), watchedForExpiry) == 0;
   }
 
   /** Adds to a view's reason that it keeps removed rows, and how to be rid of them. */

@@ -56,22 +56,23 @@ record ViewHistory(
    */
   boolean existsOutside(TimeRanges ignored) throws SqlFailure, InterruptedException {
     SortedSet<Instant> bucketsToCompare = new TreeSet<>();
-    for (Instant start : firstAndLastBucketOfEachGroup()) {
-      TimeRanges bucket = buckets().at(start);
+    for (Instant bucketStart : firstAndLastBucketOfEachGroup()) {
+      TimeRanges bucket = buckets().at(bucketStart);
       if (ignored.overlaps(bucket)) {
         continue;
-      } else if (!baseRanges.overlaps(bucket)) {
+      }
+      if (!baseRanges.overlaps(bucket)) {
         return true;
       }
-      if (reachesIntoGap(bucket, start)) {
-        bucketsToCompare.add(start);
+      if (reachesIntoGap(bucket, bucketStart)) {
+        bucketsToCompare.add(bucketStart);
       }
     }
     if (bucketsToCompare.size() > MAX_COMPARED) {
       return true;
     }
-    for (Instant start : bucketsToCompare) {
-      if (hasLostRows(start)) {
+    for (Instant bucketStart : bucketsToCompare) {
+      if (hasLostRows(bucketStart)) {
         return true;
       }
     }
@@ -90,10 +91,10 @@ record ViewHistory(
         .toList();
   }
 
-  private boolean reachesIntoGap(TimeRanges bucket, Instant start) {
+  private boolean reachesIntoGap(TimeRanges bucket, Instant bucketStart) {
     // A valid view's base is taken to have lost only its oldest partitions, by expiry. An
     // invalid view's base may have lost any partition.
-    return view.isInvalid() ? !baseRanges.covers(bucket) : start.isBefore(baseRanges.start());
+    return view.isInvalid() ? !baseRanges.covers(bucket) : bucketStart.isBefore(baseRanges.start());
   }
 
   /**
@@ -106,7 +107,8 @@ record ViewHistory(
       return false;
     }
     TimeRanges straddling = buckets().lastBefore(baseRanges.start());
-    return straddling.overlaps(times.and(baseRanges)) && hasLostRows(straddling.start());
+    boolean isTouchedByWrite = straddling.overlaps(times.and(baseRanges));
+    return isTouchedByWrite && hasLostRows(straddling.start());
   }
 
   /**
@@ -121,15 +123,15 @@ record ViewHistory(
     }
     TimeRanges refreshable = view.frozen().not();
     TimeRanges kept = deleted.not();
-    return buckets().anyOutside(refreshable, kept, PartitionUnit.DAY);
+    return buckets().anyOutside(refreshable, /* searched= */ kept, PartitionUnit.DAY);
   }
 
   /**
    * Whether the base has lost rows of a bucket. A difference alone does not prove that: the view
    * may lag, or a joined table may have changed.
    */
-  private boolean hasLostRows(Instant start) throws SqlFailure, InterruptedException {
-    if (!differs(start)) {
+  private boolean hasLostRows(Instant bucketStart) throws SqlFailure, InterruptedException {
+    if (!differsFromRecomputed(bucketStart)) {
       return false;
     }
     if (view.isInvalid()) { // its base may have lost any partition, so assume a loss
@@ -155,29 +157,34 @@ record ViewHistory(
    * Compares a stored bucket with the view's query, by the number of rows and the sum of each
    * numeric column.
    */
-  private boolean differs(Instant start) throws SqlFailure, InterruptedException {
-    String storedSql = countAndSumsSql(identifier(viewTable.name()), start);
-    // The WITH clause shadows the base with its rows near this bucket, so that the view's query
-    // reads little. The extra day allows for a bucket that daylight saving time has lengthened.
-    TimeRanges near = TimeRanges.of(start, buckets().at(start).end().plus(1, ChronoUnit.DAYS));
-    String with =
-        statement("WITH %s AS (SELECT * FROM %s WHERE ", base.name(), base.name())
-            + near.sql(base)
-            + ") ";
-    String recomputedSql = with + countAndSumsSql("(\n" + view.sql() + "\n)", start);
+  private boolean differsFromRecomputed(Instant bucketStart)
+      throws SqlFailure, InterruptedException {
+    String storedSql = countAndSumsSql(identifier(viewTable.name()), bucketStart);
+    String recomputedSql =
+        narrowedBaseSql(bucketStart) + countAndSumsSql("(\n" + view.sql() + "\n)", bucketStart);
     List<List<Object>> stored = db.readAfterReplay(storedSql);
     List<List<Object>> computed = db.readAfterReplay(recomputedSql);
     return computed.isEmpty() || !rowsAreClose(stored.get(0), computed.get(0));
   }
 
-  private String countAndSumsSql(String source, Instant start) {
+  /** A WITH clause that shadows the base, so that the view's query reads only near one bucket. */
+  private String narrowedBaseSql(Instant bucketStart) {
+    // The extra day allows for a bucket that daylight saving time has lengthened.
+    Instant end = buckets().at(bucketStart).end().plus(1, ChronoUnit.DAYS);
+    TimeRanges near = TimeRanges.of(bucketStart, end);
+    return statement("WITH %s AS (SELECT * FROM %s WHERE ", base.name(), base.name())
+        + near.sql(base)
+        + ") ";
+  }
+
+  private String countAndSumsSql(String source, Instant bucketStart) {
     String sums =
         viewTable.columns().entrySet().stream()
             .filter(
                 column -> column.getValue().matches("BYTE|SHORT|INT|LONG|FLOAT|DOUBLE|DECIMAL.*"))
             .map(column -> ", sum(cast(s.%s AS double))".formatted(identifier(column.getKey())))
             .collect(Collectors.joining());
-    TimeRanges exactlyAtStart = TimeRanges.of(start, start.plus(1, ChronoUnit.MICROS));
+    TimeRanges exactlyAtStart = TimeRanges.of(bucketStart, bucketStart.plus(1, ChronoUnit.MICROS));
     return "SELECT count()%s FROM %s s WHERE %s"
         .formatted(sums, source, exactlyAtStart.sql(viewTable));
   }
@@ -194,12 +201,13 @@ record ViewHistory(
   }
 
   /** Whether a partition before the base's first would be past its TTL or storage policy. */
-  private boolean mayHaveExpired(Instant first) throws SqlFailure, InterruptedException {
+  private boolean mayHaveExpired(Instant baseStart) throws SqlFailure, InterruptedException {
     if (base.ttl().isEmpty()) {
       // Without a TTL, only a storage policy expires partitions. Assume one if there can be any.
       return db.release().mayHavePolicies();
     }
-    Instant newest = db.newest(base, TimeRanges.all()).orElse(first);
-    return new Partitions(db, base).expired(newest).contains(first.minusNanos(1));
+    Instant newest = db.newest(base, TimeRanges.all()).orElse(baseStart);
+    TimeRanges pastTtl = new Partitions(db, base).expired(newest);
+    return pastTtl.contains(baseStart.minusNanos(1));
   }
 }
