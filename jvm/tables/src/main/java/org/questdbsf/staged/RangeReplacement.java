@@ -31,8 +31,8 @@ final class RangeReplacement {
   private final RangeLock lock;
   private final LostUpdateCheck lostUpdateCheck;
   private final Views views; // the target's materialized views
-  private final CleanupPolicy cleanupPolicy;
-  private final WriterWatch watch;
+  private final CleanupPolicy cleanupPolicy; // what to keep when the write ends
+  private final WriterWatch watch; // searches the target's log for other writers
   private final long oldRowCount; // in the claimed times, once the lock was held
 
   /** Has the times and the new rows. It is marked as begun before any change. */
@@ -41,7 +41,7 @@ final class RangeReplacement {
   /**
    * How many rows the partitions had at the last {@link #checkBeforeDrop}; 0 if no time is watched.
    */
-  private long rowsToDrop;
+  private long rowsAtLastCheck;
 
   RangeReplacement(CommitContext context, LockedTimes locked) {
     this.db = context.db();
@@ -94,14 +94,18 @@ final class RangeReplacement {
     List<String> rebuildable = prepareViews(staging.span(), /* savesHistory= */ false);
     claim = claim.asBegun(oldRowCount, rebuildable);
     TableDescription table = staging.addMissingColumnsToTarget();
-    if (oldRowCount > 0 && db.mayBeEnterprise()) {
+    if (hasOldRows() && db.mayBeEnterprise()) {
       requireInsertPermission(table);
     }
     changeTableAndViews(table, partitions, rebuildable, hasBackup);
   }
 
+  private boolean hasOldRows() {
+    return oldRowCount > 0;
+  }
+
   private TimeRanges partitionsToDrop(ZoneId zone) throws SqlFailure, InterruptedException {
-    if (oldRowCount == 0) {
+    if (!hasOldRows()) {
       return TimeRanges.none();
     }
     return target.partitions().partitionsToRemove(claim.times(), zone);
@@ -119,11 +123,12 @@ final class RangeReplacement {
     TimeRanges times = claim.times();
     // Whole partitions are dropped, which may reach beyond the claimed times. Those parts are empty
     // now, and must stay so.
-    TimeRanges beyond = partitions.minus(times);
-    TimeRanges watched = lostUpdateCheck.within(times).or(beyond);
+    TimeRanges outsideClaim = partitions.minus(times);
+    TimeRanges readByJob = lostUpdateCheck.within(times);
+    TimeRanges watched = readByJob.or(outsideClaim);
     Interference interference = dropAndInsert(table, partitions, watched, hasBackup);
     views.refreshAfterChange(rebuildable);
-    if (oldRowCount > 0) {
+    if (hasOldRows()) {
       views.warnOfLiveViews();
     }
     watch.failOrWarnOf(interference, watched);
@@ -142,8 +147,8 @@ final class RangeReplacement {
     CleanupPolicy.Kind policyOnSuccess = cleanupPolicy.kind();
     Interference interference = Interference.HARMLESS;
     try {
-      if (oldRowCount > 0) {
-        interference = remove(removal, partitions, watched);
+      if (hasOldRows()) {
+        interference = dropPartitions(removal, partitions, watched);
       } else {
         watch.start(TimeRanges.none()); // nothing is dropped, so no row of others is at risk
         lock.saveClaim(claim);
@@ -154,15 +159,20 @@ final class RangeReplacement {
       if (!targetMayLackRows()) {
         throw e; // the caller reports an unchanged table, or the lost lock
       }
-      if (lock.wasLost()) {
-        throw lock.lostError(e);
-      }
-      throw new SfException(StagingSql.code(e), failureMessage(e.describe(), hasBackup), e);
+      throw explainSqlFailure(e, hasBackup);
     } catch (SfException e) {
       throw explainFailure(e, hasBackup);
     }
     cleanupPolicy.set(policyOnSuccess);
     return interference;
+  }
+
+  private SfException explainSqlFailure(SqlFailure e, boolean hasBackup)
+      throws InterruptedException {
+    if (lock.wasLost()) {
+      return lock.lostError(e);
+    }
+    return new SfException(StagingSql.code(e), failureMessage(e.describe(), hasBackup), e);
   }
 
   /** The caller passes an SfException on as it is, so a lost lock is always reported here. */
@@ -191,8 +201,8 @@ final class RangeReplacement {
       copy.copyIntoEmptyRange(part);
     }
     int inserts = claim.rows().parts(claim.times()).size();
-    int removals = oldRowCount > 0 ? 1 : 0;
-    watch.verify(copy, inserts + removals);
+    int removals = hasOldRows() ? 1 : 0;
+    watch.verify(copy, /* ownTransactions= */ inserts + removals);
   }
 
   /**
@@ -203,7 +213,7 @@ final class RangeReplacement {
    */
   private List<String> prepareViews(TimeRanges added, boolean savesHistory)
       throws SqlFailure, InterruptedException {
-    if (oldRowCount == 0) {
+    if (!hasOldRows()) {
       return views.findRebuildable(Views.Change.ADDS, added);
     }
     List<String> rebuildable = views.findRebuildable(claim.change(), claim.times());
@@ -213,39 +223,38 @@ final class RangeReplacement {
     return rebuildable;
   }
 
-  /** Drops the partitions, and tells whether rows of other writers may have gone with them. */
-  private Interference remove(Removal removal, TimeRanges partitions, TimeRanges watched)
+  /** Returns whether rows of other writers may have gone with the partitions. */
+  private Interference dropPartitions(Removal removal, TimeRanges partitions, TimeRanges watched)
       throws SqlFailure, InterruptedException {
-    // Each check also sets rowsToDrop.
     removal.run(
         previousDropMissedDeadline ->
             checkBeforeDrop(partitions, watched, previousDropMissedDeadline));
-    Interference interference = watch.afterRemoval(watched, rowsToDrop);
+    Interference interference = watch.afterRemoval(watched, rowsAtLastCheck);
     removal.confirm(watch.transactionsBefore(), oldRowCount);
     return interference;
   }
 
   /**
    * Runs before each try to drop the partitions, and throws if another writer has changed the
-   * watched times. Returns the server's time until which the lock surely holds; a later drop has no
-   * effect.
+   * watched times. Returns the deadline: the server's time until which the lock surely holds. The
+   * DROP statement tests that deadline, so a late drop has no effect, and is tried again.
    */
   private long checkBeforeDrop(
       TimeRanges partitions, TimeRanges watched, boolean previousDropMissedDeadline)
       throws SqlFailure, InterruptedException {
     TableDescription table = target.table();
-    TimeRanges beyond = partitions.minus(claim.times());
+    TimeRanges outsideClaim = partitions.minus(claim.times());
     watch.start(watched);
     long watchedRows = db.count(table, watched);
-    if (db.count(table, beyond) > 0) {
-      throw otherWriterError(beyond);
+    if (db.count(table, outsideClaim) > 0) {
+      throw otherWriterError(outsideClaim);
     }
-    rowsToDrop = watched.isEmpty() ? 0 : db.count(table, partitions);
+    rowsAtLastCheck = watched.isEmpty() ? 0 : db.count(table, partitions);
     long deadline = lock.saveClaimBeforeDrop(claim, previousDropMissedDeadline);
     // This count does not wait for the log to be applied, which could use up the deadline.
     boolean hasChanged = !watched.isEmpty() && db.countVisibleNow(table, watched) != watchedRows;
     if (hasChanged) {
-      throw beyond.isEmpty()
+      throw outsideClaim.isEmpty()
           ? target.abortedWrite(LostUpdateCheck.CHANGED_SINCE_READ)
           : otherWriterError(watched);
     }
@@ -263,14 +272,9 @@ final class RangeReplacement {
       return "table '%s' may still have rows %s: %s. Run the statement again."
           .formatted(target.name(), claim.times(), cause);
     }
+    String backupNote =
+        hasBackup ? ", and the old ones in table '%s'".formatted(temporaryTables.backup()) : "";
     return "table '%s' may lack rows %s, because replacing them failed: %s. The new rows are kept in table '%s'%s. Run the write again."
-        .formatted(
-            target.name(),
-            claim.times(),
-            cause,
-            temporaryTables.staging(),
-            hasBackup
-                ? ", and the old ones in table '%s'".formatted(temporaryTables.backup())
-                : "");
+        .formatted(target.name(), claim.times(), cause, temporaryTables.staging(), backupNote);
   }
 }

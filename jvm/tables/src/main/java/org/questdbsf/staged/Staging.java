@@ -42,6 +42,9 @@ final class Staging {
   /** Bounds a transaction, which a server holds in memory during the merge. */
   private static final long TRANSACTION_BYTES = 512L << 20;
 
+  /** An empty filter selects the rows of every task attempt. */
+  private static final List<Long> ALL_ATTEMPTS = List.of();
+
   private final StagingSql db;
   private final StagingTables names;
   private final String stagingName;
@@ -93,6 +96,7 @@ final class Staging {
       RecordedTypes.copy(db.server(), target.table(), stagingName);
     }
     if (createSql != null && target.keepsFirstRowPerKey()) {
+      // The keys stay the same, but get the target's mode, SKIP.
       setKeys(stagingName, asCreated.dedupKeys());
     }
   }
@@ -101,21 +105,30 @@ final class Staging {
   void addHiddenColumn(Numbering how, boolean serverAssignsTimestamps)
       throws SqlFailure, InterruptedException {
     numbering = how;
-    if (numbering != Numbering.NONE) {
-      this.serverAssignsTimestamps = serverAssignsTimestamps;
-      db.runRepeatable(
-          statement(
-              "ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s LONG", stagingName, Numbering.COLUMN));
-      Set<String> keys = new LinkedHashSet<>(asCreated.dedupKeys());
-      keys.addAll(List.of(asCreated.designated().orElseThrow(), Numbering.COLUMN));
-      // A resent row would get a new timestamp from the server, and so a new key.
-      boolean keysCanMergeResends = !serverAssignsTimestamps;
-      boolean ownKeysWouldMergeAttempts = !asCreated.dedupKeys().isEmpty();
-      if (keysCanMergeResends || ownKeysWouldMergeAttempts) {
-        setKeys(stagingName, keys);
-      }
-      awaitAndDescribe(stagingName);
+    if (numbering == Numbering.NONE) {
+      return;
     }
+    this.serverAssignsTimestamps = serverAssignsTimestamps;
+    addColumn(stagingName, Numbering.COLUMN, "LONG");
+    Set<String> keys = new LinkedHashSet<>(asCreated.dedupKeys());
+    keys.addAll(List.of(asCreated.designated().orElseThrow(), Numbering.COLUMN));
+    // If the server assigns timestamps, a resent row gets a new one, and so a new key.
+    boolean keysCanMergeResends = !serverAssignsTimestamps;
+    // The user's keys alone would let a failed attempt's row displace a committed row.
+    if (keysCanMergeResends || hasUserKeys()) {
+      setKeys(stagingName, keys);
+    }
+    awaitAndDescribe(stagingName);
+  }
+
+  private boolean hasUserKeys() {
+    return !asCreated.dedupKeys().isEmpty();
+  }
+
+  private void addColumn(String tableName, String column, String type)
+      throws SqlFailure, InterruptedException {
+    db.runRepeatable(
+        statement("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s ", tableName, column) + type);
   }
 
   private void setKeys(String tableName, Collection<String> keys)
@@ -162,7 +175,7 @@ final class Staging {
             || found.rowsOfCommittedAttempts() > sent.rows();
     boolean filtersAttempts = numbered && mayHaveInvalidRows;
     needsCopy = filtersAttempts || mayHaveDuplicateKeys(found);
-    List<Long> attemptFilter = filtersAttempts ? List.copyOf(committed) : List.of();
+    List<Long> attemptFilter = filtersAttempts ? List.copyOf(committed) : ALL_ATTEMPTS;
     if (filtersAttempts && serverAssignsTimestamps) {
       return restampedRows(sent, attemptFilter);
     }
@@ -177,7 +190,7 @@ final class Staging {
    * tasks and, with the server's timestamps, within a task too.
    */
   private boolean mayHaveDuplicateKeys(StagedAttempts found) {
-    return !asCreated.dedupKeys().isEmpty() && (found.tasksOverlap() || serverAssignsTimestamps);
+    return hasUserKeys() && (found.tasksOverlap() || serverAssignsTimestamps);
   }
 
   /**
@@ -208,7 +221,7 @@ final class Staging {
    * sent.
    */
   private boolean mayHaveFewerRows(Committed sent) {
-    return !asCreated.dedupKeys().isEmpty() || sent.mayDrop() || asFilled.ttl().isPresent();
+    return hasUserKeys() || sent.mayDrop() || asFilled.ttl().isPresent();
   }
 
   /**
@@ -251,16 +264,14 @@ final class Staging {
     }
     String tableName = target.table().name();
     for (Map.Entry<String, String> column : added.entrySet()) {
-      db.runRepeatable(
-          statement("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s ", tableName, column.getKey())
-              + column.getValue());
+      addColumn(tableName, column.getKey(), column.getValue());
     }
     TableDescription widened = awaitAndDescribe(tableName);
-    recordTypes(tableName);
+    copySparkTypesTo(tableName);
     return widened;
   }
 
-  private void recordTypes(String tableName) throws SqlFailure, InterruptedException {
+  private void copySparkTypesTo(String tableName) throws SqlFailure, InterruptedException {
     RecordedTypes.record(db.server(), tableName, RecordedTypes.of(db.sql(), db.host(), asFilled));
   }
 
@@ -270,12 +281,17 @@ final class Staging {
    */
   TableDescription finish(NewRows rows) throws SqlFailure, InterruptedException {
     checks(rows).requireAllStillStaged();
-    if (!needsCopy) {
-      return numbering == Numbering.NONE ? asFilled : dropHiddenColumn(stagingName);
+    if (needsCopy) {
+      return moveValidRowsToCopy(rows);
     }
+    return numbering == Numbering.NONE ? asFilled : dropHiddenColumn(stagingName);
+  }
+
+  private TableDescription moveValidRowsToCopy(NewRows rows)
+      throws SqlFailure, InterruptedException {
     db.createLike(names.copy(), stagingName);
     TableDescription copy = dropHiddenColumn(names.copy());
-    recordTypes(copy.name());
+    copySparkTypesTo(copy.name());
     RowCopy filling = RowCopy.withoutLock(db, rows, copy);
     for (TimeRanges part : rows.parts(TimeRanges.all())) {
       filling.copyIntoEmptyRange(part);
@@ -311,19 +327,13 @@ final class Staging {
     // The rows will be copied by the names of all columns of the target, so add the missing ones.
     for (Map.Entry<String, String> column : rival.table().columns().entrySet()) {
       if (finished.columnType(column.getKey()).isEmpty()) {
-        db.runRepeatable(
-            statement("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s ", stagingName, column.getKey())
-                + column.getValue());
+        addColumn(stagingName, column.getKey(), column.getValue());
       }
     }
     db.requireApplied(stagingName);
     asFilled = db.repeatIfServerCrashed(identifier(stagingName), () -> db.require(stagingName));
-    return new NewRows(
-        stagingName,
-        List.of(),
-        /* restamped= */ false,
-        db.count(asFilled, TimeRanges.all()),
-        rows.cuts());
+    long count = db.count(asFilled, TimeRanges.all());
+    return new NewRows(stagingName, ALL_ATTEMPTS, /* restamped= */ false, count, rows.cuts());
   }
 
   private TableDescription dropHiddenColumn(String tableName)

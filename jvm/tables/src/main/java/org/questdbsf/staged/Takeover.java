@@ -59,34 +59,45 @@ record Takeover(StagingSql db, HeartbeatWatch heartbeats, StagingTables deadWrit
         // SILENCE_MILLIS, so wait that out.
         db.clock().sleep(Heartbeat.SILENCE_MILLIS);
       }
-      // It may have begun another insert just before the rename.
+      // The other write may have begun another insert just before the rename.
       db.awaitInsertsFrom(deadWrite.staging());
-      // Null if the claim's table is gone, or a server's crash has left it empty.
-      Claim claim = Claim.load(db, renamedClaim, deadWrite.staging()).orElse(null);
-      boolean isReplacement = claim != null && claim.removesRows();
-      if (isReplacement) {
-        finish(claim, renamedClaim);
-      }
-      // A replacement that never began, or had no new rows, owes the target nothing. An append's
-      // claim is always kept, because its outcome is unknown, and a rerun could double its rows.
-      boolean nothingToRestore = isReplacement && (!claim.begun() || claim.rows().count() == 0);
-      if (nothingToRestore) {
-        db.drop(renamedClaim);
-        return Outcome.DROPPED;
-      }
-      // Leftovers drops a kept claim later if it is empty, or its staging table is gone.
-      tryRename(renamedClaim, deadWrite.keptClaimTable());
-      return Outcome.KEPT;
+      return settleClaim(renamedClaim);
     } finally {
       heartbeat.stop();
     }
+  }
+
+  private Outcome settleClaim(String renamedClaim) throws SqlFailure, InterruptedException {
+    Claim claim = Claim.load(db, renamedClaim, deadWrite.staging()).orElse(null);
+    if (claim == null) {
+      // The claim's table is gone, or a server's crash has left it empty.
+      return keepClaim(renamedClaim);
+    }
+    if (!claim.removesRows()) {
+      // The outcome of an append is unknown, and a rerun could double its rows.
+      return keepClaim(renamedClaim);
+    }
+    finishReplacement(claim, renamedClaim);
+    boolean nothingToRestore = !claim.begun() || claim.rows().count() == 0;
+    if (nothingToRestore) {
+      db.drop(renamedClaim);
+      return Outcome.DROPPED;
+    }
+    return keepClaim(renamedClaim);
+  }
+
+  /** {@link Leftovers} drops a kept claim later if it is empty, or its staging table is gone. */
+  private Outcome keepClaim(String renamedClaim) throws SqlFailure, InterruptedException {
+    tryRename(renamedClaim, deadWrite.keptClaimTable());
+    return Outcome.KEPT;
   }
 
   /**
    * Inserts the rows of a dead write into the times which that write has left empty. Nothing is
    * removed, because other writers may have written there since.
    */
-  private void finish(Claim claim, String renamedClaim) throws SqlFailure, InterruptedException {
+  private void finishReplacement(Claim claim, String renamedClaim)
+      throws SqlFailure, InterruptedException {
     TableDescription table = db.find(deadWrite.target()).orElse(null);
     if (table == null) {
       return;
@@ -101,14 +112,19 @@ record Takeover(StagingSql db, HeartbeatWatch heartbeats, StagingTables deadWrit
     if (claim.begun() && isSameTable && canFill(table, claim.rows())) {
       restoreAndCleanUp(claim, table, renamedClaim);
     }
-    // Refresh the materialized views, as the dead write would have. The target is another table if
-    // that write got as far as renaming its staging table into place.
-    boolean changed = claim.begun() || !isSameTable;
-    if (changed || !claim.views().isEmpty()) {
-      TimeRanges timesToRefresh = changed ? claim.times() : TimeRanges.none();
-      new Views(db, table.name(), text -> LOG.warn("{}", text))
-          .refreshAfterCrash(claim.views(), timesToRefresh, claim.change());
+    // The target is another table if the dead write has renamed its staging table into place.
+    boolean targetMayHaveChanged = claim.begun() || !isSameTable;
+    if (targetMayHaveChanged) {
+      refreshViews(claim, table, claim.times());
+    } else if (!claim.views().isEmpty()) {
+      refreshViews(claim, table, TimeRanges.none());
     }
+  }
+
+  private void refreshViews(Claim claim, TableDescription table, TimeRanges removedTimes)
+      throws SqlFailure, InterruptedException {
+    new Views(db, table.name(), text -> LOG.warn("{}", text))
+        .refreshAfterCrash(claim.views(), removedTimes, claim.change());
   }
 
   /** Copies the missing rows. Drops the staging and backup tables if all surely have arrived. */
@@ -116,14 +132,20 @@ record Takeover(StagingSql db, HeartbeatWatch heartbeats, StagingTables deadWrit
       throws SqlFailure, InterruptedException {
     RowCopy copy = new RowCopy(db, claim.rows(), table, renamedClaim);
     long rowsNow = db.count(table, claim.times());
-    // An unchanged count, other than 0, is taken to mean that the old rows are still there.
-    boolean removalMayHaveRun = rowsNow == 0 || rowsNow != claim.rowCountBefore();
-    if (removalMayHaveRun) {
+    if (rowsNow == 0) {
+      fillEmptyRanges(copy, claim.times());
+      dropTemporaryTablesIfRefilled(claim, table, copy);
+      return;
+    }
+    // The temporary tables stay, because a count cannot tell new rows from those that were there.
+    boolean oldRowsSeemIntact = rowsNow == claim.rowCountBefore();
+    if (!oldRowsSeemIntact) {
       fillEmptyRanges(copy, claim.times());
     }
-    if (rowsNow != 0) {
-      return; // a count could not tell the new rows from those that were there
-    }
+  }
+
+  private void dropTemporaryTablesIfRefilled(Claim claim, TableDescription table, RowCopy copy)
+      throws SqlFailure, InterruptedException {
     boolean isApplied = db.awaitApplied(table.name());
     boolean isRefilled =
         isApplied && copy.copiedAllRows(claim.times(), db.count(table, claim.times()));

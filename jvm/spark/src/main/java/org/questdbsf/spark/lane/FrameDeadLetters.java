@@ -136,22 +136,26 @@ final class FrameDeadLetters {
     DeadLetterSink files = fileSink(settings, rows, onDisk);
     DeadLetterSink limited =
         (slot, fsn, frame, error) -> {
-          // Charge the rows to the task that wrote them, if they count and the task is known.
-          Optional<TaskRef> task =
-              run.countsTowardsLimit(error)
-                  ? rows.find(fsn).map(range -> range.task())
-                  : Optional.empty();
-          if (task.isPresent()) {
-            LetterLimit.of(settings, task.get()).countDropOrThrowFull(task.get(), error, warnings);
+          Optional<TaskRef> taskToCharge =
+              run.countsTowardsLimit(error) ? writerOf(fsn, rows) : Optional.empty();
+          if (taskToCharge.isEmpty()) {
+            return files.store(slot, fsn, frame, error);
           }
+          TaskRef task = taskToCharge.get();
+          LetterLimit.of(settings, task).countDropOrThrowFull(task, error, warnings);
           try {
             return files.store(slot, fsn, frame, error);
           } catch (IOException | RuntimeException e) {
-            task.ifPresent(writer -> LetterLimit.of(settings, writer).undoDrop(error));
+            LetterLimit.of(settings, task).undoDrop(error);
             throw e;
           }
         };
     return settings.forUser(limited); // names the user's table in place of a staging table
+  }
+
+  /** The task that wrote a frame, if it is known. */
+  private static Optional<TaskRef> writerOf(long fsn, FrameRows rows) {
+    return rows.find(fsn).map(range -> range.task());
   }
 
   OfAdopter ofAdopter(LaneSettings fallbackSettings, EngineContext engine) {
@@ -195,20 +199,16 @@ final class FrameDeadLetters {
    * The sink of adopted slots.
    *
    * <p>Such a slot holds the rows of any number of unknown tasks, so a count above {@code
-   * max_dead_letter_rows} alone does not halt the slot. The dropped rows must also exceed (a) half
-   * of the slot, or (b) half of the current burst (see {@link Drops}). Rule (b) stops an all-bad
-   * task early. A soft limit skips it, because a task's bad rows may come first.
-   *
-   * <p>A slot that the limit has halted gets no more dead letters until the limit is raised,
-   * because otherwise every retry and every restart would drop as many rows again.
+   * max_dead_letter_rows} alone does not halt the slot. The dropped rows must also exceed half of
+   * the slot, or half of the current burst (see {@link Drops}).
    */
   final class OfAdopter implements DeadLetterSink {
     private final LaneSettings fallbackSettings;
     private final EngineContext engine;
     private final DeadLetterSink files;
 
-    /** By slot, since its adoption. Only the slot's send loop adds to its counts. */
-    private final Map<String, Drops> dropped = new ConcurrentHashMap<>();
+    /** Only a slot's own send loop adds to its counts. */
+    private final Map<String, Drops> dropsBySlot = new ConcurrentHashMap<>();
 
     private OfAdopter(LaneSettings fallbackSettings, EngineContext engine) {
       this.fallbackSettings = fallbackSettings;
@@ -220,7 +220,7 @@ final class FrameDeadLetters {
     /** Call this before a slot is sent. Returns the number of the slot's rows. */
     long beginSlot(Slot slot, SenderConfig config) throws InterruptedException {
       SlotRows rows = SlotRows.read(slot, config, engine.disk());
-      dropped.put(slot.name(), Drops.none(rows));
+      dropsBySlot.put(slot.name(), Drops.none(rows));
       return rows.total();
     }
 
@@ -230,19 +230,29 @@ final class FrameDeadLetters {
       if (!run.countsTowardsLimit(error)) {
         return files.store(slot, fsn, frame, error);
       }
-      Drops drops = dropped.get(slot).plus(fsn, error.rows());
+      Drops drops = dropsBySlot.get(slot).plus(fsn, error.rows());
+      throwIfSlotMustHalt(slot, fsn, drops, run);
+      String location = files.store(slot, fsn, frame, error);
+      dropsBySlot.put(slot, drops);
+      return location;
+    }
+
+    private void throwIfSlotMustHalt(String slot, long fsn, Drops drops, Run run)
+        throws IOException {
       String tooMany = LetterLimit.tooMany(run.limit(), "slot");
       if (drops.exceedLimitAndHalfOfSlot(run.limit())) {
         throw new Full(tooMany + ", and they are most of its rows");
-      } else if (!run.soft() && drops.exceedLimitAndHalfOfBurst(run.limit(), fsn)) {
+      }
+      // This rule stops an all-bad task early. A soft limit skips it, because a task's bad rows may
+      // come first.
+      if (!run.soft() && drops.exceedLimitAndHalfOfBurst(run.limit(), fsn)) {
         throw new Full(
             tooMany + ", and they are most of frames %s to %s".formatted(drops.burstStartFsn, fsn));
-      } else if (limitOfEarlierHalt(slot) >= run.limit()) {
+      }
+      // A halt lasts until the limit is raised, or each retry would drop as many rows again.
+      if (limitOfEarlierHalt(slot) >= run.limit()) {
         throw new Full(tooMany + ", as an earlier attempt has found");
       }
-      String location = files.store(slot, fsn, frame, error);
-      dropped.put(slot, drops);
-      return location;
     }
 
     /** The limit that has halted a slot, in this process or an earlier one; 0 if none has. */
@@ -257,7 +267,7 @@ final class FrameDeadLetters {
 
     /** Forgets the count of a slot that the adopter has released, because names are reused. */
     void forgetSlot(String slot) {
-      dropped.remove(slot);
+      dropsBySlot.remove(slot);
     }
   }
 
@@ -273,16 +283,19 @@ final class FrameDeadLetters {
       if (run.deadLetterDir() == null) {
         return besideSlots.store(slot, fsn, frame, error);
       }
-      // The FSN alone is not unique: a task attempt may use several lanes, each with its own FSNs.
-      String unique = "%s_%x".formatted(fsn, clock.nanoTime());
-      String name =
-          rows.find(fsn)
-              .map(range -> range.task().attempt())
-              .map(attempt -> "frame-" + attempt + "." + unique)
-              .orElse(run.queryId() + "-" + slot + "-" + unique);
+      String name = fileName(run, slot, fsn, rows);
       return DeadLetterFile.saveFrame(
           run.deadLetterDir(), name, frame, LocalDeadLetters.explanation(error));
     };
+  }
+
+  private String fileName(Run run, String slot, long fsn, FrameRows rows) {
+    // The FSN alone is not unique: a task attempt may use several lanes, each with its own FSNs.
+    String unique = "%s_%x".formatted(fsn, clock.nanoTime());
+    return rows.find(fsn)
+        .map(range -> range.task().attempt())
+        .map(attempt -> "frame-" + attempt + "." + unique)
+        .orElse(run.queryId() + "-" + slot + "-" + unique);
   }
 
   /**
@@ -290,8 +303,9 @@ final class FrameDeadLetters {
    * {@code settings}.
    */
   private synchronized Run newestRunFor(LaneSettings settings, String table) {
-    return Stream.of(
-            newestRuns.get(key(settings, table)), newestRuns.get(key(settings, /* table= */ null)))
+    Run ofThisTable = newestRuns.get(key(settings, table));
+    Run ofAnyTable = newestRuns.get(key(settings, /* table= */ null));
+    return Stream.of(ofThisTable, ofAnyTable)
         .filter(Objects::nonNull)
         .max(byRun())
         .orElseGet(() -> new Run(settings));

@@ -105,14 +105,15 @@ final class HealthAnnouncer {
     if (ofQuery.state() == Verdict.State.FAILED) {
       return;
     }
-    Verdict.State before = announcedNonLaneTrouble;
-    boolean troubleBeyondLanes =
+    boolean hasNonLaneTrouble =
         ofQuery.needsAttention() && !ofQuery.equals(query.health.laneVerdict);
-    announcedNonLaneTrouble = troubleBeyondLanes ? ofQuery.state() : null;
+    Verdict.State trouble = hasNonLaneTrouble ? ofQuery.state() : null;
+    boolean hasChanged = trouble != announcedNonLaneTrouble;
+    announcedNonLaneTrouble = trouble;
     // A later event, such as an executor's "ok", would look like the end of a trouble that lasts.
     // So the trouble is announced again.
-    boolean hiddenByLaterEvent = announcedNonLaneTrouble != null && otherEventSinceTroubleCheck;
-    if (announcedNonLaneTrouble != before || hiddenByLaterEvent) {
+    boolean hiddenByLaterEvent = trouble != null && otherEventSinceTroubleCheck;
+    if (hasChanged || hiddenByLaterEvent) {
       announce(ofQuery);
     }
     otherEventSinceTroubleCheck = false; // this method's own event does not count
@@ -123,8 +124,12 @@ final class HealthAnnouncer {
     boolean othersFoundOutage = !query.health.shownVerdict.equals(query.health.queryVerdict);
     if (othersFoundOutage && !lastEventWasOutage) {
       announce(query.health.shownVerdict);
-      lastEventWasOutageOfOthers = true;
-    } else if (lastEventWasOutageOfOthers && !query.health.shownVerdict.needsAttention()) {
+      lastEventWasOutageOfOthers = true; // the next event resets this
+      return;
+    }
+    boolean outageIsOver =
+        lastEventWasOutageOfOthers && !query.health.shownVerdict.needsAttention();
+    if (outageIsOver) {
       announce(query.health.shownVerdict);
     }
   }

@@ -17,6 +17,7 @@ import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.spark.ledger.SlotUse;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.Verdict;
 
 /**
  * The driver's registry of queries and their writes. It looks them up for reports, displays and
@@ -103,12 +104,17 @@ public final class QueryTable {
 
   /** Adds a query, and evicts the earlier run or refused start with the same key. */
   QueryState add(String key, QueryState query) {
-    Stream.of(key, REFUSED_KEY_PREFIX + key)
-        .map(queries::get)
-        .filter(Objects::nonNull)
-        .forEach(this::evict);
+    evictIfPresent(key);
+    evictIfPresent(REFUSED_KEY_PREFIX + key);
     queries.put(key, query);
     return query;
+  }
+
+  private void evictIfPresent(String key) {
+    QueryState query = queries.get(key);
+    if (query != null) {
+      evict(query);
+    }
   }
 
   /** Marks the stopped queries with the same name and target as replaced by this one. */
@@ -131,22 +137,24 @@ public final class QueryTable {
         endedQueries.stream()
             .filter(old -> old.isStream() == query.isStream() && isEvictable(old))
             .toList();
-    evictable.subList(0, Math.max(0, evictable.size() - MAX_HISTORY)).forEach(this::evict);
+    int excess = Math.max(0, evictable.size() - MAX_HISTORY);
+    evictable.subList(0, excess).forEach(this::evict);
   }
 
-  /**
-   * Records the end of a stream's write. Beyond the limit, forgets the oldest ended write under
-   * whose id no executor reports any more.
-   */
   void streamWriteEnded(WriteState write) {
     if (endedWrites.add(write) && endedWrites.size() > MAX_HISTORY) {
-      for (WriteState old : endedWrites) {
-        boolean isNewestOfRunningQuery = old.query.running && old.query.newestWrite == old;
-        if (!old.isReportedOn() && !isNewestOfRunningQuery) {
-          endedWrites.remove(old);
-          writes.remove(old.id(), old);
-          return;
-        }
+      forgetOldestUnneededWrite();
+    }
+  }
+
+  private void forgetOldestUnneededWrite() {
+    for (WriteState old : endedWrites) {
+      boolean isNewestOfRunningQuery = old.query.running && old.query.newestWrite == old;
+      boolean executorsStillUseItsId = old.isReportedOn();
+      if (!executorsStillUseItsId && !isNewestOfRunningQuery) {
+        endedWrites.remove(old);
+        writes.remove(old.id(), old);
+        return;
       }
     }
   }
@@ -191,9 +199,14 @@ public final class QueryTable {
     if (!query.isSuperseded() || !query.spec.commitsOnDisk()) {
       return false;
     }
-    LaneGroup lanes = query.newestWrite.destination.group;
     return query.newestWrite.isReportedOn()
-        && lanes.responsibleUsers().stream().anyMatch(owner -> owner.query.hasWaitingRows());
+        && ownersOfLanes(query).anyMatch(QueryState::hasWaitingRows);
+  }
+
+  /** The queries that are now responsible for the rows in the lanes of a query's newest write. */
+  private static Stream<QueryState> ownersOfLanes(QueryState query) {
+    LaneGroup lanes = query.newestWrite.destination.group;
+    return lanes.responsibleUsers().stream().map(destination -> destination.query);
   }
 
   private void evict(QueryState query) {
@@ -202,6 +215,7 @@ public final class QueryTable {
     }
     queries.values().remove(query);
     endedQueries.remove(query);
+    // A stream's next run takes the destinations over, and leaves this run with none.
     boolean handedToNextRun = query.destinations.isEmpty();
     if (query.newestWrite != null && !handedToNextRun) {
       writes.remove(query.newestWrite.id(), query.newestWrite);
@@ -216,9 +230,9 @@ public final class QueryTable {
     if (query.spec.commitsOnDisk()) {
       // The rows may still wait in lanes that the caller's later batch writes have taken over.
       // Those writes get the tables too, so that a wait for one table covers their lanes.
-      query.newestWrite.destination.group.responsibleUsers().stream()
-          .filter(heir -> !heir.query.isStream() && heir.query.caller.equals(query.caller))
-          .forEach(heir -> heir.query.tables.addAll(query.refreshWrittenTables()));
+      ownersOfLanes(query)
+          .filter(owner -> !owner.isStream() && owner.caller.equals(query.caller))
+          .forEach(owner -> owner.tables.addAll(query.refreshWrittenTables()));
     }
   }
 
@@ -280,33 +294,35 @@ public final class QueryTable {
     List<QueryState> newestFirst = new ArrayList<>(queries.values());
     Collections.reverse(newestFirst);
     Map<String, QueryState> listed = new LinkedHashMap<>();
-    int room = withHistory ? MAX_LISTED_HISTORY : 0;
+    int historyLeft = withHistory ? MAX_LISTED_HISTORY : 0;
     for (QueryState query : newestFirst) {
-      // A duplicate is already listed with its stream.
+      // A foreachBatch's write on another thread is recorded twice. Its stream stands for both.
       if (!isOfThisApplication(query) || query.duplicatesStreamWrite) {
         continue;
       }
       if (!query.isCurrent()) {
-        if (room == 0) {
+        if (historyLeft == 0) {
           continue;
         }
-        room--;
+        historyLeft--;
       }
-      // Two entries share an id only if a stream's restart was refused. The refusal is shown,
-      // unless the earlier run still runs or has waiting rows.
-      listed.merge(
-          query.spec.queryId(),
-          query,
-          (refused, run) -> run.running || run.hasWaitingRows() ? run : refused);
+      listed.merge(query.spec.queryId(), query, QueryTable::refusalOrActiveRun);
     }
     return List.copyOf(listed.values());
   }
 
+  /** Picks which to list. Two entries share an id only if a stream's restart was refused. */
+  private static QueryState refusalOrActiveRun(QueryState refusal, QueryState earlierRun) {
+    return isActive(earlierRun) ? earlierRun : refusal;
+  }
+
+  private static boolean isActive(QueryState query) {
+    return query.running || query.hasWaitingRows();
+  }
+
   /** The queries whose rows may still move. */
   public List<QueryState> active() {
-    return queries.values().stream()
-        .filter(query -> query.running || query.hasWaitingRows())
-        .toList();
+    return queries.values().stream().filter(QueryTable::isActive).toList();
   }
 
   /** A metric over all queries. */
@@ -320,12 +336,13 @@ public final class QueryTable {
     // These slots are named in a stream's checkpoint, and no executor has looked for them yet.
     List<SlotUse> unfound =
         current.stream().flatMap(query -> query.findings().unfound().stream()).toList();
-    return QueryMetrics.gauge(
-        metric,
-        groups.values().stream().flatMap(group -> group.users.stream()).toList(),
-        Visibility.plusSlotsOnlyInLedger(driver.slots.waitingSlots(groups.values()), unfound),
-        QueryHealth.worst(current.stream().map(query -> query.health.shownVerdict)),
-        driver.now);
+    List<Destination> destinations =
+        groups.values().stream().flatMap(group -> group.users.stream()).toList();
+    List<WaitingSlot> slots =
+        Visibility.plusSlotsOnlyInLedger(driver.slots.waitingSlots(groups.values()), unfound);
+    Verdict worstHealth =
+        QueryHealth.worst(current.stream().map(query -> query.health.shownVerdict));
+    return QueryMetrics.gauge(metric, destinations, slots, worstHealth, driver.now);
   }
 
   // What await_visible has yet to see, and what it has thrown.

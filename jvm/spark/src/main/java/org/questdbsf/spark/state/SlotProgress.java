@@ -83,13 +83,13 @@ final class SlotProgress {
   Map<Adoption, Long> recordAdoptions(Snapshot snapshot) {
     Map<Adoption, Long> rowsByAdoption = new HashMap<>();
     for (SlotStatus slot : snapshot.slots(SlotStatus.State.ADOPTED)) {
-      LaneKey key = LaneKey.of(snapshot, slot.slot(), slot.incarnation());
-      long drained = drainedBelow.getOrDefault(key.place, NEVER_DRAINED);
-      boolean isNew = seenAdopters.put(key, slot.rows()) == null;
+      LaneKey adopter = LaneKey.of(snapshot, slot.slot(), slot.incarnation());
+      long lastDrainedAt = drainedBelow.getOrDefault(adopter.place, NEVER_DRAINED);
+      boolean isFirstReport = seenAdopters.put(adopter, slot.rows()) == null;
       // An adopter with incarnation n sends the rows of the lanes below n.
-      boolean isStillDraining = drained < slot.incarnation();
-      if (isNew || isStillDraining) {
-        rowsByAdoption.put(new Adoption(key.place, drained), slot.rows());
+      boolean isStillDraining = lastDrainedAt < slot.incarnation();
+      if (isFirstReport || isStillDraining) {
+        rowsByAdoption.put(new Adoption(adopter.place, lastDrainedAt), slot.rows());
       }
     }
     return rowsByAdoption;

@@ -20,7 +20,8 @@ import org.questdbsf.spark.report.Verdict;
  *
  * <ul>
  *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- *       acknowledges them. The query's "own" slots are those whose rows it must wait for.
+ *       acknowledges them. The query's "own" slots are those whose rows it must wait for. An
+ *       "undelivered" slot has waiting rows, and needs no operator to send them.
  *   <li>A survey is an executor's report of the slots in which it has found unsent rows.
  *   <li>The ledger is a record in a stream's checkpoint, by which the sink notices lost rows. It
  *       names the slots of earlier runs.
@@ -54,14 +55,7 @@ public record Visibility(
   static Visibility of(QueryState query, SlotTable slotTable) {
     QueryHealth health = query.health;
     WaitRules rules = health.waitRules();
-    String reasonToKeepWaiting = null;
-    if (awaitsSurvey(health, slotTable)) {
-      reasonToKeepWaiting = "the executors have not looked at sf_dir";
-    } else if (rules.totalDropsVerdictNow().needsAttention()) {
-      // Too many drops so far, but running tasks may still add good rows. Without running tasks,
-      // failure() ends the wait before this text is used.
-      reasonToKeepWaiting = "the share of dropped rows is not known until the running tasks commit";
-    }
+    String reasonToKeepWaiting = findReasonToKeepWaiting(health, rules, slotTable);
     return new Visibility(
         plusSlotsOnlyInLedger(health.slots, query.findings().unfound()),
         health.surveyed,
@@ -71,6 +65,21 @@ public record Visibility(
         rules.fatalVerdict(),
         rules.recentDropsVerdict(),
         query.hasWriteOutsideMicroBatch());
+  }
+
+  @Nullable
+  private static String findReasonToKeepWaiting(
+      QueryHealth health, WaitRules rules, SlotTable slotTable) {
+    if (awaitsSurvey(health, slotTable)) {
+      return "the executors have not looked at sf_dir";
+    }
+    boolean tooManyDropsSoFar = rules.totalDropsVerdictNow().needsAttention();
+    if (tooManyDropsSoFar) {
+      // Running tasks may still add good rows. Without running tasks, failure() ends the wait
+      // before this text is used.
+      return "the share of dropped rows is not known until the running tasks commit";
+    }
+    return null;
   }
 
   /** {@code health.surveyed} is not enough: for a batch write, it is true without any survey. */
@@ -87,10 +96,13 @@ public record Visibility(
 
   /** Adds to the known slots those that only a ledger names. */
   static List<WaitingSlot> plusSlotsOnlyInLedger(List<WaitingSlot> known, List<SlotUse> unfound) {
-    Set<String> places = WaitingSlot.byPlace(known, WaitingSlot::isUndelivered).keySet();
-    Stream<WaitingSlot> expected = unfound.stream().map(Visibility::withoutExecutor);
-    return Stream.concat(known.stream(), expected.filter(slot -> !places.contains(slot.place())))
-        .toList();
+    // A place is a host and a slot's name.
+    Set<String> knownPlaces = WaitingSlot.byPlace(known, WaitingSlot::isUndelivered).keySet();
+    Stream<WaitingSlot> onlyInLedger =
+        unfound.stream()
+            .map(Visibility::withoutExecutor)
+            .filter(slot -> !knownPlaces.contains(slot.place()));
+    return Stream.concat(known.stream(), onlyInLedger).toList();
   }
 
   private static WaitingSlot withoutExecutor(SlotUse slot) {

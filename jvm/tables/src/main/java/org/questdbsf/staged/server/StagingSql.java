@@ -67,7 +67,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   /** How long the answer to a statement that reads or copies rows may take. */
   private static final int SLOW_MILLIS = 1_800_000;
 
-  private static final int ATTEMPTS = 5;
+  private static final int MAX_ATTEMPTS = 5;
   private static final int QUIET_POLLS = 5;
 
   public static final long POLL_MILLIS = 250;
@@ -115,7 +115,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
         return retryOutagesAtFloor(statement, () -> sendOnce(statement));
       } catch (SqlFailure e) {
         boolean ranDuringReplay = failedBelowFloor(e, statement);
-        if (!ranDuringReplay || attempt == ATTEMPTS) {
+        if (!ranDuringReplay || attempt == MAX_ATTEMPTS) {
           throw e;
         }
       }
@@ -150,7 +150,8 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
       return true;
     }
     // Other errors can have the same cause: a table that was rolled back may lack a new column.
-    return awaitFloors(statement);
+    boolean wasRolledBack = awaitFloors(statement);
+    return wasRolledBack;
   }
 
   /** The start of a FROM clause that fails its statement while the table is below its floor. */
@@ -205,10 +206,10 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
    */
   public void runUntilDone(SqlOverHttp.Statements<Boolean> done, String statement)
       throws SqlFailure, InterruptedException {
-    sendUntil(done, () -> rows(statement));
+    sendUntilDone(done, () -> rows(statement));
   }
 
-  private static void sendUntil(
+  private static void sendUntilDone(
       SqlOverHttp.Statements<Boolean> done, SqlOverHttp.Statements<?> change)
       throws SqlFailure, InterruptedException {
     for (int attempt = 1; ; attempt++) {
@@ -216,7 +217,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
         change.run();
         return;
       } catch (SqlFailure e) {
-        if (!e.mayHaveRun() || attempt == ATTEMPTS) {
+        if (!e.mayHaveRun() || attempt == MAX_ATTEMPTS) {
           throw e;
         }
         if (done.run()) {
@@ -240,7 +241,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     String like = statement("CREATE TABLE %s (LIKE %s)", table, model);
     SqlOverHttp.Statements<Boolean> exists = () -> find(table).isPresent();
     SqlOverHttp.Statements<?> createOnce = () -> withoutRetries().rows(like);
-    sendUntil(exists, () -> retryOutagesAtFloor(like, createOnce));
+    sendUntilDone(exists, () -> retryOutagesAtFloor(like, createOnce));
   }
 
   /** Sends the statements that create a table. */
