@@ -84,15 +84,21 @@ final class OverwriteCommit {
     if (rows.count() > 0 && replaced instanceof Replaced.Touched touched) {
       return replaceDaysWithNewRows(touched, freshIds, isLikeTarget);
     }
-    TimeRanges times = TimeRanges.none();
-    if (replaced instanceof Replaced.All) {
-      times = TimeRanges.all();
-    } else if (replaced instanceof Replaced.Times given) {
-      times = given.ranges();
-      staging.checks(rows).requireWithin(times);
-    }
+    TimeRanges times = checkedTimesToReplace(replaced);
     carryOut(lockAndPlan(times, freshIds, isLikeTarget), /* dayZone= */ null);
     return times;
+  }
+
+  private TimeRanges checkedTimesToReplace(Replaced replaced)
+      throws SqlFailure, InterruptedException {
+    if (replaced instanceof Replaced.All) {
+      return TimeRanges.all();
+    }
+    if (replaced instanceof Replaced.Times given) {
+      staging.checks(rows).requireWithin(given.ranges());
+      return given.ranges();
+    }
+    return TimeRanges.none(); // as in a dynamic overwrite without new rows
   }
 
   /** Spark's dynamic partition overwrite. */
@@ -100,11 +106,12 @@ final class OverwriteCommit {
       Replaced.Touched touched, FreshIds freshIds, boolean isLikeTarget)
       throws SqlFailure, InterruptedException {
     DynamicMode dynamic = new DynamicMode(db, target.table(), touched);
-    TimeRanges times = dynamic.times(rows.stagingFromClause(target.table(), staging.span()));
+    String newRowsSql = rows.stagingFromClause(target.table(), staging.span());
+    TimeRanges times = dynamic.times(newRowsSql);
     Decision decision = lockAndPlan(times, freshIds, isLikeTarget);
     carryOut(decision, touched.zone());
     long removedRows = decision.locked() == null ? 0 : decision.locked().oldRowCount();
-    warnOfColumn(dynamic, times, removedRows);
+    warnOfUnchosenTimestamp(dynamic, times, removedRows);
     return times;
   }
 
@@ -128,30 +135,29 @@ final class OverwriteCommit {
   /** Locks the ranges first, so that no other staged write changes what the plan is chosen from. */
   private Decision lockAndPlan(TimeRanges times, FreshIds freshIds, boolean isLikeTarget)
       throws SqlFailure, InterruptedException {
-    LockedTimes locked = null;
-    RangeUpsert upsert = null;
     Set<Plan.Fact> facts = EnumSet.noneOf(Plan.Fact.class);
     addIf(facts, Plan.Fact.HAS_NEW_ROWS, rows.count() > 0);
-    if (!times.isEmpty()) {
-      locked = LockedTimes.take(context, times, rows);
-      addIf(facts, Plan.Fact.HAS_OLD_ROWS, locked.oldRowCount() > 0);
-      boolean mayUpsert = aim != Plan.Aim.REDEFINE && rows.count() > 0;
-      if (mayUpsert) {
-        upsert = RangeUpsert.ifPossible(context, locked, staging, freshIds).orElse(null);
-      }
-      addIf(facts, Plan.Fact.CAN_UPSERT, upsert != null);
-      addIf(facts, Plan.Fact.SWAP_LOSES_NOTHING, isLikeTarget && target.lostOnSwap().isEmpty());
+    if (times.isEmpty()) {
+      return new Decision(Plan.of(aim, facts), /* locked= */ null, /* upsert= */ null);
     }
+    LockedTimes locked = LockedTimes.take(context, times, rows);
+    addIf(facts, Plan.Fact.HAS_OLD_ROWS, locked.oldRowCount() > 0);
+    boolean mayUpsert = aim != Plan.Aim.REDEFINE && rows.count() > 0;
+    RangeUpsert upsert =
+        mayUpsert ? RangeUpsert.ifPossible(context, locked, staging, freshIds).orElse(null) : null;
+    addIf(facts, Plan.Fact.CAN_UPSERT, upsert != null);
+    addIf(facts, Plan.Fact.SWAP_LOSES_NOTHING, isLikeTarget && target.lostOnSwap().isEmpty());
     return new Decision(Plan.of(aim, facts), locked, upsert);
   }
 
   private void swap(Claim claim) throws SqlFailure, InterruptedException {
     List<String> lostWithOldTable = aim == Plan.Aim.REDEFINE ? target.lostOnSwap() : List.of();
-    TableDescription finished = staging.finish(rows);
+    TableDescription newTable = staging.finish(rows);
     List<String> rebuildable = views.findRebuildable(claim.change(), TimeRanges.all());
+    // The claim is the lock's record. If this write dies, the next write finds the views there.
     context.lock().saveClaim(claim.withViewsToRebuild(rebuildable));
     heartbeat.stop();
-    new TableOverwrite(context).commit(finished, () -> views.refreshAfterChange(rebuildable));
+    new TableOverwrite(context).commit(newTable, () -> views.refreshAfterChange(rebuildable));
     if (!lostWithOldTable.isEmpty()) {
       context
           .notes()
@@ -162,7 +168,7 @@ final class OverwriteCommit {
   }
 
   /** Warns if a dynamic overwrite took its days from a column that the user never chose. */
-  private void warnOfColumn(DynamicMode dynamic, TimeRanges times, long removedRows)
+  private void warnOfUnchosenTimestamp(DynamicMode dynamic, TimeRanges times, long removedRows)
       throws InterruptedException {
     try {
       dynamic.warning(times, removedRows).ifPresent(context.notes());

@@ -43,6 +43,13 @@ public final class Removal {
     long deadline(boolean wasLate) throws SqlFailure, InterruptedException;
   }
 
+  /** How one try has ended. */
+  private enum Outcome {
+    IN_TIME,
+    LATE,
+    REFUSED
+  }
+
   private final StagingSql db;
   private final TableDescription table;
   private final TimeRanges partitions;
@@ -65,10 +72,10 @@ public final class Removal {
     this.cleanupPolicy = cleanupPolicy;
     this.table = table;
     this.partitions = partitions;
-    this.truncates = removesAllRows() && !takesDeadline();
+    this.truncates = removesAllRows() && !tableSupportsDeadline();
   }
 
-  private boolean takesDeadline() {
+  private boolean tableSupportsDeadline() {
     return table.walEnabled() && table.isPartitioned();
   }
 
@@ -85,30 +92,15 @@ public final class Removal {
     while (lateTries < MAX_LATE_TRIES) {
       boolean wasLate = lateTries > 0;
       long deadline = check.deadline(wasLate);
-      // Once the statement is sent, the old rows may be gone, so a failure must keep the new ones.
-      cleanupPolicy.set(CleanupPolicy.Kind.KEEP_TABLES_AND_CLAIM);
-      boolean accepted = false;
-      try {
-        db.sendOnce(statementUntil(deadline));
-        accepted = true;
-        if (hasMet(deadline)) {
-          return;
-        }
+      // A refused try changes nothing, but an earlier try that seemed late may have run after all.
+      CleanupPolicy.Kind policyIfRefused =
+          wasLate ? CleanupPolicy.Kind.KEEP_TABLES_AND_CLAIM : policyBefore;
+      Outcome outcome = tryOnce(deadline, policyIfRefused, wait);
+      if (outcome == Outcome.IN_TIME) {
+        return;
+      }
+      if (outcome == Outcome.LATE) {
         lateTries++;
-      } catch (SqlFailure e) {
-        // If accepted, it was a query of hasMet() that failed, and the removal may have run.
-        if (accepted || e.mayHaveRun()) {
-          boolean removed = resolveUnknownOutcome(e, deadline);
-          if (removed) {
-            return;
-          }
-          lateTries++;
-        } else {
-          // The removal itself was refused, so this try has changed nothing. But an earlier try
-          // that seemed late may have run after all.
-          cleanupPolicy.set(wasLate ? CleanupPolicy.Kind.KEEP_TABLES_AND_CLAIM : policyBefore);
-          prepareRetryOrThrow(e, wait);
-        }
       }
     }
     throw new SfException(
@@ -116,20 +108,44 @@ public final class Removal {
         "the server did not take the removal in time, in %s tries".formatted(MAX_LATE_TRIES));
   }
 
-  /** Whether a statement that the server has accepted is known to have met its deadline. */
-  private boolean hasMet(long deadline) throws SqlFailure, InterruptedException {
-    boolean wasInTime = truncates || db.nowMicros() < deadline;
-    return wasInTime || isEmpty(); // perhaps only the answer was late
+  private Outcome tryOnce(long deadline, CleanupPolicy.Kind policyIfRefused, Wait wait)
+      throws SqlFailure, InterruptedException {
+    // Once the statement is sent, the old rows may be gone, so a failure must keep the new ones.
+    cleanupPolicy.set(CleanupPolicy.Kind.KEEP_TABLES_AND_CLAIM);
+    try {
+      db.sendOnce(statementUntil(deadline));
+    } catch (SqlFailure e) {
+      if (e.mayHaveRun()) {
+        return resolveUnknownOutcome(e, deadline);
+      }
+      cleanupPolicy.set(policyIfRefused);
+      prepareRetryOrThrow(e, wait);
+      return Outcome.REFUSED;
+    }
+    return outcomeOfAcceptedTry(deadline);
   }
 
-  /** Returns whether a statement with an unknown outcome has removed the rows. */
-  private boolean resolveUnknownOutcome(SqlFailure lost, long deadline)
-      throws SqlFailure, InterruptedException {
-    boolean removed = awaitEmptyUntil(deadline);
-    if (!removed && truncates) {
-      throw lost; // a TRUNCATE has no deadline, so it could still run after a retry
+  private Outcome outcomeOfAcceptedTry(long deadline) throws SqlFailure, InterruptedException {
+    try {
+      if (truncates || db.nowMicros() < deadline) {
+        return Outcome.IN_TIME;
+      }
+      // If the rows are gone, only the answer was late.
+      return arePartitionsEmpty() ? Outcome.IN_TIME : Outcome.LATE;
+    } catch (SqlFailure e) {
+      return resolveUnknownOutcome(e, deadline);
     }
-    return removed;
+  }
+
+  private Outcome resolveUnknownOutcome(SqlFailure failure, long deadline)
+      throws SqlFailure, InterruptedException {
+    if (awaitEmptyUntil(deadline)) {
+      return Outcome.IN_TIME;
+    }
+    if (truncates) {
+      throw failure; // a TRUNCATE has no deadline, so it could still run after a retry
+    }
+    return Outcome.LATE;
   }
 
   private String statementUntil(long deadline) {
@@ -177,14 +193,14 @@ public final class Removal {
   private boolean awaitEmptyUntil(long deadline) throws SqlFailure, InterruptedException {
     for (Wait wait = db.newWait(); ; wait.pause()) {
       boolean over = db.nowMicros() >= deadline;
-      boolean empty = isEmpty();
+      boolean empty = arePartitionsEmpty();
       if (over || empty) {
         return empty;
       }
     }
   }
 
-  private boolean isEmpty() throws SqlFailure, InterruptedException {
+  private boolean arePartitionsEmpty() throws SqlFailure, InterruptedException {
     return db.count(table, partitions) == 0;
   }
 

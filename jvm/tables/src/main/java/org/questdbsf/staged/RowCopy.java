@@ -42,22 +42,26 @@ record RowCopy(StagingSql db, NewRows rows, TableDescription destination, String
    */
   void send(TimeRanges times, UnaryOperator<String> values)
       throws SqlFailure, InterruptedException {
-    // Two joins with one row each make the server refuse an unsafe insert. The first fails while
-    // the staging table replays its log after a crash, and the second once the lock is lost.
-    String replayCheck = db.joinThatFailsDuringReplay(rows.staging());
-    String lockCheck =
-        claimTable == null ? "" : statement("(SELECT 1 FROM %s LIMIT 1) c CROSS JOIN ", claimTable);
-    String source =
-        replayCheck
-            + lockCheck
-            + "(SELECT * FROM "
-            + rows.stagingFromClause(destination, times)
-            + ") s";
+    String source = guardedSource(times);
     String insert =
         "INSERT ATOMIC INTO %s (%s) SELECT %s FROM %s"
             .formatted(
                 identifier(destination.name()), columns(Sql::identifier), columns(values), source);
     db.runAfterReplay(insert); // never repeats an insert that may have run
+  }
+
+  /**
+   * The SQL after FROM: the staged rows, joined with guards that make the server refuse an unsafe
+   * insert. Each guard yields one row, so the joins do not change the result.
+   */
+  private String guardedSource(TimeRanges times) {
+    // After a crash, the staging table may lack rows until the server has replayed its log.
+    String replayGuard = db.joinThatFailsDuringReplay(rows.staging());
+    // Once the lock is lost, no table has this name.
+    String lockGuard =
+        claimTable == null ? "" : statement("(SELECT 1 FROM %s LIMIT 1) c CROSS JOIN ", claimTable);
+    String stagedRows = "(SELECT * FROM " + rows.stagingFromClause(destination, times) + ") s";
+    return replayGuard + lockGuard + stagedRows;
   }
 
   private String columns(UnaryOperator<String> asSql) {
@@ -72,15 +76,17 @@ record RowCopy(StagingSql db, NewRows rows, TableDescription destination, String
     try {
       send(part);
     } catch (SqlFailure e) {
-      if (!e.mayHaveRun()) {
-        throw e;
-      }
-      db.awaitInsertsFrom(rows.staging());
-      long found = db.count(destination, part);
-      if (found == 0 || found != countStaged(part, destination.dedupKeys())) {
+      boolean onlyAnswerWasLost = e.mayHaveRun() && hasArrivedAfterAll(part);
+      if (!onlyAnswerWasLost) {
         throw e;
       }
     }
+  }
+
+  private boolean hasArrivedAfterAll(TimeRanges part) throws SqlFailure, InterruptedException {
+    db.awaitInsertsFrom(rows.staging()); // an insert goes on when its client is gone
+    long found = db.count(destination, part);
+    return found != 0 && found == countStaged(part, destination.dedupKeys());
   }
 
   /**
@@ -144,11 +150,12 @@ record RowCopy(StagingSql db, NewRows rows, TableDescription destination, String
         rows.restamped()
             ? List.of(times)
             : db.slices(staging, times, rows.count(), KeyCover.SLICE_ROWS);
-    KeyCover keys = new KeyCover(db, destination, staging, rows);
+    KeyCover keyCounter = new KeyCover(db, destination, staging, rows);
     long fewest = 0;
     for (TimeRanges slice : slices) {
-      long distinct = keys.countKeys(slice);
-      if (distinct == KeyCover.UNCOUNTED) { // at least one row stays for each timestamp
+      long distinct = keyCounter.countKeys(slice);
+      if (distinct == KeyCover.UNCOUNTED) {
+        // The count was too costly or was refused. At least one row stays for each timestamp.
         distinct = countStaged(slice, List.of(destination.designated().orElseThrow()));
       }
       fewest += distinct;

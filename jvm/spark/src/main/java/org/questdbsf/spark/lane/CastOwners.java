@@ -40,42 +40,48 @@ final class CastOwners {
    */
   RowPlan fitPlanAndAssignCasts(
       String foldedTable, LaneSettings settings, @Nullable TableState lookup) {
-    boolean lacksRecordedTypes = settings.recorded().isUnknown(settings.plan(), settings.options());
+    // The driver made the plan, and may not have seen the recorded types of this table.
+    boolean planMayLackCasts = settings.recorded().isUnknown(settings.plan(), settings.options());
     if (lookup != null) {
-      return fit(foldedTable, settings, lookup);
+      return fitToKnownTable(foldedTable, settings, lookup);
     }
-    if (!lacksRecordedTypes) {
+    if (!planMayLackCasts) {
       return settings.plan();
     }
     TableState lastKnown = castByTasks.get(foldedTable);
     if (lastKnown != null) {
-      return fit(foldedTable, settings, lastKnown); // once tasks cast, they must go on
+      // Tasks have cast earlier rows, which the loop would cast a second time.
+      return fitToKnownTable(foldedTable, settings, lastKnown);
     }
     castByLoop.add(foldedTable);
     return settings.plan();
   }
 
-  private RowPlan fit(String foldedTable, LaneSettings settings, TableState state) {
-    RowPlan planWithoutCasts = settings.plan().fittedTo(state.table());
-    var castRules = settings.recorded();
-    boolean tableExists = state.table() != null;
-    boolean typesMayChangePlan =
-        tableExists && castRules.mustLookUp(planWithoutCasts, settings.options(), state.table());
-    if (!typesMayChangePlan) {
-      return planWithoutCasts;
+  private RowPlan fitToKnownTable(String foldedTable, LaneSettings settings, TableState state) {
+    RowPlan fittedPlan = settings.plan().fittedTo(state.table());
+    if (!mayRecordedTypesChange(fittedPlan, settings, state)) {
+      return fittedPlan;
     }
-    var recordedTypes = state.recorded();
-    RowPlan typedPlan =
-        castRules.applyTo(planWithoutCasts, settings.options(), state.table(), recordedTypes);
+    RowPlan typedPlan = withRecordedTypes(fittedPlan, settings, state);
     if (!typedPlan.hasCasts()) {
       return typedPlan;
     }
     if (castByLoop.contains(foldedTable)) {
       hasSkippedKnownCast = true;
-      return planWithoutCasts; // or the values would be cast twice
+      return fittedPlan; // or the values would be cast twice
     }
     castByTasks.put(foldedTable, state);
     return typedPlan;
+  }
+
+  private static boolean mayRecordedTypesChange(
+      RowPlan plan, LaneSettings settings, TableState state) {
+    boolean tableExists = state.table() != null;
+    return tableExists && settings.recorded().mustLookUp(plan, settings.options(), state.table());
+  }
+
+  private static RowPlan withRecordedTypes(RowPlan plan, LaneSettings settings, TableState state) {
+    return settings.recorded().applyTo(plan, settings.options(), state.table(), state.recorded());
   }
 
   boolean isCastByLoop(String foldedTable) {

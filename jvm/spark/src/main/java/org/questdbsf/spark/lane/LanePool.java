@@ -37,7 +37,7 @@ final class LanePool {
   private final boolean hasAdopter;
   private final LaneOpener opener;
   private final PoolHistory history;
-  private final SlotWatch slots;
+  private final SlotWatch slotWatch;
   private final Housekeeper housekeeper;
   private final Clock clock;
 
@@ -78,7 +78,7 @@ final class LanePool {
       LaneOpener.Shared shared,
       LaneOpener opener,
       PoolHistory history,
-      SlotWatch slots,
+      SlotWatch slotWatch,
       int maxLanes,
       boolean onDisk,
       boolean hasAdopter) {
@@ -86,7 +86,7 @@ final class LanePool {
     this.clock = shared.engine().clock();
     this.opener = opener;
     this.history = history;
-    this.slots = slots;
+    this.slotWatch = slotWatch;
     this.maxLanes = maxLanes;
     this.onDisk = onDisk;
     this.hasAdopter = hasAdopter;
@@ -112,10 +112,10 @@ final class LanePool {
           throw unreportedFailures.removeFirst();
         }
         Lane lane = idle.pollLast();
-        if (lane == null && lent.size() + opening < maxLanes) {
-          break; // open a new lane, outside the lock
-        }
         if (lane == null) {
+          if (lent.size() + opening < maxLanes) {
+            break; // open a new lane, outside the lock
+          }
           laneFree.await();
         } else if (lane.failed()) {
           closeFailed(lane);
@@ -135,12 +135,12 @@ final class LanePool {
   private Lane openAndLend() throws InterruptedException {
     boolean accountedFor = false;
     try {
-      Lane lane = opener.open((late, failure) -> openingEnded(late, /* asIdle= */ true));
+      Lane lane = opener.open(this::abandonedOpeningEnded);
       accountedFor = true;
       openingEnded(lane, /* asIdle= */ false);
       return lane;
     } catch (LaneOpener.AbandonedException e) {
-      // The task was interrupted. The opening goes on, and ends in the callback above.
+      // The task was interrupted. The opening goes on, and ends in abandonedOpeningEnded().
       accountedFor = true;
       throw (InterruptedException) e.getCause();
     } finally {
@@ -148,6 +148,10 @@ final class LanePool {
         openingEnded(/* lane= */ null, /* asIdle= */ false);
       }
     }
+  }
+
+  private void abandonedOpeningEnded(@Nullable Lane lane, @Nullable Throwable unusedFailure) {
+    openingEnded(lane, /* asIdle= */ true);
   }
 
   /**
@@ -245,7 +249,7 @@ final class LanePool {
           lane.closeFailed();
           // Let the watch find the slot's error while the lane still counts as closing.
           // Otherwise the query's health would be "ok" for a moment.
-          slots.scan();
+          slotWatch.scan();
         });
   }
 
@@ -271,8 +275,8 @@ final class LanePool {
     long now = clock.nanoTime();
     lock.lock();
     try {
-      evict(idle, lane -> lane.idleNanos(now) >= LANE_IDLE_NANOS);
-      evict(retired, lane -> true);
+      closeFailedOrDue(idle, lane -> lane.idleNanos(now) >= LANE_IDLE_NANOS);
+      closeFailedOrDue(retired, lane -> true);
       // Keep retired lanes from piling up: close the oldest even with unsent frames. The adopter
       // sends their slots, a few at a time.
       while (hasAdopter && retired.size() > maxLanes) {
@@ -285,7 +289,7 @@ final class LanePool {
     }
   }
 
-  private void evict(Collection<Lane> among, Predicate<Lane> due) {
+  private void closeFailedOrDue(Collection<Lane> among, Predicate<Lane> due) {
     for (Iterator<Lane> lanes = among.iterator(); lanes.hasNext(); ) {
       Lane lane = lanes.next();
       if (lane.failed()) {

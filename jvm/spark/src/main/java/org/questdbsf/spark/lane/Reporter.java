@@ -90,7 +90,7 @@ public final class Reporter {
   private final Set<MeteredPool> pools = new LinkedHashSet<>();
 
   /** The series of each query's newest run. Guarded by this reporter, as are the pools. */
-  private final Map<String, Series> byQuery = new HashMap<>();
+  private final Map<String, Series> seriesByQuery = new HashMap<>();
 
   /** The counts of closed pools and committed tasks. */
   private final MetricValues finishedTotals = new MetricValues();
@@ -132,7 +132,7 @@ public final class Reporter {
     long now = engine.clock().nanoTime();
     Set<String> used =
         pools.stream().map(pool -> pool.lastRun().queryId()).collect(Collectors.toSet());
-    byQuery
+    seriesByQuery
         .values()
         .removeIf(
             series -> !used.contains(series.run.queryId()) && now - series.lastUsed > KEEP_NANOS);
@@ -170,40 +170,38 @@ public final class Reporter {
       TaskReport.Output output,
       @Nullable List<SlotStatus> allSlotDirectories) {
     output.addTo(finishedTotals);
-    Set<MeteredPool> sources = poolsOfQuery(run);
-    sources.add(runPool);
+    Set<MeteredPool> queryPools = poolsOfQuery(run);
+    queryPools.add(runPool);
     Series series = touchSeries(run);
-    Snapshot snapshot = takeSnapshot(series, runPool, sources, allSlotDirectories);
+    Snapshot snapshot = takeSnapshot(series, runPool, queryPools, allSlotDirectories);
     OrderReport undelivered = undeliveredBatches(runPool);
-    return new TaskReport(output, snapshot, collect(sources, MeteredPool::takeEvents), undelivered);
+    var events = collect(queryPools, MeteredPool::takeEvents);
+    return new TaskReport(output, snapshot, events, undelivered);
   }
 
   /** The caller must hold this reporter's monitor. */
   private Snapshot takeSnapshot(
       Series series,
       MeteredPool runPool,
-      Set<MeteredPool> sources,
+      Set<MeteredPool> queryPools,
       @Nullable List<SlotStatus> allSlotDirectories) {
     // Read the slots first. Rows that have left a slot are then sure to be in the counters and in
     // the receipts (the acknowledged transactions), which are read later.
-    List<SlotStatus> scannedSlotsWithRows = lastScanOf(runPool, sources);
-    List<SlotStatus> laneSlots = collect(sources, MeteredPool::laneSlots);
-    AdoptedSlotsAndGauges reading = takeCountsUntilSlotsAreStable(sources, series);
+    List<SlotStatus> scannedSlotsWithRows = lastScanOf(runPool, queryPools);
+    List<SlotStatus> laneSlots = collect(queryPools, MeteredPool::laneSlots);
+    AdoptedSlotsAndGauges reading = moveNewCountsToSeries(queryPools, series);
     // This number rises even across JVMs, whose executor ids may repeat.
     long snapshotNumber = Lane.nextRisingId(engine);
     ExecutorId executor = ExecutorId.here();
     MetricValues metrics = reading.gauges.add(series.counters);
-    Health health = worst(collect(sources, MeteredPool::health));
+    Health health = worst(collect(queryPools, MeteredPool::health));
     String diskId = runPool.diskId();
     List<SlotStatus> slots =
-        Stream.of(laneSlots, reading.adopted, scannedSlotsWithRows, allSlotDirectories)
-            .filter(Objects::nonNull)
-            .flatMap(List::stream)
-            .distinct()
-            .toList();
+        unionOfNonNull(
+            Stream.of(laneSlots, reading.adopted, scannedSlotsWithRows, allSlotDirectories));
     boolean wasScanned = scannedSlotsWithRows != null;
     boolean hasAllDirectories = allSlotDirectories != null;
-    var receipts = collect(sources, MeteredPool::receipts).stream().distinct().toList();
+    var receipts = collect(queryPools, MeteredPool::receipts).stream().distinct().toList();
     return new Snapshot(
         executor,
         series.run,
@@ -217,6 +215,10 @@ public final class Reporter {
         hasAllDirectories,
         receipts,
         engine.clock().nanoTime());
+  }
+
+  private static List<SlotStatus> unionOfNonNull(Stream<List<SlotStatus>> lists) {
+    return lists.filter(Objects::nonNull).flatMap(List::stream).distinct().toList();
   }
 
   /**
@@ -234,17 +236,17 @@ public final class Reporter {
   private record AdoptedSlotsAndGauges(List<SlotStatus> adopted, MetricValues gauges) {}
 
   /**
-   * Moves the pools' new counts to the series. Reads again if an adopted slot has changed
-   * meanwhile, or the report could count a slot as drained before listing it.
+   * Returns the adopted slots and the gauges that match the moved counts. Reads again if such a
+   * slot has changed meanwhile, or the report could count a slot as drained before listing it.
    */
-  private synchronized AdoptedSlotsAndGauges takeCountsUntilSlotsAreStable(
-      Set<MeteredPool> sources, Series series) {
+  private synchronized AdoptedSlotsAndGauges moveNewCountsToSeries(
+      Set<MeteredPool> queryPools, Series series) {
     while (true) {
-      List<SlotStatus> adopted = collect(sources, MeteredPool::adopted);
-      MetricValues gauges = gauges(sources);
+      List<SlotStatus> adopted = collect(queryPools, MeteredPool::adopted);
+      MetricValues gauges = gauges(queryPools);
       // Each count is handed out once, so a repeat counts nothing twice.
-      sources.forEach(pool -> series.counters.add(pool.takeNewCounts()));
-      if (adopted.equals(collect(sources, MeteredPool::adopted))) {
+      queryPools.forEach(pool -> series.counters.add(pool.takeNewCounts()));
+      if (adopted.equals(collect(queryPools, MeteredPool::adopted))) {
         return new AdoptedSlotsAndGauges(adopted, gauges);
       }
     }
@@ -256,9 +258,9 @@ public final class Reporter {
    * may open a second pool that has not scanned yet.
    */
   @Nullable
-  private static List<SlotStatus> lastScanOf(MeteredPool runPool, Set<MeteredPool> all) {
+  private static List<SlotStatus> lastScanOf(MeteredPool runPool, Set<MeteredPool> queryPools) {
     Optional<String> sfDir = runPool.options().text(SfOption.SF_DIR);
-    return Stream.concat(Stream.of(runPool), all.stream())
+    return Stream.concat(Stream.of(runPool), queryPools.stream())
         .filter(pool -> pool.options().text(SfOption.SF_DIR).equals(sfDir))
         .map(pool -> pool.slots().survey())
         .filter(Objects::nonNull)
@@ -284,10 +286,10 @@ public final class Reporter {
    * one.
    */
   private synchronized Series touchSeries(RunId run) {
-    Series series = byQuery.get(run.queryId());
+    Series series = seriesByQuery.get(run.queryId());
     if (series == null || series.run.number() < run.number()) {
       series = new Series(run, Lane.nextRisingId(engine));
-      byQuery.put(run.queryId(), series);
+      seriesByQuery.put(run.queryId(), series);
     }
     series.lastUsed = engine.clock().nanoTime();
     return series;
@@ -339,7 +341,7 @@ public final class Reporter {
     Series series = touchSeries(run);
     TaskReport report = report(run, runPool, TaskReport.Output.NONE);
     boolean idle = collect(poolsOfQuery(run), MeteredPool::openLanes).isEmpty();
-    if (idle && report.events().isEmpty() && report.snapshot().repeats(series.published)) {
+    if (idle && hasNothingNew(report, series)) {
       return;
     }
     try {
@@ -349,5 +351,9 @@ public final class Reporter {
       runPool.events().putBack(report.events());
       LOG.warn("Cannot reach the driver; the next report will include {}.", report, e);
     }
+  }
+
+  private static boolean hasNothingNew(TaskReport report, Series series) {
+    return report.events().isEmpty() && report.snapshot().repeats(series.published);
   }
 }

@@ -139,7 +139,7 @@ public final class RowDeadLetters {
     int badRows = part == null ? 1 : part.positions().size();
     int allRows = part == null ? 1 : part.count();
     limit.countRefusal(limitPartition, badRows, allRows, reason);
-    byte[] line = line(row, rowNumber, part, reason).getBytes(StandardCharsets.UTF_8);
+    byte[] line = jsonLine(row, rowNumber, part, reason).getBytes(StandardCharsets.UTF_8);
     try {
       if (file == null) {
         file = new DeadLetterFile(dir, fileName(task.attempt()));
@@ -147,7 +147,7 @@ public final class RowDeadLetters {
       file.write(line);
     } catch (IOException | RuntimeException | LinkageError e) {
       // A LinkageError can mean that a jar of the file system is missing.
-      throw failed("save row %s (%s)".formatted(rowNumber, reason.detail()), e);
+      throw diskFailure("save row %s (%s)".formatted(rowNumber, reason.detail()), e);
     }
     if (rows == 0) {
       firstError = reason;
@@ -187,14 +187,14 @@ public final class RowDeadLetters {
     LetterLimit.of(settings, task).addUpstreamTask();
   }
 
-  private SfException failed(String step, Throwable cause) {
+  private SfException diskFailure(String step, Throwable cause) {
     return new SfException(
         ErrorCode.DISK_FAILED,
         "the task of partition %s cannot %s in dead_letter_dir %s: %s. Check that every executor can write there."
             .formatted(task.partition(), step, dir, DeadLetterDir.shown(cause)));
   }
 
-  private String line(
+  private String jsonLine(
       InternalRow row, long rowNumber, MessageLetters.Part part, SfException reason) {
     RowFault fault = reason instanceof RowFault known ? known : null;
     ObjectNode line = Json.object().put("at", clock.now().toString());
@@ -206,24 +206,42 @@ public final class RowDeadLetters {
     line.put("partition", sourcePartition).put("row_number", rowNumber);
     line.put("timestamp", options.text(SfOption.TIMESTAMP).orElse(null));
     line.put("table_column", options.text(SfOption.TABLE_COLUMN).orElse(null));
+    putReplayChecks(line);
+    if (messages != null) {
+      line.set("json", messages.layout(part));
+    }
+    String values = valuesAsJson(row);
+    String rejectedPositions = part == null ? "" : part.positions().toString();
+    line.put("row_hash", RowHash.of(table, values + rejectedPositions));
+    return textWithRow(line, values);
+  }
+
+  private void putReplayChecks(ObjectNode line) {
     ObjectNode types = line.putObject("types");
     for (StructField field : schema.fields()) {
       types.put(field.name(), kind(field));
     }
-    SenderSettings.rules(options).toMap().forEach(line.putObject("rules")::put);
+    var rulesByName = SenderSettings.rules(options).toMap();
+    ObjectNode rules = line.putObject("rules");
+    rulesByName.forEach(rules::put);
     line.put("ntz_zone", options.get(SfOption.NTZ_ZONE));
     line.put("session_zone", options.on(SfOption.RECORD_TYPES) ? sessionZone.getId() : null);
+  }
+
+  private String valuesAsJson(InternalRow row) {
     StringBuilder values = new StringBuilder(256);
     if (messages == null) {
       // SHOWN writes invalid UTF-8 as Base64 instead of failing.
       JsonText.struct(values, row, schema, JsonText.Invalid.SHOWN);
     } else {
-      line.set("json", messages.layout(part));
       messages.appendRow(values, row);
     }
-    String hashed = values + (part == null ? "" : part.positions().toString());
-    String head = Json.text(line.put("row_hash", RowHash.of(table, hashed)));
-    // The values are JSON text already, so splice them in before the closing brace.
+    return values.toString();
+  }
+
+  /** The values are JSON text already, so they are spliced in before the closing brace. */
+  private static String textWithRow(ObjectNode line, String values) {
+    String head = Json.text(line);
     String unclosedHead = head.substring(0, head.length() - 1);
     return unclosedHead + ",\"row\":" + values + "}\n";
   }
@@ -277,7 +295,7 @@ public final class RowDeadLetters {
       try {
         committedPath = file.commit();
       } catch (IOException e) {
-        throw failed("save its bad rows", e);
+        throw diskFailure("save its bad rows", e);
       }
     }
   }
@@ -293,7 +311,7 @@ public final class RowDeadLetters {
       try {
         file.discard();
       } catch (IOException e) {
-        throw failed("remove its unfinished file", e);
+        throw diskFailure("remove its unfinished file", e);
       }
       file = null;
     }

@@ -1,6 +1,7 @@
 package org.questdbsf.spark.lane;
 
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import javax.annotation.Nullable;
 import org.questdbsf.config.SenderConfig;
@@ -24,7 +25,7 @@ final class StrandedSlots {
   private final LaneSettings settings;
 
   /** The query's own target. Made on first use, because that looks up this host's name. */
-  @Nullable private SlotTarget target;
+  @Nullable private SlotTarget ownTarget;
 
   StrandedSlots(LaneSettings settings) {
     this.settings = settings;
@@ -45,52 +46,50 @@ final class StrandedSlots {
    * mismatch()} describes the difference, and is null if there is none.
    */
   private Orphan compareTarget(SlotInfo slot) {
-    if (target == null) {
-      target = SlotTargets.of(SenderSettings.ofAdopter(settings, /* lanes= */ 1), List.of());
+    if (ownTarget == null) {
+      ownTarget = SlotTargets.of(SenderSettings.ofAdopter(settings, /* lanes= */ 1), List.of());
     }
-    return Orphan.of(slot, target);
+    return Orphan.of(slot, ownTarget);
   }
 
   /** The reason and the cure for a slot that the caller has found stranded. */
   SlotStatus.Stranding explain(SlotInfo slot) {
-    Orphan orphan = compareTarget(slot);
+    Orphan comparison = compareTarget(slot);
     String reason;
-    if (orphan.mismatch() != null) {
-      reason = orphan.mismatch();
+    if (comparison.mismatch() != null) {
+      reason = comparison.mismatch();
     } else if (isInScope(slot)) {
       reason = "drain_orphans is off";
     } else {
       reason = "it has another sender_id, of an earlier checkpoint or of another job";
     }
     return new SlotStatus.Stranding(
-        slot.isOf(settings.senderId()), reason, drainCommand(slot, orphan));
+        slot.isOf(settings.senderId()), reason, drainCommand(slot, comparison));
   }
 
   /**
    * The command sends a slot to the server that the slot was written for, which need not be the
    * query's.
    */
-  private String drainCommand(SlotInfo slot, Orphan orphan) {
-    SenderConfig own = settings.config();
-    boolean sameTarget = orphan.mismatch() == null;
-    String addr =
-        orphan
-            .target()
-            .map(stored -> addr(sameTarget ? own.endpoints() : stored.hosts()))
-            .orElse("HOST:PORT");
-    String id =
-        orphan
-            .target()
-            .flatMap(SlotTarget::targetId)
-            .map(name -> "target_id=" + name + ";")
-            .orElse("");
-    String user = orphan.target().map(SlotTarget::user).orElse("");
-    String scheme = sameTarget && own.tls() ? "wss" : "ws";
-    String connectString = scheme + "::addr=" + addr + ";" + id + loginKeys(user);
-    String environment = "QDB_CLIENT_CONF=" + ShellWord.of(connectString);
-    String flags = orphan.target().isPresent() ? "" : "--any-target ";
+  private String drainCommand(SlotInfo slot, Orphan comparison) {
+    String environment = "QDB_CLIENT_CONF=" + ShellWord.of(connectString(comparison));
+    String flags = comparison.target().isPresent() ? "" : "--any-target ";
     String directory = ShellWord.of(slot.directory().toString());
     return environment + " questdb-sf slots drain " + flags + directory;
+  }
+
+  private String connectString(Orphan comparison) {
+    SenderConfig own = settings.config();
+    boolean sameTarget = comparison.mismatch() == null;
+    String scheme = sameTarget && own.tls() ? "wss" : "ws";
+    if (comparison.target().isEmpty()) {
+      return scheme + "::addr=HOST:PORT;"; // the slot's target is missing or unreadable
+    }
+    SlotTarget stored = comparison.target().get();
+    String addr = addr(sameTarget ? own.endpoints() : stored.hosts());
+    String idKey = stored.targetId().map(name -> "target_id=" + name + ";").orElse("");
+    String user = Objects.requireNonNullElse(stored.user(), "");
+    return scheme + "::addr=" + addr + ";" + idKey + loginKeys(user);
   }
 
   /** The keys of a connect string for a slot's user, with a placeholder for the secret. */

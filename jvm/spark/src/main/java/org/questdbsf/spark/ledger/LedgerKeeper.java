@@ -32,8 +32,10 @@ import org.questdbsf.spark.report.Verdict;
  *       to dismiss the alarm.
  * </ul>
  *
- * <p>It also watches for suspended tables and, with {@code exactly_once}, checks that a retried
- * batch has the same row ids.
+ * <p>A batch is <i>delivered</i> once QuestDB has acknowledged all its rows.
+ *
+ * <p>The keeper also watches for suspended tables and, with {@code exactly_once}, checks that a
+ * retried batch has the same row ids.
  *
  * <p>Thread-safe. File and server work is queued in order on the keeper's thread, so no failure
  * here ends a stream. If the files fail on that thread, which may lack credentials, the stream's
@@ -49,6 +51,10 @@ public final class LedgerKeeper implements LedgerInput {
   /** How long executors get to start on the hosts that have an earlier run's slots. */
   private static final long EXECUTOR_START_TIMEOUT_MILLIS = 30_000;
 
+  // settle() gives these reasons why the ledger could not be audited.
+  private static final String JOB_DID_NOT_FINISH = "its keeper has failed or stopped";
+  private static final String NOT_LOADED = "its files have not been read";
+
   private final String queryId;
   private final LedgerStorage files;
   private final Clock clock;
@@ -56,8 +62,8 @@ public final class LedgerKeeper implements LedgerInput {
   private final Runnable onChange;
   private final long beganMillis;
   private final KeeperTasks workQueue;
-  private final DebouncedTask sync;
-  private final DebouncedTask poll;
+  private final DebouncedTask fileSync;
+  private final DebouncedTask alarmPoll;
   private final StorageRetries retries;
 
   /** The first batch that this run executes. Never increases. */
@@ -73,15 +79,15 @@ public final class LedgerKeeper implements LedgerInput {
   private final Alarms alarms;
   private final SlotSearch slotSearch;
   private final SuspensionPoller suspensionPoller;
-  private final RowIdCheck rowIds;
+  private final RowIdCheck rowIdCheck;
   private final AuditSchedule auditSchedule;
   private final LedgerCopies copies; // the ledger has two files, and each save writes one
 
   private Ledger ledger = Ledger.empty(/* firstBatch= */ 0);
-  private List<SlotUse> slots = List.of(); // the slots that this run uses
+  private List<SlotUse> slotsOfThisRun = List.of();
   private List<SlotUse> earlierSlots = List.of(); // the slots that were unfound at the load
   private boolean loaded; // the stored ledger was read; nothing is saved before that
-  private long firstUndeliveredBatch; // as last reported
+  private long reportedFirstUndelivered; // advanceDelivered() passes it on to the ledger
   private boolean audited; // an audit of this run has succeeded
 
   /** True from a load that storage errors delayed until the next audit. */
@@ -109,13 +115,13 @@ public final class LedgerKeeper implements LedgerInput {
     this.onChange = onChange;
     this.beganMillis = clock.epochMillis();
     this.alarms = new Alarms(files, warnings);
-    this.rowIds = new RowIdCheck(files, warnings);
+    this.rowIdCheck = new RowIdCheck(files, warnings);
     this.retries = new StorageRetries(files, warnings);
     this.workQueue = new KeeperTasks(scheduler, clock, retries::warn, this::updateFindings);
-    this.sync = workQueue.debounced(() -> syncFiles(/* onStreamThread= */ false));
+    this.fileSync = workQueue.debounced(() -> syncFiles(/* onStreamThread= */ false));
     this.auditSchedule = new AuditSchedule(auditor, clock, workQueue, this::audit);
     this.copies = new LedgerCopies(files);
-    this.poll = workQueue.debounced(this::poll);
+    this.alarmPoll = workQueue.debounced(this::pollAlarms);
     this.slotSearch = new SlotSearch(alarms, clock, beganMillis);
     this.suspensionPoller =
         new SuspensionPoller(auditor, clock, workQueue, () -> ledger.newestMarks(), () -> ended);
@@ -159,7 +165,7 @@ public final class LedgerKeeper implements LedgerInput {
     workQueue.run(
         () -> {
           previousKeeperClosed.join();
-          sync.runNow();
+          fileSync.runNow();
         });
   }
 
@@ -188,45 +194,51 @@ public final class LedgerKeeper implements LedgerInput {
       if (!loaded) {
         load();
       }
-      for (Alarm dismissed : alarms.takeDismissed()) {
-        slotSearch.dismiss(dismissed);
-        copies.markChanged();
-      }
-      rowIds.warnIfRetriesDiffer();
+      forgetDismissedAlarms();
+      rowIdCheck.warnIfRetriesDiffer();
+      // The first sync of a run saves twice, once to each of the two files.
       while (copies.needsSave()) {
         writeLedger();
         retries.saved(onStreamThread);
       }
       if (hasRowIds) {
-        rowIds.warnIfCheckpointCopied(queryId, firstBatch.get());
+        rowIdCheck.warnIfCheckpointCopied(queryId, firstBatch.get());
       }
       return true;
     } catch (IOException | RuntimeException e) {
       boolean shouldRetry = retries.failed(e, onStreamThread, ended);
       if (shouldRetry) {
-        sync.runWithin(retries.pauseMillis());
+        fileSync.runWithin(retries.pauseMillis());
       }
       return false;
     }
   }
 
+  private void forgetDismissedAlarms() throws IOException {
+    for (Alarm dismissed : alarms.takeDismissed()) {
+      slotSearch.dismiss(dismissed);
+      copies.markChanged();
+    }
+  }
+
+  /** Whether earlier runs may have committed batches, whose ledger this run has not read yet. */
   private boolean mayHaveUnloadedLedger() {
     return !loaded && !isNewCheckpoint && firstBatch.get() > 0;
   }
 
   /** Reads the stored ledger, and appends what this run has recorded in the meantime. */
   private void load() throws IOException {
-    long first = firstBatch.accumulateAndGet(files.nextBatch(), Math::min);
+    long startBatch = firstBatch.accumulateAndGet(files.nextBatch(), Math::min);
     updateFindings(); // a new stream's health need not wait for the files
     LedgerStorage.Loaded found = files.load(queryId);
     LedgerStorage.Stored stored = found.newest();
-    final Ledger recordedBeforeLoad = ledger; // what this run has recorded so far
+    final Ledger recordedBeforeLoad = ledger;
     if (stored == null) {
-      ledger = Ledger.empty(first);
+      ledger = Ledger.empty(startBatch);
     } else {
-      resume(stored, first);
+      resume(stored, startBatch);
     }
-    warnIfMissingOrDamaged(found, first);
+    warnIfMissingOrDamaged(found, startBatch);
     auditIfLoadWasDelayed();
     loaded = true;
     // While a slot is unfound, older rows may still come, so no further batch counts as delivered.
@@ -235,15 +247,16 @@ public final class LedgerKeeper implements LedgerInput {
     advanceDelivered();
   }
 
-  private void warnIfMissingOrDamaged(LedgerStorage.Loaded found, long first) {
+  private void warnIfMissingOrDamaged(LedgerStorage.Loaded found, long startBatch) {
     boolean isMissing = found.newest() == null && mayHaveUnloadedLedger();
     if (isMissing || !found.damaged().isEmpty()) {
-      warnings.accept(found.warning(files, first));
+      warnings.accept(found.warning(files, startBatch));
     }
   }
 
   /** After a delayed load, the health stays unknown until the loaded marks have been audited. */
   private void auditIfLoadWasDelayed() {
+    // Before the first save, needsStreamThread() means that an earlier try to load has failed.
     boolean loadWasDelayed = mayHaveUnloadedLedger() && retries.needsStreamThread();
     if (loadWasDelayed) {
       awaitsLateAudit = true;
@@ -252,20 +265,21 @@ public final class LedgerKeeper implements LedgerInput {
     }
   }
 
-  /** Takes over an earlier run's state. {@code first} is the first batch of this run. */
-  private void resume(LedgerStorage.Stored stored, long first) throws IOException {
+  /** Takes over an earlier run's state. */
+  private void resume(LedgerStorage.Stored stored, long startBatch) throws IOException {
     List<Alarm> dismissed = alarms.resume(stored.alarms());
     slotSearch.resume(stored.unfound());
     dismissed.forEach(slotSearch::dismiss);
     copies.resume(stored);
-    rowIds.resume(stored);
-    ledger = new Ledger(stored.entries(), stored.starts(), stored.undelivered(), first);
-    boolean rowsMayWait = stored.undelivered() < first && !stored.slots().isEmpty();
-    if (rowsMayWait) {
-      slotSearch.addUnfound(ledger.startOf(stored.undelivered()), stored.slots());
+    rowIdCheck.resume(stored);
+    long firstUndelivered = stored.undelivered();
+    ledger = new Ledger(stored.entries(), stored.starts(), firstUndelivered, startBatch);
+    boolean committedRowsMayWait = firstUndelivered < startBatch && !stored.slots().isEmpty();
+    if (committedRowsMayWait) {
+      slotSearch.addUnfound(ledger.startOf(firstUndelivered), stored.slots());
     }
     earlierSlots = slotSearch.unfoundSlots();
-    poll.runWithin(POLL_MILLIS);
+    alarmPoll.runWithin(POLL_MILLIS);
     auditSchedule.requestAtOnce();
   }
 
@@ -290,7 +304,7 @@ public final class LedgerKeeper implements LedgerInput {
     if (hasRowIds) {
       workQueue.run(
           () -> {
-            rowIds.add(batch, rows, ids);
+            rowIdCheck.add(batch, rows, ids);
             saveSoon(MIN_SAVE_GAP_MILLIS);
           });
     }
@@ -302,7 +316,8 @@ public final class LedgerKeeper implements LedgerInput {
    */
   public void attempted(
       long batch, String table, String senderId, @Nullable Long rows, @Nullable IdDigest ids) {
-    workQueue.run(() -> rowIds.addWrite(batch, new RowIdCheck.Write(table, senderId, rows, ids)));
+    workQueue.run(
+        () -> rowIdCheck.addWrite(batch, new RowIdCheck.Write(table, senderId, rows, ids)));
     attempted(batch, /* rows= */ null, /* ids= */ null);
   }
 
@@ -347,13 +362,13 @@ public final class LedgerKeeper implements LedgerInput {
   public void deliveredBefore(long batch, List<SlotUse> inUse) {
     workQueue.run(
         () -> {
-          firstUndeliveredBatch = batch;
+          reportedFirstUndelivered = batch;
           advanceDelivered();
           // A new slot is saved at once: after a kill, the next run notices the loss of a slot
           // only if the ledger names that slot.
           boolean hasNewSlot =
-              inUse.stream().anyMatch(slot -> slots.stream().noneMatch(slot::isSame));
-          slots = inUse;
+              inUse.stream().anyMatch(slot -> slotsOfThisRun.stream().noneMatch(slot::isSame));
+          slotsOfThisRun = inUse;
           saveSoon(hasNewSlot ? AT_ONCE : MIN_SAVE_GAP_MILLIS);
         });
   }
@@ -366,7 +381,7 @@ public final class LedgerKeeper implements LedgerInput {
           if (loaded) {
             slotSearch.compare(seen, this::slotsCompared);
           } else {
-            slotSearch.defer(seen);
+            slotSearch.defer(seen); // load() compares it with the stored slots
           }
         });
   }
@@ -407,26 +422,27 @@ public final class LedgerKeeper implements LedgerInput {
       suspensionPoller.update(outcome.suspended());
     }
     auditSchedule.retryIfNeeded(outcome, newestMarks);
-    poll.runWithin(POLL_MILLIS);
+    alarmPoll.runWithin(POLL_MILLIS);
   }
 
   private Alarm lossAlarm(List<Mark> marks, LogAudit.Result result, long batch) {
-    Mark first = marks.stream().filter(result.lost()::contains).findFirst().orElseThrow();
+    Mark lost = marks.stream().filter(result.lost()::contains).findFirst().orElseThrow();
     String cause =
         "QuestDB at %s no longer has transaction %s of table '%s', which it had acknowledged. It was restored, replaced, or lost its power"
-            .formatted(first.host(), first.transaction(), first.table());
+            .formatted(lost.host(), lost.transaction(), lost.table());
     return new Alarm(Verdict.State.LOST, clock.epochMillis(), cause, ledger.startOf(batch));
   }
 
   /** Polls for deleted alarm files, and for the executors' start timeout. */
-  private void poll() throws InterruptedException {
+  private void pollAlarms() throws InterruptedException {
     if (!alarms.standing().isEmpty() || slotSearch.hasUnfound()) {
-      poll.runWithin(POLL_MILLIS);
+      alarmPoll.runWithin(POLL_MILLIS);
     }
     if (!alarms.standing().isEmpty()) {
-      sync.runNow(); // also notices deleted alarm files
+      fileSync.runNow(); // also notices deleted alarm files
     }
     if (clock.epochMillis() - beganMillis >= EXECUTOR_START_TIMEOUT_MILLIS) {
+      // A slot that is still unfound now counts as orphaned.
       slotSearch.raiseOrphanedAlarms(() -> saveSoon(AT_ONCE));
     }
   }
@@ -436,14 +452,15 @@ public final class LedgerKeeper implements LedgerInput {
    * slot holds rows of earlier batches, so those batches do not count as delivered yet.
    */
   private void advanceDelivered() {
-    if (slotSearch.isOver()) {
-      ledger.markDeliveredBefore(firstUndeliveredBatch);
+    boolean eachSlotIsFoundOrHasAlarm = slotSearch.isOver();
+    if (eachSlotIsFoundOrHasAlarm) {
+      ledger.markDeliveredBefore(reportedFirstUndelivered);
     }
   }
 
   private void saveSoon(long pauseMillis) {
     copies.markChanged();
-    sync.runAfterPause(pauseMillis);
+    fileSync.runAfterPause(pauseMillis);
   }
 
   private void writeLedger() throws IOException {
@@ -454,11 +471,11 @@ public final class LedgerKeeper implements LedgerInput {
             ledger.firstUndelivered(),
             ledger.entries(),
             ledger.pruneAndListStarts(),
-            slots,
+            slotsOfThisRun,
             slotSearch.unfoundGroups(),
             alarms.standing(),
             files.location(),
-            rowIds.attempts());
+            rowIdCheck.attempts());
     copies.save(content, ended);
   }
 
@@ -490,30 +507,26 @@ public final class LedgerKeeper implements LedgerInput {
    * @return why the last audit has failed, or null
    */
   public CompletableFuture<String> settle(boolean forceAudit) {
-    // "Its" is the ledger's. This answer stays unless the job completes.
-    var answer = new AtomicReference<>("its keeper has failed or stopped");
+    var failure = new AtomicReference<>(JOB_DID_NOT_FINISH);
     return workQueue
         .submit(
             () -> {
               catchUp(forceAudit);
-              answer.set(
-                  mayHaveUnloadedLedger()
-                      ? "its files have not been read"
-                      : auditSchedule.failureCause());
+              failure.set(mayHaveUnloadedLedger() ? NOT_LOADED : auditSchedule.failureCause());
             })
-        .thenApply(ran -> answer.get());
+        .thenApply(ran -> failure.get());
   }
 
   private void catchUp(boolean forceAudit) throws InterruptedException {
     if (!loaded) {
-      sync.runNow();
+      fileSync.runNow();
     }
     boolean due = forceAudit || isUnread() || auditSchedule.isDueSoon();
     if (due && !auditSchedule.isLoginBackingOff()) {
       auditSchedule.runNow();
     }
-    poll.runNow();
-    sync.runNow();
+    alarmPoll.runNow();
+    fileSync.runNow();
   }
 
   /** Does the last audit of a stream that has ended. Later acknowledgements are still recorded. */
@@ -521,19 +534,19 @@ public final class LedgerKeeper implements LedgerInput {
     ended = true;
     return workQueue.submit(
         () -> {
-          sync.runNow(); // loads the ledger, if needed
+          fileSync.runNow(); // loads the ledger, if needed
           if (auditSchedule.isDueSoon()) {
             auditSchedule.runNow();
           }
           auditSchedule.stopScheduling();
-          poll.stopScheduling();
-          sync.runNow(); // saves the audit's result
+          alarmPoll.stopScheduling();
+          fileSync.runNow(); // saves the audit's result
         });
   }
 
   /** Saves the ledger, and leaves its files to another keeper. */
   public CompletableFuture<?> close() {
     ended = true;
-    return workQueue.stop(sync::runNow);
+    return workQueue.stop(fileSync::runNow);
   }
 }

@@ -3,6 +3,7 @@ package org.questdbsf.spark.state;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.questdbsf.spark.ledger.Findings;
 import org.questdbsf.spark.options.SfOption;
@@ -89,10 +90,7 @@ final class QueryHealth {
   QueryHealth(QueryState query, DriverState driver) {
     this.query = query;
     this.now = driver.now;
-    this.liveDestinations =
-        query.destinations.values().stream()
-            .filter(destination -> isLive(destination, driver.slots))
-            .toList();
+    this.liveDestinations = destinationsThat(destination -> isLive(destination, driver.slots));
     this.slots = waitingSlots(liveDestinations, driver);
     this.stranded = slots.stream().filter(WaitingSlot::isStranded).toList();
     if (query.stream != null) {
@@ -106,10 +104,7 @@ final class QueryHealth {
         worst(liveDestinations.stream().map(connections::ofConnections)).or(orphanVerdict);
     Verdict failuresAndFindings = query.stream == null ? query.failure : ofStream(query.stream);
     this.queryVerdict = laneVerdict.or(failuresAndFindings).or(ofRows());
-    List<Destination> liveOrRecent =
-        query.destinations.values().stream()
-            .filter(destination -> isRecent(destination) || liveDestinations.contains(destination))
-            .toList();
+    List<Destination> liveOrRecent = destinationsThat(this::isLiveOrRecent);
     this.drops = new DropRules(query, liveOrRecent);
     this.sharedServerVerdict = worst(liveOrRecent.stream().map(connections::ofServer));
     this.shownVerdict =
@@ -135,6 +130,22 @@ final class QueryHealth {
         .toList();
   }
 
+  private List<Destination> destinationsThat(Predicate<Destination> test) {
+    return query.destinations.values().stream().filter(test).toList();
+  }
+
+  private boolean isLiveOrRecent(Destination destination) {
+    return isRecent(destination) || liveDestinations.contains(destination);
+  }
+
+  private boolean hasSuspendedTables(Destination destination) {
+    return destination.group.gauge(SfMetric.SUSPENDED_TABLES, now) > 0;
+  }
+
+  private static boolean dropsMostRows(Destination destination) {
+    return destination.drops.recentShare.isMostlyDropped();
+  }
+
   private boolean isLive(Destination destination, SlotTable slotTable) {
     if (destination.newestWrite == query.newestWrite || destination.runningWrites > 0) {
       return true;
@@ -142,7 +153,7 @@ final class QueryHealth {
     LaneGroup group = destination.group;
     List<WaitingSlot> waiting = slotTable.waitingSlots(List.of(group));
     boolean ownRowsWait = waiting.stream().anyMatch(WaitingSlot::isOwn);
-    if (ownRowsWait || group.gauge(SfMetric.SUSPENDED_TABLES, now) > 0) {
+    if (ownRowsWait || hasSuspendedTables(destination)) {
       return true;
     }
     // The remaining troubles count only while the stream still writes there.
@@ -150,15 +161,18 @@ final class QueryHealth {
       return false;
     }
     return !waiting.isEmpty()
-        || destination.drops.recentShare.isMostlyDropped()
+        || dropsMostRows(destination)
         || group.gauge(SfMetric.UNACKED_FRAMES, now) > 0;
   }
 
   /** Whether this run wrote to the destination in its newest write's batch or the one before. */
   boolean isRecent(Destination destination) {
-    return destination.newestWrite.query == query
-        && query.stream != null
-        && destination.batchOfNewestWrite >= query.newestWrite.destination.batchOfNewestWrite - 1;
+    boolean wasWrittenByThisRun = destination.newestWrite.query == query;
+    if (!wasWrittenByThisRun || query.stream == null) {
+      return false;
+    }
+    long newestBatch = query.newestWrite.destination.batchOfNewestWrite;
+    return destination.batchOfNewestWrite >= newestBatch - 1;
   }
 
   /** Whether an unfinished batch is blocked by a connection problem. */
@@ -174,23 +188,31 @@ final class QueryHealth {
     if (stream.nextRunHasStarted) {
       return RESTARTED.or(found.alarm());
     }
-    boolean sinkAwaitsSurvey = !surveyed && query.spec.kind() == WriteSpec.Kind.SINK;
-    // "Unfound" slots are named in the ledger, and no executor has looked for them yet.
-    boolean searching = !found.unfound().isEmpty() || sinkAwaitsSurvey;
+    boolean searching = isSearchingForSlots(found);
     boolean untried = hasNothingToJudgeYet(found);
-    // A foreachBatch may catch a write's error and go on. After a stop, the open micro-batch is
-    // left out, because the stop itself interrupts its writes.
-    long firstIgnoredBatch = query.running ? Long.MAX_VALUE : stream.openBatch;
-    Verdict caught = stream.lastWrites.failureBefore(firstIgnoredBatch);
+    Verdict caught = ofCaughtWriteErrors(stream);
     return query
         .failure
         .or(caught)
         .or(found.alarm())
         .or(ofSources(stream))
-        .or(ofSuspendedTables(found))
+        .or(ofSuspensionsInFindings(found))
         .or(found.audit())
         .or(searching ? NOT_SURVEYED : Verdict.OK)
         .or(untried ? Verdict.NO_ROWS_YET : Verdict.OK);
+  }
+
+  private boolean isSearchingForSlots(Findings found) {
+    boolean sinkAwaitsSurvey = !surveyed && query.spec.kind() == WriteSpec.Kind.SINK;
+    boolean ledgerNamesUnseenSlots = !found.unfound().isEmpty();
+    return ledgerNamesUnseenSlots || sinkAwaitsSurvey;
+  }
+
+  /** A {@code foreachBatch} may catch a write's error and go on. */
+  private Verdict ofCaughtWriteErrors(StreamState stream) {
+    // After a stop, the open micro-batch is left out, because the stop interrupts its writes.
+    long firstIgnoredBatch = query.running ? Long.MAX_VALUE : stream.openBatch;
+    return stream.lastWrites.failureBefore(firstIgnoredBatch);
   }
 
   private boolean hasNothingToJudgeYet(Findings found) {
@@ -206,7 +228,7 @@ final class QueryHealth {
     return worst(stream.blockedReads.values().stream().map(Advice::of));
   }
 
-  private static Verdict ofSuspendedTables(Findings found) {
+  private static Verdict ofSuspensionsInFindings(Findings found) {
     if (found.suspended().isEmpty()) {
       return Verdict.OK;
     }
@@ -215,27 +237,32 @@ final class QueryHealth {
 
   /** The troubles that no single lane sees: suspended tables, dropped rows and stranded slots. */
   Verdict ofRows() {
+    return ofSuspensionsInMetrics().or(ofDroppedRows()).or(ofStrandedSlots());
+  }
+
+  private Verdict ofSuspensionsInMetrics() {
     List<Destination> suspended =
-        liveDestinations.stream()
-            .filter(destination -> destination.group.gauge(SfMetric.SUSPENDED_TABLES, now) > 0)
-            .toList();
+        liveDestinations.stream().filter(this::hasSuspendedTables).toList();
     List<String> tables =
         suspended.stream()
             .flatMap(
                 destination -> destination.newestWrite.spec.options().text(SfOption.TABLE).stream())
             .distinct()
             .toList();
+    return trackTrouble(
+        Verdict.State.SUSPENDED, suspended, since -> Advice.suspended(since, tables));
+  }
+
+  private Verdict ofDroppedRows() {
     List<Destination> dropping =
-        liveDestinations.stream()
-            .filter(destination -> destination.drops.recentShare.isMostlyDropped())
-            .toList();
-    Verdict ofSuspended =
-        trackTrouble(Verdict.State.SUSPENDED, suspended, since -> Advice.suspended(since, tables));
-    Verdict ofDropping =
-        trackTrouble(Verdict.State.DROPPING, dropping, since -> dropping(since, dropping.get(0)));
-    Verdict ofStranded =
-        trackTrouble(Verdict.State.STRANDED, stranded, since -> Advice.stranded(since, stranded));
-    return ofSuspended.or(ofDropping).or(ofStranded);
+        liveDestinations.stream().filter(QueryHealth::dropsMostRows).toList();
+    return trackTrouble(
+        Verdict.State.DROPPING, dropping, since -> droppingVerdict(since, dropping.get(0)));
+  }
+
+  private Verdict ofStrandedSlots() {
+    return trackTrouble(
+        Verdict.State.STRANDED, stranded, since -> Advice.stranded(since, stranded));
   }
 
   /**
@@ -251,7 +278,7 @@ final class QueryHealth {
     return verdictSince.apply(query.troubleSince.computeIfAbsent(state, key -> now.instant()));
   }
 
-  private Verdict dropping(Instant since, Destination destination) {
+  private Verdict droppingVerdict(Instant since, Destination destination) {
     String rows =
         destination.drops.recentShare.percent()
             + "% of the latest rows"
