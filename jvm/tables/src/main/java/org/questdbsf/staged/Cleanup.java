@@ -36,9 +36,9 @@ record Cleanup(
    * on an interrupted thread too, and only logs a failed statement.
    */
   void run(CleanupPolicy cleanupPolicy) {
-    boolean dropsTables = cleanupPolicy.kind() == CleanupPolicy.Kind.DROP_TEMPORARY_TABLES;
+    boolean dropsEverything = cleanupPolicy.kind() == CleanupPolicy.Kind.DROP_TEMPORARY_TABLES;
     boolean dropsOnlyClaim = cleanupPolicy.kind() == CleanupPolicy.Kind.KEEP_TABLES;
-    if (!dropsTables && !dropsOnlyClaim) {
+    if (!dropsEverything && !dropsOnlyClaim) {
       return;
     }
     cleanupPolicy.set(CleanupPolicy.Kind.NO_CLEANUP); // a second call does nothing
@@ -47,14 +47,9 @@ record Cleanup(
     // cleanup waits out a restart of the server, and otherwise it gives up soon.
     StagingSql sql = committed && !interrupted ? db : db.withShortRetries();
     try {
-      if (!createsTarget) {
-        sql.drop(names.claimTable());
-      }
-      if (dropsTables && replaced instanceof Replaced.All) {
-        // A write has a backup or a copy, never both.
-        sql.dropWithRecordedTypes(mayHaveBackup ? names.backup() : names.copy());
-      }
-      if (dropsTables) {
+      dropClaim(sql);
+      if (dropsEverything) {
+        dropBackupOrCopy(sql);
         dropStaging(sql);
       }
     } catch (SqlFailure | InterruptedException e) {
@@ -68,6 +63,19 @@ record Cleanup(
       if (interrupted) {
         Thread.currentThread().interrupt();
       }
+    }
+  }
+
+  private void dropClaim(StagingSql sql) throws SqlFailure, InterruptedException {
+    if (!createsTarget) {
+      sql.drop(names.claimTable());
+    }
+  }
+
+  /** A write has a backup or a copy, never both. */
+  private void dropBackupOrCopy(StagingSql sql) throws SqlFailure, InterruptedException {
+    if (replaced instanceof Replaced.All) {
+      sql.dropWithRecordedTypes(mayHaveBackup ? names.backup() : names.copy());
     }
   }
 

@@ -40,6 +40,9 @@ import org.slf4j.Logger;
 final class Leftovers {
   private static final Logger LOG = EscapingLogger.of(Leftovers.class);
 
+  /** The tables have changed during a pass, or another write is finishing a dead write. */
+  private static final Optional<List<Claim>> REPEAT_PASS = Optional.empty();
+
   private final StagingSql db;
   private final StagingTables own;
 
@@ -73,9 +76,8 @@ final class Leftovers {
   }
 
   /**
-   * Looks once at each other write, and returns the live claims. Returns {@code Optional.empty()}
-   * if the pass must be repeated: the tables have changed meanwhile, or another write is finishing
-   * a dead write. A pass blocks until each claim's holder has beaten or is found dead.
+   * Looks once at each other write, and returns the live claims or {@link #REPEAT_PASS}. Blocks
+   * until each claim's holder shows a heartbeat or is found dead.
    */
   private Optional<List<Claim>> recoveryPass() throws SqlFailure, InterruptedException {
     Set<String> tables = listOthersTables();
@@ -86,22 +88,23 @@ final class Leftovers {
         heartbeats.observe(other);
       }
       String currentClaimName = other.claimIn(tables).orElse(null);
-      if (currentClaimName != null) {
-        boolean isDead = heartbeats.waitAndSeeIfDead(other, currentClaimName);
-        if (isDead) {
-          takeOver(other, currentClaimName);
-          return Optional.empty();
+      if (currentClaimName == null) {
+        if (tables.contains(other.keptClaimTable()) && !keptClaims.containsKey(other)) {
+          loadKept(other);
         }
-        heartbeats.observe(other); // so that the next pass waits for a new beat
-        String originalClaimName = other.claimTable();
-        Optional<Claim> claim = Claim.load(db, originalClaimName, other.staging());
-        if (claim.isEmpty()) { // released, not yet filled, or renamed by a takeover
-          return Optional.empty();
-        }
-        live.add(claim.get());
-      } else if (tables.contains(other.keptClaimTable()) && !keptClaims.containsKey(other)) {
-        loadKept(other);
+        continue;
       }
+      if (heartbeats.waitAndSeeIfDead(other, currentClaimName)) {
+        takeOver(other, currentClaimName);
+        return REPEAT_PASS;
+      }
+      heartbeats.observe(other); // so that the next pass waits for a new beat
+      String originalClaimName = other.claimTable();
+      Optional<Claim> claim = Claim.load(db, originalClaimName, other.staging());
+      if (claim.isEmpty()) { // released, not yet filled, or renamed by a takeover
+        return REPEAT_PASS;
+      }
+      live.add(claim.get());
     }
     return Optional.of(live);
   }
@@ -127,7 +130,7 @@ final class Leftovers {
     if (claim.isPresent() && db.find(other.staging()).isPresent()) {
       keptClaims.put(other, claim.get());
     } else {
-      drop(other);
+      dropKeptTables(other);
     }
   }
 
@@ -162,10 +165,7 @@ final class Leftovers {
       throws SqlFailure, InterruptedException {
     for (StagingTables other : List.copyOf(keptClaims.keySet())) {
       Claim claim = keptClaims.get(other);
-      boolean hasSameCount = claim.rows().count() == append.rows().count();
-      boolean timesMayMatch = serverTime || claim.times().equals(append.times());
-      boolean looksTheSame = !claim.removesRows() && hasSameCount && timesMayMatch;
-      if (!looksTheSame) {
+      if (!mayBeRerunOf(claim, append, serverTime)) {
         continue;
       }
       long present = db.count(table, claim.times());
@@ -185,8 +185,14 @@ final class Leftovers {
                     present,
                     other.staging()));
       }
-      drop(other);
+      dropKeptTables(other);
     }
+  }
+
+  private static boolean mayBeRerunOf(Claim earlier, Claim append, boolean serverTime) {
+    boolean hasSameCount = earlier.rows().count() == append.rows().count();
+    boolean timesMayMatch = serverTime || earlier.times().equals(append.times());
+    return !earlier.removesRows() && hasSameCount && timesMayMatch;
   }
 
   /**
@@ -202,7 +208,7 @@ final class Leftovers {
     for (StagingTables other : heartbeats.observed()) {
       if (keptClaims.containsKey(other)) {
         if (replaced.covers(keptClaims.get(other).times())) {
-          drop(other);
+          dropKeptTables(other);
         }
         continue;
       }
@@ -241,12 +247,7 @@ final class Leftovers {
     return running;
   }
 
-  /**
-   * Whether nobody needs the rows of a leftover table. That is so if it still has the column {@link
-   * Numbering#COLUMN}, and so was never the target. Any other table may hold rows of other writers.
-   * It must be fully applied and have no detached partitions, and be empty unless the whole target
-   * was just replaced.
-   */
+  /** Whether nobody needs the rows of a leftover table. */
   private boolean isObsolete(String name, TimeRanges replaced)
       throws SqlFailure, InterruptedException {
     // After a crash, a dropped column may show until the log is replayed.
@@ -255,16 +256,20 @@ final class Leftovers {
     if (table == null) {
       return false;
     }
-    if (table.columns().containsKey(Numbering.COLUMN)) {
+    // A staging table loses its column of row numbers before it is renamed to become the target.
+    boolean wasNeverTheTarget = table.columns().containsKey(Numbering.COLUMN);
+    if (wasNeverTheTarget) {
       return true;
     }
+    // A former target may hold rows of other writers, also in its log or in detached partitions.
     boolean isReplacedOrEmpty =
         replaced.equals(TimeRanges.all()) || db.count(table, TimeRanges.all()) == 0;
     return showsAllChanges && isReplacedOrEmpty && db.detached(name).isEmpty();
   }
 
-  private void drop(StagingTables other) throws SqlFailure, InterruptedException {
-    // Without a loaded claim, nothing shows that the backup's rows were replaced, so it stays.
+  private void dropKeptTables(StagingTables other) throws SqlFailure, InterruptedException {
+    // The backup holds the target's old rows. Without a loaded claim, nothing shows that those
+    // were replaced, so the backup stays.
     if (keptClaims.containsKey(other)) {
       db.dropWithRecordedTypes(other.backup());
     }

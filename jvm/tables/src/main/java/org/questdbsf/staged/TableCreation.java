@@ -59,6 +59,16 @@ public final class TableCreation {
   static boolean commit(
       StagingSql db, TableDescription finished, String table, CleanupPolicy cleanupPolicy)
       throws SqlFailure, InterruptedException {
+    if (!tryRename(db, finished, table, cleanupPolicy)) {
+      return false;
+    }
+    RecordedTypes.renameTable(db.server(), finished, table);
+    return true;
+  }
+
+  private static boolean tryRename(
+      StagingSql db, TableDescription finished, String table, CleanupPolicy cleanupPolicy)
+      throws SqlFailure, InterruptedException {
     AtomicBoolean answerWasLost = new AtomicBoolean();
     // Runs only after a lost answer. The rename is sent again unless the id shows that it worked.
     SqlOverHttp.Statements<Boolean> isRenamed =
@@ -66,22 +76,19 @@ public final class TableCreation {
           answerWasLost.set(true);
           return db.find(table).filter(now -> now.id() == finished.id()).isPresent();
         };
-    boolean gotName = true;
     try {
       db.runUntilDone(isRenamed, StagingTables.rename(finished.name(), table));
+      return true;
     } catch (SqlFailure e) {
       if (answerWasLost.get()) {
-        gotName = resolveLostRename(db, finished, table, cleanupPolicy, e);
-      } else if (db.find(table).isPresent()) {
-        gotName = false;
-      } else {
-        throw e;
+        return resolveLostRename(db, finished, table, cleanupPolicy, e);
       }
+      boolean rivalHasName = db.find(table).isPresent();
+      if (rivalHasName) {
+        return false;
+      }
+      throw e;
     }
-    if (gotName) {
-      RecordedTypes.renameTable(db.server(), finished, table);
-    }
-    return gotName;
   }
 
   /**
@@ -128,8 +135,8 @@ public final class TableCreation {
     } else if (!finished.dedupKeys().isEmpty() && !keys(finished).equals(keys(rival))) {
       return Optional.of("it has other keys");
     }
-    Map<String, RecordedType> ours = recorded(db, finished);
-    Map<String, RecordedType> theirs = recorded(db, rival);
+    Map<String, RecordedType> ours = sparkTypes(db, finished);
+    Map<String, RecordedType> theirs = sparkTypes(db, rival);
     for (Map.Entry<String, String> column : finished.columns().entrySet()) {
       String name = Names.fold(column.getKey());
       String from = column.getValue();
@@ -164,7 +171,7 @@ public final class TableCreation {
   }
 
   /** The Spark types that the connector has stored for a table's columns, by lower-case name. */
-  private static Map<String, RecordedType> recorded(StagingSql db, TableDescription table)
+  private static Map<String, RecordedType> sparkTypes(StagingSql db, TableDescription table)
       throws SqlFailure, InterruptedException {
     Map<String, RecordedType> types = new HashMap<>();
     RecordedTypes.of(db.sql(), db.host(), table)
@@ -187,9 +194,8 @@ public final class TableCreation {
     StagingSql db = new StagingSql(sql, host, ServerTables.TIMEOUT_MILLIS);
     Map<StagingTables, Long> transactionsSeen = new HashMap<>();
     Wait heartbeatTimeout = db.newWait().atMost(Heartbeat.SILENCE_MILLIS);
-    for (Wait overallTimeout = db.newWait();
-        !heartbeatTimeout.isOver() && !overallTimeout.isOver();
-        overallTimeout.pause()) {
+    Wait overallTimeout = db.newWait();
+    while (!heartbeatTimeout.isOver() && !overallTimeout.isOver()) {
       Set<String> tables = StagingTables.listTargetAndTemporaryTables(sql, host, table).keySet();
       if (tables.isEmpty() || tables.contains(table)) {
         break;
@@ -197,17 +203,18 @@ public final class TableCreation {
       if (transactionsSeen.isEmpty()) {
         LOG.info("Waiting for another statement that may be creating table '{}'.", table);
       }
-      List<StagingTables> others = StagingTables.groupByWrite(table, tables);
-      for (StagingTables other : others) {
-        Long transactions = db.transactionCount(other.staging());
-        Long previousTransactions = transactionsSeen.put(other, transactions);
-        if (!transactions.equals(previousTransactions)) { // a new write, or a heartbeat
+      List<StagingTables> rivals = StagingTables.groupByWrite(table, tables);
+      if (rivals.isEmpty()) {
+        break;
+      }
+      for (StagingTables rival : rivals) {
+        Long transactions = db.transactionCount(rival.staging());
+        Long previousTransactions = transactionsSeen.put(rival, transactions);
+        if (!transactions.equals(previousTransactions)) { // a new rival, or a heartbeat
           heartbeatTimeout.extend();
         }
       }
-      if (others.isEmpty()) {
-        break;
-      }
+      overallTimeout.pause();
     }
     return !transactionsSeen.isEmpty();
   }

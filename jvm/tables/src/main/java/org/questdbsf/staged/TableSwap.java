@@ -52,7 +52,7 @@ final class TableSwap {
   void exchange(SwapSide outgoing, SwapSide incoming) throws SqlFailure, InterruptedException {
     moveAside(outgoing);
     mayHaveRenamed = true;
-    install(incoming, outgoing, /* undoing= */ false);
+    moveIn(incoming, outgoing);
   }
 
   /**
@@ -60,7 +60,7 @@ final class TableSwap {
    */
   boolean undo(SwapSide outgoing, SwapSide incoming) throws InterruptedException {
     try {
-      return install(outgoing, incoming, /* undoing= */ true);
+      return moveBack(outgoing, incoming);
     } catch (SqlFailure e) {
       return false;
     }
@@ -86,7 +86,7 @@ final class TableSwap {
         throw e;
       } catch (SqlFailure e) {
         mayHaveRenamed |= e.mayHaveRun();
-        if (isAt(list(), outgoing.name(), outgoing)) {
+        if (isAt(readIdsByName(), outgoing.name(), outgoing)) {
           return;
         }
         pauseOrThrow(attempt, e);
@@ -94,56 +94,77 @@ final class TableSwap {
     }
   }
 
-  /**
-   * Gives the table's name to {@code incoming}.
-   *
-   * @param displaced the table that had the name, or in an undo the table that was to get the name
-   * @param undoing whether this takes back a failed exchange
-   * @return false if an undo finds that the exchange has succeeded after all, in which case {@code
-   *     displaced} keeps the name
-   */
-  private boolean install(SwapSide incoming, SwapSide displaced, boolean undoing)
+  /** Gives the contested name to {@code incoming}, after {@code outgoing} was moved aside. */
+  private void moveIn(SwapSide incoming, SwapSide outgoing)
       throws SqlFailure, InterruptedException {
     int attempt = 0;
     while (true) {
       try {
         rename(incoming.name(), names.target());
-        return true;
+        return;
       } catch (SqlFailure e) {
-        Map<String, Long> ids = list();
+        Map<String, Long> ids = readIdsByName();
         if (isAt(ids, names.target(), incoming)) {
-          return true;
+          return;
         }
-        if (undoing && isAt(ids, names.target(), displaced)) {
-          return false;
-        }
-        // If the old table is no longer where this write put it, another write has found this one
-        // stalled and has repaired the swap. The table that has the name then is no late table.
-        boolean overtaken = !undoing && !ids.containsKey(displaced.name());
-        boolean incomingIsGone = !ids.containsKey(incoming.name());
-        if (overtaken || incomingIsGone || lateTables == MAX_LATE_TABLES) {
+        // Another write may find this one stalled, and repair the swap. The table that then has
+        // the name is no late table.
+        boolean repairedByAnotherWrite = !ids.containsKey(outgoing.name());
+        if (repairedByAnotherWrite || !canRetry(ids, incoming)) {
           throw e;
         }
-        // Move a late table away, and retry at once. If none is listed, pause and retry: the server
-        // reserves the name of a new table before it lists the table.
-        boolean freedName = ids.containsKey(names.target()) && moveLateTable();
-        if (!freedName) {
-          attempt++;
-          pauseOrThrow(attempt, e);
+        if (!moveLateTable(ids)) {
+          pauseOrThrow(++attempt, e);
         }
       }
     }
   }
 
+  /**
+   * Gives the contested name back to {@code outgoing}. Returns false if the exchange has succeeded
+   * after all, in which case {@code incoming} keeps the name.
+   */
+  private boolean moveBack(SwapSide outgoing, SwapSide incoming)
+      throws SqlFailure, InterruptedException {
+    int attempt = 0;
+    while (true) {
+      try {
+        rename(outgoing.name(), names.target());
+        return true;
+      } catch (SqlFailure e) {
+        Map<String, Long> ids = readIdsByName();
+        if (isAt(ids, names.target(), outgoing)) {
+          return true;
+        }
+        if (isAt(ids, names.target(), incoming)) {
+          return false;
+        }
+        if (!canRetry(ids, outgoing)) {
+          throw e;
+        }
+        if (!moveLateTable(ids)) {
+          pauseOrThrow(++attempt, e);
+        }
+      }
+    }
+  }
+
+  private boolean canRetry(Map<String, Long> ids, SwapSide toRename) {
+    return ids.containsKey(toRename.name()) && lateTables != MAX_LATE_TABLES;
+  }
+
   /** Renames the late table that has the contested name, and returns whether that has worked. */
-  private boolean moveLateTable() throws SqlFailure, InterruptedException {
+  private boolean moveLateTable(Map<String, Long> ids) throws SqlFailure, InterruptedException {
+    if (!ids.containsKey(names.target())) {
+      return false; // the server reserves the name of a new table before it lists the table
+    }
     lateTables++;
     String name = names.late(lateTables);
     try {
       rename(names.target(), name);
       return true;
     } catch (SqlFailure e) {
-      boolean moved = list().containsKey(name);
+      boolean moved = readIdsByName().containsKey(name);
       if (!moved) {
         lateTables--;
       }
@@ -166,7 +187,7 @@ final class TableSwap {
     sql.with(Retry.NEVER).query(host, StagingTables.rename(from, to));
   }
 
-  private Map<String, Long> list() throws SqlFailure, InterruptedException {
+  private Map<String, Long> readIdsByName() throws SqlFailure, InterruptedException {
     return StagingTables.listTargetAndTemporaryTables(sql, host, names.target());
   }
 }

@@ -45,7 +45,7 @@ import org.questdbsf.target.SlotTarget;
 final class MeteredPool {
   private final Clock clock;
   private final Housekeeper housekeeper;
-  private final Consumer<MeteredPool> publish;
+  private final Consumer<MeteredPool> sendReport;
 
   /** The settings of the run that created the pool. */
   private final LaneSettings creatorSettings;
@@ -57,8 +57,9 @@ final class MeteredPool {
   private final LanePool lanes;
   private final UpdateModeGuard updateModeGuard;
   private final PoolHistory history = new PoolHistory(); // counts and last states of closed lanes
-  private final SlotWatch slotWatch;
+  private final SlotWatch slotWatch; // scans sf_dir for slots with rows
   private final PoolHealth health;
+  private final SuspendedTables suspendedTables;
   private final Receipts receipts;
 
   /** Makes rows on disk wait for those of earlier batches; null without {@code sf_dir}. */
@@ -75,7 +76,7 @@ final class MeteredPool {
    * Creates an empty pool.
    *
    * @param budget limits the bytes in the lanes' logs
-   * @param publish sends the pool's report to the driver now, if possible
+   * @param sendReport sends the pool's report to the driver now, if possible
    */
   MeteredPool(
       LaneOpener.Shared shared,
@@ -83,29 +84,22 @@ final class MeteredPool {
       SenderConfig config,
       SegmentBudget budget,
       @Nullable Adopter adopter,
-      Consumer<MeteredPool> publish) {
+      Consumer<MeteredPool> sendReport) {
     this.clock = shared.engine().clock();
     this.housekeeper = shared.housekeeper();
-    this.publish = publish;
+    this.sendReport = sendReport;
     this.creatorSettings = creatorSettings;
     this.adopter = adopter;
-    reportToRun(creatorSettings);
-    // Share the adopter's suspended tables and receipts, if there is an adopter.
-    SuspendedTables suspended =
+    directReportsTo(creatorSettings);
+
+    this.suspendedTables =
         adopter == null ? new SuspendedTables(this::reportSuspension) : adopter.suspended();
     this.receipts = adopter == null ? new Receipts() : adopter.receipts();
     boolean hasSfDir = creatorSettings.options().isSet(SfOption.SF_DIR);
     this.orderKeeper =
         hasSfDir ? shared.orders().of(creatorSettings, creatorSettings.senderId()) : null;
-    // Only a lane in a slot calls the order keeper, and a slot implies an sf_dir.
-    var services =
-        new LaneOpener.PoolServices(
-            this::reportError,
-            suspended,
-            receipts,
-            slot -> orderKeeper.orderOf(slot, this::warn),
-            this::warn);
-    this.opener = new LaneOpener(shared, creatorSettings, config, budget, services);
+    this.opener = new LaneOpener(shared, creatorSettings, config, budget, servicesForLanes());
+
     int maxLanes = TaskSlots.lanes(creatorSettings.options());
     this.slotWatch =
         new SlotWatch(shared.engine(), creatorSettings, adopter, shared.anyAdopterSends());
@@ -114,16 +108,26 @@ final class MeteredPool {
         new LanePool(
             shared, opener, history, slotWatch, maxLanes, lanesUseSlots(), adopter != null);
     this.health = new PoolHealth(clock, creatorSettings, lanes, opener, slotWatch, adopter);
+
     SlotTarget target = SlotTargets.of(config, List.of());
     this.updateModeGuard =
         new UpdateModeGuard(creatorSettings, target, shared.housekeeper(), shared.engine());
+  }
+
+  private LaneOpener.PoolServices servicesForLanes() {
+    return new LaneOpener.PoolServices(
+        this::reportError,
+        suspendedTables,
+        receipts,
+        slot -> orderKeeper.orderOf(slot, this::warn), // not null: a slot implies an sf_dir
+        this::warn);
   }
 
   private void reportError(SenderError error, String slot, RowRange rows) {
     // forUser() replaces the name of a temporary staging table with that of the user's table.
     events.add(
         SfEvent.of(SfErrorEvent.of(creatorSettings.forUser(error), slot, rows, lastRun.queryId())));
-    publish.accept(this);
+    sendReport.accept(this);
   }
 
   private void reportSuspension(String text) {
@@ -137,7 +141,7 @@ final class MeteredPool {
   /** A lane's sending thread calls this and must not wait, so the timer thread sends the report. */
   private void reportSoon(SfEvent event) {
     events.add(event);
-    housekeeper.soon(() -> publish.accept(this));
+    housekeeper.soon(() -> sendReport.accept(this));
   }
 
   static RunId runIdOf(LaneSettings settings) {
@@ -148,16 +152,16 @@ final class MeteredPool {
   @Nullable
   Lane borrow(LaneSettings taskSettings) throws InterruptedException {
     updateModeGuard.check(); // refuses updates by key while older rows wait on disk
-    opener.usedBy(taskSettings.run());
+    opener.usedBy(taskSettings.run()); // new lanes must not trust an earlier run's table checks
     if (adopter != null) {
-      adopter.usedBy(taskSettings);
+      adopter.usedBy(taskSettings); // applies a new run's options to the adopted slots
     }
     if (taskSettings.needsOrder()) {
       orderKeeper.taskBegins(); // not null: only rows in sf_dir need an order
     }
     Lane lane = lanes.borrow();
     if (lane != null) {
-      reportToRun(taskSettings);
+      directReportsTo(taskSettings);
     }
     return lane;
   }
@@ -165,7 +169,7 @@ final class MeteredPool {
   /** Gives the pool to a run that has no task yet, and has the adopter look for its slots. */
   void adoptFor(LaneSettings runSettings) {
     if (runSettings.run() >= lastRun.number()) {
-      reportToRun(runSettings);
+      directReportsTo(runSettings);
     }
     if (adopter != null) {
       adopter.usedBy(runSettings);
@@ -180,12 +184,11 @@ final class MeteredPool {
     opener.driverWaited(runSettings.run(), millis);
   }
 
-  /** Directs the reports to this run, and makes this pool report the counts of its adopter. */
-  private void reportToRun(LaneSettings runSettings) {
+  private void directReportsTo(LaneSettings runSettings) {
     lastRunSettings = runSettings;
     lastRun = runIdOf(runSettings);
     if (adopter != null) {
-      adopter.assignTo(this);
+      adopter.assignTo(this); // only one of the pools that share it may report its counts
     }
   }
 
@@ -269,20 +272,25 @@ final class MeteredPool {
 
   MetricValues gauges() {
     MetricValues gauges = new MetricValues();
-    Set<String> tables = new HashSet<>(); // count a table once, however many lanes see it
-    openLanes().forEach(lane -> lane.addGaugesTo(gauges, tables));
+    Set<String> suspended = new HashSet<>(); // count a table once, however many lanes see it
+    openLanes().forEach(lane -> lane.addGaugesTo(gauges, suspended));
     if (adopter != null) {
-      adopter.addGaugesTo(this, gauges, tables);
+      adopter.addGaugesTo(this, gauges, suspended);
     }
-    gauges.add(SfMetric.SUSPENDED_TABLES, tables.size());
-    List<SlotStatus> survey = slotWatch.survey(); // null before the first scan of sf_dir
-    long stranded =
-        survey == null ? 0 : survey.stream().filter(slot -> slot.stranding() != null).count();
-    gauges.add(SfMetric.STRANDED_SLOTS, stranded);
+    gauges.add(SfMetric.SUSPENDED_TABLES, suspended.size());
+    gauges.add(SfMetric.STRANDED_SLOTS, countStrandedSlots());
     for (Health state : health()) {
       gauges.raise(SfMetric.HEALTH_CODE, Verdict.State.of(state.kind()).code());
     }
     return gauges.raise(SfMetric.FAILED_SLOTS, history.failedSlots());
+  }
+
+  private long countStrandedSlots() {
+    List<SlotStatus> slotsWithRows = slotWatch.survey();
+    if (slotsWithRows == null) { // before the first scan of sf_dir
+      return 0;
+    }
+    return slotsWithRows.stream().filter(slot -> slot.stranding() != null).count();
   }
 
   List<Lane> openLanes() {
@@ -334,11 +342,11 @@ final class MeteredPool {
   /**
    * Whether the driver would miss nothing if this pool closed while it has no lanes.
    *
-   * @param canPublish whether the pool's last report can be sent without a task
+   * @param canSendReport whether the pool's last report can be sent without a task
    */
-  boolean canCloseWithoutLosingReports(boolean canPublish) {
+  boolean canCloseWithoutLosingReports(boolean canSendReport) {
     boolean needsLastReport = lanesUseSlots() || adopter != null;
-    if (needsLastReport && !canPublish) {
+    if (needsLastReport && !canSendReport) {
       return false;
     }
     boolean hasHaltedOrFailedSlots = !slotWatch.health().isOk() || history.failedSlots() != 0;

@@ -45,7 +45,7 @@ public final class TaskRows {
   private static final int MAX_UNCHECKED_ROWS = 4096;
 
   /** The approximate limit on dictionary growth between checks, in bytes. */
-  private static final long MAX_UNCHECKED_SYMBOL_BYTES = 16 << 10;
+  private static final long MAX_UNCHECKED_DICTIONARY_BYTES = 16 << 10;
 
   /** The approximate limit on bytes buffered over all tables, unless a frame is larger. */
   private static final long MAX_BUFFERED_BYTES = 16 << 20;
@@ -75,10 +75,9 @@ public final class TaskRows {
 
   @Nullable private LongSupplier stagingRowIds; // see numberWith
 
-  /** The size of the lane's dictionary at the last check of a block. */
-  private long symbolBytes;
+  private long dictionaryBytesAtLastCheck;
 
-  private boolean dictionaryFull;
+  private boolean wantsNewLane;
 
   /** The rows in all buffers. */
   private long unpublishedRows;
@@ -139,7 +138,14 @@ public final class TaskRows {
       lastRow = number + count - 1;
     }
 
-    void scheduleCheck(int rows, long rowsUntilCheck) {
+    /** Sets the next check, which comes sooner if the rows make the dictionary grow fast. */
+    void scheduleCheck(long rowsToSpare, long dictionaryGrowth) {
+      int rows = block.rows();
+      long rowsUntilCheck = Math.min(MAX_UNCHECKED_ROWS, rowsToSpare);
+      long growthPerRow = dictionaryGrowth / Math.max(1, rows - lastCheckRow);
+      if (growthPerRow > 0) {
+        rowsUntilCheck = Math.min(rowsUntilCheck, MAX_UNCHECKED_DICTIONARY_BYTES / growthPerRow);
+      }
       lastCheckRow = rows;
       nextCheckRow = (int) (rows + Math.max(1, rowsUntilCheck));
     }
@@ -216,7 +222,14 @@ public final class TaskRows {
    */
   public void append(InternalRow row, long number) throws InterruptedException {
     TableBuffer buffer = onlyBuffer != null ? onlyBuffer : bufferFor(row);
-    fill(row, buffer);
+    encode(row, buffer);
+    requireRowFitsFrame(buffer);
+    long bytes = buffer.endRow();
+    bufferedBytes += bytes;
+    countAdded(buffer, number, /* count= */ 1);
+  }
+
+  private void requireRowFitsFrame(TableBuffer buffer) throws InterruptedException {
     try {
       sender.checkRow(buffer.block);
     } catch (SfException e) {
@@ -227,9 +240,6 @@ public final class TaskRows {
       }
       throw new RowFault(e.code(), buffer.block.table(), /* column= */ null, e.detail(), e);
     }
-    long bytes = buffer.endRow();
-    bufferedBytes += bytes;
-    countAdded(buffer, number, /* count= */ 1);
   }
 
   /**
@@ -240,9 +250,9 @@ public final class TaskRows {
     if (onlyBuffer == null) {
       return 0;
     }
-    return (int)
-        Math.min(
-            maxRowsPerFrame - unpublishedRows, onlyBuffer.nextCheckRow - onlyBuffer.block.rows());
+    long rowsUntilFrameIsFull = maxRowsPerFrame - unpublishedRows;
+    int rowsUntilCheck = onlyBuffer.nextCheckRow - onlyBuffer.block.rows();
+    return (int) Math.min(rowsUntilFrameIsFull, rowsUntilCheck);
   }
 
   /**
@@ -272,7 +282,7 @@ public final class TaskRows {
    * last seen. If that yields a new binding, publishes the old block and tries the row again.
    */
   @SuppressWarnings("ReferenceEquality") // a binding is replaced only if the types have changed
-  private void fill(InternalRow row, TableBuffer buffer) throws InterruptedException {
+  private void encode(InternalRow row, TableBuffer buffer) throws InterruptedException {
     try {
       buffer.binding.encoder().fill(row, buffer.binding);
     } catch (RowFault fault) {
@@ -284,7 +294,7 @@ public final class TaskRows {
       publish(buffer);
       buffer.use(current);
       current.encoder().numberWith(stagingRowIds);
-      fill(row, buffer);
+      encode(row, buffer);
     }
   }
 
@@ -295,34 +305,28 @@ public final class TaskRows {
    *     servers have lowered their cap
    */
   public void publishDue() throws InterruptedException {
-    boolean large =
+    boolean usesTooMuchMemory =
         onlyBuffer == null && bufferedBytes >= Math.max(configuredFrameBytes, MAX_BUFFERED_BYTES);
-    if (unpublishedRows >= maxRowsPerFrame || large) {
+    if (unpublishedRows >= maxRowsPerFrame || usesTooMuchMemory) {
       publishAll();
     } else if (lastBuffer.block.rows() >= lastBuffer.nextCheckRow) {
-      publishIfFull(lastBuffer, lastBuffer.block.rows());
+      publishIfFull(lastBuffer);
     }
   }
 
   /** Publishes a full block; otherwise estimates when to check again. */
-  private void publishIfFull(TableBuffer buffer, int rows) throws InterruptedException {
-    long symbolBytesNow = dictionaryBytes();
-    long newSymbolBytes = symbolBytesNow - symbolBytes;
-    symbolBytes = symbolBytesNow;
+  private void publishIfFull(TableBuffer buffer) throws InterruptedException {
+    long dictionaryGrowth = takeDictionaryGrowth();
     if (isDictionaryFull()) {
       publishAll();
       return;
     }
-    long rowsUntilCheck = Math.min(MAX_UNCHECKED_ROWS, sender.rowsToSpare(buffer.block));
-    if (rowsUntilCheck == 0) {
+    long rowsToSpare = sender.rowsToSpare(buffer.block); // 0 if the block fills a frame
+    if (rowsToSpare == 0) {
       publish(buffer);
       return;
     }
-    long symbolBytesPerRow = newSymbolBytes / Math.max(1, rows - buffer.lastCheckRow);
-    if (symbolBytesPerRow > 0) {
-      rowsUntilCheck = Math.min(rowsUntilCheck, MAX_UNCHECKED_SYMBOL_BYTES / symbolBytesPerRow);
-    }
-    buffer.scheduleCheck(rows, rowsUntilCheck);
+    buffer.scheduleCheck(rowsToSpare, dictionaryGrowth);
   }
 
   /**
@@ -410,26 +414,35 @@ public final class TaskRows {
     RowRange rowRange = new RowRange(task, buffer.block.table(), buffer.firstRow, buffer.lastRow);
     lane.tables().saveSpecs(); // a later process needs the columns to send a log on disk
     buffer.noteOldRows(lane.tables());
-    // Record the rows of the coming frames, and forget those of acknowledged frames.
-    lane.frameRows().begin(sender.publishedFsn() + 1, rowRange, sender.ackedFsn());
-    try {
-      lastFsn = sender.publish(buffer.block);
-    } finally {
-      lane.frameRows().end(sender.publishedFsn());
-    }
+    appendToLog(buffer.block, rowRange);
     publishedBytes += bytes;
     unpublishedRows = Math.max(0, unpublishedRows - rows);
     bufferedBytes -= buffer.bufferedBytes;
     buffer.resetAfterPublish();
-    dictionaryFull |= isDictionaryFull();
+    wantsNewLane |= isDictionaryFull();
+  }
+
+  /** Appends a block as frames, and records which of the task's rows those frames hold. */
+  private void appendToLog(TableBlock block, RowRange rowRange) throws InterruptedException {
+    long nextFsn = sender.publishedFsn() + 1;
+    lane.frameRows().begin(nextFsn, rowRange, sender.ackedFsn());
+    try {
+      lastFsn = sender.publish(block);
+    } finally {
+      lane.frameRows().end(sender.publishedFsn());
+    }
   }
 
   private boolean isDictionaryFull() {
     return sender.mustRetire();
   }
 
-  private long dictionaryBytes() {
-    return sender.dictionary().encodedBytes(0, sender.dictionary().size());
+  /** Returns by how many bytes the dictionary has grown since the last call. */
+  private long takeDictionaryGrowth() {
+    long bytesNow = sender.dictionary().encodedBytes(0, sender.dictionary().size());
+    long growth = bytesNow - dictionaryBytesAtLastCheck;
+    dictionaryBytesAtLastCheck = bytesNow;
+    return growth;
   }
 
   /**
@@ -437,7 +450,7 @@ public final class TaskRows {
    * #commit} first for the rows added so far.
    */
   public boolean wantsNewLane() {
-    return dictionaryFull;
+    return wantsNewLane;
   }
 
   /** Whether the task is at its table limit, so that a row for one more table would be refused. */

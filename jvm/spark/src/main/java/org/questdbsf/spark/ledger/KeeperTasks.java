@@ -117,27 +117,35 @@ final class KeeperTasks {
     if (began - nextRunHereNanos < 0) {
       return;
     }
-    boolean succeeded = false;
-    try {
-      // An empty task completes once all tasks before it have run.
-      boolean queueHasRun = submit(() -> {}).get(RUN_HERE_TIMEOUT_MILLIS, MILLISECONDS);
-      boolean hasLock = queueHasRun && workLock.tryLock(RUN_HERE_TIMEOUT_MILLIS, MILLISECONDS);
-      if (hasLock) {
-        try {
-          succeeded = !stopped && work.getAsBoolean();
-          afterEach.run();
-        } finally {
-          workLock.unlock();
-        }
-      }
-    } catch (ExecutionException | TimeoutException e) {
-      LOG.debug("The ledger's thread is busy.", e);
-    }
-    if (succeeded) {
+    if (tryRunHere(work)) {
       nextRunHereNanos = began;
     } else {
       long tookNanos = clock.nanoTime() - began;
       nextRunHereNanos = began + COST_FACTOR * tookNanos;
+    }
+  }
+
+  /** Returns whether the work has run and succeeded. */
+  private boolean tryRunHere(BooleanSupplier work) throws InterruptedException {
+    if (!awaitQueuedTasks() || !workLock.tryLock(RUN_HERE_TIMEOUT_MILLIS, MILLISECONDS)) {
+      return false;
+    }
+    try {
+      boolean succeeded = !stopped && work.getAsBoolean();
+      afterEach.run();
+      return succeeded;
+    } finally {
+      workLock.unlock();
+    }
+  }
+
+  private boolean awaitQueuedTasks() throws InterruptedException {
+    try {
+      // An empty task completes once all tasks before it have run.
+      return submit(() -> {}).get(RUN_HERE_TIMEOUT_MILLIS, MILLISECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      LOG.debug("The ledger's thread is busy.", e);
+      return false;
     }
   }
 
@@ -181,11 +189,11 @@ final class KeeperTasks {
    */
   final class DebouncedTask {
     private final Work work;
-    private long dueNanos; // valid only while `due` is set
-    @Nullable private Future<?> due; // the only scheduled run, or null
-    @Nullable private Long endedAt; // when the last run ended, in nanoseconds; null before any run
-    private long tookNanos; // how long the last run took
-    private boolean schedulingStopped; // once set, `due` stays null
+    @Nullable private Future<?> nextRun; // null if none is scheduled
+    private long dueNanos; // when nextRun is due
+    @Nullable private Long lastEndNanos; // null before the first run
+    private long lastDurationNanos;
+    private boolean schedulingStopped;
 
     private DebouncedTask(Work work) {
       this.work = work;
@@ -195,7 +203,7 @@ final class KeeperTasks {
     void runWithin(long millis) {
       if (!schedulingStopped && !isDueWithin(millis)) {
         cancel();
-        due = scheduler.schedule(() -> runLocked(this::runNow), millis);
+        nextRun = scheduler.schedule(() -> runLocked(this::runNow), millis);
         dueNanos = clock.nanoTime() + MILLISECONDS.toNanos(millis);
       }
     }
@@ -207,15 +215,15 @@ final class KeeperTasks {
     void runAfterPause(long pauseMillis) {
       long pauseNanos = 0;
       if (pauseMillis != 0) {
-        long pauseForCost = Math.min(COST_FACTOR * tookNanos, MAX_PAUSE_NANOS);
+        long pauseForCost = Math.min(COST_FACTOR * lastDurationNanos, MAX_PAUSE_NANOS);
         pauseNanos = Math.max(MILLISECONDS.toNanos(pauseMillis), pauseForCost);
       }
-      long leftNanos = endedAt == null ? 0 : pauseNanos - (clock.nanoTime() - endedAt);
+      long leftNanos = lastEndNanos == null ? 0 : pauseNanos - (clock.nanoTime() - lastEndNanos);
       runWithin(Math.max(0, NANOSECONDS.toMillis(leftNanos)));
     }
 
     boolean isDueWithin(long millis) {
-      return due != null && NANOSECONDS.toMillis(dueNanos - clock.nanoTime()) <= millis;
+      return nextRun != null && NANOSECONDS.toMillis(dueNanos - clock.nanoTime()) <= millis;
     }
 
     void runNow() throws InterruptedException {
@@ -224,8 +232,8 @@ final class KeeperTasks {
       try {
         work.run();
       } finally {
-        endedAt = clock.nanoTime();
-        tookNanos = endedAt - began;
+        lastEndNanos = clock.nanoTime();
+        lastDurationNanos = lastEndNanos - began;
       }
     }
 
@@ -236,9 +244,9 @@ final class KeeperTasks {
     }
 
     private void cancel() {
-      if (due != null) {
-        due.cancel(false);
-        due = null;
+      if (nextRun != null) {
+        nextRun.cancel(false);
+        nextRun = null;
       }
     }
   }

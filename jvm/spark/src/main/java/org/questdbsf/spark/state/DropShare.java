@@ -14,7 +14,7 @@ import org.questdbsf.spark.report.SfMetric;
  * background, may drop a row much later, and does not say which task wrote it. So the lanes' rows
  * stay "unjudged", outside the average, until it is certain whether over half of them were dropped.
  * Say that 40 of 100 rows are finished (acknowledged or dropped), with 30 drops. The final share
- * may then be anything from 30% to 90%.
+ * may then be anything from 30% to 90%, so the rows stay unjudged.
  */
 final class DropShare {
   private static final int MIN_ROWS = 20;
@@ -24,8 +24,7 @@ final class DropShare {
     /** From 0 to 1. */
     double share;
 
-    /** All rows so far. */
-    long seen;
+    long rowsSeen;
 
     /** The rows of the last report that had drops. */
     DropTotals lastDrops = DropTotals.NONE;
@@ -33,23 +32,32 @@ final class DropShare {
     /** The rows since the share was last at most a half. */
     DropTotals streak = DropTotals.NONE;
 
-    void add(DropTotals rows) {
-      long total = rows.rows();
-      long dropped = rows.dropped();
-      if (total > 0) {
-        seen += total;
-        // MIN_ROWS rows or more replace the share. Fewer rows move it in proportion.
-        double weight = Math.min(1, (double) total / Math.min(seen, MIN_ROWS));
-        share += weight * ((double) dropped / total - share);
-        if (dropped > 0) {
-          lastDrops = rows;
-        }
-        streak = share > 0.5 ? streak.plus(rows) : DropTotals.NONE;
-        if (dropped < total) {
-          // A backfill may begin with rows that are too old for the table's TTL (expired). Once a
-          // row is kept, those are no sign of a fault.
-          streak = streak.withoutExpired();
-        }
+    void add(DropTotals report) {
+      if (report.rows() <= 0) {
+        return;
+      }
+      updateShare(report);
+      if (report.dropped() > 0) {
+        lastDrops = report;
+      }
+      updateStreak(report);
+    }
+
+    /** A report of 20 rows replaces the share. One of 5 rows moves it a quarter of the way. */
+    private void updateShare(DropTotals report) {
+      rowsSeen += report.rows();
+      long rowsForFullWeight = Math.min(rowsSeen, MIN_ROWS); // fewer at the query's start
+      double weight = Math.min(1, (double) report.rows() / rowsForFullWeight);
+      double shareInReport = (double) report.dropped() / report.rows();
+      share += weight * (shareInReport - share);
+    }
+
+    private void updateStreak(DropTotals report) {
+      streak = share > 0.5 ? streak.plus(report) : DropTotals.NONE;
+      if (report.kept() > 0) {
+        // A backfill may begin with rows that are too old for the table's TTL (expired). Once a
+        // row is kept, those are no sign of a fault.
+        streak = streak.withoutExpired();
       }
     }
   }
@@ -108,16 +116,18 @@ final class DropShare {
 
   /** Takes the increase of the counters that one report has brought. */
   void count(MetricValues increase) {
-    // Tasks have dropped the rows that they were offered and did not write. Lanes have dropped the
-    // rest of ROWS_DROPPED. Expired rows are put down to the tasks first.
     long offered = increase.get(SfMetric.ROWS_OFFERED);
     long written = increase.get(SfMetric.ROWS_WRITTEN);
     long droppedByTasks = offered - written;
+    long droppedByLanes = increase.get(SfMetric.ROWS_DROPPED) - droppedByTasks;
+    // The counters do not say where rows have expired, so the tasks get as many as fit.
     long expiredInTasks = Math.min(droppedByTasks, increase.expiredRows());
+    long expiredInLanes = increase.expiredRows() - expiredInTasks;
+
     newInTasks = newInTasks.plus(new DropTotals(offered, droppedByTasks, expiredInTasks));
     unjudged.rows += written;
-    unjudged.dropped += increase.get(SfMetric.ROWS_DROPPED) - droppedByTasks;
-    unjudged.expired += increase.expiredRows() - expiredInTasks;
+    unjudged.dropped += droppedByLanes;
+    unjudged.expired += expiredInLanes;
   }
 
   /** Adds unsent rows that earlier queries have left, since the lanes may drop those too. */
@@ -135,8 +145,8 @@ final class DropShare {
   }
 
   /**
-   * Undoes {@link #count} for the drops of an outdated report without a task's rows. Those drops
-   * are of older rows.
+   * Undoes {@link #count} for the drops of a report that brought no task's rows and proved to be
+   * outdated, for example because its executor is gone. Such drops say nothing about recent rows.
    */
   void takeBackDrops(MetricValues increase) {
     unjudged.dropped -= increase.get(SfMetric.ROWS_DROPPED);

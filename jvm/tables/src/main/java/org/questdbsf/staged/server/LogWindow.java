@@ -47,7 +47,7 @@ public final class LogWindow {
   private static final int ATTEMPTS = 3;
 
   /** How long to watch whether a new writer is only a known one under another {@code walId}. */
-  private static final long HANDOVER_MILLIS = 1000;
+  private static final long ID_CHANGE_MILLIS = 1000;
 
   /**
    * A table's counts.
@@ -81,6 +81,13 @@ public final class LogWindow {
 
   /** One transaction; {@code times} is null if it has no rows, or if the log does not tell. */
   private record Entry(long number, long writer, TimeRanges times) {}
+
+  /**
+   * What the counts show of the rows that other writers have written since the check.
+   *
+   * @param accountedFor the rows that have raised the table's count or were merged
+   */
+  private record OthersRows(long accountedFor, long merged) {}
 
   private final StagingSql db;
   private final TableDescription table;
@@ -121,11 +128,11 @@ public final class LogWindow {
     // The log may have grown between the removal and the counts.
     List<Entry> window =
         countedEntries.stream().filter(entry -> entry.number <= windowEnd).toList();
+    long rowsLeftByRemoval = atCheck.rows - droppedRows;
     long merged = now.merged - atCheck.merged;
-    // What others have written: the rows beyond those that the removal left, plus the merged ones.
-    long rowsOfOthers = now.rows - (atCheck.rows - droppedRows) + merged;
+    OthersRows others = new OthersRows(now.rows - rowsLeftByRemoval + merged, merged);
     if (!db.logStillContains(table.name(), atCheck.maxTransaction)) {
-      return byCountsAlone(rowsOfOthers, now, merged);
+      return byCountsAlone(others, now);
     }
     if (window.size() <= 1) { // all but the removal came from no writer, as a rename does
       return Interference.HARMLESS;
@@ -133,26 +140,22 @@ public final class LogWindow {
     if (window.stream().anyMatch(entry -> entry.times != null)) {
       return byLoggedTimes(window, watched, windowEnd);
     }
-    return byCountsAndWriters(window, countedEntries, watched, rowsOfOthers, merged);
+    return byCountsAndWriters(window, countedEntries, watched, others);
   }
 
   /** Judges a removal by a log that has no timestamps. */
   private Interference byCountsAndWriters(
-      List<Entry> window,
-      List<Entry> countedEntries,
-      TimeRanges watched,
-      long rowsOfOthers,
-      long merged)
+      List<Entry> window, List<Entry> countedEntries, TimeRanges watched, OthersRows others)
       throws SqlFailure, InterruptedException {
-    long foreignTransactions = countedEntries.size() - 1; // all but the removal
-    // Each should have left a row. Too few rows show a loss, and extra rows could conceal one.
-    long surplus = rowsOfOthers - foreignTransactions;
-    if (surplus < 0 || mergingBeganInWindow(merged)) {
+    long othersTransactions = countedEntries.size() - 1; // all but the removal
+    if (countsSuggestLoss(others, othersTransactions)) {
       return Interference.CONFLICT;
     }
-    // Unlike a known writer, a new one has never been seen to keep out of the watched ranges.
-    boolean suspectsLoss = surplus > 0 && mayConcealLoss(window, countedEntries, watched);
-    return suspectsLoss ? Interference.CONFLICT : Interference.UNPROVEN;
+    boolean hasSurplusRows = others.accountedFor > othersTransactions;
+    if (hasSurplusRows && mayConcealLoss(window, countedEntries, watched)) {
+      return Interference.CONFLICT;
+    }
+    return Interference.UNPROVEN;
   }
 
   /**
@@ -175,10 +178,10 @@ public final class LogWindow {
    * Judges the window. Call this right after an upsert, which removes another writer's row only by
    * merging.
    *
-   * @param before how many rows these times had at the check
-   * @param sent how many rows the upsert has brought
+   * @param oldRows how many rows these times had at the check
+   * @param sentRows how many rows the upsert has brought
    */
-  public Interference afterUpsert(TimeRanges times, long before, long sent)
+  public Interference afterUpsert(TimeRanges times, long oldRows, long sentRows)
       throws SqlFailure, InterruptedException {
     long windowEnd = db.transactionCount(table.name());
     if (windowEnd - atCheck.maxTransaction <= 1) { // the upsert itself is one transaction
@@ -195,33 +198,45 @@ public final class LogWindow {
     if (logIsWhole && possibleHits <= 1) { // the one hit is the upsert itself
       return Interference.HARMLESS;
     }
-    long merged = now.merged - atCheck.merged;
-    long growth = db.count(table, times) - before;
-    // The upsert has each old row's key, so it has merged at least `before` rows. Each sent row
-    // that has not raised the count was merged too. Others may have raised `growth`, so both
-    // values are lower bounds.
-    long mergedByUpsert = Math.max(before, sent - growth);
-    long mergedByOthers = merged - mergedByUpsert;
-    // Rows now = rows at the check + sent + rows of others - merged.
-    long rowsOfOthers = now.rows - atCheck.rows + merged - sent;
+    OthersRows others = countOthersRowsAfterUpsert(now, times, oldRows, sentRows);
     if (!logIsWhole) {
-      return byCountsAlone(rowsOfOthers, now, mergedByOthers);
+      return byCountsAlone(others, now);
     }
-    long foreignTransactions = countedEntries.size() - 1; // all but the upsert
-    if (rowsOfOthers < foreignTransactions || mergingBeganInWindow(mergedByOthers)) {
+    long othersTransactions = countedEntries.size() - 1; // all but the upsert
+    if (countsSuggestLoss(others, othersTransactions)) {
       return Interference.CONFLICT;
     }
     // An upsert harms only by merging, so without a further merge there is no harm.
-    return mergedByOthers > 0 ? Interference.UNPROVEN : Interference.HARMLESS;
+    return others.merged > 0 ? Interference.UNPROVEN : Interference.HARMLESS;
+  }
+
+  /** Subtracts the upsert's own rows from the change in the counts. */
+  private OthersRows countOthersRowsAfterUpsert(
+      Counts now, TimeRanges times, long oldRows, long sentRows)
+      throws SqlFailure, InterruptedException {
+    long mergedByAll = now.merged - atCheck.merged;
+    long writtenByAll = now.rows - atCheck.rows + mergedByAll;
+    long growth = db.count(table, times) - oldRows;
+    // Both values are lower bounds. The upsert has each old row's key, so it has merged them all.
+    // And of 10 sent rows that raised the count by 4, at least 6 were merged.
+    long mergedByUpsert = Math.max(oldRows, sentRows - growth);
+    return new OthersRows(writtenByAll - sentRows, mergedByAll - mergedByUpsert);
   }
 
   /** Assumes that each transaction of another writer had rows, since the log does not tell. */
-  private Interference byCountsAlone(long rowsOfOthers, Counts now, long merged) {
-    long foreignTransactions = now.minTransaction - atCheck.maxTransaction - 1;
-    if (rowsOfOthers < foreignTransactions || mergingBeganInWindow(merged)) {
+  private Interference byCountsAlone(OthersRows others, Counts now) {
+    long othersTransactions = now.minTransaction - atCheck.maxTransaction - 1; // all but ours
+    if (countsSuggestLoss(others, othersTransactions)) {
       return Interference.CONFLICT;
     }
     return Interference.UNPROVEN;
+  }
+
+  private boolean countsSuggestLoss(OthersRows others, long othersTransactions) {
+    boolean rowsAreMissing = others.accountedFor < othersTransactions;
+    // Merges are no sign of a loss if writers were already merging rows before the check.
+    boolean mergingBeganInWindow = others.merged > 0 && atCheck.merged == atJobStart.merged;
+    return rowsAreMissing || mergingBeganInWindow;
   }
 
   private static boolean hits(Entry entry, TimeRanges times) {
@@ -233,16 +248,9 @@ public final class LogWindow {
   }
 
   /**
-   * Whether rows were merged in the window, although none were between the job's start and the
-   * check. A writer that has merged rows before may well go on doing so.
-   */
-  private boolean mergingBeganInWindow(long merged) {
-    return merged > 0 && atCheck.merged == atJobStart.merged;
-  }
-
-  /**
    * Whether a new writer wrote in the window while a known one wrote too, whose rows could conceal
-   * the loss of the new writer's. May wait for {@link #HANDOVER_MILLIS}.
+   * the loss of the new writer's. A new writer is suspect because it has never been seen to keep
+   * out of the watched ranges. May wait for {@link #ID_CHANGE_MILLIS}.
    */
   private boolean mayConcealLoss(List<Entry> window, List<Entry> countedEntries, TimeRanges watched)
       throws SqlFailure, InterruptedException {
@@ -256,16 +264,16 @@ public final class LogWindow {
       return false;
     }
     long windowEnd = window.get(window.size() - 1).number;
-    awaitWriterIdChanges(ofNewWriters, knownWriters, windowEnd);
+    removeKnownWritersWithNewIds(ofNewWriters, knownWriters, windowEnd);
     // Even a known writer is suspect if it has put rows into the watched ranges again.
     return ofNewWriters.size() > 1 || db.count(table, watched) > 0;
   }
 
-  /** Removes from the list the entries whose writers turn out to be known ones with new ids. */
-  private void awaitWriterIdChanges(
+  /** Polls the log for a while, because only later transactions show a change of id. */
+  private void removeKnownWritersWithNewIds(
       List<Entry> ofNewWriters, Set<Long> knownWriters, long windowEnd)
       throws SqlFailure, InterruptedException {
-    for (Wait wait = Wait.every(db.clock(), 50).atMost(HANDOVER_MILLIS); ; wait.pause()) {
+    for (Wait wait = Wait.every(db.clock(), 50).atMost(ID_CHANGE_MILLIS); ; wait.pause()) {
       List<Entry> log = readEntriesUpTo(db.transactionCount(table.name()));
       ofNewWriters.removeIf(
           entry -> continuesKnownWriter(entry.writer, knownWriters, log, windowEnd));

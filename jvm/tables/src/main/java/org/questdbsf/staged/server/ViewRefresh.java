@@ -18,7 +18,7 @@ import org.questdbsf.runtime.Wait;
  */
 record ViewRefresh(StagingSql db, MaterializedView view) {
   /** Give up on a begun refresh if the view stays invalid for this long without progress. */
-  private static final long FAILURE_MILLIS = 5_000;
+  private static final long INVALID_PATIENCE_MILLIS = 5_000;
 
   /** Limits a wait even if the write's timeout is 0, which means none. */
   private static final long DEFAULT_PATIENCE_MILLIS = 5L * ServerTables.TIMEOUT_MILLIS;
@@ -51,10 +51,7 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
     db.rows("EXPLAIN " + view.sql());
     MaterializedView before = view.current(db);
     refresh("FULL");
-    await(
-        before,
-        now ->
-            now.appliedTxn() >= baseTxn && !Objects.equals(now.lastFinish(), before.lastFinish()));
+    await(before, now -> now.appliedTxn() >= baseTxn && refreshEndedBetween(before, now));
   }
 
   /** Brings the view up to the last transaction of its base. */
@@ -74,32 +71,38 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
    * Recomputes these time ranges. QuestDB 10.4 and later skips ranges in which the base has no
    * partition.
    *
-   * <p>The server shows the start of such a refresh, but not the end. However, refreshes run one at
-   * a time, so the start of a last, small refresh proves that the earlier refreshes have ended.
-   *
    * @param basePartitions the time ranges for which the base has partitions
    */
   void ranges(TimeRanges times, TimeRanges basePartitions) throws SqlFailure, InterruptedException {
     TimeRanges lastStarted = TimeRanges.none();
     for (TimeRanges range : times.ranges()) {
       if (startRefresh(range, basePartitions)) {
-        // Prefer times that have a partition, so that the server does not skip the final refresh.
+        // The wait below refreshes a part of these times again, which the server should not skip.
         lastStarted = basePartitions.overlaps(range) ? basePartitions.and(range) : range;
       }
     }
     if (!lastStarted.isEmpty()) {
-      TimeRanges marker =
-          TimeRanges.of(lastStarted.end().minus(1, ChronoUnit.MICROS), lastStarted.end());
-      startRefresh(marker, basePartitions);
-      db.requireApplied(view.name());
+      awaitEndOfRefreshes(lastStarted, basePartitions);
     }
+  }
+
+  /**
+   * The server shows the start of a range's refresh, but not the end. However, refreshes run one at
+   * a time, so the start of a final, tiny refresh proves that the earlier refreshes have ended.
+   */
+  private void awaitEndOfRefreshes(TimeRanges lastStarted, TimeRanges basePartitions)
+      throws SqlFailure, InterruptedException {
+    TimeRanges lastMicrosecond =
+        TimeRanges.of(lastStarted.end().minus(1, ChronoUnit.MICROS), lastStarted.end());
+    startRefresh(lastMicrosecond, basePartitions);
+    db.requireApplied(view.name());
   }
 
   /** Asks for the refresh of a range, and returns whether the server has begun that refresh. */
   private boolean startRefresh(TimeRanges range, TimeRanges basePartitions)
       throws SqlFailure, InterruptedException {
     MaterializedView before = view.current(db);
-    Predicate<MaterializedView> begun = now -> !Objects.equals(now.lastStart(), before.lastStart());
+    Predicate<MaterializedView> begun = now -> refreshBeganBetween(before, now);
     refresh(clause(range));
     if (!basePartitions.overlaps(range)) {
       return pollUntil(db.nowMillis() + SKIPPABLE_MILLIS, begun);
@@ -135,28 +138,40 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
   private void await(MaterializedView before, Predicate<MaterializedView> done)
       throws SqlFailure, InterruptedException {
     long patience = db.timeoutMillis() > 0 ? db.timeoutMillis() : DEFAULT_PATIENCE_MILLIS;
-    long logged = -1; // the length of the view's transaction log at the previous poll
+    long previousLogLength = -1;
     Wait wait = Wait.every(db.clock(), POLL_MILLIS).atMost(patience);
     while (!wait.isOver()) {
       MaterializedView now = view.current(db);
       if (!now.isInvalid() && done.test(now)) {
         return;
-      } else if (now.isInvalid() && !before.isInvalid()) {
-        break; // the view has turned invalid
       }
-      long length = db.transactionCount(view.name());
+      if (now.isInvalid() && !before.isInvalid()) {
+        throw refreshFailed();
+      }
+      long logLength = db.transactionCount(view.name());
       db.requireApplied(view.name());
-      if (length != logged) {
+      if (logLength != previousLogLength) {
         wait.extend(); // the refresh is making progress, so the timeout starts again
       }
-      logged = length;
-      boolean begunButInvalid =
-          now.isInvalid() && !Objects.equals(now.lastStart(), before.lastStart());
-      wait.atMost(begunButInvalid ? FAILURE_MILLIS : patience); // changes this wait's limit
+      previousLogLength = logLength;
+      boolean begunButInvalid = now.isInvalid() && refreshBeganBetween(before, now);
+      wait.atMost(begunButInvalid ? INVALID_PATIENCE_MILLIS : patience);
       wait.pause();
     }
+    throw refreshFailed();
+  }
+
+  private static boolean refreshBeganBetween(MaterializedView before, MaterializedView now) {
+    return !Objects.equals(now.lastStart(), before.lastStart());
+  }
+
+  private static boolean refreshEndedBetween(MaterializedView before, MaterializedView now) {
+    return !Objects.equals(now.lastFinish(), before.lastFinish());
+  }
+
+  private static SfException refreshFailed() {
     // The caller puts the view's name before this text.
-    throw new SfException(
+    return new SfException(
         ErrorCode.TABLE_MISMATCH, "its refresh has failed or not begun; see materialized_views().");
   }
 }
