@@ -250,8 +250,10 @@ final class Leftovers {
   /** Whether nobody needs the rows of a leftover table. */
   private boolean isObsolete(String name, TimeRanges replaced)
       throws SqlFailure, InterruptedException {
-    // After a crash, a dropped column may show until the log is replayed.
-    boolean showsAllChanges = db.awaitApplied(name);
+    // A log that is not applied may hide rows, and the removal of a column.
+    if (!db.awaitApplied(name)) {
+      return false;
+    }
     TableDescription table = db.findAfterReplay(name).orElse(null);
     if (table == null) {
       return false;
@@ -261,10 +263,10 @@ final class Leftovers {
     if (wasNeverTheTarget) {
       return true;
     }
-    // A former target may hold rows of other writers, also in its log or in detached partitions.
+    // A former target may hold rows of other writers, also in detached partitions.
     boolean isReplacedOrEmpty =
         replaced.equals(TimeRanges.all()) || db.count(table, TimeRanges.all()) == 0;
-    return showsAllChanges && isReplacedOrEmpty && db.detached(name).isEmpty();
+    return isReplacedOrEmpty && db.detached(name).isEmpty();
   }
 
   private void dropKeptTables(StagingTables other) throws SqlFailure, InterruptedException {

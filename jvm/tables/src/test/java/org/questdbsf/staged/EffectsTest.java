@@ -65,6 +65,22 @@ class EffectsTest extends WithDays {
     assertRefused("keeps its rows: the server does not apply", () -> replaceThird("b"));
   }
 
+  /** The log may hold the removal of the hidden column, and then rows of other writers. */
+  @Test
+  void aLeftoverWhoseLogIsNotAppliedStays() throws Exception {
+    create("");
+    String leftover = StagingTables.fresh(table).staging();
+    sql(
+        "CREATE TABLE %s (ts TIMESTAMP, _staged_row LONG) TIMESTAMP(ts) PARTITION BY DAY WAL"
+            .formatted(leftover));
+    String stuck = "(SELECT name, true suspended, 2L sequencerTxn, 0L writerTxn FROM wal_tables())";
+    gateway.restate =
+        query -> query.contains(leftover) ? query.replace("wal_tables()", stuck) : query;
+    replaceThird("b");
+    assertEquals(1L, value("SELECT count() FROM tables() WHERE table_name = '" + leftover + "'"));
+    assertWarned(leftover);
+  }
+
   @Test
   void aRefusalAfterTheRemovalKeepsTheNewRows() {
     create("");
