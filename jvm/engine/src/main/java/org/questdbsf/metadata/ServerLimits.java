@@ -50,7 +50,8 @@ public final class ServerLimits {
     return sql.server().host(host).part(ServerLimits.class, ServerLimits::new);
   }
 
-  private static OptionalInt ask(SqlOverHttp sql, Endpoint host) throws InterruptedException {
+  /** As {@link #maxConnections}, without its cache and its short time limit. */
+  public static OptionalInt ask(SqlOverHttp sql, Endpoint host) throws InterruptedException {
     String query =
         "SELECT property_path, value FROM (SHOW PARAMETERS) WHERE property_path IN ('%s', '%s')";
     try {

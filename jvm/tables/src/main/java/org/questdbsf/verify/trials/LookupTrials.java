@@ -148,7 +148,7 @@ final class LookupTrials {
   }
 
   private static void limits(Sandbox box) throws SqlFailure, InterruptedException {
-    OptionalInt allowed = ServerLimits.maxConnections(box.sql(), box.host());
+    OptionalInt allowed = ServerLimits.ask(box.sql(), box.host());
     for (String name : List.of(ConnectionLimit.SETTING, ServerLimits.WRITERS)) {
       String value = setting(box, name).orElse("no such setting");
       Expect.that(value.matches("[0-9_]+"), "a number for " + name + " in SHOW PARAMETERS", value);
