@@ -3,7 +3,10 @@ package org.questdbsf.staged;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
-/** The error of a write that has failed before changing or creating the user's table. */
+/**
+ * An error which says that the user's table keeps its rows, or was not created. A caller that may
+ * already have removed rows must reword the error, using {@link #reason}.
+ */
 final class AbortedWrite extends SfException {
   private static final long serialVersionUID = 1L;
 

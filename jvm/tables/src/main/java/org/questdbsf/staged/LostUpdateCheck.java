@@ -58,8 +58,8 @@ final class LostUpdateCheck {
    * @param replaced the whole table, given ranges (Times), or the days that get new rows (Touched)
    * @param times the times that the job may read
    * @param cachedReads the reads that have run already, such as a cached DataFrame's. Each key is
-   *     the identity of the table that was read, and its value is that table's transaction count
-   *     at the read
+   *     the identity of the table that was read, and its value is that table's transaction count at
+   *     the read
    */
   void remember(Replaced replaced, TimeRanges times, Map<String, Long> cachedReads)
       throws SqlFailure, InterruptedException {

@@ -34,7 +34,7 @@ import org.slf4j.Logger;
  * <p>An instance serves one call of {@link #run}.
  */
 final class OverwriteCommit {
-  // All steps of a staged write share one logger.
+  // The commit is a step of StagedWrite, and logs under that name.
   private static final Logger LOG = EscapingLogger.of(StagedWrite.class);
 
   private final CommitContext context;

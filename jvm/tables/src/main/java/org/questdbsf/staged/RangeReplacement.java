@@ -236,8 +236,8 @@ final class RangeReplacement {
 
   /**
    * Runs before each try to drop the partitions, and throws if another writer has changed the
-   * watched times. Returns the deadline: the server's time until which the lock surely holds. The
-   * DROP statement tests that deadline, so a late drop has no effect, and is tried again.
+   * watched times. Returns the deadline: the server's time until which the lock surely holds. DROP
+   * PARTITION tests that deadline, so a late drop has no effect.
    */
   private long checkBeforeDrop(
       TimeRanges partitions, TimeRanges watched, boolean previousDropMissedDeadline)

@@ -249,9 +249,9 @@ public final class TableOverwrite {
   }
 
   /**
-   * Drops the old table. That table could still change between the last check and the rename,
-   * so the check is repeated. A table that has changed is returned, and not dropped. One that
-   * cannot be checked stays too, with a warning.
+   * Drops the old table. That table could still change between the last check and the rename, so
+   * the check is repeated. A table that has changed is returned, and not dropped. One that cannot
+   * be checked stays too, with a warning.
    */
   private Optional<Changed> dropUnlessChanged(String old) {
     try {

@@ -138,7 +138,7 @@ final class QueryDrops {
         unsentCommittedRows, hasUnsentAdoptedRows, destination.hasRunningTasks);
   }
 
-  /** Rows whose commit the driver never saw were left behind, so they are sent by adoption. */
+  /** Whether a slot is due to be sent, but holds no rows whose commit this driver saw. */
   private static boolean waitsForAdopter(WaitingSlot slot) {
     return slot.isUndelivered() && !slot.holdsCommittedRows();
   }

@@ -96,7 +96,7 @@ public record Visibility(
 
   /** Adds to the known slots those that only a ledger names. */
   static List<WaitingSlot> plusSlotsOnlyInLedger(List<WaitingSlot> known, List<SlotUse> unfound) {
-    // A place is a host and a slot's name.
+    // A place is a host and a slot's path.
     Set<String> knownPlaces = WaitingSlot.byPlace(known, WaitingSlot::isUndelivered).keySet();
     Stream<WaitingSlot> onlyInLedger =
         unfound.stream()
