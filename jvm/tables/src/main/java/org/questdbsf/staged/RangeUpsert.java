@@ -24,7 +24,7 @@ final class RangeUpsert {
   private final StagingSql db;
   private final TargetTable target;
   private final StagingTables temporaryTables;
-  private final LostUpdateCheck lostUpdateCheck;
+  private final LostUpdateCheck lostUpdateCheck; // knows which times the job has read
   private final Views views; // the target's materialized views
   private final CleanupPolicy cleanupPolicy;
   private final WriterWatch watch; // notices rows of other writers that the upsert overwrites
@@ -51,7 +51,8 @@ final class RangeUpsert {
   }
 
   /**
-   * Returns an upsert that would replace every old row, if there is one. Changes nothing.
+   * Returns an upsert that would replace every old row, if there is one. Otherwise the caller must
+   * remove the old rows. Changes nothing.
    *
    * @param generatedIds recognizes the generated ids; null if there are none
    */
@@ -127,6 +128,7 @@ final class RangeUpsert {
     } catch (SfException e) {
       throw failUpsert(e.code(), e.detail(), e);
     }
+    // The table has changed, so its views need the refresh even if the write now fails.
     views.refreshAfterChange(rebuildable);
     watch.failOrWarnOf(interference, lostUpdateCheck.within(times));
   }

@@ -19,6 +19,10 @@ import org.questdbsf.runtime.Wait;
  * drops partitions or upserts rows. QuestDB cannot make those two steps atomic. The <i>window</i>
  * is the part of the table's transaction log between them, and it can only be judged afterwards.
  *
+ * <pre>
+ * job's start ... check [ others' transactions, our statement ] window's end ... counts read again
+ * </pre>
+ *
  * <p>If the server setting {@code cairo.default.sequencer.part.txn.count} is above 0, the log
  * records the first and the last timestamp of each transaction's rows, which show whether it
  * touched the ranges.
@@ -124,7 +128,7 @@ public final class LogWindow {
       return Interference.HARMLESS;
     }
     Counts now = Counts.of(db, table);
-    List<Entry> countedEntries = readEntriesUpTo(now.minTransaction);
+    List<Entry> countedEntries = readWritesUpTo(now.minTransaction);
     // The log may have grown between the removal and the counts.
     List<Entry> window =
         countedEntries.stream().filter(entry -> entry.number <= windowEnd).toList();
@@ -134,7 +138,7 @@ public final class LogWindow {
     if (!db.logStillContains(table.name(), atCheck.maxTransaction)) {
       return byCountsAlone(others, now);
     }
-    if (window.size() <= 1) { // all but the removal came from no writer, as a rename does
+    if (window.size() <= 1) { // only the removal is a write; the rest were renames or the like
       return Interference.HARMLESS;
     }
     if (window.stream().anyMatch(entry -> entry.times != null)) {
@@ -188,7 +192,7 @@ public final class LogWindow {
       return Interference.HARMLESS;
     }
     Counts now = Counts.of(db, table);
-    List<Entry> countedEntries = readEntriesUpTo(now.minTransaction);
+    List<Entry> countedEntries = readWritesUpTo(now.minTransaction);
     boolean logIsWhole = db.logStillContains(table.name(), atCheck.maxTransaction);
     long possibleHits =
         countedEntries.stream()
@@ -274,7 +278,7 @@ public final class LogWindow {
       List<Entry> ofNewWriters, Set<Long> knownWriters, long windowEnd)
       throws SqlFailure, InterruptedException {
     for (Wait wait = Wait.every(db.clock(), 50).atMost(ID_CHANGE_MILLIS); ; wait.pause()) {
-      List<Entry> log = readEntriesUpTo(db.transactionCount(table.name()));
+      List<Entry> log = readWritesUpTo(db.transactionCount(table.name()));
       ofNewWriters.removeIf(
           entry -> continuesKnownWriter(entry.writer, knownWriters, log, windowEnd));
       if (ofNewWriters.size() <= 1 || wait.isOver()) {
@@ -312,7 +316,7 @@ public final class LogWindow {
   }
 
   /** Reads the transactions of writers, from the start of the window up to {@code last}. */
-  private List<Entry> readEntriesUpTo(long last) throws SqlFailure, InterruptedException {
+  private List<Entry> readWritesUpTo(long last) throws SqlFailure, InterruptedException {
     String query =
         "SELECT sequencerTxn, cast(walId AS long), cast(minTimestamp AS long),"
             + " cast(maxTimestamp AS long) FROM ";
