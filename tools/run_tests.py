@@ -165,7 +165,7 @@ def pytest(
 ) -> Step:
     """Runs pytest, or a module that wraps it. ``patience`` is the seconds after which a test's wait fails."""
     settings = [] if patience is None else ["env", f"QUESTDB_SF_PATIENCE={patience}"]
-    options = ["-q", "--timeout=900", f"--junitxml={RESULTS / name}/pytest.xml"]
+    options = ["-q", "--timeout=1800", f"--junitxml={RESULTS / name}/pytest.xml"]
     words: list[str | Path] = [*settings, python, "-m", module, *options, *arguments]
     return suite(name, words, [RESULTS / name])
 

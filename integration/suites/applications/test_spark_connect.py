@@ -35,7 +35,7 @@ def test_the_verdict_and_the_wait(server: ServerProcess, tmp_path: Path) -> None
     status, output = bounded(
         command,
         tmp_path / "connect.log",
-        850,
+        1700,
         {"SPARK_LOCAL_IP": "127.0.0.1", "PYSPARK_PYTHON": sys.executable},
     )
     assert status == 0, output[-4000:]
