@@ -40,9 +40,6 @@ import org.slf4j.Logger;
 final class Leftovers {
   private static final Logger LOG = EscapingLogger.of(Leftovers.class);
 
-  /** The tables have changed during a pass, or another write is finishing a dead write. */
-  private static final Optional<List<Claim>> REPEAT_PASS = Optional.empty();
-
   private final StagingSql db;
   private final StagingTables own;
 
@@ -76,8 +73,9 @@ final class Leftovers {
   }
 
   /**
-   * Looks once at each other write, and returns the live claims or {@link #REPEAT_PASS}. Blocks
-   * until each claim's holder shows a heartbeat or is found dead.
+   * Looks once at each other write, and returns the live claims. Blocks until each claim's holder
+   * shows a heartbeat or is found dead. An empty result asks for another pass: the tables have
+   * changed meanwhile, or another write is finishing a dead write.
    */
   private Optional<List<Claim>> recoveryPass() throws SqlFailure, InterruptedException {
     Set<String> tables = listOthersTables();
@@ -96,13 +94,13 @@ final class Leftovers {
       }
       if (heartbeats.waitAndSeeIfDead(other, currentClaimName)) {
         takeOver(other, currentClaimName);
-        return REPEAT_PASS;
+        return Optional.empty();
       }
       heartbeats.observe(other); // so that the next pass waits for a new beat
       String originalClaimName = other.claimTable();
       Optional<Claim> claim = Claim.load(db, originalClaimName, other.staging());
       if (claim.isEmpty()) { // released, not yet filled, or renamed by a takeover
-        return REPEAT_PASS;
+        return Optional.empty();
       }
       live.add(claim.get());
     }
