@@ -1,11 +1,11 @@
-"""The shipped job against one that is written by hand, each in a new process, until its rows are visible."""
+"""The example jobs against ones that are written by hand, each in a new process, until its rows are visible."""
 
 from __future__ import annotations
 
 import os
 import subprocess
 import sys
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from functools import partial
 from pathlib import Path
 
@@ -14,15 +14,13 @@ import numpy as np
 from integration.bench.rig import Rig
 from integration.bench.rounds import Comparison, Sample, check_rows, interleave, timed
 from tests.harness.server import REPOSITORY
+from tests.harness.waiting import eventually
 
 _FILES = 40
 _CITIES = 20
 _HEARTBEAT_EVERY = 1000
-_TABLES = ("rides", "ride_bars")
-_JOBS = {
-    "job": [REPOSITORY / "examples/whole_job.py", "--once"],
-    "by hand": [Path(__file__).with_name("job_by_hand.py")],
-}
+_EXAMPLES = REPOSITORY / "examples"
+_WAIT_SECONDS = 300
 
 
 def write_messages(directory: Path, rides: int) -> None:
@@ -43,36 +41,76 @@ def write_messages(directory: Path, rides: int) -> None:
                 )
 
 
-def whole(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
-    """Both jobs must store every ride, and the same bars."""
-    server, rides, files = rig.database, rig.effort.rows, rig.work / "messages"
-    write_messages(files, rides)
+def _run(rig: Rig, program: list[Path | str]) -> None:
     environment = os.environ | {"PYSPARK_PYTHON": sys.executable, "SPARK_LOCAL_IP": "127.0.0.1"}
     environment.pop("JDK_JAVA_OPTIONS", None)
-    bars = []
+    places = ["--files", "messages", "--addr", rig.database.addr, "--state", rig.unique("state")]
+    command = [sys.executable, *program, *places]
+    done = subprocess.run(
+        command, cwd=rig.work, env=environment, capture_output=True, text=True, check=False
+    )
+    if done.returncode:
+        raise RuntimeError(f"{program[0]} failed: {done.stderr}")
+
+
+def _compare(
+    rig: Rig, example: str, peer: str, wait: Callable[[], None], aggregates: str, drop: str
+) -> Comparison:
+    """Both jobs must store every ride, and give the query ``aggregates`` the same result.
+
+    ``wait`` returns when the aggregates are visible, and ``drop`` removes them.
+    """
+    server, rides, files = rig.database, rig.effort.rows, rig.work / "messages"
+    if not files.exists():
+        write_messages(files, rides)
+    results = []
 
     def run(program: list[Path | str]) -> None:
-        places = ["--files", files, "--addr", server.addr, "--state", rig.unique("state")]
-        command = [sys.executable, *program, *places]
-        done = subprocess.run(
-            command, cwd=rig.work, env=environment, capture_output=True, text=True, check=False
-        )
-        if done.returncode:
-            raise RuntimeError(f"{program[0]} failed: {done.stderr}")
-        for table in _TABLES:
-            server.await_applied(table, 300)
+        _run(rig, program)
+        server.await_applied("rides", _WAIT_SECONDS)
+        wait()
 
     def turn(name: str) -> Sample:
-        sample = timed(rides, partial(run, _JOBS[name]), cpu=lambda: 0)
+        sample = timed(rides, partial(run, jobs[name]), cpu=lambda: 0)
         check_rows(name, server.count("rides"), rides)
-        columns = "ts, city, open, high, low, close, rides"
-        bars.append(server.sql(f"SELECT {columns} FROM ride_bars ORDER BY ts, city"))
-        if bars[-1] != bars[0]:
-            raise ValueError(f"the bars of '{name}' differ from those of the first turn")
-        for table in _TABLES:
-            server.sql(f"DROP TABLE {table}")
+        results.append(server.sql(aggregates))
+        if results[-1] != results[0]:
+            raise ValueError(f"the aggregates of '{name}' differ from those of the first turn")
+        server.sql(drop)
+        server.sql("DROP TABLE rides")
         return sample
 
-    contenders = {name: partial(turn, name) for name in _JOBS}
-    samples = interleave(contenders, 0, rig.effort.rounds // 2)
-    return {"job_vs_by_hand": Comparison.of_rates(samples["job"], samples["by hand"])}
+    jobs = {"job": [_EXAMPLES / example, "--once"], "by hand": [Path(__file__).with_name(peer)]}
+    samples = interleave({name: partial(turn, name) for name in jobs}, 0, rig.effort.rounds // 2)
+    return Comparison.of_rates(samples["job"], samples["by hand"])
+
+
+def with_view(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
+    """The job of one stream. Rides with the same timestamp have no order, so open and close are not compared."""
+
+    def wait() -> None:
+        counted = partial(rig.database.sql, "SELECT sum(rides) FROM ride_minutes")
+        eventually(lambda: counted()[0][0] == rig.effort.rows, _WAIT_SECONDS)
+
+    found = _compare(
+        rig,
+        "first_job.py",
+        "view_job_by_hand.py",
+        wait,
+        'SELECT "at", city, high, low, rides FROM ride_minutes ORDER BY "at", city',
+        "DROP MATERIALIZED VIEW ride_minutes",
+    )
+    return {"view_job_vs_by_hand": found}
+
+
+def whole(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
+    """The job of two streams, which aggregates in Spark."""
+    found = _compare(
+        rig,
+        "whole_job.py",
+        "job_by_hand.py",
+        partial(rig.database.await_applied, "ride_bars", _WAIT_SECONDS),
+        "SELECT ts, city, open, high, low, close, rides FROM ride_bars ORDER BY ts, city",
+        "DROP TABLE ride_bars",
+    )
+    return {"job_vs_by_hand": found}

@@ -20,7 +20,7 @@ Results = Mapping[str, Comparison]
 
 _START, _END = "<!-- Written by `make bench ARGS=--write`. -->\n", "<!-- End of the figures. -->"
 _JAVA, _PYTHON = "QuestDB's Java client", "QuestDB's Python client"
-_BY_HAND = f"a job written by hand with `from_json` and {_PYTHON}"
+_BY_HAND = f"a job written by hand with `from_json`, {_PYTHON} and the same view"
 _TASKS = {
     "A batch write, until its rows are visible": {
         "database_vs_java": f"{_JAVA} in Spark",
@@ -38,7 +38,10 @@ _TASKS = {
     "A stream from 32 tasks, until its rows are visible": {
         "kafka_shape_vs_java": f"{_JAVA} in Spark"
     },
-    "The example job, from startup until its rows are visible": {
+    "The example job, from startup until its view is current": {
+        "view_job_vs_by_hand": "a job written by hand"
+    },
+    "A job that aggregates in Spark, from startup": {
         "job_vs_by_hand": "a job written by hand"
     },
     "A stream with `exactly_once`": {"once_vs_keys": "a stream with keys of its own"},
@@ -188,7 +191,7 @@ def _compared(row: Row, rival: str) -> str:
 
 
 def headlines(rows: Mapping[str, Row]) -> str:
-    """Returns what the README repeats: the whole job, and a write and a scan against their closest rivals."""
+    """Returns what the README repeats: the example job, and a write and a scan against their closest rivals."""
     lines = []
     for what, rivals in _HEADLINES.items():
         key = min((key for key in rivals if key in rows), key=partial(_gain, rows))
@@ -197,10 +200,10 @@ def headlines(rows: Mapping[str, Row]) -> str:
             f"- {what} {rate:.1f} million rows/s. That is {_compared(rows[key], rivals[key])}, "
             "the closest alternative measured."
         )
-    job = rows["job_vs_by_hand"]
+    job = rows["view_job_vs_by_hand"]
     lines.append(
-        f"- [The example job](docs/job.md) stores {job.ours.split()[0]} JSON messages/s with their aggregates, "
-        f"including Spark's startup. That is {_compared(job, _BY_HAND)}, "
+        f"- [The example job](docs/job.md) stores {job.ours.split()[0]} JSON messages/s, "
+        f"timed from Spark's startup until its materialized view is current. That is {_compared(job, _BY_HAND)}, "
         "which has no dead-letter queue and no exactly-once guarantee."
     )
     return "\n".join(lines)

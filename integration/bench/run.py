@@ -68,6 +68,7 @@ CASES: dict[Case, tuple[str, ...]] = {
     reads.read: ("read_vs_jdbc", "read_vs_released", "read_day_bytes"),
     reads.pushdown: ("group_vs_query", "join_bytes"),
     shapes.database: shapes.DATABASE_KEYS,
+    job.with_view: ("view_job_vs_by_hand",),
     job.whole: ("job_vs_by_hand",),
 }
 """The cases in the order in which they run, and the keys that each measures."""
