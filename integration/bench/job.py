@@ -90,7 +90,7 @@ def with_view(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
 
     def wait() -> None:
         counted = partial(rig.database.sql, "SELECT sum(rides) FROM ride_minutes")
-        eventually(lambda: counted()[0][0] == rig.effort.rows, _WAIT_SECONDS)
+        eventually("a current view", lambda: counted()[0][0] == rig.effort.rows, _WAIT_SECONDS)
 
     found = _compare(
         rig,
