@@ -1,0 +1,81 @@
+"""Stores each JSON message once in `rides`, and keeps one-minute aggregates in a materialized view.
+
+A message looks like {"at": "2026-01-01T08:00:00+01:00", "city": "Lyon", "fare": 12.5}.
+`questdb-sf manual job` explains this job.
+"""
+
+import argparse
+import os
+import time
+
+from pyspark.sql import SparkSession
+from pyspark.sql.functions import expr
+
+from questdb_sf.spark import await_visible, check_files, configure, execute, plan
+
+parser = argparse.ArgumentParser(description=__doc__)
+source = parser.add_mutually_exclusive_group(required=True)
+source.add_argument("--brokers", help="Kafka's address, such as localhost:9092")
+source.add_argument("--files", help="a directory of files with one message in each line")
+parser.add_argument("--topic", default="rides")
+parser.add_argument("--addr", default=os.environ.get("QUESTDB_ADDR", "localhost:9000"))
+parser.add_argument("--state", required=True, help="a directory for checkpoints and dead letters")
+parser.add_argument("--once", action="store_true", help="stop after the messages that are there")
+parser.add_argument("options", nargs="*", metavar="KEY=VALUE", help="options of the connector")
+args = parser.parse_args()
+
+schema = "at TIMESTAMP NOT NULL, city STRING, fare DOUBLE"
+views = {  # An existing view keeps its query, so give a changed query a new name.
+    "ride_minutes": """SELECT at, city, first_not_null(fare) AS open, max(fare) AS high,
+        min(fare) AS low, last_not_null(fare) AS close, count() AS rides FROM rides SAMPLE BY 1m""",
+}
+options = {"addr": args.addr, "table": "rides", "create_table": "on", "timestamp": "at"}
+options |= {"json_column": "value", "json_schema": schema, "symbols": "city"}
+options |= {"on_row_error": "dead_letter", "dead_letter_dir": f"{args.state}/letters"}
+checkpoint = f"{args.state}/checkpoints/rides"
+
+spark = configure(SparkSession.builder).getOrCreate()
+spark.conf.set("spark.sql.shuffle.partitions", spark.sparkContext.defaultParallelism)
+if args.brokers:  # By default, Spark also reads the messages of aborted transactions.
+    kafka = {"kafka.bootstrap.servers": args.brokers, "kafka.isolation.level": "read_committed"}
+    reader = spark.readStream.format("kafka").options(subscribe=args.topic, **kafka)
+    reader = reader.options(startingOffsets="earliest", maxOffsetsPerTrigger=1_000_000)
+    messages = reader.load().select("value", "topic", "partition", "offset")
+    options |= {"dedup_keys": "topic,partition,offset", "symbols": "city,topic"}
+else:  # By default, Spark skips a file that is a week older than the newest.
+    messages = spark.readStream.options(maxFilesPerTrigger=10, maxFileAge="36500d").text(args.files)
+    options |= {"exactly_once": "on"}  # a line has no key, so the connector gives each row an ID
+options |= dict(option.split("=", 1) for option in args.options)
+
+# Skip only a lone, well-formed heartbeat. The search comes first because it is faster than parsing.
+messages = messages.where("""NOT ((contains(string(value), 'heartbeat') OR contains(string(value), chr(92)))
+    AND get_json_object(string(value), '$.type') <=> 'heartbeat'
+    AND json_array_length('[' || string(value) || ']') <=> 1)""")
+# A view's refresh would scan every day up to a year such as 9999, so make that message invalid.
+far = r"""string(value) RLIKE r'"at"\s*:\s*"(2[1-9]|[3-9]\d)\d\d-'"""
+messages = messages.withColumn("value", expr(f"if({far}, binary('after 2099: ') || value, value)"))
+
+if create := plan(messages, options).create:  # a view needs its table, even before the first row
+    execute(spark, create, options)
+for name, select in views.items():
+    execute(spark, f"CREATE MATERIALIZED VIEW IF NOT EXISTS {name} AS ({select})", options)
+
+writer = messages.writeStream.format("questdb-sf").queryName("rides").options(**options)
+writer = writer.trigger(availableNow=True) if args.once else writer
+query = writer.start(checkpointLocation=checkpoint)
+while not query.awaitTermination(60):
+    if args.files:
+        check_files(spark, args.files, checkpoint)  # fails if Spark has skipped a file
+
+await_visible(query)  # the table first, and then each view
+for name in views:
+    status = f"SELECT * FROM materialized_views() WHERE view_name = '{name}'"
+    deadline = time.monotonic() + 300
+    view = None
+    while not view or view.refresh_base_table_txn < view.base_table_txn:
+        view = execute(spark, status, options).first()
+        if (view and view.view_status == "invalid") or time.monotonic() > deadline:
+            raise SystemExit(f"The view {name} is not current: {view}")
+        time.sleep(0.05)
+if args.files:
+    check_files(spark, args.files, checkpoint)
