@@ -63,19 +63,27 @@ for name, select in views.items():
 writer = messages.writeStream.format("questdb-sf").queryName("rides").options(**options)
 writer = writer.trigger(availableNow=True) if args.once else writer
 query = writer.start(checkpointLocation=checkpoint)
-while not query.awaitTermination(60):
+ended = False
+while not ended:
+    ended = query.awaitTermination(60)
     if args.files:
         check_files(spark, args.files, checkpoint)  # fails if Spark has skipped a file
 
-await_visible(query)  # the table first, and then each view
+
+def await_view(name):
+    """Waits about five minutes for a view to include the transactions that its table has now."""
+    status, needed = f"SELECT * FROM materialized_views() WHERE view_name = '{name}'", float("inf")
+    for _ in range(3000):
+        for view in execute(spark, status, options).collect():
+            if view.view_status == "invalid":
+                raise SystemExit(f"The view {name} is invalid: {view.invalidation_reason}")
+            needed = min(needed, view.base_table_txn)
+            if view.refresh_base_table_txn >= needed:
+                return
+        time.sleep(0.1)
+    raise SystemExit(f"The view {name} has not caught up with its table. Check it with: {status}")
+
+
+await_visible(query)
 for name in views:
-    status = f"SELECT * FROM materialized_views() WHERE view_name = '{name}'"
-    deadline = time.monotonic() + 300
-    view = None
-    while not view or view.refresh_base_table_txn < view.base_table_txn:
-        view = execute(spark, status, options).first()
-        if (view and view.view_status == "invalid") or time.monotonic() > deadline:
-            raise SystemExit(f"The view {name} is not current: {view}")
-        time.sleep(0.05)
-if args.files:
-    check_files(spark, args.files, checkpoint)
+    await_view(name)

@@ -13,7 +13,7 @@ import pytest
 from tests.harness.pages import block
 from tests.harness.server import REPOSITORY, ServerProcess
 
-PAGE = REPOSITORY / "docs/job.md"
+PAGE = REPOSITORY / "docs/aggregating.md"
 
 
 def ride(second: int, fare: float, **more: Any) -> str:

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import contextlib
 import json
+import random
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
@@ -22,6 +23,7 @@ Ride = tuple[int, str | None, float | None]
 
 _FIRST_SECOND = 1_774_745_700
 """Five minutes before the clocks of Europe go forward."""
+_WEEK_MICROS = 7 * 86_400 * 10**6
 _CITIES = ("Lyon", "São Paulo", "東京", "O'Fallon", 'a "b",\n😀', "\ufffd %s \\ud83d", None)
 _ZONES = [timezone(timedelta(minutes=minutes)) for minutes in (0, 345, -210)]
 
@@ -82,10 +84,24 @@ def _malformed(number: int, whole: bytes) -> bytes | None:
     return kinds[number % len(kinds)]
 
 
-class Topic:
-    """Produces messages. ``rides`` and ``malformed`` say what must become of them."""
+def in_order(number: int) -> int:
+    """Gives each message a timestamp three milliseconds after the previous one."""
+    return number * 3_001
 
-    def __init__(self) -> None:
+
+def across_a_week(number: int) -> int:
+    """Gives each message a random timestamp within a week, the same in every run."""
+    return random.Random(number).randrange(_WEEK_MICROS)
+
+
+class Topic:
+    """Produces messages. ``rides`` and ``malformed`` say what must become of them.
+
+    :param timing: takes a message's number, and returns its microseconds after the earliest timestamp
+    """
+
+    def __init__(self, timing: Callable[[int], int] = in_order) -> None:
+        self._timing = timing
         self.rides: dict[Place, Ride] = {}
         self.malformed: dict[Place, bytes | None] = {}
         self._problems: list[str] = []
@@ -102,7 +118,7 @@ class Topic:
         """Produces messages, of which one in 101 is malformed, and waits for the broker."""
         for number in range(self.size, self.size + count):
             offset, partition = divmod(number, PARTITIONS)
-            micros = _FIRST_SECOND * 10**6 + number * 3_001
+            micros = _FIRST_SECOND * 10**6 + self._timing(number)
             at = datetime.fromtimestamp(0, _ZONES[number % 3]) + timedelta(microseconds=micros)
             city, fare = _CITIES[number % len(_CITIES)], number / 7 if number % 11 else None
             ride = {"at": at.isoformat() if number % 5 else micros, "city": city, "fare": fare}

@@ -11,6 +11,7 @@ from pathlib import Path
 
 from integration.proofs.clusters import kubernetes, machine, software
 from integration.proofs.clusters.cloud import Cloud
+from integration.proofs.clusters.first_job import FirstJob
 from integration.proofs.clusters.messages import Mismatches
 from integration.proofs.clusters.scenarios import Kafka, Kubernetes, Platform, Yarn
 from integration.proofs.clusters.whole_job import WholeJob
@@ -20,6 +21,7 @@ from tests.harness.reports import say
 
 PLATFORMS: dict[str, type[Platform]] = {
     "kafka": Kafka,
+    "view": FirstJob,
     "job": WholeJob,
     "yarn": Yarn,
     "kubernetes": Kubernetes,

@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable, Iterator, Mapping
 
 from integration.proofs.clusters import messages, software
-from integration.proofs.clusters.kafka import Topic, start_broker
+from integration.proofs.clusters.kafka import Topic, in_order, start_broker
 from integration.proofs.clusters.machine import QUICK_JVM, Machine, unread_bytes
 from tests.harness.pages import ANY_BLOCK
 from tests.harness.server import REPOSITORY
@@ -38,10 +38,16 @@ class Stream:
     """Starts the broker and QuestDB, submits the job, and judges what it has written.
 
     :param files: reads a folder below the job's ``--state``
+    :param timing: see :class:`Topic`
     """
 
     def __init__(
-        self, machine: Machine, files: Callable[[str], Mapping[str, bytes]], *, password: bool
+        self,
+        machine: Machine,
+        files: Callable[[str], Mapping[str, bytes]],
+        *,
+        password: bool,
+        timing: Callable[[int], int] = in_order,
     ) -> None:
         self.machine = machine
         self.variables = {
@@ -56,6 +62,7 @@ class Stream:
         self._job: subprocess.Popen[bytes] | None = None
         for name, target in {
             "examples": REPOSITORY / "examples",
+            "first_job.py": REPOSITORY / "examples/first_job.py",
             "from_kafka.py": REPOSITORY / "examples/from_kafka.py",
             "whole_job.py": REPOSITORY / "examples/whole_job.py",
             "build": REPOSITORY / "build",
@@ -66,7 +73,7 @@ class Stream:
         credentials = ("--user", "writer", "--password", PASSWORD) if password else ()
         self.server = new_server(machine.work / "questdb", *credentials, port=PORT).start()
         start_broker(machine)
-        self.topic = Topic()
+        self.topic = Topic(timing)
         self.topic.send(2000)
 
     def configure_spark(self, settings: Mapping[str, object]) -> None:

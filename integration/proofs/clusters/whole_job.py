@@ -6,17 +6,12 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable
 from typing import Any
 
-from integration.proofs.clusters import software
-from integration.proofs.clusters.hadoop import local_files
-from integration.proofs.clusters.kafka import Ride
+from integration.proofs.clusters.kafka import Ride, in_order
 from integration.proofs.clusters.machine import Machine
 from integration.proofs.clusters.messages import Mismatches
-from integration.proofs.clusters.scenarios import Platform
-from integration.proofs.clusters.stream import Stream, command
-from tests.harness.waiting import eventually
+from integration.proofs.clusters.two_executors import TwoExecutors
 
 _MINUTE_MICROS = 60_000_000
-_EXECUTOR = "CoarseGrainedExecutorBackend"
 
 
 def bars_of(rides: Iterable[Ride]) -> list[tuple[Any, ...]]:
@@ -28,30 +23,14 @@ def bars_of(rides: Iterable[Ride]) -> list[tuple[Any, ...]]:
     return [(*key, f[0], max(f), min(f), f[-1], len(f)) for key, f in groups.items()]
 
 
-class WholeJob(Platform):
-    """A cluster that the driver starts, with each executor in a process of its own."""
+class WholeJob(TwoExecutors):
+    """The job that aggregates in Spark."""
 
     scenarios = ("kills",)
 
     def __init__(self, machine: Machine) -> None:
-        super().__init__(machine)
-        state = machine.work / "from-kafka"
-        self.stream = Stream(machine, lambda part: local_files(state / part), password=False)
+        super().__init__(machine, "aggregating.md", in_order)
         self.stream.checkpoints = ("checkpoints/rides", "checkpoints/ride_bars")
-        # The workers keep their files in Spark's home, so the run gets a home of its own.
-        home = machine.folder("spark-home")
-        for part in ("bin", "jars", "python"):
-            (home / part).symlink_to(software.SPARK_HOME / part)
-        self.stream.variables["SPARK_HOME"] = str(home)
-        cluster = {"spark.master": "local-cluster[2,1,1024]", "spark.executor.instances": 2}
-        self.stream.configure_spark(cluster | self.stream.repository())
-        self._command = command("job.md", "spark-submit")
-
-    def _kill(self) -> None:
-        if (count := len(self.machine.processes(_EXECUTOR))) != 2:
-            raise AssertionError(f"the job has {count} executors")
-        self.machine.kill("org.apache.spark.deploy.SparkSubmit")
-        eventually("the executors end", lambda: not self.machine.processes(_EXECUTOR))
 
     def kills(self) -> None:
         """QuestDB and then the driver are killed under both streams."""

@@ -74,7 +74,8 @@ def test_every_block_is_run() -> None:
         "README.md": 2,
         "docs/installation.md": 3,  # of sbt's block, only the coordinates are checked
         "docs/catalog.md": 1,
-        "docs/job.md": 4,  # test_examples.py, test_sources.py and `make clusters`
+        "docs/job.md": 4,  # test_first_job.py and `make clusters`
+        "docs/aggregating.md": 4,  # test_examples.py, test_sources.py and `make clusters`
         "docs/testing.md": 2,
         "docs/kafka.md": 5,  # `make clusters` runs the commands of these pages.
         "docs/cloud.md": 3,

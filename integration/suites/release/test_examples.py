@@ -20,6 +20,7 @@ REPO = Path(__file__).resolve().parents[3]
 EXAMPLES = REPO / "examples"
 PAGE = EXAMPLES / "README.md"
 NOT_HERE = {
+    "first_job.py",
     "from_delta.py",
     "from_kafka.py",
     "README.md",
@@ -29,7 +30,8 @@ NOT_HERE = {
     "stream.scala",
     "Batch.java",
 }
-"""Files that cannot run as plain scripts. See below, ``test_notebook``, ``test_delta`` and ``make clusters``."""
+"""Files that cannot run as plain scripts. See below, ``test_first_job``, ``test_notebook``, ``test_delta``
+and ``make clusters``."""
 
 
 @pytest.fixture(autouse=True)
@@ -172,7 +174,7 @@ def test_dead_letters_are_replayed(
 def test_the_whole_job_repeats_a_batch_and_continues(spark, server, monkeypatch, tmp_path):
     places = {name: tmp_path / name for name in ("incoming", "from-files")}
     incoming, state = places.values()
-    words = [*block(REPO / "docs/job.md", "--files").split()[1:], "partition_by=MONTH"]
+    words = [*block(REPO / "docs/aggregating.md", "--files").split()[1:], "partition_by=MONTH"]
     monkeypatch.setattr(sys, "argv", [str(places.get(word, word)) for word in words])
     incoming.mkdir()
     start, future = 1_767_225_600, 9_000_000_000
