@@ -131,6 +131,12 @@ def check(server: str, *tables: str, features: bool = False) -> dict[str, Any]:
     return _ask(str(jar.jar_path()), "org.questdbsf.command.CheckCommand", arguments, server)
 
 
+def sql(server: str, statement: str) -> dict[str, Any]:
+    """Runs a statement through ``org.questdbsf.statement.SqlCommand``, which describes the report."""
+    command = _main_class("org.questdbsf.statement.SqlCommand")
+    return _report(_run(command, server, lines=[json.dumps(statement)]))
+
+
 def _ask(classes: str, program: str, arguments: Sequence[str], server: str) -> dict[str, Any]:
     """Runs a program whose arguments are the user's text, which a command line of Windows would change."""
     options = [_FAST_START, "-cp", classes]

@@ -42,17 +42,17 @@ def aligner(
     widths: dict[int, int] = {}
     for row in rows:
         for index, cell in enumerate(row):
-            widths[index] = max(widths.get(index, 0), _width(shown.message(str(cell))))
+            widths[index] = max(widths.get(index, 0), width(shown.message(str(cell))))
 
     def padded(index: int, cell: object) -> str:
         text = shown.message(str(cell))
-        blanks = " " * (widths[index] - _width(text))
+        blanks = " " * (widths[index] - width(text))
         return blanks + text if numbers and index else text + blanks
 
     return lambda row: "  ".join(map(padded, range(len(row)), row)).rstrip()
 
 
-def _width(text: str) -> int:
+def width(text: str) -> int:
     """The columns that a terminal gives a text: two for a wide character, and none for a combining mark."""
     spacing = (c for c in text if unicodedata.category(c) not in ("Mn", "Me"))
     return sum(2 if unicodedata.east_asian_width(c) in ("W", "F") else 1 for c in spacing)

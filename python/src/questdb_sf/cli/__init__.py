@@ -20,7 +20,7 @@ import questdb_sf
 from questdb_sf import errors, frames, slot_commands
 from questdb_sf._text import shown
 from questdb_sf._text.output import say
-from questdb_sf.cli import _letters, _manual, _server, _slots, _trial, _verify
+from questdb_sf.cli import _letters, _manual, _server, _slots, _sql, _trial, _verify
 
 _Command = Callable[[argparse.Namespace], int]
 _Topics = Any  # argparse names no public type for it
@@ -120,7 +120,7 @@ def _parser() -> argparse.ArgumentParser:
     )
     topics = parser.add_subparsers(
         required=True,
-        metavar="demo|server|manual|check|verify|doctor|slots|dlq|frame",
+        metavar="demo|server|manual|check|verify|sql|doctor|slots|dlq|frame",
         parser_class=_Parser,
     )
     _add_first_steps(topics)
@@ -160,6 +160,15 @@ def _parser() -> argparse.ArgumentParser:
         default=[],
         help="try only these features and the two basic ones, for example keys,audit",
     )
+    sql = _command(
+        topics,
+        "sql",
+        _sql.run,
+        "run one statement of QuestDB's SQL",
+        _SERVER,
+        "questdb-sf sql localhost:9000 'ALTER TABLE trips RESUME WAL'",
+    )
+    sql.add_argument("statement", nargs="?", help="the statement; by default, standard input")
     doctor = _command(
         topics,
         "doctor",

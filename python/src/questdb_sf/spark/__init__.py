@@ -31,6 +31,7 @@ from questdb_sf.spark._parse import parse_messages
 from questdb_sf.spark._plan import PlannedColumn, WritePlan, plan
 from questdb_sf.spark._repair import Repair
 from questdb_sf.spark._session import FORMAT, PLUGIN, configure, jar_path
+from questdb_sf.spark._sql import execute
 
 __all__ = [
     "FORMAT",
@@ -50,6 +51,7 @@ __all__ = [
     "check_files",
     "configure",
     "counters",
+    "execute",
     "failure",
     "history",
     "jar_path",

@@ -211,6 +211,11 @@ public abstract class HttpExchange<T, E extends Exception>
     return timedOut;
   }
 
+  /** Whether TLS still holds the request back, because its handshake has not succeeded. */
+  protected final boolean isUnsent() {
+    return settings.tls() && !secured;
+  }
+
   /** Whether the connection can be reused after this response. */
   protected final boolean keepsAlive() {
     return head != null && HttpUtil.isKeepAlive(head);

@@ -38,7 +38,7 @@ class ModulesTest {
 
   private static final String ENGINE_FOR_TABLES = COMMON + "net.query";
   private static final String TABLES_FOR_SPARK =
-      "audit read staged staged.server.RowFilter staged.server.TimeRanges";
+      "audit read statement staged staged.server.RowFilter staged.server.TimeRanges";
 
   private static final JavaClasses ENGINE = ProductClasses.ofModules(Sender.class);
   private static final JavaClasses TABLES = ProductClasses.ofModules(ReadPlan.class);

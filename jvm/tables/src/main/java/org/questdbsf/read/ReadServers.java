@@ -59,7 +59,7 @@ public record ReadServers(SenderConfig config, List<Endpoint> hosts, SqlOverHttp
   }
 
   /** How long a server may send nothing before its connection counts as lost. */
-  long silenceMillis() {
+  public long silenceMillis() {
     return config.isSet(ConnectKey.ACK_TIMEOUT_MILLIS) ? config.ackTimeoutMillis() : SILENCE_MILLIS;
   }
 }

@@ -22,12 +22,13 @@ import org.questdbsf.runtime.EngineContext;
 
 /** Runs statements on {@code /read/v1}, and reports their failures as {@code /exec} would. */
 final class QwpStatement {
-  private static final long NO_CREDIT_LIMIT = 0;
+  static final long NO_CREDIT_LIMIT = 0;
+  private static final int STATUS_BAD_SQL = 0x05;
   private static final int STATUS_NOT_ALLOWED = 0x08;
   private static final int CLOSE_TOO_BIG = 1009;
 
   /** The number is a position in the statement, or an error code of the server's system. */
-  private static final Pattern NUMBERED = Pattern.compile("\\[-?\\d+] ");
+  private static final Pattern NUMBERED = Pattern.compile("\\[(-?\\d+)] ");
 
   /** A result with its types as they were on the wire. */
   record Answer(ResultSchema schema, List<List<Object>> rows) {}
@@ -52,7 +53,11 @@ final class QwpStatement {
    */
   Answer run(String sql) throws SqlFailure, InterruptedException {
     byte[] request = QueryMessages.request(sql, NO_CREDIT_LIMIT);
-    QueryConnection connection = open();
+    return run(request, open());
+  }
+
+  /** Sends a request on a connection from {@link #open}, and closes that. */
+  Answer run(byte[] request, QueryConnection connection) throws SqlFailure, InterruptedException {
     try {
       connection.send(request);
       Answer answer = receive(connection);
@@ -70,14 +75,16 @@ final class QwpStatement {
       throw new SqlFailure(0, "cannot run SQL on " + endpoint + ": " + e.getMessage(), e);
     } catch (SfException e) {
       connection.abort();
-      throw unreadable(connection.clean(e.getMessage()));
+      SqlFailure failure = unreadable(connection.clean(e.getMessage()));
+      failure.undecoded = e.code() == ErrorCode.QUERY_FAILED || e.code() == ErrorCode.TABLE_MISMATCH;
+      throw failure;
     } catch (SqlFailure | InterruptedException e) {
       connection.abort();
       throw e;
     }
   }
 
-  private QueryConnection open() throws SqlFailure, InterruptedException {
+  QueryConnection open() throws SqlFailure, InterruptedException {
     try {
       return new SqlOverHttp(settings, context)
           .upgrade(
@@ -127,7 +134,9 @@ final class QwpStatement {
         return new Answer(schema, List.copyOf(rows));
       }
     }
-    throw unreadable("it is larger than " + SqlExchange.MAX_BODY_BYTES + " bytes");
+    SqlFailure failure = unreadable("it is larger than " + SqlExchange.MAX_BODY_BYTES + " bytes");
+    failure.tooLarge = true;
+    throw failure;
   }
 
   private byte[] next(QueryConnection connection, long start)
@@ -146,13 +155,17 @@ final class QwpStatement {
 
   private SqlFailure refused(ResultDecoder decoder, QueryConnection connection) {
     Matcher number = NUMBERED.matcher(decoder.error());
-    String raw = decoder.error().substring(number.lookingAt() ? number.end() : 0);
+    boolean numbered = number.lookingAt();
+    String raw = decoder.error().substring(numbered ? number.end() : 0);
     String clean = connection.clean(raw);
     String message = endpoint + " refused the SQL: " + clean;
     if (decoder.status() == STATUS_NOT_ALLOWED) {
       return new SqlFailure(Source.NO_SQL, 403, message, raw, clean);
     }
     SqlFailure failure = new SqlFailure(Source.QUESTDB, 400, message, raw, clean);
+    if (numbered && decoder.status() == STATUS_BAD_SQL && number.group(1).length() < 10) {
+      failure.position = Integer.parseInt(number.group(1));
+    }
     return failure.finalIf(!failure.isTurnedAway());
   }
 

@@ -106,6 +106,7 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
     String message = "cannot run SQL on " + endpoint + ": " + PortProbe.withHint(endpoint, what);
     SqlFailure failure = new SqlFailure(0, message, cause);
     failure.hungUp = !timedOut();
+    failure.unsent = isUnsent();
     return failure.finalIf(request.costly() && timedOut());
   }
 
@@ -218,6 +219,7 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
     int status = response.status().code();
     SqlFailure failure = new SqlFailure(source(response, own), status, message, raw, clean);
     failure.afterSuccess = hasServed();
+    failure.position = own ? position : -1;
     return failure.finalIf(own && !failure.isTurnedAway() && (request.costly() || status == 500));
   }
 

@@ -83,6 +83,10 @@ public final class SqlFailure extends Exception implements CauseKind.Carrier {
   boolean ofLookup;
   boolean afterSuccess; // the same path has served this login before
   boolean hungUp; // the connection ended before any response
+  boolean unsent; // the TLS handshake failed, so the server has not seen the request
+  boolean tooLarge; // a result over QWP
+  boolean undecoded; // a result over QWP has a type that QwpValues lacks
+  int position = -1;
 
   /** Creates a failure without an error text from the server. */
   SqlFailure(int httpStatus, String message, Throwable cause) {
@@ -133,6 +137,16 @@ public final class SqlFailure extends Exception implements CauseKind.Carrier {
     return source == Source.TRANSPORT
         && httpStatus / 100 != 4
         && !(getCause() instanceof ConnectFailure);
+  }
+
+  /** Whether the error is QuestDB's own, as opposed to that of a gateway or the network. */
+  public boolean isOfServer() {
+    return source == Source.QUESTDB || position >= 0;
+  }
+
+  /** The index of the character at which the server rejected the statement; -1 if unknown. */
+  public int position() {
+    return position;
   }
 
   /** Whether a proxy, or a server that hangs up, may have refused a request for its length. */

@@ -33,10 +33,10 @@ public final class SqlOverHttp {
   private static final Pattern REPEATABLE = Pattern.compile("(?i)\\W*(select|show|explain)\\b");
 
   /** By default a server has 63 KiB for a request's head, and keeps the statement there twice. */
-  private static final int MAX_URL_BYTES = 30 << 10;
+  static final int MAX_URL_BYTES = 30 << 10;
 
   /** Any proxy takes a URL of this length, so it refuses such a request for its other headers. */
-  private static final int SHORT_URL_BYTES = 2 << 10;
+  static final int SHORT_URL_BYTES = 2 << 10;
 
   /** Statements that belong together. */
   public interface Statements<T> {

@@ -141,7 +141,7 @@ final class SqlOverQwp {
     };
   }
 
-  private static String name(QwpType type) {
+  static String name(QwpType type) {
     return switch (type) {
       case TIMESTAMP_NANOS -> "TIMESTAMP_NS";
       case IPV4 -> "IPv4";

@@ -6,6 +6,8 @@
  * <p>{@code SqlOverQwp} answers the statements that are too long for a URL. {@code QwpStatement}
  * runs one, and {@code QwpValues} converts its rows.
  *
+ * <p>{@link org.questdbsf.net.sql.SqlOnce} sends a user's statement, and never repeats it.
+ *
  * <p>May depend on: {@code error}, {@code qwp}, {@code qwp.result}, {@code net}, {@code net.query},
  * {@code runtime}.
  */

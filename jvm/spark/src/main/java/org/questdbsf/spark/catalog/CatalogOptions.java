@@ -152,6 +152,11 @@ public final class CatalogOptions {
     return merged(own, table, ofRead);
   }
 
+  /** A mutable copy of the catalog's own options, by lower-case name. */
+  public Map<String, String> forStatement() {
+    return new TreeMap<>(own);
+  }
+
   /** The options that define a new table. */
   SfOptions forNew(String table, Map<String, String> ofStatement) {
     return SfOptions.of(forFormat(table, ofStatement));

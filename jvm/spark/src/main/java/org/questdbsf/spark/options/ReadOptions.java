@@ -108,6 +108,11 @@ public final class ReadOptions {
     return options;
   }
 
+  /** Parses the options of an SQL statement, which needs neither a table nor a query. */
+  public static ReadOptions ofStatement(Map<String, String> given) {
+    return new ReadOptions(given);
+  }
+
   /** The servers, TLS, credentials and time-outs among the options of a read or a write. */
   public static SenderConfig connectionOf(SfOptions options) {
     Map<ConnectKey, Setting> keys = options.connectKeys();

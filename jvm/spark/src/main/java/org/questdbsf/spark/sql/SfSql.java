@@ -1,0 +1,41 @@
+package org.questdbsf.spark.sql;
+
+import java.util.Map;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.SparkSession;
+import org.questdbsf.Stable;
+import org.questdbsf.error.SfException;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.spark.options.ReadOptions;
+import org.questdbsf.spark.read.ReadColumn;
+import org.questdbsf.statement.StatementResult;
+import org.questdbsf.statement.StatementRun;
+
+/** Runs QuestDB's own SQL with the connector's connection settings. Use it on the driver. */
+@Stable
+public final class SfSql {
+  private SfSql() {}
+
+  /** As {@link #execute(SparkSession, String, Map)}, with the session's catalog as the server. */
+  public static Dataset<Row> execute(SparkSession spark, String sql) {
+    return execute(spark, sql, Map.of());
+  }
+
+  /**
+   * Runs one statement now, and never sends it twice. If it changes a WAL table, this waits until
+   * the table shows the change.
+   *
+   * @param options those of a read or a write. Without an address, the settings of the session's
+   *     QuestDB catalog or {@code QDB_CLIENT_CONF} apply
+   * @return a local DataFrame of at most 100,000 rows, which is empty if there is no result
+   * @throws SfException QUERY_FAILED or TABLE_MISSING with the position of the server's error;
+   *     OUTCOME_UNKNOWN if the response is lost; TABLE_SUSPENDED if the change was accepted but is
+   *     not applied; LIMIT_EXCEEDED if the result is too large
+   */
+  public static Dataset<Row> execute(SparkSession spark, String sql, Map<String, String> options) {
+    ReadOptions settings = SessionServer.of(spark, options);
+    StatementResult result = StatementRun.run(sql, settings.connection(), EngineContext.shared());
+    return ResultFrame.of(spark, result, ReadColumn.Nanos.of(settings.nanos()));
+  }
+}

@@ -1,0 +1,260 @@
+package org.questdbsf.statement;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+
+/**
+ * A user's statement, checked so that the server runs all of it or nothing.
+ *
+ * <p>QuestDB silently ignores whatever follows BEGIN or SET, and whatever follows a comment that is
+ * never closed. It also takes an apostrophe in a comment for a quote, and then skips the SQL up to
+ * the next one. So several statements are rejected here, and comments are sent as blanks, which
+ * keeps the positions in the server's errors right.
+ */
+final class StatementText {
+  private static final Pattern WORD = Pattern.compile("[\\w$[^\\p{ASCII}]]++");
+  private static final Pattern LINE_COMMENT = Pattern.compile("--[^\\r\\n]*+");
+  private static final Pattern HINT = Pattern.compile("/\\*\\+[^'\"`*/;]*+\\*/");
+  private static final Pattern LINE_END = Pattern.compile("\\r\\n?|\\n");
+
+  /** Is searched in the whole text, so that a misspelled statement matches too. */
+  private static final Pattern SECRET =
+      Pattern.compile("(?i)\\b(create|alter)\\s++(user|service)\\b|\\bwith\\s++password\\b|password\\W{0,9}'");
+
+  private static final Set<String> TRANSACTIONS = Set.of("begin", "commit", "rollback");
+  private static final Set<String> QUERIES = Set.of("select", "with", "show", "explain");
+
+  /** Clauses of ALTER that bypass the WAL, or that are meant for a suspended table. */
+  private static final Pattern UNLOGGED = Pattern.compile("(suspend|force|rebase|set type)\\b");
+
+  private static final int CONTEXT = 40;
+
+  private record Token(String text, int at, int depth) {
+    String word() {
+      return text.toLowerCase(Locale.ROOT);
+    }
+
+    String unquoted() {
+      return isQuote(text.charAt(0)) && text.length() > 1
+          ? text.substring(1, text.length() - 1)
+          : text;
+    }
+  }
+
+  private final String text;
+  private final List<Token> tokens = new ArrayList<>();
+  private final StringBuilder sent = new StringBuilder();
+
+  /**
+   * Checks a statement.
+   *
+   * @throws SfException CONFIG_INVALID_VALUE
+   */
+  StatementText(String text) {
+    this.text = text;
+    if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
+      throw invalid("the statement is not valid Unicode. Check its encoding");
+    }
+    scan();
+    if (tokens.isEmpty()) {
+      throw invalid("the statement is empty. Pass one SQL statement");
+    }
+    if (TRANSACTIONS.contains(tokens.get(0).word())) {
+      throw invalid(
+          "BEGIN, COMMIT and ROLLBACK have no effect, because each statement commits by itself."
+              + " Remove the statement");
+    }
+  }
+
+  private void scan() {
+    boolean ended = false;
+    int depth = 0;
+    for (int at = 0, end; at < text.length(); at = end) {
+      char first = text.charAt(at);
+      end = endOfComment(at);
+      if (end > at) {
+        sent.append(endOf(HINT, at) == end ? text.substring(at, end) : " ".repeat(end - at));
+      } else if (first == ';' || Character.isWhitespace(first)) {
+        ended |= first == ';' && !tokens.isEmpty();
+        sent.append(first == ';' ? ' ' : first);
+        end = at + 1;
+      } else if (ended) {
+        throw invalid(
+            "a second statement begins at %s. Run one statement at a time".formatted(place(at)));
+      } else {
+        end = endOfToken(at);
+        depth -= first == ')' ? 1 : 0;
+        tokens.add(new Token(text.substring(at, end), at, depth));
+        depth += first == '(' ? 1 : 0;
+        sent.append(text, at, end);
+      }
+    }
+  }
+
+  /** A doubled quote ends one token and begins the next. */
+  private int endOfToken(int at) {
+    char first = text.charAt(at);
+    if (!isQuote(first)) {
+      return Math.max(at + 1, endOf(WORD, at));
+    }
+    int closing = text.indexOf(first, at + 1);
+    if (closing < 0) {
+      throw invalid("the quote at %s is not closed. Close it".formatted(place(at)));
+    }
+    return closing + 1;
+  }
+
+  /** Returns {@code at} if no comment begins there. Block comments nest. */
+  private int endOfComment(int at) {
+    if (!text.startsWith("/*", at)) {
+      return text.startsWith("--", at) ? endOf(LINE_COMMENT, at) : at;
+    }
+    int end = at + 2;
+    for (int open = 1; open > 0; ) {
+      if (end >= text.length()) {
+        throw invalid("the comment at %s is not closed. Close it".formatted(place(at)));
+      }
+      int change = text.startsWith("/*", end) ? 1 : text.startsWith("*/", end) ? -1 : 0;
+      open += change;
+      end += change == 0 ? 1 : 2;
+    }
+    return end;
+  }
+
+  private int endOf(Pattern pattern, int at) {
+    Matcher found = pattern.matcher(text).region(at, text.length());
+    return found.lookingAt() ? found.end() : at;
+  }
+
+  private static boolean isQuote(char c) {
+    return c == '\'' || c == '"' || c == '`';
+  }
+
+  private static SfException invalid(String problem) {
+    return new SfException(ErrorCode.CONFIG_INVALID_VALUE, problem + "; nothing was sent.");
+  }
+
+  /** The text for the server. */
+  String sent() {
+    return sent.toString().stripTrailing();
+  }
+
+  /** Whether it only reads. */
+  boolean isQuery() {
+    return QUERIES.contains(tokens.get(0).word()) && loggedIn().isEmpty();
+  }
+
+  /** The tables that apply this statement later, if they have a WAL. */
+  List<String> loggedIn() {
+    List<Token> outer = tokens.stream().filter(token -> token.depth == 0).toList();
+    List<String> words = outer.stream().map(Token::word).toList();
+    int before =
+        switch (tokens.get(0).word()) {
+          case "insert", "update", "with" ->
+              words.contains("insert") ? words.indexOf("into") : words.indexOf("update");
+          case "alter", "truncate" -> words.indexOf("table");
+          case "create" -> words.contains("as") ? words.indexOf("table") : -1;
+          default -> -1;
+        };
+    if (before < 0) {
+      return List.of();
+    }
+    int at = before + 1;
+    while (at < words.size() && words.get(at).matches("if|not|exists|only")) {
+      at++;
+    }
+    List<String> names = new ArrayList<>();
+    while (at < outer.size()) {
+      int end = endOfName(outer, at);
+      String name = text.substring(outer.get(at).at, endOf(outer.get(end - 1)));
+      names.add(end == at + 1 ? outer.get(at).unquoted() : withoutSchema(name));
+      at = end;
+      if (at == words.size() || !words.get(at).equals(",")) {
+        break;
+      }
+      at++;
+    }
+    String clause = String.join(" ", words.subList(Math.min(at, words.size()), words.size()));
+    return words.get(0).equals("alter") && UNLOGGED.matcher(clause).lookingAt() ? List.of() : names;
+  }
+
+  /** A name may have dots. */
+  private static int endOfName(List<Token> outer, int at) {
+    int end = at + 1;
+    while (end + 1 < outer.size() && outer.get(end).text.equals(".")) {
+      end += 2;
+    }
+    return end;
+  }
+
+  private static int endOf(Token token) {
+    return token.at + token.text.length();
+  }
+
+  private static String withoutSchema(String name) {
+    return name.replaceAll("['\"`]", "").replaceFirst("(?i)^public\\.", "");
+  }
+
+  /** Whether it may contain a password or a token. No part of such a statement is shown. */
+  boolean hasSecret() {
+    return SECRET.matcher(text).find() || SECRET.matcher(sent).find();
+  }
+
+  /** Removes from a server's message each word and value of a statement that has a secret. */
+  String masked(String message) {
+    if (!hasSecret()) {
+      return message;
+    }
+    String masked = message;
+    // The server may split a value elsewhere than here, so each run of letters counts by itself.
+    List<String> parts = new ArrayList<>();
+    for (Token token : tokens.subList(Math.min(2, tokens.size()), tokens.size())) {
+      parts.add(token.unquoted());
+      parts.addAll(List.of(token.text.split("[^\\p{L}\\p{N}]+")));
+    }
+    parts.sort(Comparator.comparing(String::length).reversed());
+    for (String part : parts) {
+      if (part.codePoints().anyMatch(Character::isLetterOrDigit)
+          && !part.matches("(?i)with|password")) {
+        String alone = "(?iu)(?<![\\p{L}\\p{N}])" + Pattern.quote(part) + "(?![\\p{L}\\p{N}])";
+        masked = masked.replaceAll(alone, "***");
+      }
+    }
+    return masked;
+  }
+
+  /** The line and column of an index, both from 1. */
+  String place(int position) {
+    int at = Math.min(position, text.length());
+    Matcher ends = LINE_END.matcher(text).region(0, at);
+    int line = 1;
+    int start = 0;
+    for (; ends.find(); line++) {
+      start = ends.end();
+    }
+    return "line %s, column %s".formatted(line, text.codePointCount(start, at) + 1);
+  }
+
+  /** The SQL around an index, on one line. {@code clean} sees the text before it is shortened. */
+  String marked(int position, UnaryOperator<String> clean) {
+    int at = Math.min(position, sent.length());
+    String before = clean.apply(sent.substring(0, at)).replaceAll("\\s+", " ").stripLeading();
+    String after = clean.apply(sent.substring(at)).replaceAll("\\s+", " ").stripTrailing();
+    if (before.codePointCount(0, before.length()) > CONTEXT) {
+      before = "..." + before.substring(before.offsetByCodePoints(before.length(), -CONTEXT));
+    }
+    if (after.codePointCount(0, after.length()) > CONTEXT) {
+      after = after.substring(0, after.offsetByCodePoints(0, CONTEXT)) + "...";
+    }
+    return before + ">>>" + after;
+  }
+}
