@@ -71,8 +71,10 @@ public final class UnsafeRows {
   /** Hashes the values of a column by that form. */
   public static ToLongFunction<Object> hasher(StructField column) {
     UnsafeProjection projection = UnsafeProjection.create(new StructType().add(column));
+    InternalRow holder = new GenericInternalRow(1);
     return value -> {
-      UnsafeRow bytes = projection.apply(new GenericInternalRow(new Object[] {value}));
+      holder.update(0, value);
+      UnsafeRow bytes = projection.apply(holder);
       return XXH64.hashUnsafeBytes(
           bytes.getBaseObject(), bytes.getBaseOffset(), bytes.getSizeInBytes(), 0);
     };

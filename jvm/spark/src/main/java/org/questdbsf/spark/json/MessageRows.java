@@ -160,9 +160,13 @@ public final class MessageRows {
     return null;
   }
 
-  /** Whether a row's message is skipped: null, which is how Kafka marks a deleted key, or blank. */
-  public boolean isTombstone(InternalRow row) {
-    return isNull(row) || MessageParser.isBlank(message(row));
+  /**
+   * Copies a row's message for {@link #parse(InternalRow, byte[])}. Returns null if the message is
+   * skipped: null, which is how Kafka marks a deleted key, or blank.
+   */
+  public byte[] unlessTombstone(InternalRow row) {
+    byte[] message = isNull(row) ? null : message(row);
+    return message == null || MessageParser.isBlank(message) ? null : message;
   }
 
   public boolean isNull(InternalRow row) {
@@ -180,8 +184,13 @@ public final class MessageRows {
    * @throws RowFault if the message is malformed
    */
   public int parse(InternalRow row) {
+    return parse(row, message(row));
+  }
+
+  /** As {@link #parse(InternalRow)}, with the row's message, which need not be copied again. */
+  public int parse(InternalRow row, byte[] message) {
     try {
-      rows = parser.parse(message(row));
+      rows = parser.parse(message);
     } catch (SfException e) {
       throw fault(frame[ordinal].name(), "column '" + frame[ordinal].name() + "'", e.fault());
     }

@@ -81,7 +81,8 @@ final class ParsedRows {
   Object[] of(InternalRow row) {
     int count;
     try {
-      count = messages.isTombstone(row) ? 0 : messages.parse(row);
+      byte[] message = messages.unlessTombstone(row);
+      count = message == null ? 0 : messages.parse(row, message);
     } catch (RowFault fault) {
       return new Object[] {refused(row, reason(fault))};
     }

@@ -275,7 +275,8 @@ final class SfDataWriter implements DataWriter<InternalRow> {
 
   private void writeRow(InternalRow row) throws IOException, InterruptedException {
     seen++;
-    if (messages != null && messages.isTombstone(row)) {
+    byte[] message = messages == null ? null : messages.unlessTombstone(row);
+    if (messages != null && message == null) {
       tombstones++;
       blanks += messages.isNull(row) ? 0 : 1;
       return;
@@ -285,7 +286,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     if (messages != null) {
       int count = 0;
       try {
-        count = messages.parse(row);
+        count = messages.parse(row, message);
       } catch (RowFault e) {
         fault = e;
       }

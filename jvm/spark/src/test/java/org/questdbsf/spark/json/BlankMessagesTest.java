@@ -1,9 +1,9 @@
 package org.questdbsf.spark.json;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.ZoneOffset;
 import java.util.HexFormat;
@@ -40,7 +40,7 @@ class BlankMessagesTest {
     inEachColumn(
         hex,
         (rows, message) -> {
-          assertTrue(rows.isTombstone(message));
+          assertNull(rows.unlessTombstone(message));
           assertEquals(0, rows.parse(message));
         });
   }
@@ -51,7 +51,7 @@ class BlankMessagesTest {
     inEachColumn(
         hex,
         (rows, message) -> {
-          assertFalse(rows.isTombstone(message));
+          assertNotNull(rows.unlessTombstone(message));
           assertThrows(RowFault.class, () -> rows.parse(message));
         });
   }
