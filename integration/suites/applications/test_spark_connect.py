@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from questdb_sf.errors import DeliveryError
-from questdb_sf.spark import Counters, await_visible, configure, counters
+from questdb_sf.spark import Counters, await_visible, configure, counters, execute
 from tests.harness.database import QuestDb
 from tests.harness.gateway import Gateway
 from tests.harness.processes import bounded
@@ -184,6 +184,22 @@ def two_clients(spark: Any, server: QuestDb, gateway: Gateway, work: Path) -> No
     await_visible(spark)
 
 
+def statements(spark: Any, server: QuestDb, gateway: Gateway, work: Path) -> None:
+    """Each runs once, and its result outlives the view that has carried it."""
+    options = {"addr": gateway.addr}
+    execute(spark, "CREATE TABLE once (ts TIMESTAMP, n LONG, d DECIMAL(5,2), a DOUBLE[])", options)
+    inserted = execute(
+        spark, "INSERT INTO once VALUES (1, 9007199254740993, 1.5m, ARRAY[1.0, null])", options
+    )
+    assert (inserted.collect(), inserted.columns, server.count("once")) == ([], [], 1)
+    found = execute(spark, "once", options).selectExpr("unix_micros(ts)", "n", "string(d)", "a")
+    assert [tuple(one) for one in found.collect()] == [(1, 2**53 + 1, "1.50", [1.0, None])]
+    assert execute(spark, "once WHERE n = 0", options).count() == 0
+    with pytest.raises(DeliveryError, match=r"QUERY_FAILED: .* line 1, column 8"):
+        execute(spark, "SELECT nope FROM once", options)
+    assert [one.name for one in spark.catalog.listTables() if "questdb_sf" in one.name] == []
+
+
 def main(work: Path, port: int) -> None:
     from pyspark.sql import SparkSession
 
@@ -198,6 +214,7 @@ def main(work: Path, port: int) -> None:
             batch_writes,
             foreach_batch,
             two_clients,
+            statements,
         ):
             part(spark, server, gateway, work / part.__name__)
     spark.stop()

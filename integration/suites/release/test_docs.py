@@ -32,7 +32,7 @@ WITH_SPARK = {
     DOCS / "batch-writes.md": ["| tea| 4.25|", "| tea|   30|"],
     DOCS / "streaming-writes.md": [],
     DOCS / "reading.md": ["|  2|", "|   60|", "|119|     1|", "GROUP BY"],
-    DOCS / "catalog.md": ["|2026-01-05 09:30:00|ETH-USD|2615.54|"],
+    DOCS / "catalog.md": ["|2026-01-05 09:30:00|ETH-USD|2615.54|", "\n|ETH-USD|2615.54|"],
     DOCS / "json.md": ["|Lyon|12.50|", "|12.5|"],
     DOCS / "delivery.md": [],
     DOCS / "exactly-once.md": [],
@@ -198,6 +198,8 @@ def test_packages_and_scala_work_as_the_page_says(
 
 def test_the_pages_with_spark(reader: Reader, server: ServerProcess, tmp_path: Path) -> None:
     assert_shown(reader, WITH_SPARK)
+    in_shell = reader.run(["bash", "-eu", "-c", block(DOCS / "catalog.md", "questdb-sf sql")])
+    assert "SYMBOL" in in_shell.stdout
     counts = {"events": 1000, "readings": 100, "watched": 10, "stored": 5, "nightly": 5}
     for table, count in {**counts, "log": 20, "prices": 2, "orders": 1}.items():
         server.assert_count(table, count)

@@ -168,7 +168,9 @@ def _parser() -> argparse.ArgumentParser:
         _SERVER,
         "questdb-sf sql localhost:9000 'ALTER TABLE trips RESUME WAL'",
     )
-    sql.add_argument("statement", nargs="?", help="the statement; by default, standard input")
+    sql.add_argument(  # with nargs="?", it could not follow --json
+        "statement", metavar="[statement]", help="the statement; by default, standard input"
+    ).required = False
     doctor = _command(
         topics,
         "doctor",

@@ -7,6 +7,7 @@ import contextlib
 import json
 import os
 import sys
+from pathlib import Path
 from typing import Any
 
 from questdb_sf._engine import commands
@@ -40,7 +41,7 @@ def run(options: argparse.Namespace) -> int:
         return _INTERRUPTED
     except BrokenPipeError:
         # The outcome stands. Python would fail again when it flushes at its exit.
-        with contextlib.suppress(OSError), open(os.devnull, "wb") as nowhere:
+        with contextlib.suppress(OSError), Path(os.devnull).open("wb") as nowhere:
             os.dup2(nowhere.fileno(), sys.stdout.fileno())
     return status
 
@@ -90,7 +91,9 @@ def _print_table(columns: list[dict[str, str]], rows: list[list[Any]]) -> None:
     lines = [[shown.text(one["name"]) for one in columns], *([*map(_cell, row)] for row in rows)]
     widths = [max(output.width(line[i]) for line in lines) for i in range(len(columns) - 1)]
     for line in lines:
-        padded = (cell + " " * (n - output.width(cell)) for cell, n in zip(line, widths, strict=False))
+        padded = (
+            cell + " " * (n - output.width(cell)) for cell, n in zip(line, widths, strict=False)
+        )
         print("  ".join([*padded, line[-1]]))
 
 

@@ -57,7 +57,9 @@ def execute(
     if "conf" in more:
         more.setdefault("connect_string", more.pop("conf"))
     texts = {
-        name.lower(): text for given in (options or {}, more) for name, text in as_texts(given).items()
+        name.lower(): text
+        for given in (options or {}, more)
+        for name, text in as_texts(given).items()
     }
     if is_connect(spark):
         return _through_connect(spark, sql, texts)
@@ -109,7 +111,7 @@ def _through_connect(spark: Any, sql: str, options: dict[str, str]) -> DataFrame
 
 
 def _copy(spark: Any, view: Any) -> DataFrame:
-    """Returns a view's rows as a DataFrame that outlives it. Timestamps travel as numbers, which no time zone changes."""
+    """Copies a view's rows, so that they outlive it. Timestamps travel as numbers, which no time zone changes."""
     from pyspark.sql.connect import functions as sf
     from pyspark.sql.types import TimestampType
 
@@ -118,7 +120,9 @@ def _copy(spark: Any, view: Any) -> DataFrame:
         empty: DataFrame = spark.range(0).drop("id")
         return empty
     names = [f"c{i}" for i in range(len(fields))]
-    times = [name for name, one in zip(names, fields, strict=True) if one.dataType == TimestampType()]
+    times = [
+        name for name, one in zip(names, fields, strict=True) if one.dataType == TimestampType()
+    ]
     plain = view.toDF(*names).select(
         *(sf.unix_micros(name).alias(name) if name in times else name for name in names)
     )

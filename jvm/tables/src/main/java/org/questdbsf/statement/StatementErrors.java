@@ -74,6 +74,7 @@ record StatementErrors(StatementText statement, Endpoint host, UnaryOperator<Str
             : "Check whether it took effect before you run it again";
     return new SfException(
         ErrorCode.OUTCOME_UNKNOWN,
-        "the statement was sent once, and its outcome is unknown: %s. %s.".formatted(reason, advice));
+        "the statement was sent once, and its outcome is unknown: %s. %s."
+            .formatted(reason.replaceFirst("\\.$", ""), advice));
   }
 }

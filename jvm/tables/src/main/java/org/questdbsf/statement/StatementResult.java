@@ -26,15 +26,11 @@ import org.questdbsf.qwp.QwpType;
  *     null, and nested lists of Double
  */
 public record StatementResult(List<String> columns, List<String> types, List<List<Object>> rows) {
-  /** The server pads a negative year before its sign, as in {@code 0-249}. */
   private static final Pattern TIMESTAMP =
-      Pattern.compile("(?:0*+(?=-)|\\+)?(-?\\d{1,9})-(\\d\\d)-(\\d\\d)T([\\d:.]++)Z");
+      Pattern.compile("\\+?(\\d{4,9})-(\\d\\d)-(\\d\\d)T([\\d:.]++)Z");
 
   private static final int LONG256_DIGITS = 64;
   private static final Instant FIRST_NANOS = Instant.EPOCH.plusNanos(Long.MIN_VALUE);
-
-  /** The server prints wrong days in the first year of each type. */
-  private static final int FIRST_YEAR = -290_307;
 
   static StatementResult of(SqlResult result) {
     List<ColumnType> types =
@@ -51,8 +47,9 @@ public record StatementResult(List<String> columns, List<String> types, List<Lis
         } catch (ClassCastException | NumberFormatException | DateTimeException e) {
           throw new SfException(
               ErrorCode.VALUE_INVALID,
-              ("column '%s' of the result has the value '%s', which is not a valid %s. Read the"
-                      + " rows with spark.read and the option query.")
+              ("column '%s' of the result arrived as '%s', which may not be the exact %s value."
+                      + " Cast a timestamp to LONG, or read the rows with spark.read and the"
+                      + " option query.")
                   .formatted(column, Escaping.value(row.get(i)), result.types().get(i)));
         }
       }
@@ -106,19 +103,29 @@ public record StatementResult(List<String> columns, List<String> types, List<Lis
     return "0x" + "0".repeat(LONG256_DIGITS + 2 - hex.length()) + hex.substring(2);
   }
 
+  /**
+   * The server prints some early timestamps wrongly: the year 0 as the year 1, the nanoseconds of
+   * 1677 with other days, and the end of a year before 1970 as January 1 of the next. A text that
+   * may be one of these is rejected.
+   */
   private static Instant instant(String text, ColumnType type) {
     Matcher parts = TIMESTAMP.matcher(text);
-    if (!parts.matches() || Integer.parseInt(parts.group(1)) < FIRST_YEAR) {
+    if (!parts.matches()) {
       throw new DateTimeException(text);
     }
-    Instant instant =
+    LocalDate day =
         LocalDate.of(
-                Integer.parseInt(parts.group(1)),
-                Integer.parseInt(parts.group(2)),
-                Integer.parseInt(parts.group(3)))
-            .atTime(LocalTime.parse(parts.group(4)))
-            .toInstant(ZoneOffset.UTC);
-    if (type.type() == QwpType.TIMESTAMP_NANOS && instant.isBefore(FIRST_NANOS)) {
+            Integer.parseInt(parts.group(1)),
+            Integer.parseInt(parts.group(2)),
+            Integer.parseInt(parts.group(3)));
+    LocalTime time = LocalTime.parse(parts.group(4));
+    Instant instant = day.atTime(time).toInstant(ZoneOffset.UTC);
+    if (day.getYear() <= 1
+        || type.type() == QwpType.TIMESTAMP_NANOS && instant.isBefore(FIRST_NANOS)
+        || type.type() != QwpType.DATE
+            && instant.isBefore(Instant.EPOCH)
+            && day.getDayOfYear() == 1
+            && time.isAfter(LocalTime.MIDNIGHT)) {
       throw new DateTimeException(text);
     }
     return instant;

@@ -56,7 +56,8 @@ public final class StatementRun {
     ConnectSettings settings = servers.config().connectSettings();
     int millis = (int) Math.min(servers.silenceMillis(), Integer.MAX_VALUE);
     try {
-      SqlOnce once = new SqlOnce(servers.sql(), host, settings, millis == 0 ? Integer.MAX_VALUE : millis);
+      SqlOnce once =
+          new SqlOnce(servers.sql(), host, settings, millis == 0 ? Integer.MAX_VALUE : millis);
       return new Answer(host, once.run(statement.sent()));
     } catch (SqlOnce.SentFailure e) {
       throw new StatementErrors(statement, host, text -> clean(text, host)).of(e.failure());
@@ -73,7 +74,14 @@ public final class StatementRun {
 
   private void awaitApplied(Endpoint host, String table) {
     try {
-      servers.only(host).tables().awaitApplied(table);
+      servers
+          .only(host)
+          .tables()
+          .run(
+              (sql, on) -> {
+                new LoggedChange(sql, on).await(table, statement.isAlter());
+                return null;
+              });
     } catch (SfException e) {
       if (e.getCause() instanceof SqlFailure cause && cause.isDenied()) {
         return; // this user cannot see the WAL's progress

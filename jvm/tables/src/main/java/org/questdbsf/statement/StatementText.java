@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
@@ -28,7 +29,8 @@ final class StatementText {
 
   /** Is searched in the whole text, so that a misspelled statement matches too. */
   private static final Pattern SECRET =
-      Pattern.compile("(?i)\\b(create|alter)\\s++(user|service)\\b|\\bwith\\s++password\\b|password\\W{0,9}'");
+      Pattern.compile(
+          "(?i)\\b(create|alter)\\s++(user|service)\\b|\\bwith\\s++password\\b|password\\W{0,9}'");
 
   private static final Set<String> TRANSACTIONS = Set.of("begin", "commit", "rollback");
   private static final Set<String> QUERIES = Set.of("select", "with", "show", "explain");
@@ -153,6 +155,10 @@ final class StatementText {
     return QUERIES.contains(tokens.get(0).word()) && loggedIn().isEmpty();
   }
 
+  boolean isAlter() {
+    return tokens.get(0).word().equals("alter");
+  }
+
   /** The tables that apply this statement later, if they have a WAL. */
   List<String> loggedIn() {
     List<Token> outer = tokens.stream().filter(token -> token.depth == 0).toList();
@@ -161,7 +167,8 @@ final class StatementText {
         switch (tokens.get(0).word()) {
           case "insert", "update", "with" ->
               words.contains("insert") ? words.indexOf("into") : words.indexOf("update");
-          case "alter", "truncate" -> words.indexOf("table");
+          case "alter", "truncate" ->
+              words.indexOf(words.indexOf("materialized") == 1 ? "view" : "table");
           case "create" -> words.contains("as") ? words.indexOf("table") : -1;
           default -> -1;
         };
@@ -175,8 +182,9 @@ final class StatementText {
     List<String> names = new ArrayList<>();
     while (at < outer.size()) {
       int end = endOfName(outer, at);
-      String name = text.substring(outer.get(at).at, endOf(outer.get(end - 1)));
-      names.add(end == at + 1 ? outer.get(at).unquoted() : withoutSchema(name));
+      String name =
+          outer.subList(at, end).stream().map(Token::unquoted).collect(Collectors.joining());
+      names.add(end == at + 1 ? name : name.replaceFirst("(?i)^public\\.", ""));
       at = end;
       if (at == words.size() || !words.get(at).equals(",")) {
         break;
@@ -184,7 +192,7 @@ final class StatementText {
       at++;
     }
     String clause = String.join(" ", words.subList(Math.min(at, words.size()), words.size()));
-    return words.get(0).equals("alter") && UNLOGGED.matcher(clause).lookingAt() ? List.of() : names;
+    return isAlter() && UNLOGGED.matcher(clause).lookingAt() ? List.of() : names;
   }
 
   /** A name may have dots. */
@@ -194,14 +202,6 @@ final class StatementText {
       end += 2;
     }
     return end;
-  }
-
-  private static int endOf(Token token) {
-    return token.at + token.text.length();
-  }
-
-  private static String withoutSchema(String name) {
-    return name.replaceAll("['\"`]", "").replaceFirst("(?i)^public\\.", "");
   }
 
   /** Whether it may contain a password or a token. No part of such a statement is shown. */

@@ -1,10 +1,10 @@
 /**
  * Runs a user's own SQL statement, without Spark.
  *
- * <p>{@link org.questdbsf.statement.StatementRun} sends it once and waits until it is applied.
- * {@code StatementText} checks the text, {@code StatementErrors} words the failures, and {@link
- * org.questdbsf.statement.StatementResult} has the values. {@code SqlCommand} is the program behind
- * {@code questdb-sf sql}.
+ * <p>{@link org.questdbsf.statement.StatementRun} sends it once, and {@code LoggedChange} waits
+ * until it is applied. {@code StatementText} checks the text, {@code StatementErrors} words the
+ * failures, and {@link org.questdbsf.statement.StatementResult} has the values. {@code SqlCommand}
+ * is the program behind {@code questdb-sf sql}.
  *
  * <p>Must not depend on: anything that only writes use.
  */

@@ -76,7 +76,8 @@ final class QwpStatement {
     } catch (SfException e) {
       connection.abort();
       SqlFailure failure = unreadable(connection.clean(e.getMessage()));
-      failure.undecoded = e.code() == ErrorCode.QUERY_FAILED || e.code() == ErrorCode.TABLE_MISMATCH;
+      failure.undecoded =
+          e.code() == ErrorCode.QUERY_FAILED || e.code() == ErrorCode.TABLE_MISMATCH;
       throw failure;
     } catch (SqlFailure | InterruptedException e) {
       connection.abort();

@@ -1,0 +1,71 @@
+"""``execute`` and ``questdb-sf sql`` run QuestDB's own SQL. JUnit's ``StatementRunTest`` has the failures."""
+
+from __future__ import annotations
+
+import io
+import json
+from decimal import Decimal
+from typing import Any
+
+import pytest
+
+from questdb_sf import cli
+from questdb_sf.errors import ConfigError, DeliveryError
+from questdb_sf.spark import execute
+from tests.harness.server import ServerProcess
+
+pytestmark = pytest.mark.spark
+
+
+def test_a_job_changes_its_table_with_the_options_of_its_write(
+    spark: Any, server: ServerProcess, table: str
+) -> None:
+    options = {"addr": server.addr, "table": table, "timestamp": "ts", "new_columns": "error"}
+    create = f"CREATE TABLE {table} (ts TIMESTAMP, n LONG) TIMESTAMP(ts) PARTITION BY DAY WAL"
+    execute(spark, create, options)
+    inserted = execute(spark, f"INSERT INTO {table} VALUES (1, 9007199254740993);", options)
+    assert (inserted.collect(), inserted.count()) == ([], 0)
+    execute(spark, f"ALTER TABLE {table} ADD COLUMN price DECIMAL(5,2)", options)
+    row = spark.sql("SELECT timestamp_micros(2) AS ts, 1.50 AS price")
+    row.write.format("questdb-sf").options(**options).mode("append").save()
+    server.await_count(table, 2)
+
+    session = spark.newSession()
+    session.conf.set("spark.sql.session.timeZone", "Asia/Kolkata")
+    session.conf.set("spark.sql.catalog.own", "org.questdbsf.spark.QuestDbCatalog")
+    session.conf.set("spark.sql.catalog.own.addr", server.addr)
+    found = execute(session, f"SELECT *, 5::TIMESTAMP_NS AS ns FROM {table}")
+    execute(session, f"DROP TABLE {table}")
+    assert [
+        tuple(one) for one in found.selectExpr("unix_micros(ts)", "n", "price", "ns").collect()
+    ] == [
+        (1, 2**53 + 1, None, 5),
+        (2, None, Decimal("1.50"), 5),
+    ]
+
+    with pytest.raises(DeliveryError, match=r"QUERY_FAILED: .* line 2, column 1: "):
+        execute(session, "SELECT\nnope FROM long_sequence(1)")
+    with pytest.raises(ConfigError, match="CONFIG_UNKNOWN_KEY"):
+        execute(spark, "SELECT 1", options, pasword="x")
+    session.conf.set("spark.sql.catalog.other", "org.questdbsf.spark.QuestDbCatalog")
+    session.conf.set("spark.sql.catalog.other.addr", f"localhost:{server.port}")
+    with pytest.raises(ConfigError, match="CONFIG_CONFLICT"):
+        execute(session, "SELECT 1")
+
+
+def test_the_command(
+    server: ServerProcess, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    long = "x" * 300
+    saved = f"SELECT 'é\x1b[2J' AS a, '''{long}''' AS b;\r\n".encode("utf-16")
+    monkeypatch.setattr("sys.stdin", io.TextIOWrapper(io.BytesIO(saved)))
+    assert cli.main(["sql", server.addr]) == 0
+    assert capsys.readouterr().out.split() == ["a", "b", "é\\u001b[2J", f"'{long}'"]
+
+    query = "SELECT 9007199254740993 AS n, 1.50m AS d, 1::TIMESTAMP_NS AS ts"
+    assert cli.main(["sql", server.addr, "--json", query]) == 0
+    rows = json.loads(capsys.readouterr().out)["rows"]
+    assert rows == [[2**53 + 1, "1.50", "1970-01-01T00:00:00.000000001Z"]]
+
+    assert cli.main(["sql", server.addr, "DROP TABLE missing", "--json"]) == 1
+    assert json.loads(capsys.readouterr().out)["error"]["code"] == "TABLE_MISSING"
