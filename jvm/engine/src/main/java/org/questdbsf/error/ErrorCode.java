@@ -11,173 +11,193 @@ import org.questdbsf.Stable;
 public enum ErrorCode {
   // Settings
   CONFIG_UNKNOWN_KEY(
-      "An option or connect-string key is unknown.",
-      "Use the spelling that the message suggests; `options.md` lists all keys."),
+      "An option or a connect string key is not recognized.",
+      "Use the spelling that the message suggests. `options.md` lists all keys."),
   CONFIG_INVALID_VALUE(
-      "A value has the wrong type, is out of range, or names a missing column.",
-      "The message lists the accepted values."),
+      "An option's value has the wrong type, is out of range, or names a column that does not"
+          + " exist.",
+      "Set the option to one of the values that the message lists."),
   CONFIG_CONFLICT(
-      "Two settings conflict, or one has no effect when combined with the others.",
-      "The message names both, and says what to change."),
-  CONFIG_MISSING("A required setting is missing.", "The message names it."),
+      "Two options conflict, or an option has no effect in combination with the others.",
+      "Change or remove the option that the message names."),
+  CONFIG_MISSING("A required option is not set.", "Set the option that the message names."),
   SECRET_UNRESOLVED(
       "A `${env:NAME}` or `${file:/path}` reference cannot be resolved on this host.",
-      "Set the variable, or make the file readable, on the driver and every executor. Files are"
-          + " read at each connect, so rotating a secret in a file needs no restart."),
+      "Set the environment variable, or make the file readable, on the driver and every executor. A"
+          + " file is read again for each connection, so you can rotate its secret without a"
+          + " restart."),
 
   // Rows
   NAME_INVALID(
       "A table or column name is not valid in QuestDB.",
-      "Rename the column or the table. In the sink and in `Sender.write`, `column_names=clean`"
-          + " renames columns."),
+      "Rename the column or the table. To rename columns automatically in Spark or in"
+          + " `Sender.write`, set `column_names=clean`."),
   VALUE_INVALID(
-      "The column cannot store a value unchanged.",
-      "Fix the value, or set `on_row_error=dead_letter` and `dead_letter_dir` to keep such rows for"
-          + " a replay. The message names any other cure; see `types.md`."),
-  TYPE_CONFLICT("A column was written with two types.", "Use one type for each column of a table."),
+      "A value cannot be stored in its column without being altered.",
+      "Fix the value, or set `on_row_error=dead_letter` and `dead_letter_dir` to save invalid"
+          + " records for a replay. The message names any other fix. For the conversion rules, see"
+          + " `types.md`."),
+  TYPE_CONFLICT(
+      "Values of two different types were written to the same column.",
+      "Use one type for each column of a table."),
   TYPE_UNSUPPORTED(
       "A column's type has no QuestDB equivalent, or cannot be converted to the requested type.",
-      "Convert the column or set an option, as the message says. A plain cast may change values."),
+      "Convert the column, or set the option that the message suggests. A plain cast may alter"
+          + " values."),
   FRAME_TOO_LARGE(
-      "A row or a pending frame exceeds the segment size or the limit of every server.",
+      "A row or a pending frame is larger than a segment, or than the size limit of every server.",
       "Make the row smaller, raise `sf_max_segment_bytes`, or raise the server's receive buffer"
           + " (`http.recv.buffer.size`)."),
   LIMIT_EXCEEDED(
       "A write has too many columns, rows or tables, or exceeds `atomic_max_bytes` or"
-          + " `max_buf_size`. Or an SQL statement has more than 1 MiB, or the rows of a query"
-          + " became too wide for the server.",
-      "The message names the limit. Select fewer columns, split the rows, shorten the"
-          + " statement, or set `max_batch_rows`."),
+          + " `max_buf_size`. This code is also raised if an SQL statement exceeds 1 MiB, or if the"
+          + " rows of a query become too wide for the server.",
+      "The message names the limit. Select fewer columns, split the write, shorten the statement,"
+          + " or set `max_batch_rows`."),
   MESSAGE_MALFORMED(
-      "A QWP message or a dead letter is malformed.",
-      "Only tools that decode frames and dead letters raise it. To inspect a slot, run `questdb-sf"
+      "A QWP message or a dead-letter record is malformed. Only the tools that decode frames and"
+          + " dead-letter records raise this code.",
+      "Check the file or the record that the message names. To inspect a slot, run `questdb-sf"
           + " slots show`."),
   SYMBOLS_EXHAUSTED(
       "The symbol dictionary of a connection or slot is full.",
-      "Write high-cardinality columns as VARCHAR: remove them from `symbols`."),
+      "Remove high-cardinality columns from `symbols`, so that they are written as VARCHAR."),
 
   // Slots and disks
   SLOT_LOCKED(
-      "Another process holds the slot.",
-      "Give the second sender its own `sender_id`, or stop the process that the message names."),
+      "Another process holds the lock on the slot.",
+      "Give each sender its own `sender_id`, or stop the process that the message names."),
   SLOT_REFUSED(
-      "The slot is damaged, or was written for a different server. Nothing was changed.",
-      "Run `questdb-sf slots show SLOT`. For damage, run `slots extract SLOT FILE` and"
-          + " then `slots repair SLOT`. To send the rows to another server, run `slots drain"
-          + " --any-target SLOT`; see `commands.md`."),
+      "The slot is corrupted, or was written for a different server. The slot was not modified.",
+      "Run `questdb-sf slots show SLOT`. If the slot is corrupted, save its rows with `slots"
+          + " extract SLOT FILE`, and then run `slots repair SLOT`. To send the rows to a different"
+          + " server, run `slots drain --any-target SLOT`. See `questdb-sf manual"
+          + " store-and-forward`."),
   SLOT_NEWER_FORMAT(
-      "A newer version or another client wrote the slot in an unknown format. Nothing was changed.",
-      "Drain it with the program that wrote it, or use another `sender_id`."),
+      "A newer release or another client wrote the slot in an unknown format. The slot was not"
+          + " modified.",
+      "Drain the slot with the program that wrote it, or use a different `sender_id`."),
   SLOT_FILESYSTEM(
-      "`sf_dir` is on Windows or on an unsupported file system, such as NFS, or the"
-          + " native locking library cannot be loaded.",
-      "Use a local disk, and on Windows remove `sf_dir` and `commit_on=store`. JNA needs"
-          + " a directory that allows execution: `-Djna.tmpdir=DIR`."),
+      "`sf_dir` is on Windows or on an unsupported file system such as NFS, or the native locking"
+          + " library cannot be loaded.",
+      "Use a local disk. On Windows, remove `sf_dir` and `commit_on=store`. If the library cannot"
+          + " be loaded, set `-Djna.tmpdir=DIR` to a directory that allows execution."),
   DISK_FULL(
-      "There is no space for a new slot's directory, or for the files of a repair.",
-      "Free disk space, or restore the server so that slots drain. Rows already in slots are"
-          + " safe."),
+      "The disk has no space for a new slot, or for the files of a slot repair.",
+      "Free disk space, or restore the server so that the slots drain. Rows that are already in"
+          + " slots are safe."),
   DISK_FAILED(
-      "Reading, writing or syncing a file failed, or `dead_letter_dir` cannot be written.",
-      "Check the path and its permissions, and the kernel log for disk errors. After a"
-          + " failed sync, a slot accepts no new frames, but its existing frames are still sent."),
+      "A file cannot be read, written or synced, or `dead_letter_dir` is not writable.",
+      "Check the path and its permissions, and look for disk errors in the kernel log. After a"
+          + " failed sync, a slot accepts no new frames, but still sends its existing frames."),
   BACKPRESSURE_TIMEOUT(
-      "The budget (`sf_max_total_bytes`) stayed full for longer than `sf_append_deadline_millis`."
-          + " Only the plain `Sender` raises it; a Spark task waits.",
-      "The message says which server is down and since when. Restore it, or raise the budget."),
+      "The buffer (`sf_max_total_bytes`) stayed full for longer than `sf_append_deadline_millis`."
+          + " Only the plain `Sender` raises this code; a Spark task waits instead.",
+      "Restore the server that the message reports as unavailable, or raise `sf_max_total_bytes`."),
 
   // Servers
   CONNECT_FAILED(
       "No server accepted a connection.",
-      "The message gives the cause per server: refused, timeout, unknown host, certificate, role,"
-          + " or a host name that the server's `http.allowed.hosts` does not list."),
+      "Fix the cause that the message gives for each server: a closed port, a timeout, an unknown"
+          + " host, an untrusted certificate, the server's role, or a host name that is missing"
+          + " from the server's `http.allowed.hosts`."),
   AUTH_FAILED(
-      "The login was refused with 401 or 403. The sink tries every server first, and a"
-          + " `Sender` stops at the first refusal. If a secret in a file has worked, the sink first"
-          + " waits up to five minutes for its rotation. A batch read or a catalog lookup waits 30"
-          + " seconds, unless `reconnect_max_duration_millis` is set.",
+      "Authentication failed with HTTP 401 or 403. The sink tries every server first, whereas a"
+          + " `Sender` stops at the first rejection. If a secret from a file worked before, the"
+          + " sink waits up to five minutes for it to be rotated. A batch read or a catalog lookup"
+          + " waits 30 seconds, unless `reconnect_max_duration_millis` is set.",
       "Check `username` and `password`, or `token`, and the user's permissions."),
   DURABLE_ACK_UNAVAILABLE(
-      "No server grants durable acknowledgements.",
-      "Set `request_durable_ack` to a tier that the servers grant, or use `commit_on=ack`."),
+      "No server supports the requested durable acknowledgements.",
+      "Set `request_durable_ack` to a tier that the servers support, or use `commit_on=ack`."),
   OUTAGE_BUDGET_EXHAUSTED(
-      "No server was reachable or accepted the next frame within `reconnect_max_duration_millis`.",
-      "Restore a server or fix the error that it reported, then restart. Rows in a slot are kept."),
+      "No server was reachable, or none accepted the next frame, within"
+          + " `reconnect_max_duration_millis`.",
+      "Restore a server, or fix the error that it reported, and then restart. Rows that are stored"
+          + " in a slot are kept."),
   SERVER_REJECTED(
-      "The server refused a frame, and a retry cannot succeed or is disabled (`on_*_error`).",
-      "Read the server's error in the message, and [what it"
-          + " means](troubleshooting.md#what-the-server-refuses). Fix the table, the rows or the"
-          + " server. To save such frames as dead letters, set `on_*_error=drop` and"
-          + " `dead_letter_dir` (or `sf_dir` for a plain `Sender`)."),
+      "The server rejected a frame or an SQL statement, and a retry cannot succeed or is disabled"
+          + " (`on_*_error`).",
+      "Read the server's error in the message, and look up [its"
+          + " cause](troubleshooting.md#server-errors). Fix the table, the rows, the statement or"
+          + " the server. To save rejected frames to the dead-letter queue, set `on_*_error=drop`"
+          + " and `dead_letter_dir` (or `sf_dir` for a plain `Sender`)."),
   POISON_FRAME(
-      "The same frame was refused repeatedly, with a permanent error or while others"
-          + " succeeded. A `Sender` also raises it for a lasting error whose cause it does not"
-          + " know.",
-      "See `SERVER_REJECTED`; the message includes the server's last error."),
+      "The server repeatedly rejected the same frame, either with a permanent error or while it"
+          + " accepted other frames. A `Sender` also raises this code for a persistent error whose"
+          + " cause is unknown.",
+      "See `SERVER_REJECTED`. The message includes the server's last error."),
   PROTOCOL_VIOLATION(
       "The server sent an invalid reply, or closed the connection with a protocol error.",
-      "Check that `addr` points to a QuestDB that supports QWP, and that no proxy alters WebSocket"
-          + " traffic. If the error persists, report it."),
+      "Check that `addr` points to a QuestDB server that supports QWP, and that no proxy alters"
+          + " WebSocket traffic. If the error persists, report it."),
   ROWS_ABANDONED(
-      "A `Sender` was closed with rows in memory that no server had acknowledged.",
-      "Write them again; the message says how many. Set `sf_dir` to keep such rows on disk, or call"
-          + " `drain` before `close`. With `close_flush_timeout_millis=0`, `close` does not raise"
-          + " it."),
+      "A `Sender` was closed while it had unacknowledged rows in memory. With"
+          + " `close_flush_timeout_millis=0`, `close` does not raise this code.",
+      "Write the rows again; the message gives their number. To prevent the error, call `drain`"
+          + " before `close`, or set `sf_dir` to keep such rows on disk."),
 
   // Tables
   TABLE_MISSING(
-      "The table does not exist and cannot be created.",
-      "Create the table, set `create_table=on`, or correct the option `table`."),
+      "The table does not exist, and the operation cannot create it.",
+      "Create the table, set `create_table=on`, or correct the `table` option."),
   TABLE_MISMATCH(
-      "The table is incompatible with the rows, or lacks the required keys or designated"
-          + " timestamp. An overwrite or a `DELETE` also fails with this code if it conflicts with"
-          + " another writer.",
+      "The table's schema is incompatible with the rows, or the table lacks the required"
+          + " deduplication keys or designated timestamp. An overwrite or a `DELETE` also fails"
+          + " with this code if it conflicts with a concurrent writer.",
       "If the message names another writer, keep the schema and follow the message. Otherwise"
-          + " change the table or the option that it names. An `ALTER TABLE` counts only once the"
+          + " change the table or the option that the message names. You can run an `ALTER TABLE`"
+          + " with `questdb_sf.spark.execute` or `questdb-sf sql`. It takes effect only after the"
           + " server has [applied it](troubleshooting.md#the-write-fails)."),
   TABLE_SUSPENDED(
-      "A table has acknowledged changes that the server does not apply, so a read would"
-          + " miss them. A write that replaces rows is refused too.",
-      "Fix the cause that `wal_tables()` shows, then run `ALTER TABLE ... RESUME WAL`. To read the"
-          + " rows that are visible now, set `wait_for_wal=off`."),
+      "The server has stopped applying the table's WAL, so a read would miss acknowledged changes."
+          + " A write that replaces rows also fails with this code.",
+      "Fix the cause that `wal_tables()` shows, then run `ALTER TABLE ... RESUME WAL`, for example"
+          + " with `questdb-sf sql`. To read only the rows that are already visible, set"
+          + " `wait_for_wal=off`."),
 
   // Reads
   QUERY_FAILED(
-      "The server refused a query, or ended it with an error.",
-      "Read the server's error in the message. If the query needs longer than `query.timeout`,"
-          + " raise that setting of the server."),
+      "The server rejected a query, or the query failed while it ran.",
+      "Read the server's error in the message. If the query timed out, raise the server's"
+          + " `query.timeout`."),
   READ_INTERRUPTED(
-      "A query ended early, and could not be continued without losing or repeating rows. Or the"
+      "A query ended early and could not be resumed without missing or duplicating rows, or the"
           + " table was replaced during the read.",
-      "Load the DataFrame and run the job again. If the table is overwritten while jobs read it,"
-          + " read it with `tasks=1`. If the job consumes rows too slowly for the server's"
-          + " `query.timeout`, raise that setting, or call `localCheckpoint()` on the DataFrame"
-          + " before the slow step."),
+      "Load the DataFrame again, and rerun the job. If the table is overwritten while jobs read it,"
+          + " set `tasks=1`. If the job consumes rows too slowly for the server's `query.timeout`,"
+          + " raise that setting, or call `localCheckpoint()` on the DataFrame before the slow"
+          + " step."),
 
   // Lifecycle
-  SENDER_CLOSED("The sender is closed.", "Open a new one."),
-  INTERNAL_FAULT("The connector has a bug.", "Please report it with the full message."),
+  SENDER_CLOSED("The `Sender` was used after it was closed.", "Open a new `Sender`."),
+  INTERNAL_FAULT(
+      "The connector hit an internal error, which is a bug.",
+      "Please report it with the full message."),
   SPARK_UNSUPPORTED(
-      "The sink does not support this Spark feature.", "The message says what to use instead."),
+      "The connector does not support this Spark feature.",
+      "Use the alternative that the message gives."),
   VERSION_MISMATCH(
-      "The library version differs between Python package and jar, or between driver and executor.",
-      "The message names both versions and where they were loaded from; keep only one."),
+      "The Python package and the jar, or the driver and an executor, have different versions of"
+          + " the connector.",
+      "Keep only one version. The message names both versions and their locations."),
   OUTCOME_UNKNOWN(
-      "The answer to an atomic append was lost, so the table has all its rows or none."
-          + " Nothing was repeated. The same error comes if the table does not show the rows after"
-          + " the server's answer."
-          + " A large first `saveAsTable` that met another writer's table"
-          + " may have added only a part of its rows."
-          + " If the answer to the last step of a table's creation was lost, the rows are in that"
+      "The connector cannot tell whether a statement took effect, because the server's response was"
+          + " lost. The statement was not retried. After an atomic append, the table has either all"
+          + " of the new rows or none; this code is also raised if the server confirmed the append,"
+          + " but the table does not show the rows. A large first `saveAsTable` may have added only"
+          + " some of its rows, if another writer created the table at the same time. If the"
+          + " response to the last step of creating a table was lost, the rows are either in that"
           + " table or still in the staging table.",
-      "Compare the table with the staging table that the message names. If only some rows"
-          + " are missing, copy them from there. Then drop the staging table, and run the job"
-          + " again only if all its rows are missing."),
+      "Compare the table with the staging table that the message names. If only some rows are"
+          + " missing, copy them from the staging table. Then drop the staging table, and run the"
+          + " job again only if all of its rows are missing. After `execute` or `questdb-sf sql`,"
+          + " check whether the statement took effect before you repeat it."),
   ROWS_NOT_VISIBLE(
-      "`await_visible` could not confirm that the rows of a write can be queried. Or"
+      "`await_visible` could not confirm that the rows of a write are visible to queries, or"
           + " `check_files` found [files that a stream has skipped](sources.md#folders).",
-      "The message has the write's health and its cure. Rows that wait on disk are kept, and the"
-          + " next run sends them.");
+      "Apply the fix that the message gives with the write's health. Rows that wait on disk are"
+          + " kept, and the next run sends them.");
 
   private final String meaning;
   private final String advice;

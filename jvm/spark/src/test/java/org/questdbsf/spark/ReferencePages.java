@@ -313,14 +313,14 @@ public final class ReferencePages {
     StringBuilder page = new StringBuilder("# Errors\n\n").append(NOTE);
     page.append(
         """
-        Each exception of the connector has a code, whose meaning never changes. The `questdb-sf`
+        Every error that the connector raises has a code, whose meaning never changes. The `questdb-sf`
         commands print the code only with `--json`. Messages never contain secrets.
 
         In Python, `failure(error)` returns the code and message of an error from a task or a query.
-        It also works if your own exception quotes the connector's, as after a retry loop. Through
-        Spark Connect, chain the two with `raise ... from error`.
+        It also works if your own exception includes the connector's message, for example after a retry
+        loop. With Spark Connect, chain the two exceptions with `raise ... from error`.
 
-        Errors that the driver finds before it writes a row are an `IllegalArgumentException`, or an
+        Errors that the driver detects before any row is written are raised as `IllegalArgumentException`, or as
         `UnsupportedOperationException` for an unsupported Spark feature. Their error condition is
         `QUESTDB_SF.` followed by the code. In Python, get it with `error.getCondition()`, or
         `getErrorClass()` on Spark 3.5, and get the message with `str(error)`.
@@ -344,12 +344,12 @@ public final class ReferencePages {
 
         | Code | Cause | Fix |
         |---|---|---|
-        | `JAVA_MISSING` <a id="JAVA_MISSING"></a> | No Java 17 or later was found, or Java ended without an answer. | Install one or set `JAVA_HOME`, unless the message names another cause. |
-        | `JAR_MISSING` <a id="JAR_MISSING"></a> | The package lacks a jar. | Install the package again. |
-        | `PACKAGE_MISSING` <a id="PACKAGE_MISSING"></a> | An optional Python package is needed. | Install the one that the message names. |
-        | `USAGE` <a id="USAGE"></a> | The command's arguments are wrong. | See its `--help`. |
+        | `JAVA_MISSING` <a id="JAVA_MISSING"></a> | Java 17 or later was not found, or the Java process exited without a result. | Install Java 17 or later, or set `JAVA_HOME`, unless the message names another cause. |
+        | `JAR_MISSING` <a id="JAR_MISSING"></a> | A jar is missing from the Python package. | Reinstall the package. |
+        | `PACKAGE_MISSING` <a id="PACKAGE_MISSING"></a> | An optional Python dependency is not installed. | Install the package that the message names. |
+        | `USAGE` <a id="USAGE"></a> | The command's arguments are invalid. | Run the command with `--help`. |
         | `CANNOT_READ` <a id="CANNOT_READ"></a> | A file or directory cannot be read. | Check the path and its permissions. |
-        | `SLOT_NOT_REPAIRABLE` <a id="SLOT_NOT_REPAIRABLE"></a> | `slots repair` cannot handle this slot. | Save its rows with `slots extract`. |
+        | `SLOT_NOT_REPAIRABLE` <a id="SLOT_NOT_REPAIRABLE"></a> | `slots repair` cannot repair this slot. | Save the slot's rows with `slots extract`. |
         """);
     return page.toString();
   }
