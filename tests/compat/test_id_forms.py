@@ -50,7 +50,7 @@ def test_the_ledger_knows_which_timestamps_the_batch_had(
     spark: Any, server: ServerProcess, spark_log: Callable[[], str], uncommitted: Path, kind: str
 ) -> None:
     id_writer.run_batch(spark, server, kind, uncommitted, value="value + 1")
-    eventually("the warning", lambda: "other times or messages" in spark_log())
+    eventually("the warning", lambda: "other timestamps or messages" in spark_log())
 
 
 @pytest.mark.parametrize(("release", "kind"), WITH_DIGEST)

@@ -13,8 +13,8 @@ _P = ParamSpec("_P")
 _T = TypeVar("_T")
 
 WORKING_CALL = (
-    "A connect string begins with ws::, or wss:: for TLS, and names QuestDB's HTTP port. For a login, add the keywords "
-    "username and password, or token. In place of TimestampNanos, TimestampMicros and ServerTimestamp, pass a "
+    "A connect string begins with ws::, or wss:: for TLS, and names QuestDB's HTTP port. To authenticate, add the "
+    "keywords username and password, or token. In place of TimestampNanos, TimestampMicros and ServerTimestamp, pass a "
     "datetime, or this package's Nanos(n), Micros(n) or SERVER_TIMESTAMP. "
     "A datetime without a zone is read as UTC. With your own address, table and values, run: "
     "from datetime import datetime, timezone; from questdb_sf import Sender; "
@@ -40,7 +40,7 @@ _IMPORTS = {
 }
 _METHODS = {
     "fromConfig from_config fromEnv builder": "Use Sender.from_conf() or Sender.from_env().",
-    "table": "One call of row() gives the table, the values and the time.",
+    "table": "One call of row() gives the table, the values and the timestamp.",
     "establish": "A sender is open from its construction, so remove the call.",
     "new_buffer transaction": _NO_BUFFER,
     "close_drain flush_and_get_fsn await_acked_fsn": "drain() flushes, and waits for the server.",

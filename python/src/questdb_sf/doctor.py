@@ -412,7 +412,7 @@ def _rejected(root: Path) -> list[Finding]:
     kept = sorted((root / ".rejected").glob("*.qwp"))
     if not kept:
         return []
-    what = f"{len(kept)} frames were refused or did not fit their table, and were saved here with the reasons"
+    what = f"{len(kept)} frames were rejected or did not fit their table, and were saved here with the reasons"
     place = quoted(root)
     todo = f"questdb-sf dlq list {place}; when the cause is fixed, questdb-sf dlq replay {place} --to HOST:PORT"
     return [Finding(WARNING, ".rejected", what, todo)]

@@ -255,3 +255,20 @@ def test_a_warning_of_the_start_is_logged_once_and_is_an_event(spark, options, s
     heard = of_this_write()
     assert [one.kind for one in heard] == ["started", "warning", "ended"]
     assert spark_log().count(heard[1].message) == 1
+
+
+@pytest.mark.parametrize("in_foreach_batch", [False, True])
+def test_a_warning_names_its_stream(spark, options, tmp_path, spark_log, in_foreach_batch):
+    def save(rows, _):
+        rows.write.format("questdb-sf").mode("append").save(**options)
+
+    feed, checkpoint = Feed(tmp_path / "in", "id LONG"), str(tmp_path / "checkpoint")
+    feed.add([{"id": 1}])
+    writer = feed.stream(spark).selectExpr(*TRADE).writeStream.queryName("live")
+    if in_foreach_batch:
+        query = writer.foreachBatch(save).start(checkpointLocation=checkpoint)
+    else:
+        query = writer.start(format="questdb-sf", checkpointLocation=checkpoint, **options)
+    finish(query)
+    assert re.search(r"Query 'live' \([\w-]+\): No DEDUP UPSERT KEYS", spark_log())
+    assert in_foreach_batch or f"Query 'live' ({query.id}): No DEDUP" in spark_log()

@@ -56,7 +56,7 @@ class ContainerServer:
             raise DeliveryError(
                 ErrorCode.CONNECT_FAILED,
                 f"Docker did not start the image {self.image}: {error}; check that Docker runs and can get "
-                "that image, or name no image to use the trial server",
+                "that image, or name no image to use the local development server",
             ) from None
 
     def _prepare(self, container: Any) -> None:

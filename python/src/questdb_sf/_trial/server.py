@@ -99,7 +99,7 @@ class LocalServer:
                     f"cannot listen on {host}:{port}: {why}; choose another port with {option}",
                 )
         self._launch()
-        signals.wait("the trial server to start", self._is_ready)
+        signals.wait("the local development server to start", self._is_ready)
 
     def _launch(self) -> None:
         (self.directory / "java-tmp").mkdir(parents=True, exist_ok=True)
@@ -144,7 +144,7 @@ class LocalServer:
         why = f": {last[0]}" if last and status > 0 else ""
         raise DeliveryError(
             ErrorCode.CONNECT_FAILED,
-            f"the trial server ended with status {status}{why}; see {self.log}",
+            f"the local development server ended with status {status}{why}; see {self.log}",
         )
 
     def kill(self) -> None:

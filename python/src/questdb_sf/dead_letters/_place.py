@@ -51,6 +51,6 @@ def how_to_fetch(uri: str) -> str:
             f"`mkdir -p -m 700 dead-letters && {program} -get {shlex.quote(files)} dead-letters`"
         )
     return (
-        f"fetch the letters with {steps}, "
-        "and name that directory. Fetch into the same one each time, so that no letter is sent twice"
+        f"fetch the dead-letter records with {steps}, "
+        "and name that directory. Fetch into the same one each time, so that no record is sent twice"
     )

@@ -191,7 +191,9 @@ class _Column:
             nanos = getattr(arrow, "unit", None) == "ns"
         else:
             role = "be the designated timestamp" if self._name is None else "have a timestamp_unit"
-            raise self._unsupported(arrow, f"only times, ISO 8601 texts and integers can {role}")
+            raise self._unsupported(
+                arrow, f"only timestamps, ISO 8601 texts and integers can {role}"
+            )
         return "TIMESTAMP_NS" if nanos else "TIMESTAMP"
 
     def _target(self, arrow: Any) -> HandOver:

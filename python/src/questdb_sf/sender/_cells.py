@@ -47,10 +47,10 @@ def designated(value: Any) -> bytes:
     time = value.as_py() if family(value.__class__) == "arrow" else value
     if family(time.__class__) != "time":
         raise unsupported(
-            f"{describe(value)} is not a time; pass a datetime, Micros, Nanos or SERVER_TIMESTAMP"
+            f"{describe(value)} is not a timestamp; pass a datetime, Micros, Nanos or SERVER_TIMESTAMP"
         )
     if is_null(time):
-        raise Unfit("the time is NaT; pass a time, or SERVER_TIMESTAMP")
+        raise Unfit("the timestamp is NaT; pass a timestamp, or SERVER_TIMESTAMP")
     return _time(time)
 
 

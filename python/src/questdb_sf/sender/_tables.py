@@ -61,8 +61,8 @@ class TableOptions:
         if self.dedup_keys and timestamp is None:
             raise ConfigError(
                 ErrorCode.CONFIG_CONFLICT,
-                "write(): dedup_keys needs a timestamp column, because a row that is sent again gets another time "
-                "from the server",
+                "write(): dedup_keys needs a timestamp column, because a row that is sent again gets a different "
+                "timestamp from the server",
             )
 
     def renamed(self, names: Mapping[str, str]) -> TableOptions:

@@ -12,7 +12,7 @@ _NO_CATALOG = re.compile(
 )
 _ADD_CATALOG = (
     "This session has no catalog named questdb. If you mean a table of QuestDB, remove addr from the statement, "
-    "put in your own addr and run: "
+    "fill in your own addr and run: "
     f'spark.conf.set("{_CATALOG}", "org.questdbsf.spark.QuestDbCatalog"); '
     f'spark.conf.set("{_CATALOG}.addr", addr)'
 )
@@ -30,7 +30,7 @@ _OF_OTHER_SQL = {
     r"near 'RESTORE'|view `HISTORY` cannot": _NO_VERSIONS,
     r"near 'DEDUP'.*\bALTER\b": "Run this statement in QuestDB's web console, without the catalog's name.",
     r"Syntax error.*\b(SAMPLE\s+BY|LATEST\s+ON|ASOF\s+JOIN)\b": (
-        "Spark does not know QuestDB's SQL. Put in your own addr, and the query without the catalog's name, and run: "
+        "Spark does not know QuestDB's SQL. Fill in your own addr and query, without the catalog's name, and run: "
         'spark.read.format("questdb-sf").option("addr", addr).option("query", query).load()'
     ),
     r"""(near 'TIMESTAMP'|data type "SYMBOL").*\bCREATE\b""": (

@@ -23,7 +23,7 @@ from questdb_sf.spark._display import Counters, ExecutorCounters, render, render
 from questdb_sf.spark._failures import summary
 from questdb_sf.spark._fields import MetricFields
 from questdb_sf.spark._options import tables
-from questdb_sf.spark._session import connector, is_connect
+from questdb_sf.spark._session import connector, is_connect, label
 
 if TYPE_CHECKING:
     from pyspark.sql.streaming import StreamingQuery
@@ -125,8 +125,8 @@ def _of_progress(query: StreamingQuery) -> Counters:
     else:
         raise UseError(
             ErrorCode.SPARK_UNSUPPORTED,
-            f"query {query.id} writes to {sink.get('description')} and has no known questdb-sf writes, so it has no "
-            "counters",
+            f"query {label(query)} writes to {sink.get('description')} and has no known questdb-sf writes, so it "
+            "has no counters",
         )
     if error is not None and not last.health.startswith("failed"):
         cause = summary(error)

@@ -7,7 +7,7 @@ from datetime import timedelta
 from typing import TYPE_CHECKING, Any
 
 from questdb_sf.errors import ConfigError, ErrorCode, UseError, error_of
-from questdb_sf.spark._session import connector, is_connect
+from questdb_sf.spark._session import connector, is_connect, label
 
 if TYPE_CHECKING:
     from pyspark.sql import SparkSession
@@ -93,5 +93,5 @@ def _through_connect(written: Any, is_stream: bool, table: str, millis: int) -> 
     problem = str(spark.sql(statement, arguments).collect()[0][0])
     if not problem and is_stream and (error := written.exception()) is not None:
         cause = str(error).partition("\n")[0]  # it has failed before the sink knew of it
-        return f"{ErrorCode.ROWS_NOT_VISIBLE}: stream {written.id} has failed: {cause}"
+        return f"{ErrorCode.ROWS_NOT_VISIBLE}: stream {label(written)} has failed: {cause}"
     return problem

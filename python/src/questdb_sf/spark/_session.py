@@ -366,3 +366,8 @@ def connector(context: Any, name: str) -> Any:
     if (problem := _mismatch(context._jvm)) is not None:
         raise SetupError(ErrorCode.VERSION_MISMATCH, problem)
     return found
+
+
+def label(query: Any) -> str:
+    """Names a stream in a message as the driver does: ``'name' (id)``, or the id if it has no ``queryName``."""
+    return f"'{query.name}' ({query.id})" if query.name else str(query.id)

@@ -147,7 +147,7 @@ final class DedupKeyRepair {
     return ("table '%s' on %s was dropped while rows were in flight, and the server recreated it"
             + " without the keys; they were enabled with %s. Names, partitioning and TTL are"
             + " the server's defaults. To get the configured ones, stop the senders, drop the"
-            + " table again, and restart them. Copy its rows first, because nobody sends them"
+            + " table again, and restart them. Copy its rows first, because they are not sent"
             + " again.")
         .formatted(found.name(), endpoint, statement(found.name(), requestedKeys(spec, found)));
   }
@@ -161,7 +161,7 @@ final class DedupKeyRepair {
     String reason = cause == null ? detail : detail + ": " + cause.describe();
     String problem =
         ("was dropped while rows were in flight, and the server recreated it without the dedup keys"
-                + " %s, which cannot be enabled: %s; enable the keys by hand, or copy its rows and"
+                + " %s, which cannot be enabled: %s; enable the keys manually, or copy its rows and"
                 + " drop it, before you restart the query")
             .formatted(String.join(", ", spec.dedupKeys()), reason);
     return AdmissionDenied.of(

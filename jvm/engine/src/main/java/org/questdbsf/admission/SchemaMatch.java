@@ -208,7 +208,7 @@ public final class SchemaMatch {
       lacking.remove(Names.fold(name));
       if (isDesignated(name)) {
         problems.add(
-            "column '%s' is its designated timestamp but an ordinary column in the rows; make it the timestamp"
+            "column '%s' is its designated timestamp but an ordinary column in the rows; write that column as the designated timestamp"
                 .formatted(name));
       } else if (type == null) {
         added.add("'" + name + "'");
@@ -256,7 +256,7 @@ public final class SchemaMatch {
 
   private String lacksTime() {
     return ("the rows have no timestamp, and the table has DEDUP keys (%s), so rows that arrive at"
-            + " the same instant would replace each other; give them their time")
+            + " the same instant would replace each other; give each row a timestamp")
         .formatted(String.join(", ", facts.dedupKeys()));
   }
 
@@ -414,9 +414,9 @@ public final class SchemaMatch {
             .allMatch(ids -> ids.hasNulls() && !needsValue(ids.name(), origins.apply(ids)));
     if (sendsNull && EngineContext.shared().warnOnce().isFirst(SchemaMatch.class, spec.table())) {
       LOG.warn(
-          "Rows for table '{}' have a null sf_row_id, which is a key. They replace each other, and"
-              + " older rows without an id, if their times are equal. Give each row a UUID of its"
-              + " own.",
+          "Rows for table '{}' have a null sf_row_id, which is a key. Such rows replace each other,"
+              + " and older rows without an ID, if their timestamps are equal. Give each row a UUID"
+              + " of its own.",
           spec.table());
     }
   }

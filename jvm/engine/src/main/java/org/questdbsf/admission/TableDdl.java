@@ -80,7 +80,7 @@ final class TableDdl {
     }
     boolean terminal = refused != null && refused.isPermanent();
     String reason = refused == null ? "it still does not exist" : refused.describe();
-    String advice = terminal ? "create it by hand or correct the options" : "will retry";
+    String advice = terminal ? "create it manually or correct the options" : "will retry";
     String problem = "cannot be created with %s: %s; %s".formatted(ddl, reason, advice);
     throw AdmissionDenied.of(terminal, ErrorCode.TABLE_MISSING, endpoint, table, problem, refused);
   }
@@ -116,7 +116,7 @@ final class TableDdl {
     } catch (SqlFailure e) {
       String fallback = e.isPermanent() ? "" : ", or the server infers their types from the rows";
       String problem =
-          "was created, but %s of its %s columns could not be added: %s; add them by hand%s"
+          "was created, but %s of its %s columns could not be added: %s; add them manually%s"
               .formatted(rest.size(), spec.columns().size(), e.describe(), fallback);
       throw AdmissionDenied.of(
           e.isPermanent(), ErrorCode.TABLE_MISSING, endpoint, table, problem, e);

@@ -239,9 +239,9 @@ final class TableInspection {
         spec.uncastZones().isEmpty() || last != null && last.state().recorded() != null;
     if (e.isNoSql() && one.hasPassed && hasTypes && (!one.isNew || !spec.mustBeChecked())) {
       warnOnce(
-          "Rows for {} are sent by the last description of their tables, because SQL now fails: {}."
-              + " A change of a table goes unnoticed. Renew the login; a token in ${file:PATH} is"
-              + " read again for each request.",
+          "Rows for {} are sent using the last known table schemas, because SQL now fails: {}."
+              + " Schema changes are not detected. Renew the credentials; a token in ${file:PATH}"
+              + " is read again for each request.",
           e);
       if (last != null) {
         TableState state = last.state().with(last.state().readOnly().asFarAsKnown());

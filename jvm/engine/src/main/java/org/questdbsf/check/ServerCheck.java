@@ -73,8 +73,9 @@ public final class ServerCheck {
       if (ServerRelease.isTrialServer(server.getValue())) {
         report.warning(
             "server " + server.getKey(),
-            "is the trial server of questdb-sf, which only imitates this release",
-            "use a real QuestDB for rows that matter");
+            "is the local development server (trial server) of questdb-sf, which only imitates this"
+                + " release",
+            "use a real QuestDB server in production");
       }
       new ReadCheck(sql, server.getKey(), report).run(table);
     }
@@ -233,9 +234,9 @@ public final class ServerCheck {
     if (facts.dedupKeys().isEmpty()) {
       report.warning(
           about,
-          "has no DEDUP UPSERT KEYS: rows resent after a failure are stored twice",
+          "has no DEDUP UPSERT KEYS: rows resent after a failure are duplicated",
           "if some columns identify a row together with its timestamp, make them deduplication"
-              + " keys; rows that agree in all keys replace each other");
+              + " keys; rows with equal values in all keys replace each other");
     } else {
       report.ok(about, "has DEDUP UPSERT KEYS " + String.join(", ", facts.dedupKeys()));
     }

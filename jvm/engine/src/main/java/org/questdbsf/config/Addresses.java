@@ -94,7 +94,8 @@ public final class Addresses {
     if (rest.isEmpty() && (url.group("scheme") != null || !prefix.isEmpty())) {
       throw invalid(
           entry,
-          "is a URL without a port; use host:port, with QuestDB's 9000, or a proxy's 80 or 443");
+          "is a URL without a port; use host:port, usually with port 9000, or 80 or 443 for a"
+              + " proxy");
     }
     return new Endpoint(
         host, rest.isEmpty() ? DEFAULT_PORT : port(entry, rest.substring(1)), prefix);

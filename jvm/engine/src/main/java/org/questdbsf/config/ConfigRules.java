@@ -81,7 +81,7 @@ final class ConfigRules {
       throw conflict(
           ca.equals("pem_file")
               ? "tls_ca=pem_file is set without tls_roots; add the file as tls_roots."
-              : "tls_ca=" + ca + " and tls_roots both say whom to trust; keep one.");
+              : "tls_ca=" + ca + " and tls_roots both set the trusted certificates; keep one.");
     }
     if (c.isSet(ConnectKey.TLS_ROOTS_PASSWORD) && !c.isSet(ConnectKey.TLS_ROOTS)) {
       throw conflict("tls_roots_password is set without tls_roots; set the trust store too.");

@@ -379,7 +379,7 @@ public final class Delivery implements AutoCloseable {
     long rows = context.counters().rowsDropped() - expired;
     if (rows > 0) {
       LOG.warn(
-          "sender '{}': closed; rows refused and dropped: {}; {}",
+          "sender '{}': closed; rows rejected and dropped: {}; {}",
           context.name(),
           rows,
           context.deadLetters() == null ? "they were not kept" : "they were kept as dead letters");

@@ -287,7 +287,7 @@ public final class Outbox {
     return switch (state.kind()) {
       case OK, BACKPRESSURE -> "publishing to " + host;
       case UNANSWERED -> "unanswered since " + state.since() + " by " + host + ": " + state.cause();
-      case REJECTING -> "refused since " + state.since() + " by " + host + ": " + state.cause();
+      case REJECTING -> "rejected since " + state.since() + " by " + host + ": " + state.cause();
       case RECONNECTING ->
           "reconnecting since %s (UTC), %s attempts, %s, last: %s"
               .formatted(state.since(), state.attempts(), host, state.cause());

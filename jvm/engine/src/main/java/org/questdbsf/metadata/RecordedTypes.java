@@ -30,7 +30,7 @@ public final class RecordedTypes {
 
   /** What lets a login use the record. */
   public static final String GRANT =
-      "an administrator should run GRANT SELECT ON %s TO this login, and also grant INSERT if it creates tables or columns"
+      "an administrator should run GRANT SELECT ON %s TO this user, and also grant INSERT if it creates tables or columns"
           .formatted(TABLE);
 
   private static final Logger LOG = EscapingLogger.of(RecordedTypes.class);
@@ -104,9 +104,9 @@ public final class RecordedTypes {
   static String unreadable(SqlFailure denial) {
     String cause =
         denial == null
-            ? "this login sees no table %s, and this server hides tables without a grant"
+            ? "this user sees no table %s, and this server hides tables without a grant"
                 .formatted(TABLE)
-            : "this login may not read table %s (%s)".formatted(TABLE, denial.describe());
+            : "this user may not read table %s (%s)".formatted(TABLE, denial.describe());
     return cause
         + ". Columns that it records as Date or TimestampNTZ are taken for Timestamps, which shifts"
         + " their values outside UTC";
@@ -179,8 +179,8 @@ public final class RecordedTypes {
       }
       if (sql.context().warnOnce().isFirst(RecordedTypes.class, host + " " + table.name())) {
         LOG.warn(
-            "Cannot read the Spark types of table '{}' from table {}: {}. Times are written as to"
-                + " plain TIMESTAMP columns, which shifts a value that has another type or zone"
+            "Cannot read the Spark types of table '{}' from table {}: {}. Timestamps are written as"
+                + " to plain TIMESTAMP columns, which shifts a value that has another type or zone"
                 + " than its column.",
             table.name(),
             TABLE,
@@ -283,7 +283,7 @@ public final class RecordedTypes {
     if (guessed) {
       change(
           server,
-          "Table %s may not say that the time of the new table was guessed, so a dynamic overwrite may not warn of that"
+          "Table %s may not record that the new table's designated timestamp was inferred, so a dynamic overwrite may not warn about it"
               .formatted(TABLE),
           entries -> entries.put(table, table.name(), List.of(RecordedEntry.GUESS), true));
     } else if (table.besideRecord()) {

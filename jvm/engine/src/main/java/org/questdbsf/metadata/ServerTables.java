@@ -198,7 +198,7 @@ public final class ServerTables {
     } catch (SqlFailure e) {
       if (e.isStatementError()) {
         ErrorCode code = e.isTableMissing() ? ErrorCode.TABLE_MISSING : ErrorCode.SERVER_REJECTED;
-        throw new SfException(code, host + " refused the SQL: " + e.serverMessage(), e);
+        throw new SfException(code, host + " rejected the SQL: " + e.serverMessage(), e);
       }
       throw e.on(host);
     }

@@ -496,7 +496,7 @@ final class TableLookup {
     }
     String risk =
         switch (question.detail()) {
-          case NEWEST_TIME -> "its newest time, so the server may discard old rows unnoticed";
+          case NEWEST_TIME -> "its newest timestamp, so the server may discard old rows unnoticed";
           case FIRST_PARTITIONS, ALL_PARTITIONS ->
               "its partitions, so the server may discard old rows unnoticed";
           case CHANGE -> "its log, so rows do not wait for a change of columns";

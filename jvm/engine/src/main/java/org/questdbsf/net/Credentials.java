@@ -26,7 +26,7 @@ public interface Credentials {
 
   /** Resolves the header for one connect. Fails if it is unavailable or invalid in a header. */
   default String resolve(Endpoint endpoint) throws ConnectFailure {
-    String prefix = "cannot log in to " + endpoint + ": ";
+    String prefix = "cannot authenticate to " + endpoint + ": ";
     String value;
     try {
       value = authorization();

@@ -28,8 +28,8 @@ public final class Login {
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(15);
   private static final int UNAUTHORIZED = 401;
   private static final String NOTE =
-      " (these credentials have worked, so this may be a rotation, which is awaited like an"
-          + " outage and for at most five minutes; by default, a batch read or a catalog lookup"
+      " (these credentials worked before, so the secret may be rotating; the connector retries as"
+          + " in an outage, for at most five minutes; by default, a batch read or a catalog lookup"
           + " waits 30 seconds)";
 
   /** A request that logs in. */

@@ -181,7 +181,7 @@ class ConfiguredServersTest extends WithTestServer {
       AdmissionDenied e = denial();
       assertFalse(e.terminal());
       assertNames(e.getMessage(), words);
-      assertEquals(words.contains("later"), e.getMessage().contains("may never pass"));
+      assertEquals(words.contains("later"), e.getMessage().contains("may be permanent"));
     }
   }
 

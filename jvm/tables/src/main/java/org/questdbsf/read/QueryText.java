@@ -74,7 +74,10 @@ record QueryText(String subquery, List<String> tables) {
     }
     String query = sql.toString().strip();
     if (tokens.isEmpty() || CHANGES.contains(tokens.get(0))) {
-      throw invalid("is not a query, and a read changes nothing");
+      throw new SfException(
+          ErrorCode.CONFIG_INVALID_VALUE,
+          "the option query is not a query, and a read cannot change data; set it to one SELECT"
+              + " statement. To run other SQL, use questdb_sf.spark.execute or questdb-sf sql.");
     }
     return new QueryText("(" + query + ")", NamesInQuery.in(tokens));
   }

@@ -64,7 +64,11 @@ final class ReadPosition {
       if (descending ? next > last : next < last) {
         throw new SfException(
             ErrorCode.PROTOCOL_VIOLATION,
-            "the server sent the time " + next + " after " + last + ", against the query's order.");
+            "the server sent the timestamp "
+                + next
+                + " after "
+                + last
+                + ", against the query's order.");
       }
       last = next;
     }

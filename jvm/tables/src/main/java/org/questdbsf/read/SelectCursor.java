@@ -406,7 +406,7 @@ public final class SelectCursor implements AutoCloseable {
     // The new query has taken its snapshot by now. If the table's version is still the same, both
     // queries see the same rows, so skipping by count is exact.
     if (skipping && !version.equals(versionBySql())) {
-      throw cannotContinue("the table has changed, and many rows share one designated time");
+      throw cannotContinue("the table has changed, and many rows share one designated timestamp");
     }
     skipping = false;
     complete = !more;
@@ -487,7 +487,8 @@ public final class SelectCursor implements AutoCloseable {
       throw cannotContinue("only a table with a designated timestamp can be continued");
     }
     if (position.rowsAtTime() > 0 && !version.isSettled()) {
-      throw cannotContinue("the table may have changed, and many rows share one designated time");
+      throw cannotContinue(
+          "the table may have changed, and many rows share one designated timestamp");
     }
     if (position.rows() > rowsAtStart) {
       attemptsWithoutRows = 0;

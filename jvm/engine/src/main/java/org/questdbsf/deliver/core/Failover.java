@@ -300,7 +300,7 @@ final class Failover {
       }
       throw failed(
           ErrorCode.OUTAGE_BUDGET_EXHAUSTED,
-          "no server for %s ms (reconnect_max_duration_millis), since %s, after %s attempts (%s)"
+          "no server was available for %s ms (reconnect_max_duration_millis), since %s, after %s attempts (%s)"
               .formatted(budget, outage.at(), attempts, round.describeByHost()));
     }
     return budget == 0

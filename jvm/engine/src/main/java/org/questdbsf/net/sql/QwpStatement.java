@@ -148,7 +148,7 @@ final class QwpStatement {
     Matcher number = NUMBERED.matcher(decoder.error());
     String raw = decoder.error().substring(number.lookingAt() ? number.end() : 0);
     String clean = connection.clean(raw);
-    String message = endpoint + " refused the SQL: " + clean;
+    String message = endpoint + " rejected the SQL: " + clean;
     if (decoder.status() == STATUS_NOT_ALLOWED) {
       return new SqlFailure(Source.NO_SQL, 403, message, raw, clean);
     }

@@ -209,7 +209,7 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
       raw = clean = excerpt;
     }
     String message =
-        "%s refused the SQL with HTTP %s%s%s"
+        "%s rejected the SQL with HTTP %s%s%s"
             .formatted(
                 endpoint,
                 sanitizer.clean(response.status().toString()),

@@ -17,7 +17,7 @@ public final class SqlFailure extends Exception implements CauseKind.Carrier {
 
   /** Follows a refusal that is retried only because its words are on neither list below. */
   private static final String UNKNOWN_WORDING =
-      " (questdb-sf does not know this error, which may never pass)";
+      " (questdb-sf does not know this error, which may be permanent)";
 
   private static final int BAD_REQUEST = 400;
 

@@ -142,7 +142,7 @@ public abstract class WebSocketUpgrade<T> extends HttpExchange<T, ConnectFailure
       text = "";
     }
     String message =
-        "the server refused the upgrade with HTTP %s%s%s"
+        "the server rejected the WebSocket upgrade with HTTP %s%s%s"
             .formatted(
                 sanitizer.clean(response.status().toString()),
                 role.isEmpty() ? "" : ", role " + role,
@@ -151,7 +151,7 @@ public abstract class WebSocketUpgrade<T> extends HttpExchange<T, ConnectFailure
         mayPass(status) ? Optional.empty() : ProxyRefusal.advice(response, endpoint, settings);
     if (status == 401 || status == 403) {
       String hint =
-          advice.orElse("check username and password, or token, also for a blank at the end");
+          advice.orElse("check username and password, or token, including any trailing whitespace");
       return failure(Kind.AUTH, status, message + "; " + hint, null);
     }
     if (advice.isPresent()) {

@@ -68,7 +68,7 @@ public final class CatalogCorrection {
     steps.addAll(correction.settings(catalog, key -> !corrected.get(key).equals(own.get(key))));
     return correction.error(
         "A catalog takes its server from its own settings, never from a read or a write. To correct"
-            + " them",
+            + " the settings",
         String.join("; ", steps));
   }
 
@@ -87,7 +87,7 @@ public final class CatalogCorrection {
     }
     return OptionRules.unsupported(
         text
-            + " Put in your own table below"
+            + " Fill in your own table below"
             + kept
             + ". A stream leaves out addr, and ends"
             + " with toTable(\"questdb.\" + table). To add a batch through the catalog,"

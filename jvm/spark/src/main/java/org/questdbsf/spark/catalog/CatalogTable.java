@@ -216,9 +216,10 @@ public final class CatalogTable
   @Override
   public String howToGiveKeys() {
     if (table.designated().isEmpty()) {
-      return "Keys need a designated timestamp, so copy the rows to a table that has one.";
+      return "Deduplication keys need a designated timestamp, so copy the rows to a table that has"
+          + " one.";
     }
-    return "Put in your own key columns for KEY below. "
+    return "Fill in your own key columns for KEY below. "
         + Cures.enableKeys(table.name(), Sql.identifier(table.designated().get()) + ", KEY");
   }
 
@@ -418,14 +419,14 @@ public final class CatalogTable
   static SfException dropped(String table) {
     return new SfException(
         ErrorCode.TABLE_MISSING,
-        "table '" + table + "' was dropped meanwhile; run the statement again.");
+        "table '" + table + "' was dropped during this statement; run the statement again.");
   }
 
   /** Refuses a view of any kind. */
   public static TableDescription changeable(TableDescription table) {
     if (table.kind() != TableDescription.Kind.TABLE) {
       throw OptionRules.unsupported(
-          "Cannot change '%s': it is a view, which the catalog only reads. Do it in QuestDB."
+          "Cannot change '%s': it is a view, which the catalog only reads. Change the view in QuestDB."
               .formatted(table.name()));
     }
     return table;

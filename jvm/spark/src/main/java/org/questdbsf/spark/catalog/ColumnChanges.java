@@ -319,8 +319,9 @@ public final class ColumnChanges {
     DataType now = seenType(name);
     if (!now.equals(wanted)) {
       throw OptionRules.unsupported(
-          ("Cannot change column '%s' from %s to %s: its values would mean other times. Replace the"
-                  + " table: CREATE OR REPLACE TABLE t AS SELECT ..., CAST(c AS type) AS c FROM t.")
+          ("Cannot change column '%s' from %s to %s: the stored values would represent other"
+               + " timestamps. Replace the table: CREATE OR REPLACE TABLE t AS SELECT ..., CAST(c"
+               + " AS type) AS c FROM t.")
               .formatted(name, now.sql(), wanted.sql()));
     }
   }

@@ -400,7 +400,8 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
   }
 
   private void runAgain() {
-    LOG.warn("Some rows for table '{}' have no valid time, so the statement starts again.", name);
+    LOG.warn(
+        "Some rows for table '{}' have no valid timestamp, so the statement starts again.", name);
     abortStagedChanges();
     boolean overwrites =
         replaced != null || options.forWrite(name, given, false).isSet(SfOption.REPLACE_WHERE);

@@ -79,7 +79,8 @@ public final class TableDefinition {
               : flat.options();
     } else if (flat.message().isPresent()) {
       throw OptionRules.missing(
-          "A new table for json_column needs timestamp; set it to the field that holds the time.");
+          "A new table for json_column needs timestamp; set it to the field that holds each row's"
+              + " timestamp.");
     } else {
       SchemaCheck.precheck(flat.options(), schema); // before the rows are read
       this.choice = new TimeChoice(flat, columns, rows, replaced, tried);

@@ -160,9 +160,9 @@ final class TimeChoice {
     if (decidesRows() && obvious.isEmpty() && !columns.isEmpty()) {
       if (columns.size() > 1) {
         throw OptionRules.missing(
-            ("%s has dedup_keys or a ttl, which go by its designated timestamp, and its time"
-                    + " columns are %s. Name one with PARTITIONED BY (days(ts)) or the property"
-                    + " timestamp; see `questdb-sf manual catalog`.")
+            ("%s has dedup_keys or a ttl, which depend on the designated timestamp, and its"
+                    + " timestamp columns are %s. Name one with PARTITIONED BY (days(ts)) or the"
+                    + " property timestamp; see `questdb-sf manual catalog`.")
                 .formatted(options.target(), columns.stream().map(TimeColumn::name).toList()));
       }
       return Optional.of(columns.get(0));

@@ -146,9 +146,9 @@ record TimeColumn(StructField field, String source, Instant latest) {
     if (values.nulls() > 0) {
       return Optional.of("has nulls");
     } else if (values.first() != null && values.first().isBefore(Instant.EPOCH)) {
-      return Optional.of("has times before 1970");
+      return Optional.of("has timestamps before 1970");
     } else if (values.last() != null && values.last().isAfter(latest)) {
-      return Optional.of("has times after " + latest);
+      return Optional.of("has timestamps after " + latest);
     }
     return Optional.empty();
   }

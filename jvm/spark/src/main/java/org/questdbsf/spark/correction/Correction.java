@@ -147,7 +147,7 @@ public final class Correction {
     }
     String text = asSentence(problems());
     if (!variables.isEmpty()) {
-      text += " Put in your own %s below.".formatted(String.join(" and ", variables));
+      text += " Fill in your own %s below.".formatted(String.join(" and ", variables));
     }
     SfException whole = withText("%s %s, run: %s".formatted(text, purpose, statement));
     boolean wasCut = !whole.detail().endsWith(statement);

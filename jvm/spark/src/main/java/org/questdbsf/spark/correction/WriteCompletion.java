@@ -160,18 +160,15 @@ final class WriteCompletion {
     } else if (live == null) {
       add(SfOption.CREATE_TABLE, "on", "unless the table exists");
       if (options.isSet(SfOption.DEDUP_KEYS) && lacks(SfOption.REQUIRE_DEDUP)) {
-        add(
-            SfOption.REQUIRE_DEDUP,
-            "on",
-            "because dedup_keys gives no keys to a table that exists");
+        add(SfOption.REQUIRE_DEDUP, "on", "because dedup_keys does not change an existing table");
       }
     } else if (options.isSet(SfOption.DEDUP_KEYS) && !hasKeys(options.list(SfOption.DEDUP_KEYS))) {
       draft.leaveToUser(
-          "the table exists without these dedup_keys, so give it them in QuestDB and remove the"
-              + " option.");
+          "the table exists without these dedup_keys; add the keys to the table in QuestDB, and"
+              + " remove the option.");
     } else if (!lacks(SfOption.DEDUP_KEYS, SfOption.PARTITION_BY, SfOption.TTL)) {
       draft.note("the table exists, and no option changes its keys, partitions or TTL.");
-      add(SfOption.CREATE_TABLE, "on", "which the options that define a table need");
+      add(SfOption.CREATE_TABLE, "on", "which the table definition options require");
     }
   }
 
@@ -187,7 +184,10 @@ final class WriteCompletion {
   private void completeWindow() {
     boolean hasWindow = Stream.of(write.schema().fields()).anyMatch(WriteCompletion::isWindow);
     if (hasWindow && lacks(SfOption.TIMESTAMP, SfOption.SERVER_TIMESTAMP, SfOption.UNSUPPORTED)) {
-      add(SfOption.TIMESTAMP, "window.start", "so that the windows order the table");
+      add(
+          SfOption.TIMESTAMP,
+          "window.start",
+          "to use the window start as the designated timestamp");
       if (mode.isStream() && lacks(SfOption.UPDATE_KEYS, SfOption.DEDUP_KEYS)) {
         askForGroups();
       }
@@ -201,7 +201,8 @@ final class WriteCompletion {
             + " grouping columns, or to window.start if there are none. With a watermark,"
             + " outputMode(\"append\") works too, without update_keys.");
     if (live != null && live.dedupKeys().isEmpty()) {
-      draft.leaveToUser("update mode needs a table with keys. " + Cures.giveKey(draft.parsed()));
+      draft.leaveToUser(
+          "update mode needs a table with deduplication keys. " + Cures.giveKey(draft.parsed()));
     } else {
       draft.ask("update_keys", "window.start");
     }
@@ -214,12 +215,12 @@ final class WriteCompletion {
     SfOptions options = draft.parsed();
     if (live == null && options.isSet(SfOption.TIMESTAMP)) {
       draft.note(
-          "set dedup_keys to the columns that identify a row together with its time, since rows"
-              + " that agree in them replace each other.");
+          "set dedup_keys to the columns that identify a row together with its timestamp. Rows with"
+              + " equal values in these columns replace each other.");
       draft.ask("dedup_keys", options.get(SfOption.TIMESTAMP));
       draft.set("require_dedup", "on");
     } else if (live != null && live.dedupKeys().isEmpty()) {
-      draft.note("the table has no keys. " + Cures.giveKey(options));
+      draft.note("the table has no deduplication keys. " + Cures.giveKey(options));
     }
   }
 
@@ -250,7 +251,7 @@ final class WriteCompletion {
       add(
           SfOption.TIMESTAMP,
           names.get(Math.floorMod(position, names.size())),
-          "because a column is given by its name");
+          "because Spark options refer to columns by name");
     }
   }
 
@@ -262,7 +263,7 @@ final class WriteCompletion {
             .filter(field -> field.name().equalsIgnoreCase(time))
             .anyMatch(field -> SparkType.of(field.dataType()).valueKind() == ValueKind.INTEGER);
     if (isCount && draft.isChanged() && lacks(SfOption.TIMESTAMP_UNIT, SfOption.TIMESTAMP_UNITS)) {
-      draft.note("set timestamp_unit to s, ms, us or ns, because the times are numbers.");
+      draft.note("set timestamp_unit to s, ms, us or ns, because the timestamps are numbers.");
       draft.ask("timestamp_unit", "us");
     }
   }
@@ -324,9 +325,9 @@ final class WriteCompletion {
     }
     List<String> times = timeColumns(rows);
     if (times.size() == 1) {
-      add(SfOption.TIMESTAMP, times.get(0), "so that this column orders the table");
+      add(SfOption.TIMESTAMP, times.get(0), "to use this column as the designated timestamp");
     } else if (!times.isEmpty()) {
-      draft.note("set timestamp to the column that is to order the table, one of " + times + ".");
+      draft.note("set timestamp to the designated timestamp column, one of " + times + ".");
       draft.ask("timestamp", times.get(0));
     } else {
       draft.leaveToUser(
@@ -374,7 +375,7 @@ final class WriteCompletion {
   private void completeMode() {
     if (mode.isStream()) {
       if (!FormatWrite.hasCheckpoint(draft.options())) {
-        draft.note("set checkpointLocation to a lasting directory that no other stream uses.");
+        draft.note("set checkpointLocation to a durable directory that no other stream uses.");
         draft.ask("checkpointlocation", "any");
       }
       return;

@@ -99,8 +99,9 @@ public final class DeadLetterCheck {
     Optional<String> why = whyDisksGo(conf);
     if (why.isPresent() && goesWithDisk(dir, options)) {
       throw OptionRules.conflict(
-          ("dead_letter_dir %s with %s is refused: it is on each executor's own disk, which Spark"
-                  + " may remove with the only copy of those rows. %s")
+          ("dead_letter_dir %s with %s is not allowed: the directory is on each executor's local"
+                  + " disk, which Spark may remove along with the only copy of the dead-letter"
+                  + " records. %s")
               .formatted(dir, why.get(), DISK_CURE));
     }
   }

@@ -73,7 +73,7 @@ public final class RepeatedLetters {
         new RepeatedLetters(dir, stored, retriedWrites).remove(epoch);
       }
     } catch (IOException | RuntimeException e) {
-      LOG.warn("Repeated dead letters may remain in {}: {}", dir, DeadLetterDir.shown(e));
+      LOG.warn("Duplicate dead-letter records may remain in {}: {}", dir, DeadLetterDir.shown(e));
     }
   }
 
@@ -118,7 +118,10 @@ public final class RepeatedLetters {
       }
     }
     if (removed > 0) {
-      LOG.info("Removed {} dead letters from {} that a repetition had saved twice.", removed, dir);
+      LOG.info(
+          "Removed {} duplicate dead-letter records from {}, which a retry had saved.",
+          removed,
+          dir);
     }
   }
 
@@ -155,7 +158,10 @@ public final class RepeatedLetters {
       hashes.add(file);
       return true;
     } catch (IOException | RuntimeException e) {
-      LOG.warn("{} stays, and may repeat other letters: {}", file, DeadLetterDir.shown(e));
+      LOG.warn(
+          "{} was kept, and may duplicate other dead-letter records: {}",
+          file,
+          DeadLetterDir.shown(e));
       return false;
     }
   }

@@ -17,6 +17,7 @@ import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.EnclosingBatch;
 import org.questdbsf.spark.report.FailureCause;
+import org.questdbsf.spark.report.QueryLabel;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
@@ -53,6 +54,7 @@ public final class BatchJob {
   private final String queryId;
   private final WriteRun run;
   @Nullable private final String streamId;
+  @Nullable private final String streamLabel;
   private final long batch;
   private final long began;
   @Nullable private final StagedRun staged;
@@ -68,6 +70,7 @@ public final class BatchJob {
     this.run = run;
     EnclosingBatch enclosing = run.settings().enclosing();
     this.streamId = enclosing == null ? null : enclosing.streamId();
+    this.streamLabel = streamId == null ? null : QueryLabel.of(Streams.name(streamId), streamId);
     this.batch = enclosing == null ? -1 : enclosing.number();
   }
 
@@ -198,7 +201,7 @@ public final class BatchJob {
   /** Waits, for a bounded time, until the job has ended and none of its tasks runs. */
   private void awaitTasks() {
     if (!JobWatch.await(watch.tasksEnded, TASKS_TIMEOUT_SECONDS)) {
-      LOG.info("{} goes on without waiting for its killed tasks.", this);
+      LOG.info("{} continues without waiting for its killed tasks.", this);
     }
   }
 
@@ -319,6 +322,6 @@ public final class BatchJob {
   @Override
   public String toString() {
     return "Batch write %s to %s".formatted(queryId, run.options().target())
-        + (streamId == null ? "" : " (micro-batch " + batch + " of query " + streamId + ")");
+        + (streamId == null ? "" : " (micro-batch " + batch + " of query " + streamLabel + ")");
   }
 }

@@ -43,7 +43,7 @@ final class DriverLoop implements DriverState.Output {
     submit(withoutResult(event))
         .exceptionally(
             fault -> {
-              LOG.error("The driver has lost an event. Report this fault.", fault);
+              LOG.error("The driver failed to process an event. Please report this bug.", fault);
               return null;
             });
   }
@@ -78,7 +78,7 @@ final class DriverLoop implements DriverState.Output {
   @Override
   public void log(String queryId, String rest) {
     try (var scope = LogContext.ofQuery(queryId, null).open()) {
-      LOG.warn("Query {}{}", queryId, rest);
+      LOG.warn("Query {}{}", state.queries().label(queryId), rest);
     }
   }
 

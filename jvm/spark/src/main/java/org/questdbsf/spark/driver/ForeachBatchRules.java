@@ -33,8 +33,8 @@ record ForeachBatchRules(
     }
     return List.of(
         ("No DEDUP UPSERT KEYS are known for %s, so if the stream restarts during a micro-batch,"
-                + " foreachBatch appends that micro-batch's rows again. If the rows have a unique"
-                + " key, give it to the table. %s%s")
+             + " foreachBatch appends that micro-batch's rows again. If the rows have a unique key,"
+             + " enable deduplication on it. %s%s")
             .formatted(
                 options.target(),
                 Cures.giveKey(options),

@@ -74,7 +74,7 @@ final class LogPositions {
     try {
       return askAs(writer, host);
     } catch (SqlFailure e) {
-      LOG.debug("Another login cannot ask either: {}", e.describe());
+      LOG.debug("The lookup also failed with other credentials: {}", e.describe());
       return List.of();
     }
   }

@@ -29,6 +29,7 @@ import org.questdbsf.spark.internals.PlanLookup;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.ui.QueryStatus;
 import org.questdbsf.spark.report.Health;
+import org.questdbsf.spark.report.QueryLabel;
 import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.spark.state.DriverState;
 import org.questdbsf.status.OutageNote;
@@ -284,7 +285,7 @@ public final class OutageGate implements AutoCloseable {
         nextLog = now + LOG_NANOS;
         LOG.warn(
             "Query {} has waited {} s for QuestDB, on the driver: {}. Try: questdb-sf check {}",
-            run.shownAs(),
+            QueryLabel.of(status.name(), run.shownAs()),
             NANOSECONDS.toSeconds(now - began),
             unreachable.cause(),
             unreachable.host());
@@ -333,7 +334,7 @@ public final class OutageGate implements AutoCloseable {
     if (left <= 0) {
       throw new SfException(
           ErrorCode.OUTAGE_BUDGET_EXHAUSTED,
-          "no server for %s ms (reconnect_max_duration_millis), since %s, after %s attempts (%s).%s"
+          "no server was available for %s ms (reconnect_max_duration_millis), since %s, after %s attempts (%s).%s"
               .formatted(
                   budget,
                   state.since(),

@@ -143,10 +143,10 @@ final class SlotLookout {
 
   private void warn(RuntimeException failure) {
     if (!closed && !context.isStopped() && warned.compareAndSet(false, true)) {
-      String id = registry.loop.ask(state -> state.snapshot(query)).id();
+      String label = registry.loop.ask(state -> state.queries().label(state.snapshot(query).id()));
       LOG.warn(
-          "Query {} cannot look at sf_dir, and will try again: {}",
-          id,
+          "Query {} cannot scan sf_dir, and will retry: {}",
+          label,
           FailureCause.of(failure.toString()));
     }
   }

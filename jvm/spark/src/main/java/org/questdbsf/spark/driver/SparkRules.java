@@ -88,9 +88,9 @@ public final class SparkRules {
   /** An atomic append is no cure within a stream. */
   static SfException unknownStream(SfOptions options) {
     return OptionRules.conflict(
-        "exactly_once=on needs a stream's current micro-batch, and Spark names none for this write."
-            + " In foreachBatch, write on the function's own thread; through Spark Connect, use"
-            + " writeStream.format(\"questdb-sf\") instead. If the rows have a key, remove"
+        "exactly_once=on needs a stream's current micro-batch, but Spark reports none for this"
+            + " write. In foreachBatch, write on the function's own thread; through Spark Connect,"
+            + " use writeStream.format(\"questdb-sf\") instead. If the rows have a key, remove"
             + " exactly_once. "
             + Cures.giveKey(options)
             + (Streams.isOnThisThread()
@@ -103,7 +103,7 @@ public final class SparkRules {
   public static void checkReplacement(SfOptions options) {
     if (options.on(SfOption.EXACTLY_ONCE) && Streams.isOnThisThread()) {
       throw OptionRules.conflict(
-          "exactly_once=on applies only to an append, but this statement creates or overwrites %s. To create a table, append with format(\"questdb-sf\") and create_table=on. Only if you mean an overwrite, which can be repeated as it is, remove exactly_once."
+          "exactly_once=on applies only to an append, but this statement creates or overwrites %s. To create a table, append with format(\"questdb-sf\") and create_table=on. Only if you mean an overwrite, which is already idempotent, remove exactly_once."
               .formatted(options.target()));
     }
   }
@@ -127,16 +127,16 @@ public final class SparkRules {
       refusals.add(
           OptionRules.missing(
               "outputMode(\"update\") needs update_keys, equal to the table's DEDUP UPSERT KEYS:"
-                  + " the query is stateful, and without them each update adds a row. Set it"
-                  + " to the columns that the query groups by. "
+                  + " the query is stateful, and without them each update adds a row. Set"
+                  + " update_keys to the columns that the query groups by. "
                   + Cures.giveKey(options)
                   + (stream.realTime() == Answer.YES ? "" : APPEND_INSTEAD)));
     }
     if (options.commitOn() == CommitOn.STORE) {
       refusals.add(
           OptionRules.conflict(
-              "outputMode(\"update\") with commit_on=store is refused: an older value that waits in"
-                  + " a slot could arrive after a newer one and replace it. "
+              "outputMode(\"update\") with commit_on=store is not supported: an older value that"
+                  + " waits in a slot could arrive after a newer one and replace it. "
                   + Cures.useAck(options)
                   + (stream.stateless() == Answer.YES
                       ? ". Or remove update_keys and rely on the table's key. "
@@ -150,7 +150,7 @@ public final class SparkRules {
           ? e
           : new SfException(
               e.code(),
-              "Spark does not tell this stream's output mode, so the rules of update mode apply"
+              "Spark does not expose this stream's output mode, so the rules of update mode apply"
                   + " unless you add org.questdbsf.spark.QuestDbExtensions to spark.sql.extensions."
                   + " "
                   + e.detail());
@@ -171,8 +171,8 @@ public final class SparkRules {
                 ? "exactly_once=on needs outputMode(\"append\"). In update mode, remove"
                     + " exactly_once and use update_keys, which store each result once. "
                     + Cures.giveKey(options)
-                : "exactly_once=on needs outputMode(\"append\"), and Spark does not tell this"
-                    + " stream's mode. Add org.questdbsf.spark.QuestDbExtensions to"
+                : "exactly_once=on needs outputMode(\"append\"), and Spark does not expose this"
+                    + " stream's output mode. Add org.questdbsf.spark.QuestDbExtensions to"
                     + " spark.sql.extensions.");
   }
 
@@ -228,7 +228,8 @@ public final class SparkRules {
     }
     return Optional.of(
         ("No DEDUP UPSERT KEYS are known for %s, so a stop, a failed task or a lost connection may"
-             + " store rows twice. If the rows have a key, give it to the table. %s Otherwise, %s.")
+                + " store rows twice. If the rows have a unique key, enable deduplication on it. %s"
+                + " Otherwise, %s.")
             .formatted(options.target(), Cures.giveKey(options), withoutKey(options, table)));
   }
 
@@ -291,7 +292,7 @@ public final class SparkRules {
         subject
             + " with spark.speculation=true: the slower copy of a task may send its rows after a"
             + " later batch, and replace newer values with older ones. Set"
-            + " spark.speculation=false; see `questdb-sf manual writing`.");
+            + " spark.speculation=false; see `questdb-sf manual streaming-writes`.");
   }
 
   /**
@@ -306,8 +307,8 @@ public final class SparkRules {
         .map(id -> jar.place().contains("/" + id + "/"))
         .orElseGet(() -> OF_ANY_SESSION.matcher(jar.place()).find())) {
       throw OptionRules.unsupported(
-          "The sink's jar was added with addArtifacts, so Spark may unload it while rows are on"
-              + " their way. Start the Spark server with the jar instead: --packages"
+          "The sink's jar was added with addArtifacts, so Spark may unload it while rows are still"
+              + " being sent. Start the Spark server with the jar instead: --packages"
               + " org.questdbsf:questdb-sf-bundle:"
               + jar.version()
               + ", or --jars.");
@@ -324,7 +325,7 @@ public final class SparkRules {
       throw OptionRules.conflict(
           "commit_on=store with "
               + why
-              + " is refused: rows are committed when they are in sf_dir on the executor, which"
+              + " is not allowed: rows are committed when they are in sf_dir on the executor, which"
               + " Spark may remove before they are sent. "
               + Cures.useAck(options)
               + "; or, if "

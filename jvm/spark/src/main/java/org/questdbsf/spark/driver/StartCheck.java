@@ -47,6 +47,7 @@ import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.internals.BatchResults;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.StreamPlan;
+import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.options.Cures;
 import org.questdbsf.spark.options.OptionErrors;
@@ -63,6 +64,7 @@ import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.spark.report.Health;
+import org.questdbsf.spark.report.QueryLabel;
 import org.questdbsf.staged.TableOverwrite;
 import org.questdbsf.status.SenderState;
 import org.slf4j.Logger;
@@ -374,8 +376,8 @@ public final class StartCheck {
   private void collectWarnings() {
     if (plan.designated() == null && !options.on(SfOption.SERVER_TIMESTAMP)) {
       warnings.add(
-          "timestamp is not set, so rows get the server's time and a rerun adds them again. Set"
-              + " timestamp to the column that holds the time of each row. Only if the rows have no"
+          "timestamp is not set, so rows get the server's time and a rerun duplicates them. Set"
+              + " timestamp to the column that holds each row's timestamp. Only if the rows have no"
               + " such column, confirm the server's time with server_timestamp=on.");
     }
     ConversionRules rules = SenderSettings.rules(options);
@@ -385,8 +387,8 @@ public final class StartCheck {
             .toList();
     if (!unitless.isEmpty()) {
       warnings.add(
-          "Long columns are written as times and read as microseconds, because timestamp_unit is"
-              + " not set: "
+          "Long columns are written as timestamps and interpreted as microseconds, because"
+              + " timestamp_unit is not set: "
               + unitless
               + ".");
     }
@@ -408,7 +410,7 @@ public final class StartCheck {
     LOG.info(
         "{} {} to {} at {}. {}",
         streaming ? "Query" : "Batch write",
-        queryId,
+        QueryLabel.of(streaming ? Streams.name(queryId) : null, queryId),
         options.target(),
         config.endpoints(),
         options.commitOn().describe());

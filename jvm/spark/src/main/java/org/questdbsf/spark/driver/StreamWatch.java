@@ -34,6 +34,7 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.report.FailureCause;
 import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.IdDigest;
+import org.questdbsf.spark.report.QueryLabel;
 import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.spark.state.Advice;
 import org.questdbsf.spark.state.QuerySnapshot;
@@ -97,8 +98,8 @@ final class StreamWatch {
     postFindings();
     if (keeper == null) {
       String warning =
-          "Query %s keeps no ledger, because Spark does not tell its checkpoint or the sink cannot open it. A loss of rows on the server goes unnoticed; see questdb-sf manual losses."
-              .formatted(id);
+          "Query %s keeps no ledger, because Spark does not expose its checkpoint location or the sink cannot open the checkpoint. Data loss on the server will not be detected; see questdb-sf manual losses."
+              .formatted(QueryLabel.of(status.name(), id));
       registry.loop.post(state -> state.warn(id, warning));
     }
   }
@@ -117,7 +118,7 @@ final class StreamWatch {
           warnings,
           this::postFindings);
     } catch (IOException | RuntimeException e) {
-      LOG.warn("The checkpoint of query {} cannot be opened.", id, e);
+      LOG.warn("The checkpoint of query {} cannot be opened.", QueryLabel.of(status.name(), id), e);
       return null;
     }
   }

@@ -33,6 +33,7 @@ import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.ledger.LedgerFiles;
 import org.questdbsf.spark.ledger.LedgerKeeper;
 import org.questdbsf.spark.report.Amounts;
+import org.questdbsf.spark.report.QueryLabel;
 import org.questdbsf.spark.report.RunId;
 import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.spark.state.Advice;
@@ -127,7 +128,11 @@ public final class VisibilityWait {
 
   /** Takes the query if the caller has a handle. */
   void forStream(String id, Optional<StreamingQuery> query) throws InterruptedException {
-    subject = "stream " + id;
+    subject =
+        "stream "
+            + query
+                .map(stream -> QueryLabel.of(stream.name(), id))
+                .orElseGet(() -> registry.loop.ask(state -> state.queries().label(id)));
     queries = () -> registry.loop.ask(state -> state.queries().find(id)).stream().toList();
     while (query.filter(Streams::isBusy).isPresent()) {
       pause("the stream has not finished");
@@ -273,7 +278,7 @@ public final class VisibilityWait {
       throw new SfException(
           ErrorCode.SPARK_UNSUPPORTED,
           "await_visible: query %s writes to %s, and not with questdb-sf."
-              .formatted(progress.id(), sink));
+              .formatted(QueryLabel.of(progress.name(), progress.id()), sink));
     }
   }
 

@@ -20,7 +20,7 @@ import org.questdbsf.spark.options.OptionRules;
 public enum Hook {
   EXTENSION("Some rules of the extension are off, as in a session without it."),
   PLAN(
-      "A write looks its plan up by itself, and some statements are refused as without the"
+      "A write looks up its own plan, and some statements are rejected, as in a session without the"
           + " extension."),
   PUSHDOWN("Spark does more of a read's work, and QuestDB less."),
   GATHER("A stream's small tasks are not shuffled to a few writers, so each is a transaction."),
@@ -29,20 +29,20 @@ public enum Hook {
           + " attempts."),
   PLACEMENT("exactly_once and version_column do not check how Spark has distributed their rows."),
   STATEMENT(
-      "A batch write may shuffle its rows or be refused, and a first toTable creates its table"
+      "A batch write may shuffle its rows or be rejected, and a first toTable creates its table"
           + " without its options. Only the extension then checks the order of a multi-insert."),
   STREAM(
       "A stream to the catalog may create its table and look at sf_dir only with its first rows,"
-          + " and exactly_once in foreachBatch may be refused."),
+          + " and exactly_once in foreachBatch may be rejected."),
   QUERIES(
       STREAM,
       "A stream is found only through its own session or the default one. A stream that is not"
           + " found gets a warning of its own."),
-  CHECKPOINT(STREAM, "Streams keep no ledger, so a loss of rows on the server goes unnoticed."),
+  CHECKPOINT(STREAM, "Streams keep no ledger, so data loss on the server is not detected."),
   MODE(
       STREAM,
-      "Unless the extension tells the output mode, a stateful stream must obey the rules of update"
-          + " mode, and exactly_once is refused."),
+      "Unless the extension reports the output mode, a stateful stream must follow the rules of"
+          + " update mode, and exactly_once is rejected."),
   TRIGGER(
       STREAM,
       "A stream that ends by itself does not wait for its rows in sf_dir, and await_visible does"

@@ -75,8 +75,8 @@ final class SessionRules {
     if (table.keys().isEmpty()) {
       return inQuestDb
           + byCondition
-          + "Give the table dedup_keys and use INSERT INTO: a row then replaces the one with its"
-          + " time and keys. "
+          + "Give the table dedup_keys and use INSERT INTO: a row then replaces the row with the"
+          + " same timestamp and keys. "
           + table.howToGiveKeys();
     }
     return inQuestDb

@@ -105,6 +105,14 @@ public final class Streams {
     return session.isDefined() && current(session.get()) != null;
   }
 
+  /** The {@code queryName} of a running stream, or null. The JVM need not have a session. */
+  public static String name(String id) {
+    var session = SparkSession.getActiveSession().orElse(SparkSession::getDefaultSession);
+    return session.isDefined()
+        ? find(session.get(), id).map(StreamingQuery::name).orElse(null)
+        : null;
+  }
+
   /** The id of the stream that this thread of the driver runs, or null. */
   public static String current() {
     return current(SparkSession.active());

@@ -65,7 +65,10 @@ final class Housekeeper implements AutoCloseable {
     try {
       threads.execute(() -> runLoggingFailure(work));
     } catch (RejectedExecutionException | OutOfMemoryError e) {
-      LOG.warn("Cannot start a lane worker thread; retrying in {} ms", RETRY_MILLIS, e);
+      LOG.warn(
+          "Cannot start a worker thread for the pooled writers; retrying in {} ms",
+          RETRY_MILLIS,
+          e);
       timer.schedule(() -> runAsync(threads, work), RETRY_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
@@ -88,7 +91,7 @@ final class Housekeeper implements AutoCloseable {
     try {
       work.run();
     } catch (RuntimeException | Error e) { // rethrowing would stop the periodic work
-      LOG.error("Lane housekeeping failed; it will be retried.", e);
+      LOG.error("Maintenance of the pooled writers failed, and will be retried.", e);
     }
   }
 

@@ -264,7 +264,7 @@ final class LaneOpener {
     long last = lastWarning.get();
     long now = engine.clock().nanoTime();
     if (now - last >= WARN_NANOS && lastWarning.compareAndSet(last, now)) {
-      LOG.warn("A task is waiting for a lane: {}", e.detail());
+      LOG.warn("A task is waiting for a pooled writer: {}", e.detail());
     }
   }
 

@@ -234,7 +234,7 @@ public final class LanePools implements AutoCloseable {
     }
     boolean hasDirToAdopt = options.isSet(SfOption.SF_DIR); // even if the lanes are in memory
     Adopter adopter = hasDirToAdopt ? acquireAdopter(settings, maxLanes) : null;
-    LOG.info("At most {} lanes to {}: {}", maxLanes, options.target(), config);
+    LOG.info("At most {} pooled writers (max_lanes) to {}: {}", maxLanes, options.target(), config);
     var services =
         new LaneOpener.Shared(
             engine,

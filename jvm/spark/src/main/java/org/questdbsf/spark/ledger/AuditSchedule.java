@@ -109,8 +109,7 @@ final class AuditSchedule {
   void retryIfNeeded(Audits.Outcome outcome, List<Mark> newest) {
     if (failedAudits.isPermanent()) {
       tasks.logOnce(
-          "The ledger cannot be checked without SQL, so a loss of rows on the server goes"
-              + " unnoticed: "
+          "The ledger cannot be checked without SQL, so data loss on the server is not detected: "
               + failedAudits.cause());
     } else if (outcome.failure() != null) {
       audit.runWithin(failedAudits.retryMillis());

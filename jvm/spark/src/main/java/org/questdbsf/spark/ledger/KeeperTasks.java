@@ -163,7 +163,7 @@ final class KeeperTasks {
       }
       return true;
     } catch (InterruptedException | RuntimeException e) {
-      LOG.debug("Keeping the ledger has failed.", e);
+      LOG.debug("Updating the ledger for data-loss detection failed.", e);
       onFailure.accept(e);
       return false;
     } finally {

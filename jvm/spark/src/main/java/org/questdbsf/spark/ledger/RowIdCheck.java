@@ -177,13 +177,12 @@ final class RowIdCheck {
   /** An ordinary restart repeats only the last batch, and with the same plan. */
   private void warnIfWoundBack(long batch, Attempt previous, BatchPlan plan) {
     if (differ(previous.offsets(), plan.offsetsChecksum())) {
-      warnCameBackWith(batch, "other offsets, so the checkpoint was wound back");
+      warnCameBackWith(batch, "other offsets, so the checkpoint was rolled back");
     } else if (differ(previous.plannedAt(), plan.atMillis())) {
-      warnCameBackWith(
-          batch, "input that Spark has planned anew, so the checkpoint was wound back");
+      warnCameBackWith(batch, "input that Spark planned again, so the checkpoint was rolled back");
     } else if (!attempts.containsKey(batch) && batch < lastOfEarlierRuns) {
       warnCameBackWith(
-          batch, "offsets that the ledger cannot compare, after the checkpoint was wound back");
+          batch, "offsets that the ledger cannot compare, after the checkpoint was rolled back");
     }
   }
 
@@ -246,7 +245,7 @@ final class RowIdCheck {
   private void warnIfIdsDiffer(long batch, IdDigest previous, IdDigest current) {
     boolean sameRowCountPerTimeOrMessage = previous.groups() == current.groups();
     if (!sameRowCountPerTimeOrMessage) {
-      warnCameBackWith(batch, "other times or messages");
+      warnCameBackWith(batch, "other timestamps or messages");
       return;
     }
     // Each id goes to a table or, if its row is refused, to the "dead letters". A corrected job or
@@ -271,7 +270,7 @@ final class RowIdCheck {
               ? "micro-batches %s to %s".formatted(batch, lastOfEarlierRuns)
               : "micro-batch " + batch;
       warnings.accept(
-          "exactly_once no longer holds for %s: batch %s has come back with %s. Rows may be stored twice, or replace other rows of the same time. Once the stream has caught up, stop it, compute all rows for the times of those batches anew, and replace only that range of time, as questdb-sf manual rerunning shows."
+          "exactly_once no longer holds for %s: batch %s has come back with %s. Rows may be duplicated, or replace other rows with the same timestamp. Once the stream has caught up, stop it, recompute all rows in the time range of those batches, and overwrite only that range, as questdb-sf manual overwriting shows."
               .formatted(batches, batch, change));
     }
   }
@@ -280,7 +279,7 @@ final class RowIdCheck {
   void warnIfCheckpointCopied(String query, long firstBatch) {
     if (formerLocation != null && files.mayBeCopyOf(formerLocation, query)) {
       warnings.accept(
-          "exactly_once may not hold from micro-batch %s on: the checkpoint %s is a copy of %s, and both give the same ids. If both write to one table, their rows replace or double each other. Then give one stream a new checkpoint, and replace only the range of time that they have written since, as questdb-sf manual rerunning shows. If the original has not run since the copy and never will, do nothing."
+          "exactly_once may not hold from micro-batch %s on: the checkpoint %s is a copy of %s, and both generate the same row IDs. If both streams write to one table, their rows replace or duplicate each other. In that case, give one stream a new checkpoint, and overwrite only the time range written since the copy, as questdb-sf manual overwriting shows. If the original has not run since the copy and never will, do nothing."
               .formatted(firstBatch, files.location(), formerLocation));
     }
     formerLocation = null;

@@ -86,7 +86,7 @@ final class StorageRetries {
     if (!warned) {
       warned = true;
       warnings.accept(
-          "The ledger in %s cannot be kept, so a loss of rows on the server may go unnoticed: %s. Let the driver read and write there; see questdb-sf manual losses."
+          "The ledger in %s cannot be read or saved, so data loss on the server may not be detected: %s. Give the driver read and write access to that directory; see questdb-sf manual losses."
               .formatted(files, DeadLetterDir.shown(e)));
     }
   }

@@ -26,7 +26,7 @@ public final class Cures {
           + " and prefix, suffix or substring matches on strings; IS NULL. FLOAT, DOUBLE, CHAR(n)"
           + " and collated columns are not supported. For any other condition, read a time range,"
           + " filter it in Spark, and overwrite that range with the rows to keep; see `questdb-sf"
-          + " manual rerunning`.";
+          + " manual overwriting`.";
 
   private Cures() {}
 
@@ -40,7 +40,8 @@ public final class Cures {
   public static String giveKey(SfOptions options) {
     return ("A new table gets its key from dedup_keys with create_table=on, and an existing one"
             + " from ALTER TABLE %s DEDUP ENABLE UPSERT KEYS(…) with the designated timestamp"
-            + " and the key. Rows that agree in these columns replace each other.")
+            + " and the key columns. Rows with equal values in these deduplication keys replace"
+            + " each other.")
         .formatted(options.text(SfOption.TABLE).map(Sql::identifier).orElse("…"));
   }
 
@@ -70,8 +71,7 @@ public final class Cures {
             || options.on(SfOption.EXACTLY_ONCE);
     return needsOwn
         ? "This write needs a timestamp in each row."
-        : "Only rows without a timestamp of their own should get the server's, with"
-            + " server_timestamp=on.";
+        : "Use server_timestamp=on only if the rows have no timestamp of their own.";
   }
 
   /** What identifies the rows of JSON messages that have no key of their own. */

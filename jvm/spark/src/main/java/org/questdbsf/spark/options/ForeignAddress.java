@@ -92,7 +92,8 @@ public final class ForeignAddress {
   }
 
   private static void notUnderstood(OptionDraft draft) {
-    draft.leaveToUser("give a login as the options username and password, and TLS as tls=on.");
+    draft.leaveToUser(
+        "pass credentials in the options username and password, and enable TLS with tls=on.");
   }
 
   private static void ofConnectString(OptionDraft draft, Matcher string) {

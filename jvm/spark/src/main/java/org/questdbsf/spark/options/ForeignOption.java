@@ -27,6 +27,6 @@ public record ForeignOption(
 
   /** What an error says after the option's name. */
   public String refusal() {
-    return "is %s, and is not a known key here; %s.".formatted(owner, advice);
+    return "is %s option, and is not a known key here; %s.".formatted(owner, advice);
   }
 }

@@ -102,7 +102,7 @@ public final class ForeignOptions {
         byHand(
             OTHER,
             "sasl.* keytab principal authSource authMechanism",
-            "log in with username and password, or with token"),
+            "authenticate with username and password, or with token"),
         needless(
             JDBC, "driver connectionProvider stringtype ApplicationName", "no JDBC driver is used"),
         needless(
@@ -256,7 +256,7 @@ public final class ForeignOptions {
         new ForeignOption(
             OTHER,
             "numPartitions minPartitions",
-            "a read has tasks, and a write has max_lanes, whose default usually does",
+            "a read has tasks, and a write has max_lanes, whose default is usually sufficient",
             ForeignOptions::tasks),
         renamed(JDBC, "pushDownPredicate", "pushdown"),
         needless(
@@ -356,7 +356,7 @@ public final class ForeignOptions {
         tuning(
             OTHER, "timeout queryTimeout socketTimeout request.timeout.ms", "ack_timeout_millis"),
         tuning(JDBC, "connectTimeout loginTimeout connectionTimeout", "connect_timeout"),
-        needless(MONGO, "ordered", "QuestDB orders rows by their time"),
+        needless(MONGO, "ordered", "QuestDB orders rows by their designated timestamp"),
         needless(
             OTHER,
             "optimizeWrite autoCompact maxRecordsPerFile delta.autoOptimize.* compression.type",
@@ -366,7 +366,7 @@ public final class ForeignOptions {
         byHand(
             OTHER,
             "dataChange delta.* spark.mongodb.* hoodie.*",
-            "nothing does its work here, so remove it"));
+            "this connector has no equivalent, so remove it"));
   }
 
   private static ForeignOption renamed(String owner, String names, String key) {
@@ -385,7 +385,8 @@ public final class ForeignOptions {
 
   /** A value that suits another database, in another unit, is not carried over. */
   private static ForeignOption tuning(String owner, String names, String key) {
-    return needless(owner, names, "the equivalent is " + key + ", whose default usually does");
+    return needless(
+        owner, names, "the equivalent is " + key + ", whose default is usually sufficient");
   }
 
   /** Only the user can translate these options, so their error shows no statement. */

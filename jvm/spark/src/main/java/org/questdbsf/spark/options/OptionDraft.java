@@ -96,7 +96,7 @@ public final class OptionDraft {
     if (ForeignAddress.isIn(key, value)) {
       note(
           key
-              + " has the form of another client; use addr=HOST:PORT with QuestDB's HTTP port,"
+              + " is in another client's format; use addr=HOST:PORT with QuestDB's HTTP port,"
               + " usually 9000.");
       ForeignAddress.translate(this, value);
     } else if (isKnown(key)) {

@@ -189,8 +189,8 @@ public final class OptionRules {
   private static void versions(SfOptions options) {
     if (options.isSet(SfOption.VERSION_COLUMN) && options.commitOn().onDisk()) {
       throw conflict(
-          "version_column with commit_on=store is refused: an older version that waits in a slot"
-              + " could arrive after a newer one and replace it. "
+          "version_column with commit_on=store is not supported: an older version that waits in a"
+              + " slot could arrive after a newer one and replace it. "
               + Cures.useAck(options)
               + ".");
     }
@@ -203,17 +203,18 @@ public final class OptionRules {
     if (options.on(SfOption.SERVER_TIMESTAMP)) {
       throw conflict(
           "exactly_once=on cannot be used with server_timestamp=on: a row that is sent again would"
-              + " get another time. Remove server_timestamp, and set timestamp to a time that the"
-              + " source gives. If it gives none, add a column with current_timestamp() before"
-              + " writeStream, and name it in timestamp. A repeated micro-batch keeps that time,"
-              + " but a repair after a loss does not.");
+              + " get a different timestamp. Remove server_timestamp, and set timestamp to a column"
+              + " from the source. If the source has no timestamp, add a column with"
+              + " current_timestamp() before writeStream, and name it in timestamp. A repeated"
+              + " micro-batch keeps that timestamp, but a repair after data loss does not.");
     }
     for (SfOption keys :
         List.of(SfOption.DEDUP_KEYS, SfOption.UPDATE_KEYS, SfOption.VERSION_COLUMN)) {
       if (options.isSet(keys)) {
         throw conflict(
             ("exactly_once=on and %s are both set, but a table has only one set of keys. If the"
-                    + " rows have a key, that already stores each once: remove exactly_once. %s")
+                    + " rows have a unique key, deduplication already stores each row once: remove"
+                    + " exactly_once. %s")
                 .formatted(keys, Cures.giveKey(options)));
       }
     }
@@ -256,8 +257,8 @@ public final class OptionRules {
     }
     if (option == SfOption.DEDUP_KEYS) {
       throw conflict(
-          "dedup_keys has no effect without create_table=on; remove it only when the table has that"
-              + " key. "
+          "dedup_keys has no effect without create_table=on; remove it only when the table has"
+              + " these deduplication keys. "
               + Cures.giveKey(options));
     }
     String problem =
@@ -274,11 +275,11 @@ public final class OptionRules {
             + " Set spark.sql.catalog.questdb=org.questdbsf.spark.QuestDbCatalog and name it"
             + " questdb.TABLE (see `questdb-sf manual catalog`), or set the table option and call"
             + " save() or start(). With the catalog, remove addr and table from the statement, as"
-            + " well as the credentials, url and dbtable. A"
-            + " table that QuestDB has needs no CREATE TABLE. "
+            + " well as the credentials, url and dbtable. A table that already exists in QuestDB"
+            + " needs no CREATE TABLE. "
             + Cures.ADD_CATALOG
-            + " Without it, save() needs mode(\"append\"), a new table needs create_table=on and"
-            + " timestamp, and SQL reads through CREATE TEMPORARY VIEW.");
+            + " Without the catalog, save() needs mode(\"append\"), a new table needs"
+            + " create_table=on and timestamp, and SQL reads through CREATE TEMPORARY VIEW.");
   }
 
   public static SfException unsupported(String message) {

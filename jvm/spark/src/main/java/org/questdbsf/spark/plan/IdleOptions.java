@@ -50,20 +50,20 @@ public final class IdleOptions {
           options.isSet(SfOption.JSON_COLUMN)
               ? "A TIMESTAMP field without an offset is read in the session's time zone, %s. To use ntz_zone, declare the field TIMESTAMP_NTZ in json_schema"
                   .formatted(settings.recorded().session())
-              : "To use ntz_zone, read the local times from their source as TIMESTAMP_NTZ";
+              : "To use ntz_zone, read the local timestamps from their source as TIMESTAMP_NTZ";
       warn(
           SfOption.NTZ_ZONE,
           options.get(SfOption.NTZ_ZONE),
-          "none is a TIMESTAMP_NTZ. %s; rows that are stored already keep their times. Otherwise remove the option."
+          "none is a TIMESTAMP_NTZ. %s; rows that are already stored keep their timestamps. Otherwise remove the option."
               .formatted(cure));
     }
   }
 
   private void checkUnits() {
     String why =
-        "it is the unit of numbers that are written as times. To store a number as a time, give"
-            + " its column the type TIMESTAMP in column_types, and use a new table if the column"
-            + " exists as a number. Otherwise remove the unit.";
+        "it is the unit of numbers that are written as timestamps. To store a number as a"
+            + " timestamp, give its column the type TIMESTAMP in column_types, and use a new table"
+            + " if the column exists as a number. Otherwise remove the unit.";
     if (options.isOwn(SfOption.TIMESTAMP_UNIT) && columns.stream().noneMatch(this::takesUnit)) {
       warn(SfOption.TIMESTAMP_UNIT, options.get(SfOption.TIMESTAMP_UNIT), why);
     }

@@ -121,7 +121,7 @@ public record RecordedColumns(ZoneId session, String seen) implements Serializab
             .isFirst(RecordedColumns.class, table.identity() + " " + name)) {
       LOG.warn(
           "Column '{}' of table '{}' has no recorded type, so reads give these values as"
-              + " Timestamps, which show other times in {}. Read it with column_types='{} {}'.",
+              + " Timestamps, which appear shifted in {}. Read it with column_types='{} {}'.",
           name,
           table.name(),
           session,
@@ -135,7 +135,7 @@ public record RecordedColumns(ZoneId session, String seen) implements Serializab
     if (options.isSet(SfOption.NTZ_ZONE) && !isIn(type, ntzZone(options))) {
       throw OptionRules.conflict(
           ("ntz_zone=%s, but column '%s' of table '%s' keeps its wall-clock times in %s, so reads"
-                  + " would shift these. Remove ntz_zone.")
+                  + " would shift the new values. Remove ntz_zone.")
               .formatted(options.get(SfOption.NTZ_ZONE), column, table.name(), type.zone()));
     }
   }

@@ -100,9 +100,9 @@ public final class SenderSettings {
       long set = options.number(SfOption.SF_MAX_SEGMENT_BYTES).orElseThrow();
       if (set > total / 2 / lanes) {
         throw OptionRules.conflict(
-            ("sf_max_segment_bytes=%s times 2 segments times %s lanes (max_lanes) is %s, above"
+            ("sf_max_segment_bytes=%s times 2 segments times %s writers (max_lanes) is %s, above"
                  + " sf_max_total_bytes=%s; remove the segment size, set it to at most %s, or raise"
-                 + " the total, which all lanes share.")
+                 + " the total, which all writers on an executor share.")
                 .formatted(set, lanes, 2L * lanes * set, total, total / 2 / lanes));
       }
       return set;
@@ -110,8 +110,8 @@ public final class SenderSettings {
     long derived = Math.min(MAX_DERIVED_SEGMENT, total / 2 / (2L * lanes) / PAGE * PAGE);
     if (derived < MIN_DERIVED_SEGMENT) {
       throw OptionRules.conflict(
-          ("sf_max_total_bytes=%s is too small for %s lanes: it allows %s bytes per segment, but at"
-                  + " least %s are needed; raise it to %s or lower max_lanes.")
+          ("sf_max_total_bytes=%s is too small for %s pooled writers: it allows %s bytes per"
+                  + " segment, but at least %s are needed; raise it to %s or lower max_lanes.")
               .formatted(
                   total, lanes, derived, MIN_DERIVED_SEGMENT, MIN_DERIVED_SEGMENT * 4 * lanes));
     }

@@ -154,8 +154,9 @@ final class IdRepair {
   private void requireNoSurplus(MissingRows.Findings found) {
     if (found.timesWithSurplus() > 0) {
       throw mismatch(
-          ("at %s times it has more rows of the micro-batches %s to %s than the repair was given."
-                  + " Read all their input, and transform it as the stream did")
+          ("at %s timestamps it has more rows of the micro-batches %s to %s than the repair was"
+                  + " given. Read all input of those micro-batches, and transform it as the stream"
+                  + " did")
               .formatted(found.timesWithSurplus(), batches.first(), batches.last()));
     }
   }
@@ -169,7 +170,7 @@ final class IdRepair {
                   + " which rows are lost. Use the stream's input, transformations and"
                   + " dead_letter_dir. If a column cannot be recomputed and does not identify the"
                   + " rows, drop it from the DataFrame; the restored rows then have no value in it."
-                  + " Otherwise replace that time range as `questdb-sf manual rerunning` shows")
+                  + " Otherwise replace that time range as `questdb-sf manual overwriting` shows")
               .formatted(inDoubt, inColumns(changed)));
     }
   }

@@ -85,7 +85,7 @@ final class KeyRepair {
     List<String> firmKeys = keys.stream().filter(key -> !variation.inColumn(key)).toList();
     if (!firmKeys.equals(keys) && !join(wanted, stored, firmKeys, "semi").isEmpty()) {
       throw mismatch(
-          "a key differs in each run, so the surviving rows would be doubled",
+          "a key differs in each run, so the surviving rows would be duplicated",
           LostBatches.REPLACE_THEM);
     }
     // A column that varies but also holds input may carry a lost correction, so it is compared.
@@ -94,7 +94,7 @@ final class KeyRepair {
     if (holdReplayedLetter(join(stored, missing, keys, "semi"), table)) {
       throw mismatch(
           "it would replace the row of a replayed dead letter",
-          "Remove .replayed from the names in dead_letter_dir, repair, and replay those letters"
+          "Remove .replayed from the names in dead_letter_dir, repair, and replay those records"
               + " again as `questdb-sf manual losses` shows.");
     }
     scratch.copy(missing);

@@ -35,7 +35,8 @@ import org.questdbsf.spark.report.Json;
 final class LostBatches {
   /** What to do about batches that cannot be repaired. */
   static final String REPLACE_THEM =
-      "Compute the affected times anew, and replace them as `questdb-sf manual rerunning` shows.";
+      "Recompute the affected time range, and overwrite it as `questdb-sf manual overwriting`"
+          + " shows.";
 
   private static final Pattern LETTER = Pattern.compile("(?:rows|frame)-(.{36})-(\\d{1,18})-.*");
 

@@ -223,7 +223,7 @@ public final class StreamRepair {
     }
     if (variation.inColumnOf(SfOption.TIMESTAMP)) { // the time is part of every key
       throw wouldDouble(
-          "the rows get other times whenever they are computed, as with current_timestamp()");
+          "the rows get other timestamps whenever they are computed, as with current_timestamp()");
     }
     if (variation.inColumnOf(SfOption.TABLE_COLUMN)) {
       throw wouldDouble("the rows name other tables than they did in the stream");
@@ -232,7 +232,7 @@ public final class StreamRepair {
 
   private SfException wouldDouble(String why) {
     return OptionRules.unsupported(
-        "Cannot repair %s: %s, so the rows that have survived would be doubled. Nothing was written. Find the missing rows by their other columns."
+        "Cannot repair %s: %s, so the surviving rows would be duplicated. Nothing was written. Find the missing rows by their other columns."
             .formatted(options.target(), why));
   }
 
@@ -250,8 +250,9 @@ public final class StreamRepair {
       if (wait.isOver()) {
         throw new SfException(
             ErrorCode.ROWS_NOT_VISIBLE,
-            ("rows for %s may still wait in sf_dir, and the repair would double them. Nothing was"
-                    + " written. Run the stream until its undelivered_rows is 0, and repair again.")
+            ("rows for %s may still wait in sf_dir, and the repair would duplicate them. Nothing"
+                    + " was written. Run the stream until its undelivered_rows is 0, and repair"
+                    + " again.")
                 .formatted(options.target()));
       }
       wait.pause();
@@ -272,7 +273,7 @@ public final class StreamRepair {
   private static SfException unusable(IOException e) {
     return new SfException(
         ErrorCode.DISK_FAILED,
-        "the repair cannot use the checkpoint or the alarm's file: %s. Check both paths and their permissions."
+        "the repair cannot use the checkpoint or the alert file: %s. Check both paths and their permissions."
             .formatted(DeadLetterDir.shown(e.toString())));
   }
 }

@@ -10,7 +10,7 @@
  * {@link org.questdbsf.spark.report.SfEvent} with {@link org.questdbsf.spark.report.SfErrorEvent}
  * and {@link org.questdbsf.spark.report.WriteSummary}; {@link
  * org.questdbsf.spark.report.SfCustomMetrics} for Spark's SQL tab; {@code StagedStep} and {@code
- * ReadWarning} for staged writes and reads.
+ * ReadWarning} for staged writes and reads; {@code QueryLabel}, which names a stream in messages.
  *
  * <p>Values only: {@code lane} counts on the executors, {@code state} aggregates, and this package
  * depends on neither.

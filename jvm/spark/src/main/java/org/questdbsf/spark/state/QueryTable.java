@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import javax.annotation.Nullable;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.spark.ledger.SlotUse;
+import org.questdbsf.spark.report.QueryLabel;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Verdict;
@@ -257,6 +258,11 @@ public final class QueryTable {
   public Optional<QueryState> find(String id) {
     WriteState write = writes.get(id);
     return Optional.ofNullable(write != null ? write.query : queries.get(id));
+  }
+
+  /** Names a query in messages. A write in {@code foreachBatch} has the name of its stream. */
+  public String label(String id) {
+    return QueryLabel.of(find(id).map(query -> query.name).orElse(null), id);
   }
 
   /** Executors label their reports with a write's id. Returns those writes for some queries. */

@@ -61,8 +61,8 @@ final class BadMessages {
     String text =
         ("%s, and most of its messages are bad (%s of %s). Correct the job, or raise"
              + " max_dead_letter_rows to keep them all as dead letters. A restart writes the good"
-             + " rows of this micro-batch again, so a table without dedup keys may get them twice;"
-             + " last error: %s")
+             + " rows of this micro-batch again, so a table without deduplication keys may get"
+             + " duplicates; last error: %s")
             .formatted(
                 LetterLimit.tooMany(LetterLimit.valueIn(settings), "micro-batch"),
                 Math.round(batch.stream().mapToDouble(Tally::bad).sum()),

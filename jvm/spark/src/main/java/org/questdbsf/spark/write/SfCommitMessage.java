@@ -145,7 +145,7 @@ record SfCommitMessage(
           run.options().on(SfOption.EXACTLY_ONCE) ? "exactly_once=on" : "version_column";
       throw SinkException.of(
           OptionRules.unsupported(
-              "%s asked Spark to bring the rows for %s that have one time or key to one task, but they went to several. The batch is not committed, because its rows may have replaced each other. Turn off any plugin or extension that changes Spark's plans or shuffle, and run the write again, a stream with the same checkpoint."
+              "%s asked Spark to bring the rows for %s that share a timestamp or key to one task, but they went to several. The batch is not committed, because its rows may have replaced each other. Turn off any plugin or extension that changes Spark's plans or shuffle, and run the write again, a stream with the same checkpoint."
                   .formatted(option, run.options().target())));
     }
     messages.stream()

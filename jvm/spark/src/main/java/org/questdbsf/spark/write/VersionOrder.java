@@ -58,7 +58,7 @@ public final class VersionOrder {
         if (version) {
           throw OptionRules.conflict(
               "version_column names a field of json_column, by which Spark cannot sort. Name a"
-                  + " column of the frame, such as offset.");
+                  + " column of the DataFrame, such as offset.");
         }
         continue;
       }

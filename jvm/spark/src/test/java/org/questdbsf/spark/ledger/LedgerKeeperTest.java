@@ -289,7 +289,7 @@ class LedgerKeeperTest {
     keeper.lendThread();
     assertEquals(Verdict.State.OK, state());
     assertNull(keeper.settle(true).get());
-    assertWarned("may go unnoticed");
+    assertWarned("may not be detected");
     Files.delete(file(""));
     state();
     assertTrue(Files.exists(file("ledger-0.json")) && Files.exists(file("ledger-1.json")));
@@ -322,7 +322,7 @@ class LedgerKeeperTest {
   @ParameterizedTest
   @CsvSource({
     "1, 5, 2, 7,",
-    "2, 5, 2, 7, planned anew",
+    "2, 5, 2, 7, planned again",
     "1, 6, 2, 7, other times",
     "1, 5, 2, 8, other ids",
     "1, 5, 0, 0,"
