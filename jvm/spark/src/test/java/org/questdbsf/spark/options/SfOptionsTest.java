@@ -395,7 +395,7 @@ class SfOptionsTest {
     SenderConfig many = SenderSettings.of(of("sf_max_total_bytes", "128m"), true, "s", 17);
     assertEquals(0, many.segmentBytes() % 4096);
     assertTrue(many.segmentBytes() * 2 * 17 <= 64L << 20);
-    refusedBudget(set("sf_max_total_bytes", "1m"), 8, "1048576", "8 writers", "raise");
+    refusedBudget(set("sf_max_total_bytes", "1m"), 8, "1048576", "8 pooled writers", "raise");
     refusedBudget(
         set("sf_max_total_bytes", "16m", "sf_max_segment_bytes", "4m"), 4, "4194304", "2097152");
   }
