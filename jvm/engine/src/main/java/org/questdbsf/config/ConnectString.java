@@ -228,7 +228,7 @@ public final class ConnectString {
     boolean literal = key != null && key.isSecret() && !value.startsWith("${");
     if (literal || (key != null && key.type().kind() == ValueType.Kind.PATH)) {
       throw malformed(
-          "the connect string ends with a space after the value of %s; remove the space, or add a ; to keep it"
+          "the connect string ends with a blank after the value of %s; remove the blank, or add a ; to keep it"
               .formatted(key.key()));
     }
   }
