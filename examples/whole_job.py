@@ -1,14 +1,18 @@
-"""A whole job: JSON from Kafka or files is stored once, with bad messages kept and bars in a second table.
+"""Aggregates in Spark: stores JSON from Kafka or files once, and one-minute aggregates in a second table.
 
 A message looks like {"at": "2026-01-01T08:00:00+01:00", "city": "Lyon", "fare": 12.5}.
-`questdb-sf manual job` explains this job.
+`questdb-sf manual aggregating` explains this job.
 """
 
 import argparse
+import logging
 import os
+import sys
+import threading
 
 from pyspark.sql import SparkSession
 from pyspark.sql import functions as sf
+from pyspark.sql.streaming import StreamingQueryListener
 
 from questdb_sf.spark import await_visible, check_files, configure, parse_messages
 
@@ -110,13 +114,55 @@ def check_source():
         check_files(spark, arguments.files, checkpoint, recursive=reading["recursiveFileLookup"])
 
 
-queries = [start(messages, "append", rides), start(bars, "update", ride_bars)]
-if arguments.once:
-    for query in queries:
-        query.awaitTermination()
-    for query in queries:
-        await_visible(query)  # the job fails if its rows cannot be queried
-    check_source()
-else:
-    while not spark.streams.awaitAnyTermination(60):  # the job fails if either stream does
+log = logging.getLogger("whole_job")
+
+
+def late_message(updates):
+    # Spark counts after it has grouped a micro-batch, so one update may stand for many rides.
+    return (
+        f"The watermark dropped late rides from '{ride_bars['table']}': at least {updates}. "
+        f"The table '{rides['table']}' still receives them. Stop the job and recompute the "
+        "aggregates, as `questdb-sf manual aggregating` shows. To accept later rides, lengthen "
+        "the delay in withWatermark."
+    )
+
+
+class LateRides(StreamingQueryListener):
+    """Logs what the watermark drops. It sees every micro-batch, while recentProgress keeps only 100."""
+
+    def __init__(self):
+        self.run_id, self.dropped, self.ended = None, 0, threading.Event()
+
+    def onQueryStarted(self, event):  # noqa: N802
+        if event.name == ride_bars["table"]:
+            self.run_id = event.runId
+
+    def onQueryProgress(self, event):  # noqa: N802
+        updates = sum(state.numRowsDroppedByWatermark for state in event.progress.stateOperators)
+        if updates and event.progress.runId == self.run_id:
+            self.dropped += updates
+            log.warning("Micro-batch %s: %s", event.progress.batchId, late_message(updates))
+
+    def onQueryTerminated(self, event):  # noqa: N802
+        if event.runId == self.run_id:
+            self.ended.set()
+
+
+late = LateRides()
+spark.streams.addListener(late)
+try:
+    queries = [start(messages, "append", rides), start(bars, "update", ride_bars)]
+    if arguments.once:
+        for query in queries:
+            query.awaitTermination()
+        late.ended.wait(60)  # a listener gets its events a moment later
+        for query in queries:
+            await_visible(query)  # the job fails if its rows cannot be queried
         check_source()
+        if late.dropped:
+            sys.exit(late_message(late.dropped))  # the aggregates are incomplete
+    else:
+        while not spark.streams.awaitAnyTermination(60):  # the job fails if either stream does
+            check_source()
+finally:
+    spark.streams.removeListener(late)

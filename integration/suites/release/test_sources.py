@@ -1,6 +1,7 @@
 """The examples store their input exactly or refuse it, and the recipes of the job's page work."""
 
 import os
+import re
 import shutil
 
 import pytest
@@ -95,6 +96,27 @@ def test_the_whole_job_misses_no_file_and_takes_a_field_and_an_aggregate(spark, 
     job.complete_bars()
     job.assert_tables([3, 5, 6, 7, 8], [[3, 3, 1], [5, 8, 4]])
     assert server.sql("SELECT total FROM ride_bars") == [[3], [26]]
+
+
+def test_the_whole_job_reports_rides_behind_its_watermark(spark, server, tmp_path, caplog, request):
+    retention = "spark.sql.streaming.numRecentProgressUpdates"
+    spark.conf.set(retention, 1)  # as in a long run, recentProgress forgets the late micro-batch
+    request.addfinalizer(lambda: spark.conf.unset(retention))
+    folder, day = tmp_path / "incoming", 86_400
+    job = Job(server, tmp_path, "--files", str(folder))
+    put(folder / "first", ride(0, 1), ride(2 * day, 5))
+    job.run()
+
+    # Spark counts the two rides of one minute once.
+    put(folder / "late", ride(1, 2), ride(2, 3), ride(60, 4), ride(3 * day, 6))
+    report = "watermark dropped late rides from 'ride_bars': at least 2.*manual aggregating"
+    with pytest.raises(SystemExit, match=report):
+        job.run()
+    assert len(re.findall(report, caplog.text)) == 1
+    fares, recent = [1, 2, 3, 4, 5, 6], [[5, 5, 1], [6, 6, 1]]
+    job.assert_tables(fares, [[1, 1, 1], *recent])
+    job.complete_bars()
+    job.assert_tables(fares, [[1, 3, 3], [4, 4, 1], *recent])
 
 
 def read_all(reader, path, checkpoint):
