@@ -1,13 +1,16 @@
 """Changes a Delta table, and runs examples/from_delta.py after each group of commits. It needs Delta's Spark.
 
-The first application and the restarted one each end by printing the table's rows as JSON.
+The first application and the restarted one each end by printing the table's rows as JSON. The first
+runs the job of 0.8.0. The application ``changed`` checks its own copies.
 """
 
 from __future__ import annotations
 
 import json
-import runpy
+import os
 import sys
+from pathlib import Path
+from typing import Any
 
 from tests.harness.server import REPOSITORY
 
@@ -35,6 +38,78 @@ BATCHES = {
 }
 
 
+def run_example(source: str, checkpoint: str, table: str = "orders") -> None:
+    script = (REPOSITORY / "examples/from_delta.py").read_text(encoding="utf-8")
+    sys.argv[1:] = [source, checkpoint]
+    exec(script.replace('"orders"', f'"{table}"'), {"__name__": "__main__"})
+
+
+def run_job_of_0_8(spark: Any, source: str, checkpoint: str, table: str = "orders") -> None:
+    from pyspark.sql.functions import expr
+
+    (
+        spark.readStream.format("delta")
+        .load(source, readChangeFeed="true", maxFilesPerTrigger=2**31 - 1)
+        .withColumn("deleted", expr("_change_type IN ('delete', 'update_preimage')"))
+        .withColumn("change", expr("2 * _commit_version + if(deleted, 0, 1)"))
+        .drop("_change_type", "_commit_version", "_commit_timestamp")
+        .writeStream.format("questdb-sf")
+        .options(addr=os.environ["QUESTDB_ADDR"], table=table, timestamp="ts", create_table="on")
+        .options(dedup_keys="ts,id", version_column="change", checkpointLocation=checkpoint)
+        .trigger(availableNow=True)
+        .start()
+        .awaitTermination()
+    )
+
+
+def change_columns_and_checkpoints(spark: Any, source: str, checkpoints: Path) -> None:
+    delta = f"delta.`{source}`"
+
+    def stored(table: str) -> Any:
+        return spark.read.format("questdb-sf").load(table, addr=os.environ["QUESTDB_ADDR"])
+
+    def assert_copied(checkpoint: str, rows: int) -> None:
+        run_example(source, str(checkpoints / checkpoint))
+        expected = spark.sql(f"SELECT * FROM {delta}")
+        live = stored("orders").where("NOT sf_deleted").select(expected.columns).collect()
+        assert sorted(live) == sorted(expected.collect())
+        assert len(live) == rows
+
+    def assert_rejected(checkpoint: str, table: str, reason: str) -> None:
+        before, message = sorted(stored(table).collect()), ""
+        try:
+            run_example(source, str(checkpoints / checkpoint), table)
+        except SystemExit as error:
+            message = str(error)
+        assert reason in message
+        assert sorted(stored(table).collect()) == before
+
+    spark.sql(
+        f"CREATE TABLE {delta} USING delta TBLPROPERTIES (delta.enableChangeDataFeed = true, "
+        "delta.columnMapping.mode = 'name') AS SELECT *, id % 4 = 0 Deleted, id / 2 CHANGE "
+        f"FROM ({_ROWS}(40))"
+    )
+    run_job_of_0_8(spark, source, str(checkpoints / "old"), "old_orders")
+    assert_copied("1", 40)
+    spark.sql(f"DELETE FROM {delta} WHERE id < 10")
+    assert_copied("1", 30)
+    # That job has overwritten the source's values in its copy.
+    assert_rejected("old", "old_orders", "Rename or drop that table")
+
+    # Delta rejects the checkpoint after a rename.
+    spark.sql(f"UPDATE {delta} SET ts = ts + INTERVAL 1 DAY WHERE id < 15")
+    spark.sql(f"DELETE FROM {delta} WHERE id >= 30")
+    spark.sql(f"ALTER TABLE {delta} RENAME COLUMN price TO cost")
+    assert_copied("2", 20)
+    spark.sql(f"DELETE FROM {delta}")
+    assert_copied("3", 0)
+
+    spark.sql(f"ALTER TABLE {delta} ADD COLUMN SF_CHANGE INT")
+    assert_rejected("4", "orders", "both change and sf_change")
+    spark.sql(f"ALTER TABLE {delta} DROP COLUMNS (Deleted, SF_CHANGE)")
+    assert_rejected("4", "orders", "Rename or drop that table")
+
+
 def main(application: str, source: str, checkpoint: str) -> None:
     from delta import configure_spark_with_delta_pip
     from pyspark.sql import SparkSession
@@ -54,12 +129,17 @@ def main(application: str, source: str, checkpoint: str) -> None:
     }
     builder = configure(SparkSession.builder.master("local[2]").config(map=settings))
     spark = configure_spark_with_delta_pip(builder).getOrCreate()
+    if application == "changed":
+        change_columns_and_checkpoints(spark, source, Path(checkpoint))
+        return
     table = f"delta.`{source}`"
-    sys.argv[1:] = [source, checkpoint]
     for commits in BATCHES[application]:
         for statement in commits:
             spark.sql(statement.format(t=table))
-        runpy.run_path(str(REPOSITORY / "examples/from_delta.py"), run_name="__main__")
+        if application == "first":
+            run_job_of_0_8(spark, source, checkpoint)
+        else:
+            run_example(source, checkpoint)
     rows = spark.sql(f"SELECT id, unix_micros(ts), price, state FROM {table}").collect()
     print(json.dumps(sorted(rows)))
 

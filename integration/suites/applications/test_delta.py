@@ -17,28 +17,24 @@ pytestmark = pytest.mark.nightly
 PYTHON = REPOSITORY / "build/venvs/4.2/bin/python"
 
 
-def test_the_copy_ends_equal_to_its_delta_table(server: ServerProcess, tmp_path: Path) -> None:
+def run_application(name: str, server: ServerProcess, work: Path) -> bytes:
     assert PYTHON.exists(), "this test needs Delta: run `tools/setup.sh delta`"
-    checkpoint = tmp_path / "checkpoint"
     environment = {key: value for key, value in os.environ.items() if "SPARK_" not in key} | {
         "TZ": "America/New_York",
         "QUESTDB_ADDR": server.addr,
         "SPARK_LOCAL_IP": "127.0.0.1",
         "PYTHONPATH": f"{REPOSITORY / 'python/src'}{os.pathsep}{REPOSITORY}",
     }
+    module = "integration.suites.applications.delta_feed"
+    command = [PYTHON, "-m", module, name, work / "delta", work / "checkpoint"]
+    return subprocess.check_output(command, cwd=work, env=environment, timeout=3 * PATIENCE_SECONDS)
+
+
+def test_the_copy_ends_equal_to_its_delta_table(server: ServerProcess, tmp_path: Path) -> None:
+    checkpoint = tmp_path / "checkpoint"
 
     def run(application: str, rows: int) -> None:
-        command = [
-            PYTHON,
-            "-m",
-            "integration.suites.applications.delta_feed",
-            application,
-            tmp_path / "delta",
-            checkpoint,
-        ]
-        output = subprocess.check_output(
-            command, cwd=tmp_path, env=environment, timeout=3 * PATIENCE_SECONDS
-        )
+        output = run_application(application, server, tmp_path)
         server.settle("orders")
         copy = server.sql(
             "SELECT id, ts::long, price, state FROM orders WHERE NOT deleted ORDER BY id"
@@ -52,3 +48,9 @@ def test_the_copy_ends_equal_to_its_delta_table(server: ServerProcess, tmp_path:
         (checkpoint / "commits" / name).unlink()
     run("restarted", 160)
     assert (checkpoint / "commits/2").exists()
+
+
+def test_source_columns_and_deletes_survive_new_checkpoints(
+    server: ServerProcess, tmp_path: Path
+) -> None:
+    run_application("changed", server, tmp_path)
