@@ -2,8 +2,8 @@
 """The ``questdb-sf`` command: checks servers, and inspects and repairs slots, frames and dead letters.
 
 It prints tables, or JSON with ``--json`` (on standard output; an error is ``{"error": {"code", "message"}}``). Exit
-status: 0 success (clean, torn, live, done); 1 damage, a refusal by the server, or action needed; 2 the command could
-not run.
+status: 0 success (clean, torn, live, done); 1 corruption, a rejection by the server, or action needed; 2 the command
+could not run.
 """
 
 from __future__ import annotations
@@ -26,16 +26,16 @@ _Command = Callable[[argparse.Namespace], int]
 _Topics = Any  # argparse names no public type for it
 _DOCS = "`questdb-sf manual` lists the pages of the manual; `questdb-sf manual commands` explains these commands."
 
-_SF_DIR = ("sf_dir", "the sink's sf_dir, for example /data/sf")
+_SF_DIR = ("sf_dir", "the directory in the option sf_dir, for example /data/sf")
 _SLOT = ("slot", "the directory of one slot, for example /data/sf/spark-trips-0")
 _DEAD_LETTERS = (
     "directory",
-    "a dead_letter_dir such as /data/dead-letters or s3://bucket/letters, or an sf_dir with .rejected in it",
+    "a dead_letter_dir such as /data/dlq or s3://bucket/dlq, or an sf_dir that contains .rejected",
 )
 _SERVER = (
     "server",
-    "host:port, a connect string such as 'wss::addr=host:9000;username=u;password=${file:PATH};', or - for the one in "
-    "QDB_CLIENT_CONF",
+    "host:port, a connect string such as 'wss::addr=host:9000;username=u;password=${file:PATH};', or - to read the "
+    "connect string from QDB_CLIENT_CONF",
 )
 
 
@@ -111,8 +111,8 @@ class _UsageError(Exception):
 def _parser() -> argparse.ArgumentParser:
     parser = _Parser(
         prog="questdb-sf",
-        description="Runs a demo and the trial server; checks servers and this host; inspects and repairs slots, "
-        "frames and dead letters.",
+        description="Tools for the QuestDB connector for Spark. Run a local development server, test a connection, "
+        "diagnose problems, replay a dead-letter queue, or manage store-and-forward slots.",
         epilog=_DOCS,
     )
     parser.add_argument(
@@ -128,22 +128,22 @@ def _parser() -> argparse.ArgumentParser:
         topics,
         "check",
         _server.check,
-        "check that rows can reach a server and a table",
+        "test the connection, the credentials and optionally a table, without writing",
         _SERVER,
         "questdb-sf check localhost:9000 trips --schema schema.json --option timestamp=ts",
     )
-    check.add_argument("table", nargs="?", help="a table to check as well")
+    check.add_argument("table", nargs="?", help="the table to check")
     check.add_argument(
         "--schema",
         metavar="FILE",
-        help="a DataFrame schema from df.schema.json(); shows the QuestDB type of each column",
+        help="run a write's startup checks on the output of df.schema.json(), and show each column's QuestDB type",
     )
     check.add_argument(
         "--option",
         metavar="KEY=VALUE",
         action="append",
         default=[],
-        help="a sink option to use with --schema, for example symbols=city",
+        help="set a write option for --schema, for example symbols=city; can be repeated",
     )
     verify = _command(
         topics,
@@ -164,7 +164,7 @@ def _parser() -> argparse.ArgumentParser:
         topics,
         "doctor",
         _server.diagnose,
-        "find problems on this host and suggest fixes",
+        "diagnose problems on this host and suggest fixes",
         None,
         "questdb-sf doctor /data/sf",
     )
@@ -172,70 +172,76 @@ def _parser() -> argparse.ArgumentParser:
         _SF_DIR[0],
         nargs="?",
         help=_SF_DIR[1]
-        + "; if omitted, looks for running senders and queries that wait for a server",
+        + "; if omitted, doctor lists the senders and queries on this host that are waiting for a server",
     )
     doctor.add_argument(
         "--addr",
-        help="a server to check: host:port or a connect string; without SF_DIR, the default is "
+        help="also check this server, given as host:port or a connect string; without sf_dir, the default is "
         "QDB_CLIENT_CONF or QUESTDB_ADDR",
     )
-    _add_slots(_topic(topics, "slots", "inspect, drain and repair slots"))
-    _add_dlq(_topic(topics, "dlq", "inspect and replay dead letters (rejected rows and frames)"))
-    frame = _topic(topics, "frame", "inspect a single QWP message")
+    _add_slots(_topic(topics, "slots", "inspect, drain and repair store-and-forward slots"))
+    _add_dlq(
+        _topic(topics, "dlq", "inspect and replay a dead-letter queue (rejected rows and frames)")
+    )
+    frame = _topic(
+        topics, "frame", "inspect a frame, which is one message of QuestDB's wire protocol (QWP)"
+    )
     _command(
         frame,
         "decode",
         _slots.decode,
-        "decode a QWP message",
-        ("hex", "the message in hexadecimal; - reads it from standard input"),
+        "decode a frame and print its rows",
+        ("hex", "the frame in hexadecimal, or - to read from standard input"),
         "xxd -p FILE.qwp | questdb-sf frame decode -",
     )
     return parser
 
 
 def _add_first_steps(topics: _Topics) -> None:
-    summary = "stream rows through Spark, kill a trial server midway, and compare every row"
+    summary = (
+        "stream rows through Spark, kill a local development server midway, and verify every row"
+    )
     demo = _command(topics, "demo", _trial.show_demo, summary, None)
     demo.add_argument(
         "--addr",
         metavar="SERVER",
-        help=f"write two new tables to your QuestDB, without the kill: {_SERVER[1]}",
+        help=f"write two new tables to this server instead, and kill nothing; accepts {_SERVER[1]}",
     )
     demo.add_argument("--keep", action="store_true", help="keep the demo's tables and files")
-    server = _command(
-        topics, "server", _trial.serve, "run the trial server, a QuestDB on this machine", None
-    )
+    server = _command(topics, "server", _trial.serve, "run a local development server", None)
     server.add_argument(
         "--port",
         type=_trial.port,
         default=_trial.PORT,
-        help="the port on 127.0.0.1 for rows, SQL and the console (default: %(default)s; 0 is any free port)",
+        help="the port on 127.0.0.1 for writes, SQL and the web console (default: %(default)s; 0 selects a free port)",
     )
     server.add_argument(
         "--pg-port",
         type=_trial.port,
         metavar="PORT",
-        help=f"the PostgreSQL port (default: {_trial.PG_PORT} with port {_trial.PORT}, else any free port)",
+        help=f"the PostgreSQL port (default: {_trial.PG_PORT} if --port is {_trial.PORT}, otherwise a free port)",
     )
     server.add_argument(
-        "--dir", default="questdb-sf-data", help="where the data is kept (default: %(default)s)"
+        "--dir", default="questdb-sf-data", help="the data directory (default: %(default)s)"
     )
     server.add_argument(
         "extra",
         nargs="*",
         metavar="-- OPTION",
-        help="options for tests, such as a password or TLS; `questdb-sf server -- --help` lists them",
+        help="additional server options for tests, such as authentication or TLS; see `questdb-sf server -- --help`",
     )
-    summary = "list the pages of the manual, or print one"
+    summary = "list the pages of the manual, or print a page"
     manual = _command(topics, "manual", _manual.manual, summary, None, "questdb-sf manual options")
-    manual.add_argument("page", nargs="?", help="a page, such as writing or internals/protocol")
+    manual.add_argument(
+        "page", nargs="?", help="the page to print, such as batch-writes or internals/protocol"
+    )
 
 
 def _add_slots(slot: _Topics) -> None:
     read_only = (
-        ("list", _slots.list_slots, "list the slots in a directory", _SF_DIR),
-        ("show", _slots.show, "show what recovery would find in a slot", _SLOT),
-        ("verify", _slots.verify, "check every slot in a directory for damage", _SF_DIR),
+        ("list", _slots.list_slots, "list the slots in a directory, with their status", _SF_DIR),
+        ("show", _slots.show, "show a slot's status, pending frames and segment files", _SLOT),
+        ("verify", _slots.verify, "check every slot in a directory for corruption", _SF_DIR),
     )
     for name, run, summary, argument in read_only:
         _command(slot, name, run, summary, argument)
@@ -245,12 +251,12 @@ def _add_slots(slot: _Topics) -> None:
         slot,
         "extract",
         _slots.extract,
-        "save all readable frames and their rows to a file",
+        "export a slot's readable frames and their rows to a JSON Lines file",
         _SLOT,
         "questdb-sf slots extract /data/sf/spark-trips-0 saved.jsonl",
     )
     extract.add_argument(
-        "file", help="the file to create, readable by its owner only; - is standard output"
+        "file", help="the file to create, which only its owner can read, or - for standard output"
     )
     drain = _command(
         slot,
@@ -263,59 +269,80 @@ def _add_slots(slot: _Topics) -> None:
     drain.add_argument(
         "--connect-string",
         metavar="S",
-        help="the server; prefer QDB_CLIENT_CONF, which keeps secrets off the command line",
+        help="the server's connect string; prefer QDB_CLIENT_CONF, which keeps credentials off the command line",
     )
     drain.add_argument(
         "--any-target",
         action="store_true",
-        help="send even if the slot was written for another server",
+        help="send the frames even if the slot was written for another server",
     )
     drain.add_argument(
         "--dead-letters",
         action="store_true",
-        help="move rows that do not fit their table to sf_dir/.rejected, and send the others",
+        help="move rows that do not match their table's schema to sf_dir/.rejected, and send the remaining rows",
     )
     _add_timestamp_unit(drain)
-    repair = _command(slot, "repair", _slots.repair, "keep the frames before the damage", _SLOT)
+    summary = "truncate a corrupted slot at the first bad frame; later rows are discarded"
+    repair = _command(slot, "repair", _slots.repair, summary, _SLOT)
     repair.add_argument(
-        "--yes", action="store_true", help="apply the repair; the default is a dry run"
+        "--yes",
+        action="store_true",
+        help="apply the repair (default: dry run); first export the rows with `questdb-sf slots extract`",
     )
-    _command(slot, "quarantine", _slots.quarantine, "rename a slot so that it is not sent", _SLOT)
-    _command(slot, "clear-failed", _slots.clear_failed, "allow a failed slot to be retried", _SLOT)
+    _command(
+        slot, "quarantine", _slots.quarantine, "rename a slot so that no process drains it", _SLOT
+    )
+    _command(
+        slot,
+        "clear-failed",
+        _slots.clear_failed,
+        "remove a slot's .failed marker to retry delivery",
+        _SLOT,
+    )
 
 
 def _add_dlq(dlq: _Topics) -> None:
-    _command(dlq, "list", _letters.list_letters, "list dead-letter files", _DEAD_LETTERS)
-    _command(dlq, "show", _letters.show_letters, "print the rows of dead letters", _DEAD_LETTERS)
+    _command(
+        dlq, "list", _letters.list_letters, "list the files in a dead-letter queue", _DEAD_LETTERS
+    )
+    _command(
+        dlq,
+        "show",
+        _letters.show_letters,
+        "print each dead-letter record and why it was rejected",
+        _DEAD_LETTERS,
+    )
     replay = _command(
         dlq,
         "replay",
         _letters.replay_letters,
-        "send dead letters again",
+        "replay dead-letter records to a server",
         _DEAD_LETTERS,
-        "questdb-sf dlq replay /data/dead-letters --to localhost:9000",
+        "questdb-sf dlq replay /data/dlq --to localhost:9000",
     )
     replay.add_argument("--to", metavar="SERVER", required=True, help=_SERVER[1])
-    replay.add_argument("--table", metavar="NAME", help="the table of rows whose line names none")
+    replay.add_argument(
+        "--table", metavar="NAME", help="the target table for records that do not name one"
+    )
     for option in ("timestamp", "table_column"):
         replay.add_argument(
             "--" + option.replace("_", "-"),
             metavar="COLUMN",
-            help=f"the write's option {option}, for lines that do not record it",
+            help=f"the original write's {option} option, for records that do not include it",
         )
     _add_timestamp_unit(replay)
     replay.add_argument(
         "--time-precision",
         choices=("exact", "truncate"),
         default="exact",
-        help="truncate cuts the digits of a time in a .jsonl file that its column cannot hold",
+        help="reject (exact, the default) or truncate timestamps in .jsonl files that are too precise for a column",
     )
     replay.add_argument(
         "--option",
         metavar="KEY=VALUE",
         action="append",
         default=[],
-        help="a corrected option of the sink for the rows in .jsonl files, for example json_nulls=ground",
+        help="override a write option for the records in .jsonl files, for example json_nulls=n/a; can be repeated",
     )
 
 
@@ -323,7 +350,7 @@ def _add_timestamp_unit(command: argparse.ArgumentParser) -> None:
     command.add_argument(
         "--timestamp-unit",
         choices=("s", "ms", "us", "ns"),
-        help="the unit of integers that go to a column of times",
+        help="the unit of integers that are written to a timestamp column",
     )
 
 
@@ -345,6 +372,6 @@ def _command(
     )
     if argument is not None:
         parser.add_argument(argument[0], help=argument[1])
-    parser.add_argument("--json", action="store_true", help="print JSON")
+    parser.add_argument("--json", action="store_true", help="print the output as JSON")
     parser.set_defaults(run=run)
     return parser
