@@ -22,19 +22,19 @@ public record Verdict(State state, Instant since, String health, String cause, S
 
   /** From the best to the worst. Alerts compare the codes, so these never change. */
   public enum State {
-    OK(0, "rows arrive"),
-    UNKNOWN(1, "nothing is known yet"),
+    OK(0, "rows are being delivered"),
+    UNKNOWN(1, "the health is not known yet"),
     STRANDED(2, "rows on disk are not being sent"),
-    DROPPING(3, "most rows are dropped"),
+    DROPPING(3, "most rows are being dropped"),
     SUSPENDED(4, "QuestDB has suspended a table"),
-    ORPHANED(5, "rows wait on a disk that has no executor"),
-    BACKPRESSURE(6, "tasks wait because the buffer is full"),
-    UNANSWERED(7, "rows wait for an answer from QuestDB"),
-    REJECTING(8, "QuestDB refuses rows"),
-    RECONNECTING(9, "QuestDB cannot be reached"),
+    ORPHANED(5, "rows are waiting on a disk that has no executor"),
+    BACKPRESSURE(6, "tasks are blocked because the buffer is full"),
+    UNANSWERED(7, "QuestDB is not responding"),
+    REJECTING(8, "QuestDB is rejecting rows"),
+    RECONNECTING(9, "QuestDB is unreachable"),
     LOST(10, "committed rows were lost"),
     /** An error has stopped the sending of a slot. Users know it as {@code failed}. */
-    HALTED(11, "rows are stuck on disk"),
+    HALTED(11, "an error has stopped the delivery of rows on disk"),
     FAILED(11, "the write failed");
 
     private final int code;

@@ -59,10 +59,11 @@ public final class Advice {
         return ifUnlimited;
       }
       if (from == null) {
-        return "It gives up when rows have waited for %s (%s)."
+        return "Retries stop after rows have waited for %s (%s)."
             .formatted(Amounts.seconds(millis), TIMEOUT_OPTION);
       }
-      return "It gives up at %s (%s).".formatted(from.plusMillis(millis), TIMEOUT_OPTION);
+      return "The connector keeps retrying. It gives up at %s (%s)."
+          .formatted(from.plusMillis(millis), TIMEOUT_OPTION);
     }
   }
 
@@ -83,22 +84,25 @@ public final class Advice {
     String server = ShownConnection.toReach(config);
     Timeout timeout = new Timeout(config.reconnectMaxDurationMillis(), waitsSince);
     String meanwhile = whatHappensMeanwhile(health, options, timeout);
-    if (isUnknownRefusal(health)) {
+    if (isUnknownRejection(health)) {
       return investigate(server) + meanwhile;
     }
     if (health.kind() == SenderState.Kind.RECONNECTING && health.causeKind() == CauseKind.LOGIN) {
-      return "Make the server and the job agree on the login, or the write fails with AUTH_FAILED. "
-          + "A secret in a file is read again without a restart.";
+      return "Authentication failed. Correct the login credentials (username and password,"
+          + " or token) in the job or on the server, or the write fails with AUTH_FAILED. A"
+          + " secret in a file is reloaded without a restart.";
     }
     return switch (health.kind()) {
       case RECONNECTING -> reconnect(server) + meanwhile;
       case UNANSWERED ->
-          "After a 401, renew the login. Otherwise check the server's log and disk. " + meanwhile;
+          "If the cause is HTTP 401, renew the login credentials. Otherwise check the"
+              + " server's log and disk space. "
+              + meanwhile;
       case REJECTING ->
-          "Look up the server's message with questdb-sf manual troubleshooting. " + meanwhile;
+          "Look up the server's error message in questdb-sf manual troubleshooting. " + meanwhile;
       case BACKPRESSURE ->
-          "Make the server faster. To go on meanwhile, raise sf_max_total_bytes or free disk"
-              + " space.";
+          "Restore the server or increase its write throughput. To continue in the"
+              + " meantime, increase sf_max_total_bytes or free disk space.";
       default -> adviceForFailedSender(health, options);
     };
   }
@@ -113,35 +117,35 @@ public final class Advice {
 
   private static String adviceForFailedSender(Health health, SfOptions options) {
     Optional<ErrorCode> code = FailureCause.codeIn(String.valueOf(health.cause()));
-    return cure(code, /* otherwise= */ "Fix the cause.")
+    return fixFor(code, /* otherwise= */ "Fix the cause.")
         + options.text(SfOption.SF_DIR).map(Advice::restartOrRepair).orElse("");
   }
 
-  /** A server that is away comes back. A server that refuses may go on refusing for ever. */
+  /** An outage ends by itself, but a server that rejects the write may do so indefinitely. */
   private static String outlook(Health health, String subject) {
-    if (health.kind() == SenderState.Kind.RECONNECTING && !isUnknownRefusal(health)) {
-      return "This outage loses no row, and the %s resumes by itself.".formatted(subject);
+    if (health.kind() == SenderState.Kind.RECONNECTING && !isUnknownRejection(health)) {
+      return "The outage loses no rows, and the %s resumes by itself.".formatted(subject);
     }
-    return "The waiting rows are kept, but the %s waits for as long as the cause lasts."
+    return "Pending rows are kept, but the %s is blocked until the cause is fixed."
         .formatted(subject);
   }
 
-  /** Whether the server has refused for a reason that this release does not know. */
-  private static boolean isUnknownRefusal(Health health) {
+  /** Whether the server has rejected the write for a reason that this release does not know. */
+  private static boolean isUnknownRejection(Health health) {
     return health.causeKind() == CauseKind.UNKNOWN_REFUSAL;
   }
 
   private static String investigate(String server) {
-    return "Read the server's log, and run questdb-sf check %s. A newer QuestDB may need a newer questdb-sf. "
+    return "Check the server's log, and run questdb-sf check %s. A newer QuestDB may need a newer questdb-sf. "
         .formatted(server);
   }
 
   private static String reconnect(String server) {
-    return "Start the server, or test the network with questdb-sf check %s. ".formatted(server);
+    return "Start the server, or test the connection with questdb-sf check %s. ".formatted(server);
   }
 
   private static String restartOrRepair(String sfDir) {
-    return " Then restart the query, or follow questdb-sf doctor "
+    return " Then restart the query, or run questdb-sf doctor "
         + ShellWord.of(sfDir)
         + " on the executor's host.";
   }
@@ -155,24 +159,26 @@ public final class Advice {
   static Verdict of(ReadWait read) {
     Timeout timeout = new Timeout(read.limitMillis(), read.health().since());
     Health health = read.health();
-    String cure = isUnknownRefusal(health) ? investigate(health.host()) : reconnect(health.host());
-    return Verdict.of(health, /* where= */ "", cure + timeout.sentence(outlook(health, "stream")));
+    String fix = isUnknownRejection(health) ? investigate(health.host()) : reconnect(health.host());
+    return Verdict.of(health, /* where= */ "", fix + timeout.sentence(outlook(health, "stream")));
   }
 
-  /** The verdict on a query that an error has ended, with the cure for that error. */
+  /** The verdict on a query that an error has ended, with the fix for that error. */
   public static Verdict failed(Instant at, String cause, boolean isStream) {
     return failed(at, WriteFailure.of(cause), isStream);
   }
 
   static Verdict failed(Instant at, WriteFailure failure, boolean isStream) {
     String forForeignError =
-        "The error is not the sink's, and the driver's log has its stack trace. Fix its cause.";
+        "This is not the sink's error. Find its stack trace in the driver log, and fix"
+            + " the cause.";
     String advice =
         failure.advice() != null
             ? failure.advice()
-            : cure(leadingCode(failure.cause()), forForeignError) + howToRepeat(failure, isStream);
+            : fixFor(leadingCode(failure.cause()), forForeignError)
+                + howToRepeat(failure, isStream);
     if (isStream && failure.table() != null) {
-      advice += " A restart repeats the stream's unfinished micro-batch, with all its writes.";
+      advice += " A restart repeats the stream's unfinished micro-batch, including all its writes.";
     }
     return Verdict.of(State.FAILED, at, failure.cause(), advice);
   }
@@ -180,18 +186,19 @@ public final class Advice {
   /** Says how to repeat the failed write or stream, and what that may duplicate. */
   private static String howToRepeat(WriteFailure failure, boolean isStream) {
     if (leadingCode(failure.cause()).orElse(null) == ErrorCode.OUTCOME_UNKNOWN) {
-      return ""; // the code's own cure says whether to repeat the write
+      return ""; // the code's own fix says whether to repeat the write
     }
     String repeat =
         isStream ? " Then restart from the same checkpoint." : " Then run the write again.";
     if (failure.table() == null) {
       return repeat
-          + " Any rows of the failed batch that have arrived are then stored twice, unless the"
-          + " table has dedup keys.";
+          + " Rows that the failed batch has already written are then duplicated, unless"
+          + " the table has deduplication keys.";
     }
     return failure.table() == TargetState.UNCHANGED
-        ? repeat + " This write changed no row, so repeating it creates no duplicates."
-        : " The table may have the new rows already, so check it before you repeat the write.";
+        ? repeat + " The failed write changed no rows, so a rerun creates no duplicates."
+        : " The table may already contain the new rows, so check the table before you"
+            + " repeat the write.";
   }
 
   /** Empty unless the error is the sink's own, whose text begins with its code. */
@@ -199,8 +206,8 @@ public final class Advice {
     return FailureCause.codeOf(String.valueOf(cause));
   }
 
-  /** The cure of an error code, without its Markdown. */
-  private static String cure(Optional<ErrorCode> code, String otherwise) {
+  /** The fix for an error code, without its Markdown. */
+  private static String fixFor(Optional<ErrorCode> code, String otherwise) {
     return code.map(ErrorCode::advice).map(Advice::withoutMarkdown).orElse(otherwise);
   }
 
@@ -228,7 +235,7 @@ public final class Advice {
         since,
         "QuestDB acknowledges the rows of %s, but does not show them."
             .formatted(tables.isEmpty() ? "a table" : "table " + names),
-        "Fix the cause that wal_tables() shows, and run ALTER TABLE %s RESUME WAL. The rows are kept until then."
+        "Fix the error that wal_tables() reports, and run ALTER TABLE %s RESUME WAL. The rows stay in the WAL until then."
             .formatted(tables.size() == 1 ? Sql.identifier(tables.iterator().next()) : "…"));
   }
 
@@ -240,14 +247,14 @@ public final class Advice {
    */
   static Verdict dropping(
       Instant since, String rows, DropTotals drops, @Nullable String lastReason, WriteSpec write) {
-    if (drops.expired() > drops.bad()) { // a replay would be refused for the same reason
+    if (drops.expired() > drops.bad()) { // a replay would be rejected for the same reason
       String which = drops.bad() == 0 ? "because" : "mostly because";
       return Verdict.of(
           State.DROPPING,
           since,
           "%s were dropped, %s they are older than the table's TTL allows.".formatted(rows, which),
-          "A catch-up through old rows needs no action. Otherwise correct the rows' times, or raise"
-              + " the TTL.");
+          "No action is needed if the job is catching up on expired data. Otherwise"
+              + " correct the rows' timestamps, or raise the TTL.");
     }
     String server = ShownConnection.toWrite(write.settings().config());
     String deadLetterDir =
@@ -266,7 +273,7 @@ public final class Advice {
         State.DROPPING,
         since,
         "%s were dropped, and are not in the table.%s".formatted(rows, reason),
-        "Fix the source or the table. Then send the dead letters with questdb-sf dlq replay %s --to %s."
+        "Fix the source data or the table. Then replay the dead-letter records with questdb-sf dlq replay %s --to %s."
             .formatted(deadLetterDir, server));
   }
 
@@ -275,13 +282,16 @@ public final class Advice {
     return Verdict.of(
         State.STRANDED,
         since,
-        "%s rows wait in slot %s%s, which this write does not send: %s."
+        "%s rows are stranded in slot %s%s, which this write does not send: %s."
             .formatted(
                 slots.stream().mapToLong(WaitingSlot::rows).sum(),
                 first.place(),
                 andMore(slots.size() - 1),
                 first.stranding().reason()),
-        placeholder(first) + "On that host, send them with: " + first.stranding().command());
+        placeholder(first)
+            + "The rows stay on disk until you drain the slot. On the slot's host, send them"
+            + " with: "
+            + first.stranding().command());
   }
 
   static String strandedWarning(WaitingSlot slot) {
@@ -310,8 +320,8 @@ public final class Advice {
     }
     String whoSends =
         options.is(SfOption.DRAIN_ORPHANS, "off")
-            ? "No executor sends them, because of drain_orphans=off;"
-            : "An executor with the same disk sends them; without one,";
+            ? "No executor drains the rows, because drain_orphans=off is set;"
+            : "An executor with the same disk will drain the rows; if there is none,";
     return Verdict.of(
         State.ORPHANED,
         Collections.min(
@@ -322,7 +332,7 @@ public final class Advice {
                 Escaping.message(bySlot.keySet().iterator().next()),
                 andMore(bySlot.size() - 1),
                 whoSends),
-        "Let another executor run on that host, or run questdb-sf slots drain there.");
+        "Start another executor on the slot's host, or run questdb-sf slots drain there.");
   }
 
   /** The log line, after the query's id, for a write that has reached no server at its start. */
@@ -334,7 +344,7 @@ public final class Advice {
 
   /** The log line, after the query's id, for a query that has ended with rows on disk. */
   static String endedWithRows(long rows, Map<String, Long> bySlot) {
-    return " ended with %s rows in slots, unacknowledged at the last report: %s. Running executors keep sending them, unless a slot has failed. To send the rest, run it again with the same sf_dir and checkpoint or sender_id, or run questdb-sf slots drain."
+    return " ended with %s rows in slots, unacknowledged at the last report: %s. Running executors keep draining the slots, unless a slot has failed. To send the remaining rows, run the job again with the same sf_dir and the same checkpoint or sender_id, or run questdb-sf slots drain."
         .formatted(rows, bySlot);
   }
 }

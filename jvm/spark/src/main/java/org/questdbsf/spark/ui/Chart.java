@@ -20,7 +20,7 @@ record Chart(List<Sample> samples, Times times) {
   private static final long RATE_MILLIS = 10_000;
 
   Html waiting() {
-    return draw("Backlog: rows waiting", i -> samples.get(i).waiting(), Amounts::count, 10);
+    return draw("Backlog: pending rows", i -> samples.get(i).waiting(), Amounts::count, 10);
   }
 
   Html age() {
@@ -32,7 +32,7 @@ record Chart(List<Sample> samples, Times times) {
   }
 
   Html rate() {
-    return draw("Rows written a second", this::rateAt, Amounts::count, 10);
+    return draw("Throughput (rows/s)", this::rateAt, Amounts::count, 10);
   }
 
   private long rateAt(int index) {
@@ -55,7 +55,7 @@ record Chart(List<Sample> samples, Times times) {
             .collect(Collectors.joining(" "));
     return Html.of(
         """
-        <figure class="sf-chart"><figcaption>%s <span>up to %s</span></figcaption>
+        <figure class="sf-chart"><figcaption>%s <span>scale: 0 to %s</span></figcaption>
         <svg viewBox="0 -3 %s %s" preserveAspectRatio="none" role="img" aria-label="%1$s">%s
         <polygon points="%s,%s %s %s,%7$s"/><polyline points="%8$s"/></svg>
         <div class="sf-axis"><span>%s</span><span>%s</span></div></figure>

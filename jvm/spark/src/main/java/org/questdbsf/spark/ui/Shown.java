@@ -37,9 +37,9 @@ record Shown(QuerySnapshot write, Timeline timeline) {
       return verdict().state().headline();
     }
     return !write.running()
-        ? "the last rows are being sent from disk"
+        ? "the remaining rows are being drained from disk"
         : get(SfMetric.FRAMES_ACKED) + get(SfMetric.DRAINERS_SUCCEEDED) > 0
-            ? "rows arrive"
+            ? Verdict.State.OK.headline()
             : "no rows yet";
   }
 
@@ -63,7 +63,9 @@ record Shown(QuerySnapshot write, Timeline timeline) {
 
   /** What a write of unknown health waits for; null for any other. */
   String until() {
-    return verdict().state() == Verdict.State.UNKNOWN ? "It stays " + verdict().health() : null;
+    return verdict().state() == Verdict.State.UNKNOWN
+        ? "The health remains " + verdict().health()
+        : null;
   }
 
   /** Null if nothing is wrong, as is the advice. */

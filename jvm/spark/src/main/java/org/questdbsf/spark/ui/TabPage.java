@@ -44,9 +44,9 @@ record TabPage(List<Shown> writes, List<StagedStep> steps, List<SfEvent> events,
     return Html.of(
             """
             <style>%s</style>
-            <div id="sf-stale" class="alert alert-warning" hidden>The driver does not answer, so this page is out of date.</div>
-            <div id="questdb-sf"><p class="sf-summary"><b data-summary>%s</b> As of %s (%s). Red bands in the charts mark trouble.
-            The same figures are there as <a href="json/">JSON</a>.</p>
+            <div id="sf-stale" class="alert alert-warning" hidden>The driver is not responding, so this page is out of date.</div>
+            <div id="questdb-sf"><p class="sf-summary"><b data-summary>%s</b> As of %s (%s). Red bands in the charts mark unhealthy periods.
+            The same data is available as <a href="json/">JSON</a>.</p>
             %s%s%s%s%s</div><script src="script/"></script>
             """,
             STYLE,

@@ -47,7 +47,7 @@ record TabTables(List<Shown> writes, Times times) {
   Html steps(List<StagedStep> steps) {
     return table(
         "Staged writes in progress",
-        List.of("Table", "Operation", "Current step", "In this step", "In total"),
+        List.of("Table", "Operation", "Current step", "Step duration", "Total duration"),
         steps.stream()
             .map(
                 step ->
@@ -65,7 +65,14 @@ record TabTables(List<Shown> writes, Times times) {
   Html ended(List<Shown> ended) {
     return table(
         "Recent writes",
-        List.of("Write", "Began", "Outcome", "Rows written", "Sent again", "Dropped", "Reconnects"),
+        List.of(
+            "Write",
+            "Started",
+            "Status",
+            "Rows written",
+            "Rows resent",
+            "Rows dropped",
+            "Reconnects"),
         ended.stream().map(this::ended).toList());
   }
 
@@ -107,7 +114,7 @@ record TabTables(List<Shown> writes, Times times) {
     parts.sort(Comparator.comparing(Part::isOk));
     return table(
         parts.size() > MAX_EXECUTORS
-            ? "Executors (%s of %s; the JSON has all)".formatted(MAX_EXECUTORS, parts.size())
+            ? "Executors (%s of %s; the JSON lists all)".formatted(MAX_EXECUTORS, parts.size())
             : "Executors",
         List.of(
             "Executor",
@@ -138,7 +145,7 @@ record TabTables(List<Shown> writes, Times times) {
         health,
         part.isOrphaned()
             ? "removed"
-            : idle ? "idle" : elsewhere ? "sees no fault" : health.split(" ", 2)[0],
+            : idle ? "idle" : elsewhere ? "no local errors" : health.split(" ", 2)[0],
         Amounts.count(executor.path(SfMetric.ROWS_WRITTEN.key()).asLong()),
         Amounts.count(executor.path(SfMetric.RECONNECTS_SUCCEEDED.key()).asLong()),
         lanes.isEmpty() ? Html.of("none open") : Html.join(lanes.stream()));
@@ -151,7 +158,7 @@ record TabTables(List<Shown> writes, Times times) {
         lane.path("connection").asText(),
         waiting == 0
             ? ""
-            : ", " + Amounts.count(waiting) + (onDisk ? " rows waiting" : " frames waiting"),
+            : ", " + Amounts.count(waiting) + (onDisk ? " rows pending" : " frames pending"),
         lane.path("slot").asText());
   }
 
@@ -160,7 +167,7 @@ record TabTables(List<Shown> writes, Times times) {
     Map<String, String> titles = new HashMap<>();
     writes.forEach(one -> titles.put(one.write().id(), one.title()));
     return table(
-        "Latest errors, warnings and changes of health",
+        "Recent errors, warnings and health changes",
         List.of("Time", "Code", "Write", "Executor", "Message"),
         events.stream()
             .map(

@@ -21,7 +21,7 @@ record WriteCard(Shown shown, Shown sameOutage, Times times) {
         <section class="sf-card %s" data-write="%s">
         <div class="sf-head"><span class="sf-badge" data-state>%s</span>
         <b class="sf-headline"><span data-name title="%2$s">%s</span>: %s</b>%s</div>
-        <div class="sf-about">It %s to <b>%s</b>%s with commit_on=%s, and began at %s.</div>
+        <div class="sf-about">%s to <b>%s</b>%s with commit_on=%s. Started at %s.</div>
         %s<div class="sf-tiles">%s</div>%s</section>
         """,
         shown.css(),
@@ -30,7 +30,7 @@ record WriteCard(Shown shown, Shown sameOutage, Times times) {
         shown.title(),
         shown.headline(),
         when(),
-        write.isActive() ? "writes" : "wrote",
+        write.isActive() ? "Writing" : "Wrote",
         write.target(),
         write.servers() == null ? Html.NONE : Html.of(" on <b>%s</b>", write.servers()),
         write.commitOn().text(),
@@ -54,12 +54,10 @@ record WriteCard(Shown shown, Shown sameOutage, Times times) {
       return Html.NONE;
     }
     return Html.of(
-        "<dl class=\"sf-why\"><dt>Cause</dt>%s<dt>What to do</dt><dd data-advice>%s</dd></dl>",
+        "<dl class=\"sf-why\"><dt>Cause</dt>%s<dt>Fix</dt><dd data-advice>%s</dd></dl>",
         sameOutage == null
             ? Html.of("<dd data-cause>%s</dd>", times.localized(shown.cause()))
-            : Html.of(
-                "<dd>It is the same outage as that of <b data-same-outage>%s</b>.</dd>",
-                sameOutage.title()),
+            : Html.of("<dd>Same outage as <b data-same-outage>%s</b>.</dd>", sameOutage.title()),
         Commands.marked(times.localized(shown.advice())));
   }
 
@@ -75,12 +73,12 @@ record WriteCard(Shown shown, Shown sameOutage, Times times) {
             tile(
                 SfMetric.OLDEST_UNACKED_MILLIS,
                 oldest > 0 ? Times.duration(oldest) : noAge,
-                Html.of("oldest waiting row"),
+                Html.of("age of the oldest pending row"),
                 ill),
-            tile(SfMetric.ROWS_REPLAYED, "rows sent again", false),
+            tile(SfMetric.ROWS_REPLAYED, "rows resent", false),
             tile(
                 SfMetric.ROWS_DROPPED,
-                "rows dropped",
+                "rows dropped (DLQ or TTL)",
                 shown.write().verdict().state() == Verdict.State.DROPPING),
             tile(
                 SfMetric.RECONNECTS_SUCCEEDED,
@@ -90,7 +88,7 @@ record WriteCard(Shown shown, Shown sameOutage, Times times) {
                     SfMetric.RECONNECT_ATTEMPTS.key(),
                     shown.get(SfMetric.RECONNECT_ATTEMPTS),
                     attempts,
-                    attempts.equals("1") ? "try" : "tries"),
+                    attempts.equals("1") ? "attempt" : "attempts"),
                 false),
             ifAny(SfMetric.INVISIBLE_ROWS, "rows acknowledged, not yet visible"),
             ifAny(SfMetric.FAILED_SLOTS, "failed slots"),
@@ -108,14 +106,14 @@ record WriteCard(Shown shown, Shown sameOutage, Times times) {
             && write.running()
             && !write.stores()
             && hasRows;
-    String whose = shown.get(SfMetric.STRANDED_SLOTS) > 0 ? "own " : "";
+    String excluded = shown.get(SfMetric.STRANDED_SLOTS) > 0 ? ", excluding stranded" : "";
     return held
         ? Html.of(
-            "<div class=\"sf-tile sf-alarm\"><b>%s</b>waits uncommitted</div>",
+            "<div class=\"sf-tile sf-alarm\"><b>%s</b>is waiting to commit</div>",
             shown.write().isStream() ? "a micro-batch" : "the batch")
         : tile(
             SfMetric.UNDELIVERED_ROWS,
-            whose + (write.stores() ? "rows waiting on disk" : "rows waiting"),
+            (write.stores() ? "rows pending on disk" : "rows pending") + excluded,
             ill);
   }
 
@@ -149,7 +147,7 @@ record WriteCard(Shown shown, Shown sameOutage, Times times) {
         day.isEmpty()
             ? Html.NONE
             : Html.of(
-                "<details id=\"sf-day-%s\"><summary>The last 24 hours</summary>%s</details>",
+                "<details id=\"sf-day-%s\"><summary>Last 24 hours</summary>%s</details>",
                 shown.write().id(), charts(day)));
   }
 

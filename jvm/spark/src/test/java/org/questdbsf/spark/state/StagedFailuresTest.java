@@ -60,7 +60,7 @@ class StagedFailuresTest {
     var failure = WriteFailure.ofStaged("VALUE_INVALID: why.", null, TargetState.UNCHANGED);
     String advice = fail(driver.begin(Planned.batch("q")), failure).verdict().advice();
     assertTrue(advice.startsWith("Fix the value") && advice.contains("no duplicates"), advice);
-    assertFalse(advice.contains("twice"), advice);
+    assertFalse(advice.contains("duplicated"), advice);
   }
 
   @ParameterizedTest
@@ -69,7 +69,7 @@ class StagedFailuresTest {
     TestDriver.Write write = fail(inBatch(0, "t"), conflict(TargetState.UNCHANGED));
     driver.post(state -> state.streamEnded(write.handle.query, cause));
     assertEquals(isOwn, write.verdict().advice().startsWith(ADVICE));
-    assertEquals(isOwn, !write.verdict().advice().contains("twice"));
+    assertEquals(isOwn, !write.verdict().advice().contains("duplicated"));
   }
 
   @ParameterizedTest

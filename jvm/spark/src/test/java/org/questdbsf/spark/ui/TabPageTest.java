@@ -125,14 +125,15 @@ class TabPageTest {
             5,
             List.of(executor));
     String page = page(new Timeline(), write);
-    assertTrue(page.contains(">sees no fault<") && page.contains(">unknown</b>oldest"), page);
+    assertTrue(
+        page.contains(">no local errors<") && page.contains(">unknown</b>age of the oldest"), page);
     assertFalse(page.contains("\"sf-good\""), page);
   }
 
   @Test
   void anUnknownWriteSaysWhatItWaitsFor() {
     String page = page(new Timeline(), write("id", Verdict.unknown("until noon"), null));
-    assertTrue(page.contains(">It stays unknown until noon<"), page);
+    assertTrue(page.contains(">The health remains unknown until noon<"), page);
   }
 
   @Test
