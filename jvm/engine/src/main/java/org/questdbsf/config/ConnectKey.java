@@ -32,9 +32,10 @@ public enum ConnectKey {
   ADDR(
       of(LIST),
       none(),
-      "Servers as host[:port] or URLs. The default port is 9000. Put IPv6 in brackets. A proxy's"
-          + " path prefix follows the port."),
-  TLS(bool(), is("off"), "Whether to use TLS. The wss scheme also turns it on."),
+      "Server addresses, as host[:port] or URLs. The default port is 9000. Enclose an"
+          + " IPv6 address in brackets. For a reverse proxy, add its path prefix after the"
+          + " port."),
+  TLS(bool(), is("off"), "Whether to use TLS. The wss scheme also enables TLS."),
   TLS_VERIFY(
       oneOf("on", "unsafe_off"),
       is("on"),
@@ -42,9 +43,10 @@ public enum ConnectKey {
   TLS_CA(
       oneOf("webpki_roots", "os_roots", "webpki_and_os_roots", "pem_file"),
       none(),
-      "Which certificate authorities to trust. webpki_roots: those of the JVM. os_roots and"
-          + " webpki_and_os_roots: those in the system's bundle (SSL_CERT_FILE, or the one in"
-          + " /etc), or the JVM's if there is no bundle. pem_file: those in the file tls_roots."),
+      "Which certificate authorities to trust. webpki_roots: the JVM's trust store."
+          + " os_roots and webpki_and_os_roots: the system's CA bundle (SSL_CERT_FILE, or"
+          + " the bundle in /etc), or the JVM's trust store if there is no bundle."
+          + " pem_file: the certificates in tls_roots."),
   TLS_ROOTS(
       of(PATH),
       none(),
@@ -54,19 +56,24 @@ public enum ConnectKey {
   CLIENT_CERT(
       of(PATH),
       none(),
-      "The client certificate with its chain, for a proxy that asks for one: a PEM, PKCS12 or JKS"
-          + " file of up to 4 MiB. Each process reads it at each connect."),
+      "Client certificate and its chain, for a proxy that requires mutual TLS: a PEM,"
+          + " PKCS12 or JKS file of up to 4 MiB. Each process reads the file whenever it"
+          + " connects."),
   CLIENT_KEY(
       of(PATH),
       none(),
-      "The PEM file with the private key of client_cert, unless that file has the key too."),
+      "PEM file with the private key for client_cert. Not needed if client_cert"
+          + " contains the key."),
   CLIENT_KEY_PASSWORD(
-      of(SECRET), none(), "Password of an encrypted client_key, or of the store in client_cert."),
+      of(SECRET),
+      none(),
+      "Password for an encrypted client_key, or for the key store in client_cert."),
   PROXY(
       of(SECRET),
       none(),
-      "A forward proxy, as http://HOST:PORT. system: the one in the JVM's settings, or else in the"
-          + " environment. disable, the default: connect directly."),
+      "Forward proxy, as http://HOST:PORT. system: use the proxy from the JVM's"
+          + " settings, or else from the environment. disable (the default): connect"
+          + " directly."),
   PROXY_USERNAME(
       of(STRING), none(), "User for basic authentication at the proxy. Requires proxy_password."),
   PROXY_PASSWORD(
@@ -87,64 +94,69 @@ public enum ConnectKey {
   SQL_PATH(
       of(STRING),
       is("/exec"),
-      "Where the server takes SQL over HTTP, after any prefix in addr. If /exec answers 404,"
-          + " /api/v1/sql/execute is used instead. off: run no SQL, and so check no table; the"
-          + " server may then round values and discard rows unnoticed."),
+      "Path of the server's HTTP endpoint for SQL, after any prefix in addr. If /exec"
+          + " returns 404, the connector uses /api/v1/sql/execute. off: run no SQL, which"
+          + " disables all table checks. The server can then silently round values and"
+          + " discard rows."),
   RECORD_TYPES(
       bool(),
       is("on"),
-      "Whether the CHAR(n), VARCHAR(n) and DATE that Spark has recorded for a table apply. off:"
-          + " pad no text, and take longer texts and times of day. slots drain and dlq replay take"
-          + " it too."),
+      "Whether to enforce the CHAR(n), VARCHAR(n) and DATE types that Spark has"
+          + " recorded for a table. off: do not pad strings, and accept longer strings and"
+          + " dates with a time of day. Also applies to slots drain and dlq replay."),
 
   // Connection
   CONNECT_TIMEOUT(millis(1), is("5000"), "Timeout for opening a TCP connection."),
   AUTH_TIMEOUT_MS(
       millis(1),
       is("15000"),
-      "Timeout for the TLS handshake and WebSocket upgrade, and for each lookup of a table. Raise"
-          + " it if the server answers SQL slowly.",
+      "Timeout for the TLS handshake and WebSocket upgrade, and for each table"
+          + " lookup. Increase it if the server responds slowly to SQL.",
       "auth_timeout"),
   ACK_TIMEOUT_MILLIS(
       millis(1),
       is("30000"),
-      "How long to wait for an acknowledgement before reconnecting, even if the server still"
-          + " answers pings. A durable acknowledgement may take ten times as long."),
+      "How long to wait for an acknowledgement before reconnecting, even if the"
+          + " server still responds to pings. The timeout for a durable acknowledgement is"
+          + " ten times as long."),
   RECONNECT_INITIAL_BACKOFF_MILLIS(
-      millis(1),
-      is("100"),
-      "The first pause before connecting again, after every server has failed."),
+      millis(1), is("100"), "Initial backoff before reconnecting, after all servers have failed."),
   RECONNECT_MAX_BACKOFF_MILLIS(
       millis(1),
       is("5000"),
-      "The pause before connecting again, after every server has failed, grows up to this. A random"
-          + " part then makes it up to twice as long."),
+      "Maximum backoff before reconnecting, after all servers have failed. Random"
+          + " jitter can make the actual delay up to twice as long."),
   RECONNECT_MAX_DURATION_MILLIS(
       millis(0),
       is("300000", "0"),
-      "How long to retry during an outage or a transient refusal before failing. 0 means no"
-          + " limit."),
+      "How long to retry during an outage or a transient server error before failing."
+          + " 0 means no limit."),
   INITIAL_CONNECT_RETRY(
       oneOf("off", "false=off", "on", "sync=on", "true=on", "async"),
       is("off", "async"),
-      "How to make the first connection. off: try each server once. on: block and retry. async:"
-          + " connect in the background. If it is not set, lazy_connect=on means async, and any"
-          + " reconnect_ key means on."),
+      "How to make the first connection. off: try each server once. on: block and"
+          + " retry. async: connect in the background. If unset, lazy_connect=on implies"
+          + " async, and any reconnect_ key implies on."),
   REQUEST_DURABLE_ACK(
       bool("local", "replicated", "local,replicated", "replicated,local=local,replicated"),
       is("off"),
-      "Keep frames until they are on the server's disk (local) or replicated (on, replicated)."),
+      "Keep frames until the server has written them to its disk (local) or has"
+          + " replicated them (on, replicated)."),
   DURABLE_ACK_KEEPALIVE_INTERVAL_MILLIS(
       millis(Integer.MIN_VALUE),
       is("200"),
-      "Interval between pings while durable acknowledgements are pending. 0 disables them."),
+      "Interval between pings while durable acknowledgements are pending. 0 disables"
+          + " the pings."),
 
   // Flushing (plain sender)
   AUTO_FLUSH(bool(), is("on"), "Whether to flush rows automatically, without a call to flush()."),
   AUTO_FLUSH_ROWS(orOff(INT_OR_OFF), is("1000"), "Flush when this many rows are buffered."),
   AUTO_FLUSH_BYTES(orOff(SIZE_OR_OFF), is("off"), "Flush when this many bytes are buffered."),
   AUTO_FLUSH_INTERVAL(
-      orOff(MILLIS_OR_OFF), is("100"), "Flush when the oldest row is this old; checked per row."),
+      orOff(MILLIS_OR_OFF),
+      is("100"),
+      "Flush when the oldest buffered row reaches this age. The age is checked"
+          + " whenever a row is added."),
   INIT_BUF_SIZE(size(1), is("64k"), "Initial capacity of the encode buffer."),
   MAX_BUF_SIZE(size(1), is("100m"), "Maximum capacity of the encode buffer."),
   MAX_NAME_LEN(
@@ -158,17 +170,20 @@ public enum ConnectKey {
   FRAME_BYTES(
       size(1024),
       is("1m"),
-      "Maximum frame size, capped at 90% of the server's limit, or at 120k until that is known."),
+      "Maximum frame size. Capped at 90% of the server's limit, or at 120k until that"
+          + " limit is known."),
   MAX_SYMBOLS_PER_SLOT(
       ints(1, 1_000_000),
       is("200000"),
-      "Number of distinct symbol values after which a writer starts a new dictionary of them."
+      "Number of distinct symbol values after which a writer starts a new symbol"
+          + " dictionary."
           + SafeMaximum.MAX_SYMBOLS_PER_SLOT.doc()),
   CLOSE_FLUSH_TIMEOUT_MILLIS(
       millis(Integer.MIN_VALUE),
       is("5000"),
-      "How long close() waits for acknowledgements. If rows are then left in memory, it raises"
-          + " ROWS_ABANDONED. 0 or -1 means no wait and no such error."),
+      "How long close() waits for acknowledgements. If rows remain in memory after"
+          + " the timeout, close() raises ROWS_ABANDONED. 0 or -1 disables both the wait"
+          + " and the error."),
 
   // Store and forward
   SF_DIR(of(PATH), none(), "Directory for slots. If unset, frames are buffered in memory."),
@@ -176,63 +191,73 @@ public enum ConnectKey {
   TARGET_ID(
       of(STRING),
       none(),
-      "Identifies the database, so that its slots are drained even if its addresses have changed."),
-  SF_MAX_SEGMENT_BYTES(size(4096, 1 << 30), is("4m"), "Size of a segment.", "sf_max_bytes"),
+      "Stable identifier of the database, which lets its slots be drained even after"
+          + " its addresses have changed."),
+  SF_MAX_SEGMENT_BYTES(size(4096, 1 << 30), is("4m"), "Size of a buffer segment.", "sf_max_bytes"),
   SF_MAX_TOTAL_BYTES(
       size(8192), none(), "Maximum size of all segments. Default: 128m in memory, 10g on disk."),
-  SF_MIN_FREE_BYTES(size(0), is("1g"), "Minimum free disk space for creating a new segment."),
+  SF_MIN_FREE_BYTES(
+      size(0), is("1g"), "Minimum free disk space that is required to create a new segment."),
   SF_DURABILITY(
       oneOf("memory", "periodic", "flush", "append"),
       is("memory", "flush"),
-      "When to sync frames to disk. memory: never, so a power cut can lose them. periodic: every"
-          + " sf_sync_interval_millis. flush: on every flush. append is not supported."),
+      "When to sync frames to disk. memory: never, so a power failure can lose"
+          + " frames. periodic: every sf_sync_interval_millis. flush: on every flush."
+          + " append is not supported."),
   SF_SYNC_INTERVAL_MILLIS(millis(1), is("5000"), "Sync interval for sf_durability=periodic."),
   SF_FORMAT(
       oneOf("1", "2"),
       is("2"),
-      "Format of new slots. QuestDB's own clients use 2. Version 0.1.0 of this connector reads only"
-          + " 1, which repeats all symbols in each frame. A slot keeps its format until it is"
-          + " empty."),
+      "File format of new slots. QuestDB's own clients use format 2. Version 0.1.0 of"
+          + " this connector reads only format 1, which repeats all symbols in each frame."
+          + " A slot keeps its format until it is empty."),
   SF_APPEND_DEADLINE_MILLIS(
-      millis(1), is("30000"), "How long a call waits for room when sf_max_total_bytes is used up."),
+      millis(1),
+      is("30000"),
+      "How long a call blocks for buffer space when sf_max_total_bytes is reached."),
   DRAIN_ORPHANS(
       oneOf("off", "false=off", "own", "all", "on=all", "true=all"),
       is("off", "own"),
-      "Which slots left by stopped processes to drain. off: none. own: those with this sender_id,"
-          + " with or without a number after it. all or on: every slot in sf_dir."),
+      "Which orphaned slots (slots of stopped processes) to drain. off: none. own:"
+          + " slots with this sender_id, with or without a numeric suffix. all or on: every"
+          + " slot in sf_dir."),
   MAX_BACKGROUND_DRAINERS(
       ints(0, 1024),
       is("4"),
-      "Maximum number of slots to drain at once. Those that wait for an earlier batch do not"
-          + " count."),
+      "Maximum number of slots to drain concurrently. Slots that wait for an earlier"
+          + " batch do not count."),
 
-  // Refusals
+  // Server errors
   ON_SERVER_ERROR(
       policy(),
       is("auto"),
-      "What to do about each kind of refusal whose own option is not set, or is auto."
-          + " halt or terminal: fail with the server's message. drop: save the frame as a dead"
-          + " letter and continue. retry or retriable: resend it with backoff while it may"
-          + " succeed. retriable_other: retry on another server. Unless you set a policy, a"
-          + " refusal that is known to be permanent is not retried."),
-  ON_SCHEMA_ERROR(policy(), is("auto"), refusal("whose rows do not fit the table")),
-  ON_PARSE_ERROR(policy(), is("auto"), refusal("that the server cannot parse")),
-  ON_SECURITY_ERROR(policy(), is("auto"), refusal("that the user may not write")),
-  ON_WRITE_ERROR(policy(), is("auto"), refusal("whose write to the table has failed")),
-  ON_INTERNAL_ERROR(policy(), is("auto"), refusal("that meets an internal error of the server")),
-  ON_UNKNOWN_ERROR(policy(), is("auto"), refusal("that is refused with an unknown status")),
+      "Policy for frames that the server rejects. Applies to each error category"
+          + " whose own option is unset or auto. halt or terminal: fail with the server's"
+          + " message. drop: save the frame in the dead-letter queue and continue. retry or"
+          + " retriable: resend the frame with backoff while it can still succeed."
+          + " retriable_other: retry on another server. Unless you set a policy, errors"
+          + " that are known to be permanent are not retried."),
+  ON_SCHEMA_ERROR(policy(), is("auto"), policyDoc("whose rows do not match the table's schema")),
+  ON_PARSE_ERROR(policy(), is("auto"), policyDoc("that the server cannot parse")),
+  ON_SECURITY_ERROR(policy(), is("auto"), policyDoc("that the user has no permission to write")),
+  ON_WRITE_ERROR(policy(), is("auto"), policyDoc("that the server fails to write to the table")),
+  ON_INTERNAL_ERROR(policy(), is("auto"), policyDoc("that causes an internal server error")),
+  ON_UNKNOWN_ERROR(
+      policy(), is("auto"), policyDoc("that the server rejects with an unknown status")),
   ERROR_INBOX_CAPACITY(
-      ints(16, 1 << 20), is("256"), "Size of the error queue. If full, it drops the oldest error."),
+      ints(16, 1 << 20),
+      is("256"),
+      "Capacity of the error queue. A full queue drops its oldest error."),
   MAX_FRAME_REJECTIONS(
       ints(1, Integer.MAX_VALUE),
       is("4"),
-      "How often the server must refuse a frame before the retries end with POISON_FRAME."
-          + " poison_min_escalation_window_millis must also have passed."),
+      "Number of times that the server must reject a frame before retries stop with"
+          + " POISON_FRAME. poison_min_escalation_window_millis must also have elapsed."),
   POISON_MIN_ESCALATION_WINDOW_MILLIS(
       millis(0),
       is("5000", "300000"),
-      "How long the server must keep refusing a frame before the retries end with POISON_FRAME."
-          + " max_frame_rejections must also be reached."),
+      "How long the server must keep rejecting a frame before retries stop with"
+          + " POISON_FRAME. max_frame_rejections must also be reached."),
   CATCH_UP_CAP_GAP_MIN_ESCALATION_WINDOW_MILLIS(
       millis(0),
       is("300000"),
@@ -274,8 +299,8 @@ public enum ConnectKey {
         "auto", "halt", "terminal=halt", "drop", "retry", "retriable=retry", "retriable_other");
   }
 
-  private static String refusal(String kind) {
-    return "Like on_server_error, for a frame " + kind + ".";
+  private static String policyDoc(String kind) {
+    return "Overrides on_server_error for a frame " + kind + ".";
   }
 
   /** The key as written in a connect string. */

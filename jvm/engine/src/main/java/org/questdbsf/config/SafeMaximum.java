@@ -25,7 +25,7 @@ public enum SafeMaximum {
 
   /** A sentence for the key's documentation. */
   public String doc() {
-    return " A value above " + most + " counts as " + most + ", with a warning in the log.";
+    return " A value above " + most + " is reduced to " + most + ", with a warning in the log.";
   }
 
   /** The value that counts if {@code asked} is set. */

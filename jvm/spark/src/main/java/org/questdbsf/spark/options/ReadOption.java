@@ -14,45 +14,57 @@ import org.questdbsf.config.ValueType;
 
 /** The options that only reads have. The name is the constant's name in lower case. */
 public enum ReadOption {
-  QUERY(of(STRING), null, "One SELECT statement to read instead of a table. One task reads it."),
+  QUERY(
+      of(STRING),
+      null,
+      "SELECT statement to read instead of a table. A single task reads the result."),
   NANOS(
       oneOf("long", "timestamp", "truncate"),
       "long",
-      "How to read TIMESTAMP_NS. long: as nanoseconds since 1970. timestamp: as Timestamp, and"
-          + " fail if a value has digits below a microsecond. truncate: as Timestamp, rounded"
-          + " down."),
+      "How to read TIMESTAMP_NS columns. long: as epoch nanoseconds. timestamp: as"
+          + " Timestamp, and fail if a value has sub-microsecond digits. truncate: as"
+          + " Timestamp, rounded down to microseconds."),
   TASKS(
       ints(1, ReadOptions.MAX_TASKS),
       null,
-      "Maximum number of tasks that read a table with a designated timestamp. Default: one for each"
-          + " core, with 500,000 to 4 million rows for each task, but no more at once than a third"
-          + " of max_connections. In a stream: one for each 4 million rows."),
+      "Maximum number of tasks that read a table with a designated timestamp."
+          + " Default: one per core, with 500,000 to 4 million rows per task, and with no"
+          + " more concurrent tasks than a third of max_connections. In a stream: one task"
+          + " per 4 million rows."),
   PUSHDOWN(
       bool(),
       "on",
-      "Let the server apply filters and limits, and group rows for count, min, max, sum, avg and"
-          + " DISTINCT. If off, it only selects a table's columns."),
+      "Enable predicate, limit and aggregate pushdown (count, min, max, sum, avg and"
+          + " DISTINCT). off: use only column pruning."),
   WAIT_FOR_WAL(
       bool(),
       "on",
-      "Wait until all acknowledged rows are visible, and fail if the table is suspended. If off,"
-          + " read the rows that are visible now."),
+      "Wait until all acknowledged rows are visible, and fail if the table is"
+          + " suspended. off: read the rows that are currently visible."),
   MAX_BATCH_ROWS(
       ints(1, 1 << 20),
       "16384",
-      "Maximum number of rows that the server sends at once. Batches of wide rows are smaller."),
+      "Maximum number of rows in each batch that the server sends. Batches of wide"
+          + " rows are smaller."),
   TARGET(
       oneOf("primary", "replica", "any"),
       null,
-      "Which of the servers in addr to read from. primary: the primary, and fail if there is none."
-          + " replica: a replica, or the primary if no replica answers. any: any server,"
-          + " preferring one in zone. Default: the primary, or a replica if the primary is down."),
-  ZONE(of(STRING), null, "Prefer a server that announces this zone, among those that suit target."),
+      "Which server in addr to read from. primary: the primary, and fail if there is"
+          + " none. replica: a replica, or the primary if no replica responds. any: any"
+          + " server, preferring one that matches zone. Default: the primary, or a replica"
+          + " if the primary is unavailable."),
+  ZONE(
+      of(STRING),
+      null,
+      "Preferred zone. Among the servers that match target, the connector prefers one"
+          + " that reports this zone."),
   COMPRESSION(
       oneOf("raw", "zstd", "auto"),
       "raw",
-      "zstd or auto: let the server compress results, which helps on a slow network."),
-  COMPRESSION_LEVEL(ints(1, 22), "1", "The level of zstd. A server uses at most 9.");
+      "Compression of query results. zstd or auto: let the server compress results,"
+          + " which helps on a slow network."),
+  COMPRESSION_LEVEL(
+      ints(1, 22), "1", "Compression level for zstd. The server uses at most level 9.");
 
   /** The options that QuestDB's own clients have too, and that a connect string may hold. */
   static final Set<String> IN_CONNECT_STRING =

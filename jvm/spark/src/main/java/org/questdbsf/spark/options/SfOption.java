@@ -31,12 +31,12 @@ public enum SfOption {
   CONNECT_STRING(
       of(SECRET),
       null,
-      "A ws::... or wss::... string that can set any other option, up to 64 KiB."),
+      "Connect string (ws::... or wss::...) of up to 64 KiB. It can set any other option."),
   ADDR(
       ConnectKey.ADDR,
       ConnectKey.ADDR.doc()
-          + " In Spark, you may give the address in connect_string instead, or as the options host"
-          + " and port, or in the driver's QDB_CLIENT_CONF."),
+          + " In Spark, you can instead set connect_string, the options host and port, or the"
+          + " driver's environment variable QDB_CLIENT_CONF."),
   TLS(ConnectKey.TLS),
   TLS_VERIFY(ConnectKey.TLS_VERIFY),
   TLS_CA(ConnectKey.TLS_CA),
@@ -58,84 +58,91 @@ public enum SfOption {
   TABLE(
       of(STRING),
       null,
-      "Table to write to or read; save(name), start(name) and load(name) also set it. A write needs"
-          + " either this or table_column."),
-  TABLE_COLUMN(of(STRING), null, "String column that names each row's table. It is not written."),
+      "Table to write to or read from. You can also pass the name to save(), start() or load(). A"
+          + " write requires either table or table_column."),
+  TABLE_COLUMN(
+      of(STRING),
+      null,
+      "String column that holds the name of each row's target table. The column itself is not"
+          + " written."),
   TIMESTAMP(
       of(STRING),
       null,
-      "Column to use as the designated timestamp: Timestamp, TimestampNTZ, Date, ISO"
-          + " text, or an Int, Long, Double or Decimal (see timestamp_unit). It may be a field"
-          + " of a struct, such as window.start. Required for streams unless server_timestamp is"
-          + " on. Default for a batch write: the column that is named like the table's"
-          + " designated timestamp."),
+      "Column to use as the designated timestamp. It can be a Timestamp, TimestampNTZ, Date, ISO"
+          + " 8601 string, Int, Long, Double or Decimal (see timestamp_unit), or a field of a"
+          + " struct, such as window.start. Required for streams unless server_timestamp is on."
+          + " Default for a batch write: the column with the same name as the table's designated"
+          + " timestamp."),
   SERVER_TIMESTAMP(
       bool(),
       "off",
-      "Let the server assign the designated timestamp. Resent rows then cannot be"
-          + " deduplicated, so it is refused with dedup_keys, update_keys, version_column and"
-          + " exactly_once. A batch write that has no timestamp column gets the server's time"
-          + " with a warning, unless this is set to off."),
+      "Let the server assign the designated timestamp. Resent rows then cannot be deduplicated,"
+          + " so you cannot combine this option with dedup_keys, update_keys, version_column or"
+          + " exactly_once. Unless you set it to off, a batch write without a timestamp column"
+          + " uses the server's clock and logs a warning."),
   TIMESTAMP_UNIT(
       oneOf("s", "ms", "us", "ns"),
       "us",
-      "Unit of numbers written as times. If it is not set, an integer that looks like"
-          + " seconds or milliseconds since 1970 is refused, and the size of a Double, a Decimal"
-          + " or a JSON number decides its unit."),
+      "Unit of numeric values that are written as timestamps. If unset, the connector rejects an"
+          + " integer that looks like epoch seconds or milliseconds, and infers the unit of a"
+          + " Double, a Decimal or a JSON number from its magnitude."),
   TIMESTAMP_UNITS(
       of(STRING),
       null,
-      "Units by column, for example \"created s, updated ms\". They take precedence over"
+      "Timestamp units of individual columns, for example \"created s, updated ms\". Overrides"
           + " timestamp_unit."),
   TIME_PRECISION(
       oneOf("exact", "truncate"),
       "exact",
-      "How to handle a time with digits that its column cannot hold. exact: refuse the row."
-          + " truncate: cut them."),
+      "How to handle a timestamp that is more precise than its column. exact: reject the row."
+          + " truncate: drop the extra digits."),
   JSON_COLUMN(
       of(STRING),
       null,
-      "String or binary column with one JSON message in each row. The sink parses it, and the"
-          + " fields of json_schema take its place. A row whose message is null is counted and"
-          + " skipped."),
+      "String or binary column that holds one JSON message per row. The connector parses the"
+          + " message and replaces the column with the fields of json_schema. Rows with a null"
+          + " message (tombstones) are counted and skipped."),
   JSON_SCHEMA(
       of(STRING),
       null,
-      "The fields of the messages in json_column, in Spark's DDL, for example \"at TIMESTAMP, fare"
-          + " DOUBLE\". All other options treat them as columns."),
+      "Schema of the messages in json_column as a Spark DDL string, for example \"at TIMESTAMP,"
+          + " fare DOUBLE\". All other options treat its fields as columns."),
   JSON_ROWS(
       of(STRING),
       null,
-      "The path to the rows of a message, such as payload.after, or $ for the message itself. Each"
-          + " array on it is split into rows, and so is an object before [each]."),
+      "Path to the rows within a JSON message, such as payload.after, or $ for the whole message."
+          + " Each array on the path is exploded into rows, and so is an object that is followed"
+          + " by [each]."),
   JSON_FIELDS(
       of(STRING),
       null,
-      "Paths for fields of json_schema, for example \"bid b, price [0], pair $.s, n #\". A path"
-          + " begins at the row, or with $ at the message; # is the row's position. [#] reads the"
-          + " row's element of a parallel array, and [key] its key in a split object."),
+      "JSON paths for fields of json_schema, for example \"bid b, price [0], pair $.s, n #\". A"
+          + " path is relative to the row, or to the message if it starts with $. # is the row's"
+          + " position, [#] is the row's element of a parallel array, and [key] is the row's key"
+          + " in an exploded object."),
   JSON_FORMATS(
       of(STRING),
       null,
-      "Formats by column, for example \"at 'dd/MMM/yyyy:HH:mm:ss Z', born days\". A time takes a"
-          + " pattern, days or ticks, a DECIMAL takes base64, and a BOOLEAN takes number."),
+      "Formats of individual JSON fields, for example \"at 'dd/MMM/yyyy:HH:mm:ss Z', born days\"."
+          + " Use a pattern, days or ticks for a date or timestamp, base64 for a DECIMAL, and"
+          + " number for a BOOLEAN."),
   JSON_NULLS(
       of(STRING),
       null,
-      "Values that mean null in any field of a message, for example \"'', -, N/A\"."),
+      "Values to read as null in any field of a JSON message, for example \"'', -, N/A\"."),
   COLUMN_NAMES(
       oneOf("error", "clean"),
       "error",
-      "How to handle column names that QuestDB refuses. error: fail the query. clean: replace the"
-          + " refused characters, so that avg(v) becomes avg_v. Other options may use either"
-          + " name."),
+      "How to handle column names that are invalid in QuestDB. error: fail the query. clean:"
+          + " replace the invalid characters, so that avg(v) becomes avg_v. Other options accept"
+          + " either name."),
   SYMBOLS(of(LIST), null, "String columns to write as SYMBOL instead of VARCHAR."),
   COLUMN_TYPES(
       of(STRING),
       null,
-      "QuestDB types by column, for example \"dev UUID, ip IPV4, h LONG256, g GEOHASH(6c)\". Order"
-          + " of precedence: this option, the type in the existing table, questdb.type in the"
-          + " column's metadata, the default mapping."),
+      "QuestDB types of individual columns, for example \"dev UUID, ip IPV4, h LONG256, g"
+          + " GEOHASH(6c)\". Order of precedence: this option, the type in the existing table,"
+          + " questdb.type in the column's metadata, the default mapping."),
   NULLS_BOOLEAN(oneOf("error", "zero"), "error", nulls("BOOLEAN", "false")),
   NULLS_BYTE(oneOf("error", "zero"), "error", nulls("BYTE", "0")),
   NULLS_SHORT(oneOf("error", "zero"), "error", nulls("SHORT", "0")),
@@ -144,157 +151,163 @@ public enum SfOption {
       oneOf("error", "null"),
       "error",
       "How to handle values that QuestDB reads as null: the minimum Int and Long, infinities, the"
-          + " address 0.0.0.0 and the CHAR U+0000. error: refuse the row. null: write null."),
+          + " address 0.0.0.0 and the CHAR U+0000. error: reject the row. null: write null."),
   UNSUPPORTED(
       oneOf("error", "skip", "json", "flatten"),
       "error",
-      "How to handle columns that have no QuestDB type (struct, map, variant, interval,"
-          + " some arrays). error: fail the query. skip: omit them. json: write them as JSON"
-          + " text. flatten: write each field of a struct as a column, a.b as a_b, and maps,"
-          + " variants and the arrays that cannot be DOUBLE[] as JSON text."),
+      "How to handle columns that have no QuestDB type (struct, map, variant, interval, some"
+          + " arrays). error: fail the query. skip: omit the columns. json: write the values as"
+          + " JSON strings. flatten: write each field of a struct as its own column (a.b becomes"
+          + " a_b), and write maps, variants and arrays that cannot be DOUBLE[] as JSON strings."),
   NTZ_ZONE(
       of(STRING),
       "UTC",
-      "Time zone in which TimestampNTZ values are stored; a column with a recorded type keeps its"
-          + " own. A time in a daylight saving gap is refused. An ambiguous time resolves to the"
-          + " earlier instant."),
+      "Time zone used to convert TimestampNTZ values. A column with a recorded type keeps its"
+          + " recorded time zone. A timestamp in a daylight saving gap is rejected, and an"
+          + " ambiguous timestamp resolves to the earlier instant."),
   RECORD_TYPES(
       bool(),
       "on",
-      "Record in the table questdb_sf_types which new columns hold a Date, a TimestampNTZ,"
-          + " nanoseconds, or texts with a length or a collation, so that reads give these types"
-          + " back. off: record nothing, and ignore what is recorded."),
+      "Record the Spark types of new columns in the table questdb_sf_types, so that reads return"
+          + " the same types. Applies to Date, TimestampNTZ, nanosecond timestamps, and strings"
+          + " with a length or a collation. off: record no types, and ignore existing records."),
   DECIMALS_DOUBLE(
       of(LIST),
       null,
-      "Decimal columns to write as DOUBLE, which may lose precision. It also lets the sink round a"
-          + " DOUBLE field of json_schema."),
+      "Decimal columns to write as DOUBLE, which can lose precision. Listing a DOUBLE field of"
+          + " json_schema allows the connector to round its values."),
 
   // Tables
   CREATE_TABLE(
       bool(),
       "off",
-      "Create a missing table before sending any rows, using partition_by, ttl and dedup_keys."),
+      "Create the table before the first write if it does not exist, using partition_by, ttl and"
+          + " dedup_keys."),
   PARTITION_BY(
       oneOf(Stream.of(PartitionUnit.values()).map(PartitionUnit::sql).toArray(String[]::new)),
       "DAY",
       Where.CREATE_TABLE,
-      "Partitioning of a table that the sink creates. Minutes need QuestDB 10.3."),
+      "Partition size of a table that the connector creates. Partitions of minutes require"
+          + " QuestDB 10.3."),
   TTL(
       of(STRING),
       null,
       Where.CREATE_TABLE,
-      "TTL of a table that the sink creates, such as 30 DAYS."),
+      "Time to live (retention period) of a table that the connector creates, such as 30 DAYS."),
   DEDUP_KEYS(
       of(LIST),
       null,
       Where.CREATE_TABLE,
-      "DEDUP UPSERT KEYS of a table that the sink creates, in addition to the designated"
-          + " timestamp. Default: update_keys."),
+      "Deduplication keys (DEDUP UPSERT KEYS) of a table that the connector creates, in addition"
+          + " to the designated timestamp. Default: update_keys."),
   ON_MISSING_TABLE(
       oneOf("fail", "create"),
       null,
-      "What to do if the table is missing at the start or is dropped while the query runs. fail:"
-          + " fail the query, also if SQL cannot tell. create: create the table as configured; if"
-          + " rows in flight made the server recreate it without keys, enable dedup_keys on it."
-          + " Default: create with create_table=on, otherwise fail."),
+      "What to do if the table is missing at startup or is dropped while the query runs. fail:"
+          + " fail the query, even if the connector cannot look the table up through SQL. create:"
+          + " create the table as configured. If in-flight rows made the server recreate the table"
+          + " without deduplication keys, the connector enables dedup_keys on it. Default: create"
+          + " with create_table=on, otherwise fail."),
   NEW_COLUMNS(
       oneOf("add", "error"),
       "add",
-      "How to handle a column that an existing table lacks. add: the server adds it. error: refuse"
-          + " the rows, which catches a mistyped name. In the catalog the default is error."),
-  REQUIRE_DEDUP(bool(), "off", "Fail if the table has no DEDUP UPSERT KEYS."),
+      "Schema evolution: how to handle a column that the existing table does not have. add: add"
+          + " the column to the table. error: reject the rows, which catches misspelled names. In"
+          + " the catalog, the default is error."),
+  REQUIRE_DEDUP(
+      bool(), "off", "Fail the write if the table has no deduplication keys (DEDUP UPSERT KEYS)."),
   ALLOW_TRUNCATE(
       bool(),
       "off",
       Where.BATCH,
-      "Allow a write or a statement to remove rows of the table. The old rows are removed only"
-          + " after the server has applied all new ones. In the catalog it is on by default."),
+      "Allow overwrites and deletes to remove rows from the table. Old rows are removed only"
+          + " after the server has applied all new rows. In the catalog, the default is on."),
   SAVE_VIEW_HISTORY(
       bool(),
       "on",
       Where.BATCH,
-      "Before a DELETE without a lower bound, copy the rows that each materialized view will lose"
-          + " to a table. Set it for the catalog."),
+      "Before a DELETE without a lower time bound, copy the rows that each materialized view will"
+          + " lose to a separate table. Set this option on the catalog."),
   PARTITION_OVERWRITE_MODE(
       oneOf("static", "dynamic"),
       null,
       Where.BATCH,
-      "What mode(\"overwrite\") replaces. static: all rows. dynamic: the partitions that get new"
-          + " rows. Also spelled partitionOverwriteMode or overwrite-mode. Default:"
+      "Which rows mode(\"overwrite\") replaces. static: all rows. dynamic: only the partitions that"
+          + " receive new rows. Also spelled partitionOverwriteMode or overwrite-mode. Default:"
           + " spark.sql.sources.partitionOverwriteMode."),
   REPLACE_WHERE(
       of(STRING),
       null,
       Where.BATCH,
-      "Make mode(\"overwrite\") replace only the rows that match this Spark SQL condition, as in"
-          + " Delta Lake. All new rows must match it. It takes precedence over"
-          + " spark.sql.sources.partitionOverwriteMode. Also spelled replaceWhere. Set it for one"
-          + " write, not for a catalog or in a connect string."),
+      "Selective overwrite: make mode(\"overwrite\") replace only the rows that match this Spark"
+          + " SQL condition, as in Delta Lake. All new rows must match the condition. Overrides"
+          + " spark.sql.sources.partitionOverwriteMode. Also spelled replaceWhere. Set this option"
+          + " on a single write, not on a catalog or in a connect string."),
   ATOMIC(
       bool(),
       "off",
       Where.BATCH,
-      "Make an append store each row once, and all rows or none, through a staging table."
-          + " It is refused with sf_dir and table_column."),
+      "Make an append atomic: a staging table ensures that either all rows are stored, each"
+          + " exactly once, or none. Cannot be combined with sf_dir or table_column."),
   ATOMIC_MAX_BYTES(
       ValueType.size(1),
       "1g",
       Where.BATCH,
-      "The largest atomic append, in encoded bytes. The server merges it in memory, as one"
-          + " transaction."),
+      "Maximum size of an atomic append, in encoded bytes. The server merges the whole append in"
+          + " memory, as one transaction."),
   VERSION_COLUMN(
       of(STRING),
       null,
-      "Of the rows of one batch that have the same keys, keep the one with the highest"
-          + " value in this column. Spark shuffles and sorts the batch. The table needs keys,"
-          + " and commit_on=store is refused."),
+      "Column that decides which row is kept if several rows of one batch have the same"
+          + " deduplication keys. The highest value wins. Spark shuffles and sorts the batch."
+          + " Requires a table with deduplication keys, and cannot be combined with"
+          + " commit_on=store."),
   EXACTLY_ONCE(
       bool(),
       "off",
-      "Store each row of a stream in append mode once, although the rows have no key. The"
-          + " sink adds the column sf_row_id, which must be the table's key beside its"
-          + " designated timestamp. Spark shuffles and sorts each micro-batch. It also works for"
-          + " appends in foreachBatch."),
+      "Store each row of an append-mode stream exactly once, even if the rows have no unique key."
+          + " The connector adds the column sf_row_id, which must be the table's deduplication key"
+          + " together with the designated timestamp. Spark shuffles and sorts each micro-batch."
+          + " Also works for appends in foreachBatch."),
   UPDATE_KEYS(
       of(LIST),
       null,
       Where.STREAM,
-      "The columns by which outputMode(\"update\") replaces rows, in addition to the designated"
-          + " timestamp. Must match the table's DEDUP UPSERT KEYS. A stateful query requires it in"
-          + " that mode, and its default is then dedup_keys."),
+      "Columns that identify the row to replace in outputMode(\"update\"), in addition to the"
+          + " designated timestamp. Must match the table's deduplication keys. Required for a"
+          + " stateful query in update mode, where the default is dedup_keys."),
 
   // Delivery
   COMMIT_ON(
       oneOf("ack", "store", "durable"),
       "ack",
-      "When a task commits. ack: once the server has acknowledged its rows. store: once they are"
-          + " synced to a slot in sf_dir. durable: once the server has confirmed that they are"
-          + " replicated, or on its disk with request_durable_ack=local. Must be set explicitly if"
-          + " sf_dir is set."),
+      "When a task commits. ack: after the server has acknowledged the rows. store: after the"
+          + " rows are synced to a slot in sf_dir. durable: after the server has confirmed that"
+          + " the rows are replicated, or with request_durable_ack=local, that they are on its"
+          + " disk. Must be set explicitly if sf_dir is set."),
   REQUEST_DURABLE_ACK(
       ConnectKey.REQUEST_DURABLE_ACK,
       ConnectKey.REQUEST_DURABLE_ACK.doc()
-          + " In Spark, any value but off means commit_on=durable."),
+          + " In Spark, any value other than off implies commit_on=durable."),
   SF_DIR(
       ConnectKey.SF_DIR,
-      "Directory for slots, on each executor's local disk. Required for commit_on=store. In the"
-          + " other modes it is used only to drain the slots of earlier runs."),
+      "Directory for slots on each executor's local disk. Required for commit_on=store. The other"
+          + " modes use the directory only to drain slots from earlier runs."),
   SF_DIR_IS_PERSISTENT(
       bool(),
       "off",
       Where.STORE,
-      "Confirms that sf_dir outlives executors. Required with Kubernetes, YARN or dynamic"
-          + " allocation."),
+      "Confirm that sf_dir is on persistent storage that outlives executors. Required with"
+          + " Kubernetes, YARN or dynamic allocation."),
   SENDER_ID(
       ConnectKey.SENDER_ID,
       of(STRING),
       null,
       Where.SLOTS_OR_IDS,
-      "Prefix for slot names: letters, digits, _ and -. Default: spark- followed by the"
-          + " query ID. A batch write with sf_dir requires it, except in foreachBatch, or if"
-          + " drain_orphans is off and commit_on is not store. In foreachBatch, it also tells"
-          + " apart the writes with exactly_once to one table."),
+      "Prefix for slot names, made of letters, digits, _ and -. Default: spark- followed by the"
+          + " query ID. Required for a batch write with sf_dir, except in foreachBatch, or if"
+          + " drain_orphans is off and commit_on is not store. In foreachBatch, it also"
+          + " distinguishes several exactly_once writes to the same table."),
   TARGET_ID(ConnectKey.TARGET_ID, Where.SF_DIR),
   SF_DURABILITY(
       ConnectKey.SF_DURABILITY,
@@ -302,51 +315,54 @@ public enum SfOption {
       "flush",
       Where.STORE,
       "When to sync rows to disk. flush: at every task commit. periodic: every"
-          + " sf_sync_interval_millis. memory: never. With the last two, a power cut at the"
-          + " executor's host can lose committed rows."),
+          + " sf_sync_interval_millis. memory: never. With periodic or memory, a power failure on"
+          + " the executor's host can lose committed rows."),
   SF_SYNC_INTERVAL_MILLIS(ConnectKey.SF_SYNC_INTERVAL_MILLIS, Where.STORE),
   SF_MAX_TOTAL_BYTES(
       ConnectKey.SF_MAX_TOTAL_BYTES,
-      "Maximum size of an executor's unacknowledged data. Writes share it if they have"
-          + " the same servers, sf_dir and limit. Slots of stopped processes do not count."
-          + " Default: 128m, or 10g with commit_on=store."),
+      "Maximum size of an executor's unacknowledged data. Writes with the same servers, sf_dir"
+          + " and limit share this budget. Orphaned slots do not count toward it. Default: 128m,"
+          + " or 10g with commit_on=store."),
   SF_MAX_SEGMENT_BYTES(
       ConnectKey.SF_MAX_SEGMENT_BYTES,
       ConnectKey.SF_MAX_SEGMENT_BYTES.type(),
       null,
-      "Size of a segment. Default: 4m, reduced if necessary so that two segments per lane fit in"
-          + " half of sf_max_total_bytes."),
+      "Size of a buffer segment. Default: 4m, reduced if necessary so that two segments per lane"
+          + " (pooled writer) fit in half of sf_max_total_bytes."),
   SF_MIN_FREE_BYTES(ConnectKey.SF_MIN_FREE_BYTES, Where.STORE),
   SF_FORMAT(ConnectKey.SF_FORMAT, Where.STORE),
   DRAIN_ORPHANS(
       ConnectKey.DRAIN_ORPHANS,
       Where.SF_DIR,
-      "Which slots left by stopped processes to drain. off: none. own: those with the same"
-          + " sender_id. all or on: every slot in sf_dir. Slots for other servers are skipped."),
+      "Which orphaned slots (slots of stopped processes) to drain. off: none. own: slots with the"
+          + " same sender_id. all or on: every slot in sf_dir. Slots for other servers are"
+          + " skipped."),
   MAX_LANES(
       ints(1, 4096),
       null,
-      "Maximum number of tasks on an executor that write for this query at once. Default: all."),
+      "Maximum number of pooled writers (lanes) per executor for this query, which limits how"
+          + " many of its tasks write concurrently. Default: no limit."),
   MAX_CONNECTIONS(
       ints(3, 1_000_000),
       null,
-      "Maximum number of connections that an application's writes share on one server. Each scan of"
-          + " a read may use a third as many. Default: three quarters of the server's"
-          + " http.net.connection.limit, or 192 if it does not tell."),
+      "Maximum number of connections to one server, shared by all writes of the application. Each"
+          + " scan of a read can use a third of this number. Default: three quarters of the"
+          + " server's http.net.connection.limit, or 192 if the server does not report its limit."),
   DRAIN_ON_STOP_MILLIS(
       ValueType.millis(0),
       "5000",
-      "How long an executor keeps draining its slots at shutdown. All lanes share this deadline."),
+      "How long an executor keeps draining its slots at shutdown. The deadline applies to all"
+          + " lanes together."),
   FRAME_ROWS(ConnectKey.FRAME_ROWS),
   FRAME_BYTES(ConnectKey.FRAME_BYTES),
   LINGER_MILLIS(
       ValueType.millis(0),
       null,
-      "How long a row may wait in its task for a frame to fill. Each frame is a transaction."
-          + " Default: 100 in Real-Time Mode; otherwise rows wait until a frame is full or the task"
-          + " ends."),
+      "How long a task buffers a row before it sends a partly filled frame. Each frame is a"
+          + " transaction. Default: 100 in Real-Time Mode. Otherwise, rows are buffered until the"
+          + " frame is full or the task ends."),
 
-  // Refusals
+  // Errors
   ON_SCHEMA_ERROR(ConnectKey.ON_SCHEMA_ERROR, false),
   ON_PARSE_ERROR(ConnectKey.ON_PARSE_ERROR, false),
   ON_SECURITY_ERROR(ConnectKey.ON_SECURITY_ERROR, false),
@@ -361,26 +377,28 @@ public enum SfOption {
   ON_ROW_ERROR(
       oneOf("fail", "dead_letter"),
       "fail",
-      "What to do when a row has a value that its column cannot store. fail: fail the task."
-          + " dead_letter: write the row to dead_letter_dir and continue."),
+      "How to handle an invalid record, which has a value that its column cannot store. fail:"
+          + " fail the task. dead_letter: write the record to dead_letter_dir and continue."),
   DEAD_LETTER_DIR(
       of(STRING),
       null,
-      "Directory (any Hadoop path) for dropped frames and rows. Required with"
-          + " on_row_error=dead_letter, and with a policy of drop, such as on_server_error=drop."),
+      "Directory of the dead-letter queue (DLQ) for rejected rows and frames. Can be any Hadoop"
+          + " path. Required with on_row_error=dead_letter, and with any drop policy, such as"
+          + " on_server_error=drop."),
   DEAD_LETTER_DIR_IS_PERSISTENT(
       bool(),
       "off",
-      "Confirms that a local dead_letter_dir outlives executors. Required for one with Kubernetes,"
-          + " YARN or dynamic allocation."),
+      "Confirm that a local dead_letter_dir is on persistent storage that outlives executors."
+          + " Required for a local directory with Kubernetes, YARN or dynamic allocation."),
   MAX_DEAD_LETTER_ROWS(
       ints(1, Integer.MAX_VALUE),
       "10000",
-      "Maximum number of a task's rows that on_row_error may make dead letters before the task"
-          + " fails. If it is not set, a stream only warns unless most"
-          + " messages of the micro-batch are bad. A slot that is sent after its lane or process"
-          + " has ended halts above it if most of its rows are bad. In a batch job, or if this"
-          + " option is set, one task's stretch of mostly bad rows can halt the slot too."),
+      "Maximum number of rows that one task can send to the dead-letter queue through"
+          + " on_row_error before the task fails. If unset, a stream only logs a warning, unless"
+          + " most messages of the micro-batch are invalid. A slot that is drained after its lane"
+          + " or process has ended halts above this limit if most of its rows are invalid. In a"
+          + " batch job, or if this option is set, a run of mostly invalid rows from one task can"
+          + " also halt the slot."),
   MAX_FRAME_REJECTIONS(ConnectKey.MAX_FRAME_REJECTIONS),
   POISON_MIN_ESCALATION_WINDOW_MILLIS(ConnectKey.POISON_MIN_ESCALATION_WINDOW_MILLIS),
 
@@ -390,17 +408,18 @@ public enum SfOption {
       "fail",
       "What to do if the driver's first connection attempt suggests a configuration error: an"
           + " unknown host, a port without QWP, a TLS mismatch, an untrusted certificate, or a"
-          + " missing file or environment variable. fail: stop with an error. wait: treat it as an"
-          + " outage, for jobs that start before their server or its DNS name exists. The sink"
-          + " always waits if the server is just down, or if these errors occur after the first"
-          + " connection."),
+          + " missing file or environment variable. fail: stop with an error. wait: retry as in an"
+          + " outage, for jobs that start before their server or its DNS name exists. The"
+          + " connector always retries if the server is merely unavailable, or if these errors"
+          + " occur after the first connection."),
   CONNECT_TIMEOUT(ConnectKey.CONNECT_TIMEOUT),
   AUTH_TIMEOUT_MS(ConnectKey.AUTH_TIMEOUT_MS),
   SQL_PATH(ConnectKey.SQL_PATH),
   ACK_TIMEOUT_MILLIS(
       ConnectKey.ACK_TIMEOUT_MILLIS,
       ConnectKey.ACK_TIMEOUT_MILLIS.doc()
-          + " In a read it limits the server's silence, by default to ten minutes."),
+          + " For a read, this is how long to wait for the server to respond, and the default is"
+          + " ten minutes."),
   RECONNECT_INITIAL_BACKOFF_MILLIS(ConnectKey.RECONNECT_INITIAL_BACKOFF_MILLIS),
   RECONNECT_MAX_BACKOFF_MILLIS(ConnectKey.RECONNECT_MAX_BACKOFF_MILLIS),
   RECONNECT_MAX_DURATION_MILLIS(
@@ -414,7 +433,7 @@ public enum SfOption {
   ERROR_INBOX_CAPACITY(ConnectKey.ERROR_INBOX_CAPACITY),
   MAX_SYMBOLS_PER_SLOT(
       ConnectKey.MAX_SYMBOLS_PER_SLOT,
-      ConnectKey.MAX_SYMBOLS_PER_SLOT.doc() + " A lane then opens a new connection or slot."),
+      ConnectKey.MAX_SYMBOLS_PER_SLOT.doc() + " The lane then opens a new connection or slot."),
   MAX_NAME_LEN(ConnectKey.MAX_NAME_LEN);
 
   /** The scope of an option. Setting it outside its scope is an error. */
@@ -448,7 +467,7 @@ public enum SfOption {
   private final Where where;
   private final String doc;
 
-  /** Defines a policy for refused frames. Transient categories are retried by default. */
+  /** Defines a policy for rejected frames. Transient categories are retried by default. */
   SfOption(ConnectKey connectKey, boolean retried) {
     this(connectKey, connectKey.type(), retried ? "retry" : "halt", connectKey.doc());
   }
@@ -490,7 +509,7 @@ public enum SfOption {
   }
 
   private static String nulls(String type, String zero) {
-    return "How to handle nulls, which %s cannot store. error: refuse the row. zero: write %s."
+    return "How to handle nulls, which %s cannot store. error: reject the row. zero: write %s."
         .formatted(type, zero);
   }
 

@@ -12,13 +12,14 @@ public enum SfMetric {
       "rows",
       Kind.COUNTER,
       "rows written",
-      "Rows that successful tasks wrote, whether or not they have arrived. In a stream"
-          + " with linger_millis, tasks count as they go, so failed attempts count too."),
-  BYTES_WRITTEN("bytes", Kind.COUNTER, "bytes written", "Bytes of those rows as encoded."),
-  FRAMES_WRITTEN("frames", Kind.COUNTER, "frames written", "Frames that tasks wrote."),
+      "Rows written by successful tasks, whether or not the server has received them."
+          + " In a stream with linger_millis, tasks report rows while they run, so failed"
+          + " attempts are included."),
+  BYTES_WRITTEN(
+      "bytes", Kind.COUNTER, "bytes written", "Encoded size of the rows in rows_written."),
+  FRAMES_WRITTEN("frames", Kind.COUNTER, "frames written", "Frames written by tasks."),
   FRAMES_SENT("frames", Kind.COUNTER, "frames sent", "Frames sent for the first time."),
-  FRAMES_ACKED(
-      "frames", Kind.COUNTER, "frames acknowledged", "Frames that the server acknowledged."),
+  FRAMES_ACKED("frames", Kind.COUNTER, "frames acknowledged", "Frames acknowledged by the server."),
   ACK_WAIT_MILLIS(
       "milliseconds",
       Kind.COUNTER,
@@ -28,28 +29,31 @@ public enum SfMetric {
       "milliseconds",
       Kind.COUNTER,
       "time waiting on the driver for QuestDB",
-      "Total time that micro-batches and batch writes waited on the driver through an"
-          + " outage, before their tasks began."),
+      "Total time that micro-batches and batch writes waited on the driver during"
+          + " outages, before their tasks started."),
   CONNECTION_WAIT_MILLIS(
       "milliseconds",
       Kind.COUNTER,
-      "Total time that lanes with rows waited for a connection, because their executor had used"
-          + " its share of max_connections."),
-  FRAMES_REPLAYED(
-      "frames", Kind.COUNTER, "frames sent again", "Frames sent again after a reconnect."),
+      "Total time that lanes (pooled writers) with pending rows waited for a"
+          + " connection, because their executor had used its share of max_connections."),
+  FRAMES_REPLAYED("frames", Kind.COUNTER, "frames sent again", "Frames resent after a reconnect."),
   ROWS_REPLAYED(
-      "rows", Kind.COUNTER, "rows sent again", "Rows in the frames that were sent again."),
+      "rows",
+      Kind.COUNTER,
+      "rows sent again",
+      "Rows in the frames that were resent after a reconnect."),
   FRAMES_MISSING(
       "frames",
       Kind.COUNTER,
-      "Frames that were missing when a slot was opened, because of a power cut or another client."
-          + " They may or may not have arrived; an event lists them."),
+      "Frames found missing when a slot was opened, because of a power failure or"
+          + " another client. The server may or may not have received these frames. An"
+          + " event lists them."),
   ACKS_REJECTED(
       "acknowledgements",
       Kind.COUNTER,
       "acknowledgements rejected",
-      "Acknowledgements that the sink did not trust, because their table was dropped, renamed or"
-          + " recreated. The sink sent those rows again."),
+      "Acknowledgements that the connector ignored because their table was dropped,"
+          + " renamed or recreated. The connector resent the affected rows."),
   RECONNECT_ATTEMPTS(
       "attempts",
       Kind.COUNTER,
@@ -60,84 +64,90 @@ public enum SfMetric {
       "connections",
       Kind.COUNTER,
       "reconnected",
-      "Connections made after one was lost. Excludes those that only start a new symbol"
-          + " dictionary."),
+      "Successful reconnects after a lost connection. Excludes reconnects that only"
+          + " start a new symbol dictionary."),
   SERVER_ERRORS(
-      "errors", Kind.COUNTER, "frames refused by the server", "Frames that the server refused."),
+      "errors", Kind.COUNTER, "frames refused by the server", "Frames rejected by the server."),
   ERROR_NOTIFICATIONS_DELIVERED(
       "notifications",
       Kind.COUNTER,
-      "Errors delivered to handlers on the driver, or to its log if there is no handler."),
+      "Errors delivered to handlers on the driver, or to the driver log if no handler"
+          + " is registered."),
   ERROR_NOTIFICATIONS_DROPPED(
-      "notifications", Kind.COUNTER, "Errors that reached no handler because a queue was full."),
+      "notifications",
+      Kind.COUNTER,
+      "Errors that were not delivered to a handler because a queue was full."),
   BACKPRESSURE_STALLS(
       "stalls",
       Kind.COUNTER,
       "waits for room",
-      "Times that a task waited because sf_max_total_bytes or the disk was full."),
+      "Number of times that a task blocked because sf_max_total_bytes was reached or"
+          + " the disk was full."),
   ROWS_DROPPED(
       "rows",
       Kind.COUNTER,
       "rows in dead letters",
-      "Rows that went to dead_letter_dir, or that the TTL of their table discarded."),
+      "Rows sent to the dead-letter queue (dead_letter_dir), or discarded because"
+          + " they were older than the table's TTL."),
   ROWS_OFFERED(
       "rows",
       Kind.COUNTER,
-      "Rows that tasks got from Spark: those that they wrote, and those that they made dead"
-          + " letters."),
+      "Rows that tasks received from Spark, including both written rows and"
+          + " dead-letter records."),
   TOMBSTONES_SKIPPED(
-      "rows",
-      Kind.COUNTER,
-      "Rows that were skipped because their message in json_column was null or blank."),
+      "rows", Kind.COUNTER, "Rows skipped because their message in json_column was null or blank."),
   HEALTH_CODE(
       "code",
       Kind.GAUGE,
-      "The first word of health as a number, which is higher for a worse state: 0 is ok, 1 is"
-          + " unknown, and all above need attention. Troubleshooting lists them."),
-  UNACKED_FRAMES("frames", Kind.GAUGE, "Frames that wait for acknowledgement."),
-  UNACKED_BYTES("bytes", Kind.GAUGE, "Bytes of frames that wait for acknowledgement."),
+      "Health state as a number, where higher is worse: 0 is ok, 1 is unknown, and"
+          + " any higher value needs attention. The troubleshooting page lists the codes."),
+  UNACKED_FRAMES("frames", Kind.GAUGE, "Frames awaiting acknowledgement."),
+  UNACKED_BYTES("bytes", Kind.GAUGE, "Size of the frames awaiting acknowledgement."),
   OLDEST_UNACKED_MILLIS(
       "milliseconds",
       Kind.GAUGE,
-      "Age of the oldest unacknowledged frame, or of a batch that waits for the server."),
+      "Age of the oldest unacknowledged frame, or of a batch that is waiting for the server."),
   UNDELIVERED_ROWS(
       "rows",
       Kind.GAUGE,
       "rows waiting on disk at the end",
-      "Rows committed with commit_on=store and not yet acknowledged, as of the last report. Those"
-          + " that earlier runs have left on disk count too."),
-  FAILED_SLOTS("slots", Kind.GAUGE, "Slots marked .failed, which need an operator."),
+      "Rows committed with commit_on=store but not yet acknowledged, as of the last"
+          + " report. Includes rows that earlier runs left on disk."),
+  FAILED_SLOTS("slots", Kind.GAUGE, "Slots marked .failed, which require manual action."),
   STRANDED_SLOTS(
       "slots",
       Kind.GAUGE,
-      "Slots in sf_dir whose rows nobody sends, because they are for another server or have another"
-          + " sender_id, as after a new checkpoint."),
+      "Slots in sf_dir that no query drains, because they belong to another server or"
+          + " another sender_id, for example after a change of checkpoint."),
   SUSPENDED_TABLES(
       "tables",
       Kind.GAUGE,
-      "Suspended tables: they acknowledge rows but do not show them until ALTER TABLE ... RESUME"
-          + " WAL. Checked while rows are being sent, and until they are visible."),
+      "Tables whose WAL is suspended. The server acknowledges their rows, but queries"
+          + " do not see the rows until you run ALTER TABLE ... RESUME WAL. Checked while"
+          + " rows are being sent, and until they are visible."),
   INVISIBLE_ROWS(
       "rows",
       Kind.GAUGE,
-      "Rows that the server has acknowledged but does not show yet, once it is a second behind with"
-          + " their table's log."),
-  DRAINERS_ACTIVE("drainers", Kind.GAUGE, "Slots of stopped processes that are being sent."),
-  DRAINERS_SUCCEEDED(
-      "drainers", Kind.COUNTER, "Slots of stopped processes that were sent in full."),
+      "Rows that are acknowledged but not yet visible to queries. Reported once the"
+          + " server is a second behind in applying the table's WAL."),
+  DRAINERS_ACTIVE(
+      "drainers",
+      Kind.GAUGE,
+      "Orphaned slots (slots of stopped processes) that are being drained."),
+  DRAINERS_SUCCEEDED("drainers", Kind.COUNTER, "Orphaned slots that were drained completely."),
   DRAINERS_FAILED(
       "drainers",
       Kind.COUNTER,
-      "Slots of stopped processes that could not be sent, and were marked .failed."),
+      "Orphaned slots that could not be drained and were marked .failed."),
   ACK_LATENCY_P50_MILLIS("milliseconds", Kind.GAUGE, "Median acknowledgement latency."),
   ACK_LATENCY_P99_MILLIS("milliseconds", Kind.GAUGE, "99th percentile of acknowledgement latency."),
   ACK_LATENCY_MAX_MILLIS("milliseconds", Kind.GAUGE, "Maximum acknowledgement latency."),
   POSSIBLE_DUPLICATES(
       "rows",
       Kind.COUNTER,
-      "An upper bound for the duplicates in tables without deduplication keys, after retried or"
-          + " speculated tasks and lost connections. For a batch that did not commit, it counts the"
-          + " rows that a rerun duplicates.");
+      "Upper bound on the duplicates that task retries, speculative execution and"
+          + " lost connections created in tables without deduplication keys. For a batch"
+          + " that did not commit, includes the rows that a rerun would duplicate.");
 
   /** Counters only grow within a query run; gauges show the current state. */
   public enum Kind {
