@@ -127,7 +127,7 @@ def late_message(updates):
     )
 
 
-class LateRides(StreamingQueryListener):
+class LateRides(StreamingQueryListener):  # type: ignore[misc]
     """Logs what the watermark drops. It sees every micro-batch, while recentProgress keeps only 100."""
 
     def __init__(self):
