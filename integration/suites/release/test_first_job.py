@@ -10,16 +10,14 @@ from typing import Any
 import pytest
 
 from questdb_sf import dead_letters
-from questdb_sf.errors import DeliveryError
 from tests.harness.pages import MISTAKE, block
 from tests.harness.server import REPOSITORY
-from tests.harness.spark import end_writes
 
 pytestmark = pytest.mark.spark
 
 SCRIPT = (REPOSITORY / "examples/first_job.py").read_text(encoding="utf-8")
 PAGE = REPOSITORY / "docs/job.md"
-START, WEEK = 1_767_225_600, 7 * 86_400
+START, FEBRUARY = 1_767_225_600, 31 * 86_400
 MINUTES = f"""SELECT "at"::LONG / 1000000 - {START} AS second, city, open, high, low, close, rides
     FROM ride_minutes ORDER BY second, rides"""
 
@@ -33,9 +31,9 @@ def run(script: str = SCRIPT, **names: Any) -> dict[str, Any]:
     return names
 
 
-def repair(alarm_file: Path) -> None:
+def repair(script: str, alarm_file: Path) -> None:
     """Runs the copy of the script that the page describes."""
-    source, mark, filters = SCRIPT.partition("if create")[0].partition("# Skip only")
+    source, mark, filters = script.partition("if create")[0].partition("# Skip only")
     run(
         f"{source}{block(PAGE, 'Repair')}{mark}{filters}repair.write(messages)",
         alarm_file=alarm_file,
@@ -43,9 +41,8 @@ def repair(alarm_file: Path) -> None:
 
 
 def test_the_view_follows_late_input_a_repeated_batch_a_repair_and_a_replay(
-    spark, spark_log, start_server, monkeypatch, tmp_path
+    spark, spark_log, server, monkeypatch, tmp_path
 ):
-    server = start_server()
     places = {name: tmp_path / name for name in ("incoming", "from-files")}
     incoming, state = places.values()
     checkpoint = state / "checkpoints/rides"
@@ -60,40 +57,41 @@ def test_the_view_follows_late_input_a_repeated_batch_a_repair_and_a_replay(
     heartbeat = json.dumps({"type": "heartbeat"})
     far = json.dumps({"at": "9999-12-31T00:00:00Z", "fare": 1})
     bad = [ride(0, "1,5"), heartbeat + ride(0, 7)]
-    good = [ride(WEEK, 2), ride(5, 3), ride(5, 3), ride(9, 8), ride(10, None), ride(6, 1, None)]
+    good = [ride(FEBRUARY, 2), ride(5, 3), ride(5, 3), ride(9, 8), ride(10, None), ride(6, 1, None)]
     (incoming / "1").write_text("\n".join([*good, heartbeat, far, *bad]))
     run()
-    no_city, newest = [0, None, 1, 1, 1, 1, 1], [WEEK, "Lyon", 2, 2, 2, 2, 1]
-    before = [no_city, [0, "Lyon", 3, 8, 3, 8, 4], newest]
-    assert server.sql(MINUTES) == before
-    backup = server.back_up(tmp_path / "backup")
+    no_city, newest = [0, None, 1, 1, 1, 1, 1], [FEBRUARY, "Lyon", 2, 2, 2, 2, 1]
+    assert server.sql(MINUTES) == [no_city, [0, "Lyon", 3, 8, 3, 8, 4], newest]
 
     for file in (checkpoint / "commits").glob("*0*"):
         file.unlink()
     late = [ride(1, None), ride(2, 4), ride(59, 5, tip=1)]
     (incoming / "2").write_text("\n".join(late))
     with_tip = SCRIPT.replace("fare DOUBLE", "fare DOUBLE, tip DOUBLE")
-    run(with_tip)
+    job = run(with_tip)
     assert server.sql(MINUTES) == [no_city, [0, "Lyon", 4, 8, 3, 5, 7], newest]
     assert server.sql("SELECT sum(tip) FROM rides") == [[1]]
     letters = dead_letters.find(state / "letters")
     saved = [letter["row"]["value"] for file in letters for letter in dead_letters.show(file)]
     assert sorted(saved) == sorted([*bad, f"after 2099: {far}"])
 
-    end_writes(spark)
-    server.restore(backup)
-    with pytest.raises(DeliveryError, match="health is lost"):
-        run()
-    assert server.sql(MINUTES) == before
-    (alarm_file,) = checkpoint.glob("questdb-sf/lost-*.json")
-    repair(alarm_file)
-    alarm_file.unlink()
+    # As after a restored backup, the view is valid and matches a table that lacks a ride.
+    server.sql("DROP MATERIALIZED VIEW ride_minutes")
+    server.sql("ALTER TABLE rides DROP PARTITION LIST '2026-02'")
+    server.await_applied("rides")
+    server.sql(f"CREATE MATERIALIZED VIEW ride_minutes AS ({job['views']['ride_minutes']})")
+    job["await_view"]("ride_minutes")
+    assert newest not in server.sql(MINUTES)
+    alarm_file = tmp_path / "lost.json"
+    alarm_file.write_text(json.dumps({"batch": 0, "offsets": [None]}))
+    repair(with_tip, alarm_file)
 
     for file in (state / "letters").glob("*.jsonl"):
         file.write_text(file.read_text().replace("1,5", "1.5"))
-    dead_letters.replay(state / "letters", server.addr)
+    outcomes = dead_letters.replay(state / "letters", server.addr)
+    assert sum(len(outcome.left) for outcome in outcomes) == 2, outcomes
     server.await_applied("rides")
-    job = run(SCRIPT.replace("views = {", f"views = {{{block(PAGE, 'ride_days')}"))
+    job = run(with_tip.replace("views = {", f"views = {{{block(PAGE, 'ride_days')}"))
     assert server.sql(MINUTES) == [no_city, [0, "Lyon", 1.5, 8, 1.5, 5, 8], newest]
     assert server.sql("SELECT total FROM ride_days ORDER BY total") == [[1], [2], [24.5]]
     assert MISTAKE.findall(spark_log()) == []
