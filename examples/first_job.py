@@ -55,8 +55,11 @@ messages = messages.where("""NOT ((contains(string(value), 'heartbeat') OR conta
 far = r"""string(value) RLIKE r'"at"\s*:\s*"(2[1-9]|[3-9]\d)\d\d-'"""
 messages = messages.withColumn("value", expr(f"if({far}, binary('after 2099: ') || value, value)"))
 
-if create := plan(messages, options).create:  # a view needs its table, even before the first row
-    execute(spark, create, options)
+while (planned := plan(messages, options)).table == "unknown":
+    print("Waiting for QuestDB:", planned.note, flush=True)
+    time.sleep(5)
+if planned.create:  # a view needs its table, even before the first row
+    execute(spark, planned.create, options)
 for name, select in views.items():
     execute(spark, f"CREATE MATERIALIZED VIEW IF NOT EXISTS {name} AS ({select})", options)
 

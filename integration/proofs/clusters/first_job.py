@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import subprocess
 from collections import Counter
 from pathlib import Path
 from typing import Any
@@ -27,6 +28,7 @@ class FirstJob(TwoExecutors):
     """The messages have random timestamps within a week, so nearly all of them are late."""
 
     scenarios = ("faults",)
+    _batch: subprocess.Popen[bytes]
 
     def __init__(self, machine: Machine) -> None:
         super().__init__(machine, "job.md", across_a_week)
@@ -45,7 +47,10 @@ class FirstJob(TwoExecutors):
         with stream.frames_in_flight():
             self.kill_job()
         stream.topic.send(_BACKLOG)
-        self._complete("once", f"{self._command.rstrip()} --once")
+        submit = self._command.partition("first_job.py")[0]
+        program = Path(__file__).with_name("batch_result.py")
+        self._batch = stream.shell("batch", f"{submit} --master 'local[2]' '{program}'")
+        self._await_success(stream.shell("once", f"{self._command.rstrip()} --once"))
 
     def judge(self) -> Mismatches:
         """Compares with the messages and with Spark's batch result. It does not wait, because `--once` has."""
@@ -53,9 +58,7 @@ class FirstJob(TwoExecutors):
         stored = {name: server.sql(_QUERIES[name]) for name in ("minutes", "rides")}
         letters = local_files(self._state / "letters").values()
         found = messages.judge(topic.rides, topic.malformed, stored["rides"], letters)
-        submit = self._command.partition("first_job.py")[0]
-        program = Path(__file__).with_name("batch_result.py")
-        self._complete("batch", f"{submit} --master 'local[2]' '{program}'")
+        self._await_success(self._batch)
         for name, rows in stored.items():
             actual, due = Counter(map(tuple, rows)), self._batch_result(name)
             self.figures[f"batch_{name}"] = due.total()
@@ -68,9 +71,9 @@ class FirstJob(TwoExecutors):
             found |= Mismatches(lost, altered)
         return found
 
-    def _complete(self, name: str, text: str) -> None:
-        if status := self.stream.shell(name, text).wait(PATIENCE_SECONDS):
-            raise AssertionError(f"{name} ended with status {status}; see {self.machine.logs}")
+    def _await_success(self, job: subprocess.Popen[bytes]) -> None:
+        if status := job.wait(PATIENCE_SECONDS):
+            raise AssertionError(f"a job ended with status {status}; see {self.machine.logs}")
 
     def _batch_result(self, name: str) -> Counter[tuple[Any, ...]]:
         files = (self.machine.work / "batch" / name).glob("*.json")

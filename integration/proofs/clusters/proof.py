@@ -103,7 +103,16 @@ def _chosen(options: argparse.Namespace) -> dict[str, list[str]]:
 
 def _environment() -> dict[str, str]:
     """The job must find only the wheel, and behave the same outside UTC."""
-    theirs = ("PYSPARK_", "PYTHON", "SPARK_", "HADOOP_", "AWS_", "QDB_CLIENT", "JDK_JAVA_OPTIONS")
+    theirs = (
+        "PYSPARK_",
+        "PYTHON",
+        "SPARK_",
+        "HADOOP_",
+        "AWS_",
+        "QDB_CLIENT",
+        "QUESTDB_ADDR",
+        "JDK_JAVA_OPTIONS",
+    )
     environment = {key: value for key, value in os.environ.items() if not key.startswith(theirs)}
     environment.setdefault("JAVA_HOME", str(Path(shutil.which("java") or "").resolve().parents[1]))
     return environment | {

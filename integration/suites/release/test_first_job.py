@@ -33,7 +33,7 @@ def run(script: str = SCRIPT, **names: Any) -> dict[str, Any]:
 
 def repair(script: str, alarm_file: Path) -> None:
     """Runs the copy of the script that the page describes."""
-    source, mark, filters = script.partition("if create")[0].partition("# Skip only")
+    source, mark, filters = script.partition("while (planned")[0].partition("# Skip only")
     run(
         f"{source}{block(PAGE, 'Repair')}{mark}{filters}repair.write(messages)",
         alarm_file=alarm_file,
