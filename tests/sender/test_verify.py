@@ -69,6 +69,7 @@ def test_each_feature_works_that_the_server_offers(whole_run: dict[str, Any]) ->
     optional = {"skip-keys", "durable-acknowledgements", "minute-partitions", "covering-indexes"}
     others = [one for one in whole_run["features"].values() if one["status"] != "works"]
     assert [one for one in others if one["name"] not in optional] == []
+    assert all(one["server_reason"] for one in others)
     assert whole_run["status"] == 0
     discards = bool(whole_run["features"]["dropped-table"]["known_faults"])
     assert discards == (servers.like() == "july")

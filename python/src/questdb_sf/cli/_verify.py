@@ -20,6 +20,14 @@ from questdb_sf._trial import signals
 from questdb_sf.errors import ErrorCode, QuestDBSfError, SetupError
 
 _COLOURS = {"works": "good", "fails": "bad", "not tried": "warning"}
+_LABELS = {
+    "expected": "expected",
+    "came": "actual",
+    "server_reason": "server",
+    "avoid": "avoid",
+    "grant": "grant",
+}
+"""The details of a feature, by their keys in the report."""
 _INDENT = " " * 11
 _POLL_SECONDS = 0.1
 
@@ -93,20 +101,20 @@ def _follow(process: subprocess.Popen[bytes], report: dict[str, Any], screen: Te
     raise SetupError(
         ErrorCode.JAVA_MISSING,
         f"the engine process exited with status {process.wait()} before its report was complete; "
-        "see its output above. The next run names any tables that it has left",
+        "see its output above. The next run lists any tables that remain",
     )
 
 
 def _show_plan(plan: dict[str, Any], screen: TextIO) -> None:
     for line in (
-        f"This tries questdb-sf {questdb_sf.__version__} on {plan['server']}.",
-        f"It will create small tables and views named {plan['table_prefix']}*, a few at a time, and drop them again.",
+        f"Testing questdb-sf {questdb_sf.__version__} on {plan['server']}.",
+        f"The test creates and drops small tables and views named {plan['table_prefix']}*.",
         "It suspends one of them for two seconds. It changes no other table and no setting.",
-        f"It needs up to {plan['disk_mib']} MiB of the server's disk, with QuestDB's default sizes of files.",
+        f"It needs up to {plan['disk_mib']} MiB of the server's disk, with QuestDB's default file sizes.",
     ):
         output.say(line, screen)
     _show_drops(
-        "Another run has left tables. Unless it is still going, run:",
+        "Found tables of another run. If that run has ended, drop them with:",
         plan["left_by_other_runs"],
         screen,
     )
@@ -124,25 +132,25 @@ def _show_feature(feature: dict[str, Any], screen: TextIO) -> None:
     status = feature["status"]
     label = output.paint(status.ljust(len(_INDENT)), _COLOURS[status], output.coloured(screen))
     print(f"{label}{feature['name']}: {feature.get('reason', feature['claim'])}", file=screen)
-    for key in ("expected", "came", "avoid", "grant"):
+    for key, title in _LABELS.items():
         if key in feature:
-            output.say(f"{_INDENT}{key}: {feature[key]}", screen)
+            output.say(f"{_INDENT}{title}: {feature[key]}", screen)
     for known in feature["known_faults"]:
-        output.say(f"{_INDENT}known fault: {known['fault']}", screen)
-        output.say(f"{_INDENT}guard: {known['guard']}", screen)
+        output.say(f"{_INDENT}known issue: {known['fault']}", screen)
+        output.say(f"{_INDENT}workaround: {known['guard']}", screen)
 
 
 def _show_end(report: dict[str, Any], screen: TextIO) -> None:
-    print("\nThis command cannot try:", file=screen)
+    print("\nThis command does not test:", file=screen)
     for subject in report["cannot_try"]:
         output.say(f"    {subject}", screen)
     print(file=screen)
-    _show_drops("Some tables of this run may be left. To drop them, run:", report["left"], screen)
+    _show_drops("Some tables of this run may remain. Drop them with:", report["left"], screen)
     counts = Counter(feature["status"] for feature in report["features"])
-    verdict = "Passed" if report["passed"] else "Not passed"
+    verdict = "Passed" if report["passed"] else "Failed"
     if report["stopped"]:
         verdict = "Stopped"
-    tables = "" if report["left"] else " No table of this run is left."
+    tables = "" if report["left"] else " All tables of this run were dropped."
     output.say(
         f"{verdict} after {report['seconds']:.0f} s: {counts['works']} worked, {counts['fails']} failed, "
         f"{counts['not tried']} not tried.{tables}",

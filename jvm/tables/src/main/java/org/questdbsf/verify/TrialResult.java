@@ -1,5 +1,6 @@
 package org.questdbsf.verify;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.questdbsf.verify.sandbox.KnownFault;
@@ -16,6 +17,7 @@ record TrialResult(
     Map<String, String> details,
     List<KnownFault> knownFaults) {
   static final String FAILS = "fails";
+  static final String SERVER_REASON = "server_reason";
   private static final String NOT_TRIED = "not tried";
   static final TrialResult STOPPED = prevented("the run was stopped");
 
@@ -29,7 +31,10 @@ record TrialResult(
 
   static TrialResult denied(String grant) {
     return new TrialResult(
-        NOT_TRIED, true, Map.of("reason", "this login lacks a right", "grant", grant), List.of());
+        NOT_TRIED,
+        true,
+        Map.of("reason", "this user lacks a permission", "grant", grant),
+        List.of());
   }
 
   static TrialResult prevented(String reason) {
@@ -38,5 +43,12 @@ record TrialResult(
 
   static TrialResult notOffered(String reason) {
     return new TrialResult(NOT_TRIED, false, Map.of("reason", reason), List.of());
+  }
+
+  /** Returns a copy with the server's own text. */
+  TrialResult withServerReason(String text) {
+    Map<String, String> all = new HashMap<>(details);
+    all.put(SERVER_REASON, text);
+    return new TrialResult(status, needsAttention, all, knownFaults);
   }
 }

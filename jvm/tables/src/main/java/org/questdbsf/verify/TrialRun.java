@@ -2,6 +2,7 @@ package org.questdbsf.verify;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.sql.SqlFailure;
@@ -17,6 +18,10 @@ final class TrialRun {
 
   /** How long an interrupted trial may tidy up before it loses its connections. */
   private static final long GRACE_MILLIS = 3000;
+
+  /** Errors that say nothing about a feature, so the report must not advise against using it. */
+  private static final Pattern OVERLOAD =
+      Pattern.compile("No space left|table busy|resource is busy|memory limit exceeded");
 
   private final Trial trial;
   private final Sandbox box;
@@ -34,7 +39,7 @@ final class TrialRun {
         Threads.daemon("questdb-sf-verify-" + trial.name(), () -> result.complete(judge()));
     thread.start();
     TrialResult late =
-        TrialResult.fails("an end within " + LIMIT_SECONDS + " s", "the trial was still waiting");
+        TrialResult.fails("a result within " + LIMIT_SECONDS + " s", "the test timed out");
     CompletableFuture.anyOf(result.completeOnTimeout(late, LIMIT_SECONDS, TimeUnit.SECONDS), stop)
         .join();
     TrialResult outcome = result.getNow(TrialResult.STOPPED);
@@ -60,18 +65,29 @@ final class TrialRun {
       box.refusals().requireNone(box);
       return TrialResult.works(box.knownFaults());
     } catch (NotOffered e) {
-      return unlessDenied(e.getMessage(), TrialResult.notOffered(e.getMessage()));
-    } catch (Unexpected e) {
+      TrialResult skipped = TrialResult.notOffered(e.getMessage());
       return unlessDenied(
-          e.came(), TrialResult.fails(e.expected(), e.came() + box.refusals().hint(e.came())));
+          e.getMessage(), e.serverReason().map(skipped::withServerReason).orElse(skipped));
+    } catch (Unexpected e) {
+      return failure(e.expected(), e.came());
     } catch (Exception e) {
-      String came = describe(e);
-      return unlessDenied(came, TrialResult.fails(trial.claim(), came + box.refusals().hint(came)));
+      return failure(trial.claim(), describe(e));
     }
   }
 
+  private TrialResult failure(String expected, String came) {
+    if (OVERLOAD.matcher(came).find()) {
+      return TrialResult.prevented("the server is busy, or out of disk space or memory; run again")
+          .withServerReason(came);
+    }
+    return unlessDenied(came, TrialResult.fails(expected, came + box.refusals().hint(came)));
+  }
+
   private TrialResult unlessDenied(String came, TrialResult otherwise) {
-    return box.refusals().missingGrant(came).map(TrialResult::denied).orElse(otherwise);
+    return box.refusals()
+        .missingGrant(came)
+        .map(grant -> TrialResult.denied(grant).withServerReason(box.refusals().denial(came)))
+        .orElse(otherwise);
   }
 
   private static String describe(Exception e) {
@@ -80,7 +96,7 @@ final class TrialRun {
     } else if (e instanceof SfException || e instanceof ConnectFailure) {
       return e.getMessage();
     }
-    return "an answer that the connector cannot read (%s: %s)"
+    return "a response that the connector cannot read (%s: %s)"
         .formatted(e.getClass().getSimpleName(), e.getMessage());
   }
 }

@@ -81,7 +81,7 @@ final class Verification {
     if (!run.reachedItsEnd() && result.needsAttention()) {
       wasCutShort = true;
       if (isBasic) {
-        obstacle = "it needs the feature " + trial.name();
+        obstacle = "it requires the feature " + trial.name();
       }
     }
     if (!own.drop().isEmpty() && obstacle == null) {

@@ -99,7 +99,7 @@ public final class VerifyCommand {
       boolean refused = probe.failures().only(ConnectFailure.Kind.AUTH);
       throw new SfException(
           refused ? ErrorCode.AUTH_FAILED : ErrorCode.CONNECT_FAILED,
-          "nothing was tried: %s. `questdb-sf check` says what to change."
+          "no feature was tested: %s. Run `questdb-sf check` for a fix."
               .formatted(probe.failures().describe()));
     }
     return config.with(ConnectKey.ADDR, host.get().toString());

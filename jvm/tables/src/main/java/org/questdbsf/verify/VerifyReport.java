@@ -45,9 +45,9 @@ final class VerifyReport {
 
   void plan(String build, String prefix, List<String> ofOtherRuns) {
     Matcher release = RELEASE.matcher(build);
-    String server = release.find() ? release.group() : "a QuestDB of an unknown release";
+    String server = release.find() ? release.group() : "QuestDB of an unknown version";
     if (ServerRelease.isTrialServer(build)) {
-      server = "the trial server, which only imitates " + server;
+      server = "the local development server, which only imitates " + server;
     }
     print(
         "plan",
@@ -65,7 +65,9 @@ final class VerifyReport {
   void result(Trial trial, TrialResult result) {
     needsAttention |= result.needsAttention();
     Map<String, Object> line = new HashMap<>(result.details());
-    line.computeIfPresent("came", (key, text) -> shown((String) text));
+    for (String fromServer : List.of("came", TrialResult.SERVER_REASON)) {
+      line.computeIfPresent(fromServer, (key, text) -> shown((String) text));
+    }
     line.put("name", trial.name());
     line.put("claim", trial.claim());
     line.put("status", result.status());
@@ -100,7 +102,7 @@ final class VerifyReport {
   }
 
   private static List<String> drops(List<String> tables) {
-    return tables.stream().map(OwnTables::dropStatement).toList();
+    return tables.stream().flatMap(name -> OwnTables.dropStatements(name).stream()).toList();
   }
 
   private String shown(String text) {

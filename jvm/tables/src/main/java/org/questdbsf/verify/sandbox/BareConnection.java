@@ -77,11 +77,11 @@ public final class BareConnection implements AutoCloseable {
     while (true) {
       Object event = events.poll(Sandbox.PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
       Expect.that(event != null, "a reply to a frame", Sandbox.NOTHING_IN_TIME);
-      Expect.that(event instanceof ServerReply, "a reply to a frame", "the end of the connection");
+      Expect.that(event instanceof ServerReply, "a reply to a frame", "a closed connection");
       if (event instanceof ServerReply.Nack refusal) {
         Expect.that(
             Category.ofStatus(refusal.status()) != Category.SECURITY_ERROR,
-            "the right to write",
+            "permission to write",
             describe(refusal));
         return refusal;
       } else if (event instanceof ServerReply.Ok ok && ok.sequence() >= lastSent) {
@@ -94,16 +94,16 @@ public final class BareConnection implements AutoCloseable {
   public ServerReply.Ok ok() throws InterruptedException {
     ServerReply reply = reply();
     if (reply instanceof ServerReply.Nack refusal) {
-      throw new Unexpected("an OK", describe(refusal));
+      throw new Unexpected("an acknowledgement", describe(refusal));
     }
     return (ServerReply.Ok) reply;
   }
 
   /** Requires a refusal that the connector knows to be final. */
   public ServerReply.Nack finalRefusal(String what) throws InterruptedException {
-    String expected = "a refusal of " + what + " that the connector knows to be final";
+    String expected = "a rejection of " + what + " that the connector recognizes as permanent";
     if (!(reply() instanceof ServerReply.Nack refusal)) {
-      throw new Unexpected(expected, "an OK");
+      throw new Unexpected(expected, "an acknowledgement");
     }
     Expect.that(
         meaning(refusal).retryability() == FrameRefusal.Retryability.PERMANENT,
@@ -117,7 +117,7 @@ public final class BareConnection implements AutoCloseable {
     ServerReply.Nack refusal = finalRefusal(what);
     Expect.that(
         !meaning(refusal).advice().isEmpty(),
-        "a refusal of " + what + " in words that the connector knows",
+        "a rejection of " + what + " with an error that the connector recognizes",
         describe(refusal));
   }
 

@@ -66,7 +66,7 @@ public final class Expect {
       }
       throw e;
     }
-    throw new Unexpected("a refusal of " + what, "a success");
+    throw new Unexpected("the rejection of " + what, "success");
   }
 
   /** Waits for a condition, for at most {@link Sandbox#PATIENCE_MILLIS}. */

@@ -25,6 +25,9 @@ public final class OwnTables {
   public static final String VIEW = "view";
   public static final String MATERIALIZED_VIEW = "sums";
 
+  /** A table that its trial suspends. */
+  public static final String SUSPENDED = "suspended";
+
   private static final String COMMON = "sf_verify_";
   private static final Pattern OF_A_RUN = Pattern.compile(COMMON + "[0-9a-f]{8}_\\d\\d_\\w+");
   private static final int ROUNDS = 6;
@@ -91,7 +94,8 @@ public final class OwnTables {
     Wait wait = Wait.doubling(Clock.SYSTEM, 50, 1000).atMost(Sandbox.PATIENCE_MILLIS);
     try {
       for (int round = 0; round < ROUNDS && !wait.isOver(); round++) {
-        pending().stream().takeWhile(name -> !wait.isOver()).forEach(this::tryDrop);
+        boolean isLast = round == ROUNDS - 1;
+        pending().stream().takeWhile(name -> !wait.isOver()).forEach(name -> tryDrop(name, isLast));
         relist();
         if (pending().isEmpty()) {
           break;
@@ -108,11 +112,16 @@ public final class OwnTables {
     return viewsFirst(named.stream(), prefix);
   }
 
-  private void tryDrop(String name) {
-    try {
-      server.query(dropStatement(name));
-    } catch (SfException e) {
-      // The next listing shows whether the table has stayed.
+  /** Only the last attempt drops a table that could not be resumed. */
+  private void tryDrop(String name, boolean isLast) {
+    for (String statement : dropStatements(name)) {
+      try {
+        server.query(statement);
+      } catch (SfException e) {
+        if (!isLast) {
+          return; // the next listing shows whether the table has stayed
+        }
+      }
     }
   }
 
@@ -126,8 +135,12 @@ public final class OwnTables {
     }
   }
 
-  public static String dropStatement(String name) {
-    return "DROP " + kindOf(name) + " IF EXISTS " + name;
+  /** A server keeps the files of a table that is dropped while suspended, until it restarts. */
+  public static List<String> dropStatements(String name) {
+    String drop = "DROP " + kindOf(name) + " IF EXISTS " + name;
+    return name.endsWith(SUSPENDED)
+        ? List.of("ALTER TABLE " + name + " RESUME WAL", drop)
+        : List.of(drop);
   }
 
   private static String kindOf(String name) {

@@ -65,7 +65,7 @@ public final class RefusalLog {
    */
   public void requireNone(Sandbox box) throws InterruptedException {
     for (Map.Entry<String, SqlFailure> one : counted().entrySet()) {
-      String expected = "an answer to each statement of the connector";
+      String expected = "a result for each of the connector's statements";
       Expect.that(!isDenial(one.getValue()), expected, one.getValue().describe());
       try {
         if (QUERY.matcher(one.getKey()).lookingAt()) {
@@ -91,7 +91,7 @@ public final class RefusalLog {
     return last(counted(), failure -> true)
         .map(
             statement ->
-                " (the server had refused %s with %s)"
+                " (the server had rejected %s with %s)"
                     .formatted(summary(statement), refused.get(statement).describe()))
         .orElse("");
   }
@@ -110,6 +110,13 @@ public final class RefusalLog {
         .or(() -> Optional.of("HTTP and SELECT, with access to /read/v1 and /write/v4"));
   }
 
+  /** The server's text for the {@link #missingGrant}. */
+  public synchronized String denial(String came) {
+    return last(counted(), RefusalLog::isDenial)
+        .map(statement -> refused.get(statement).describe())
+        .orElse(came);
+  }
+
   /** A refused lookup is split and asked again, so the last statement is the most precise. */
   private static Optional<String> last(Map<String, SqlFailure> among, Predicate<SqlFailure> test) {
     return among.keySet().stream()
@@ -121,10 +128,10 @@ public final class RefusalLog {
     if (statement.contains("FROM " + RecordedTypes.TABLE)) {
       return "SELECT ON " + RecordedTypes.TABLE;
     } else if (QUERY.matcher(statement).lookingAt()) {
-      return "SELECT, with the right to run " + summary(statement);
+      return "SELECT, with permission to run " + summary(statement);
     }
     Matcher grant = GRANT.matcher(statement);
-    return grant.find() ? grant.group() : "the right to run " + summary(statement);
+    return grant.find() ? grant.group() : "permission to run " + summary(statement);
   }
 
   private static String summary(String statement) {

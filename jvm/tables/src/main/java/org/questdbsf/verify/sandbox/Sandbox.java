@@ -31,7 +31,7 @@ public final class Sandbox implements AutoCloseable {
   /** How long a trial waits for any one step of the server. */
   public static final long PATIENCE_MILLIS = 20_000;
 
-  static final String NOTHING_IN_TIME = "nothing within " + PATIENCE_MILLIS / 1000 + " s";
+  static final String NOTHING_IN_TIME = "no result within " + PATIENCE_MILLIS / 1000 + " s";
 
   private static final Set<ConnectKey> OF_CONNECTION =
       Set.of(
@@ -158,17 +158,26 @@ public final class Sandbox implements AutoCloseable {
     }
   }
 
-  /** Runs a statement that only some servers know, and ends the trial on the others. */
-  public void requireOffered(String statement, String feature)
+  /**
+   * Runs a statement that only some servers support. Skips the trial if the server does not know
+   * the statement, and fails it if the server's release must know it.
+   */
+  public void requireOffered(String statement, Capability capability)
       throws SqlFailure, InterruptedException {
-    Optional<SqlFailure> refusal = refusalOf(statement);
-    if (refusal.isEmpty()) {
-      return;
+    try {
+      query(statement);
+    } catch (SqlFailure e) {
+      if (!e.isStatementError() || e.isDenied() || !Capability.isUnknownSyntax(e.describe())) {
+        throw e;
+      }
+      Expect.that(!mustSupport(capability), capability.expectation(), e.describe());
+      throw new NotOffered(capability.absence(), e.describe());
     }
-    if (refusal.get().httpStatus() != 400) {
-      throw refusal.get();
-    }
-    throw new NotOffered("this server does not accept " + feature);
+  }
+
+  /** Whether the server's release is known to support something. */
+  public boolean mustSupport(Capability capability) throws SqlFailure, InterruptedException {
+    return capability.isRequiredOf(String.valueOf(query("SELECT build()").get(0).get(0)));
   }
 
   /** Creates a table with the connector's statement, and returns its name. */

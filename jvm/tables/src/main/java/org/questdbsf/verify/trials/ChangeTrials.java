@@ -24,22 +24,22 @@ final class ChangeTrials {
     return List.of(
         new Trial(
             "dropped-table",
-            "no row is lost when a table is dropped under a writer",
+            "no row is lost when a table is dropped during a write",
             "DROP TABLE and mode(\"overwrite\") while a stream or a Sender writes to the table",
             ChangeTrials::dropped),
         new Trial(
             "renamed-table",
-            "rows follow the name when a table is renamed under a writer",
+            "rows go to the named table when a table is renamed during a write",
             "RENAME TABLE and mode(\"overwrite\") while a stream or a Sender writes to the table",
             ChangeTrials::renamed),
         new Trial(
             "altered-table",
-            "a writer follows a truncation, a new column and a new type",
+            "a writer handles TRUNCATE TABLE, a new column and a changed type",
             "ALTER TABLE and TRUNCATE TABLE while a stream or a Sender writes to the table",
             ChangeTrials::altered),
         new Trial(
             "removed-column",
-            "a writer brings back a column that was dropped or renamed",
+            "a writer recreates a column that was dropped or renamed",
             "DROP COLUMN and RENAME COLUMN while a stream or a Sender writes to the table",
             ChangeTrials::removedColumn));
   }
@@ -82,15 +82,15 @@ final class ChangeTrials {
     }
     if (box.db().release().refusesDiscardedRows()) {
       box.expect(
-          "every row that was acknowledged after DROP TABLE, because the connector trusts each OK"
-              + " from release 10.2 on",
+          "every row that was acknowledged after DROP TABLE, because the connector trusts each"
+              + " acknowledgement from QuestDB 10.2 on",
           table,
           rows);
     } else if (!box.ticks(table).equals(rows)) {
       box.knownFault(
           "after DROP TABLE, the server acknowledges rows and discards them",
-          "the connector confirms such an OK by a lookup and sends the rows again, unless you set"
-              + " sql_path=off");
+          "the connector checks the table after an acknowledgement and resends the rows, unless you"
+              + " set sql_path=off");
     }
   }
 
@@ -106,7 +106,7 @@ final class ChangeTrials {
         };
     Expect.that(
         passes,
-        "an OK, or a refusal that the connector knows to pass",
+        "an acknowledgement, or an error that the connector recognizes as transient",
         BareConnection.describe(refusal));
     return false;
   }
@@ -177,7 +177,7 @@ final class ChangeTrials {
           box.knownFault(
               "after DROP COLUMN or RENAME COLUMN, the server loses or misplaces that column's"
                   + " values in a connection's next frame",
-              "the connector connects anew when it sees the change, which can take a second; so"
+              "the connector reconnects when it detects the change, which can take a second, so"
                   + " stop a stream before such a change");
         }
       }

@@ -9,15 +9,20 @@ import org.questdbsf.audit.LogAudit;
 import org.questdbsf.audit.Mark;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.read.ReadSource;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.staged.Removal;
 import org.questdbsf.staged.server.LogFloors;
 import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.verify.sandbox.Capability;
 import org.questdbsf.verify.sandbox.Expect;
+import org.questdbsf.verify.sandbox.NotOffered;
+import org.questdbsf.verify.sandbox.OwnTables;
 import org.questdbsf.verify.sandbox.Sandbox;
 import org.questdbsf.verify.sandbox.Tick;
 
@@ -28,23 +33,25 @@ final class LogTrials {
 
   private static final long DEADLINE_MICROS = 2_000_000;
 
+  private static final String DENIES_WRITES = "cairo.wal.apply.suspended.write.denied";
+
   private LogTrials() {}
 
   static List<Trial> all() {
     return List.of(
         new Trial(
             "audit",
-            "the ledger's audit tells stored transactions from lost ones",
-            "await_visible for streams, and trust in health after a restore of the server",
+            "data-loss detection distinguishes stored transactions from lost ones",
+            "await_visible for streams, and relying on health after a restore of the server",
             LogTrials::audit),
         new Trial(
             "pending-changes",
-            "a suspended table shows as such, with the changes that wait in its log",
-            "await_visible, and ALTER TABLE or replacing a range while a table lags",
+            "pending changes in the WAL are detected, and a read waits for them",
+            "await_visible, and reads, ALTER TABLE or selective overwrites while the WAL lags",
             LogTrials::pendingChanges),
         new Trial(
             "recovery",
-            "a staged write can see running statements, and a table that was put back",
+            "a staged write detects running statements, and a table that a crash rolled back",
             "staged writes while the server may restart",
             LogTrials::recovery));
   }
@@ -64,8 +71,8 @@ final class LogTrials {
             .confirmed()
             .get(mark);
     expectVerdict(audit, "the same transaction again", confirmed, "confirmed");
-    expectVerdict(audit, "a transaction that the log lacks", beyond, "lost");
-    expectVerdict(audit, "a transaction whose number a later one has", overtaken, "lost");
+    expectVerdict(audit, "a transaction that the WAL lacks", beyond, "lost");
+    expectVerdict(audit, "a transaction whose number was reused", overtaken, "lost");
     Expect.that(
         server.database() != null && mark.isOfSameDatabase(audit.identify()),
         "the same id from each call of current_data_id()",
@@ -88,7 +95,7 @@ final class LogTrials {
     check.require(Tick.table(table).build());
     SenderConfig ofSink = SenderConfig.of(box.config().asMap(), ConfigPreset.SINK);
     box.write(box.sender(Sender.builder(ofSink).admission(check)), table, Tick.series(1, 2));
-    Expect.equal("the transactions that the OK names", 1, receipts.latest().size());
+    Expect.equal("the transactions in the acknowledgement", 1, receipts.latest().size());
     return receipts.latest().get(0);
   }
 
@@ -118,16 +125,27 @@ final class LogTrials {
     } else if (result.obsolete().contains(mark)) {
       verdict = "obsolete";
     }
-    Expect.equal("by tables() and wal_transactions(), the verdict on " + what, expected, verdict);
+    Expect.equal("by tables() and wal_transactions(), the state of " + what, expected, verdict);
     return result;
   }
 
-  /** Only a suspension keeps a change in the log for long enough to look at it. */
+  /**
+   * Only a suspension keeps a change in the WAL for long enough to look at it. If the trial ends
+   * early, {@link OwnTables} resumes the table.
+   */
   private static void pendingChanges(Sandbox box) throws SqlFailure, InterruptedException {
     box.refusals().countLookups();
     StagingSql db = box.db();
-    String table = box.tableWith(Tick.ofDays(0, 0, 1));
-    box.requireOffered("ALTER TABLE " + table + " SUSPEND WAL", "SUSPEND WAL");
+    Optional<String> deniesWrites = LookupTrials.setting(box, DENIES_WRITES);
+    if (deniesWrites.filter("true"::equalsIgnoreCase).isPresent()) {
+      throw new NotOffered(
+          "the server's setting %s is true, so a suspended table accepts no changes"
+              .formatted(DENIES_WRITES));
+    }
+    String table = box.create(Tick.table(box.name(OwnTables.SUSPENDED)));
+    box.write(table, Tick.ofDays(0, 0, 1));
+    db.requireApplied(table);
+    box.requireOffered("ALTER TABLE " + table + " SUSPEND WAL", Capability.SUSPEND_WAL);
     TableDescription suspended = db.require(table);
     Expect.equal("table_suspended in tables()", true, suspended.suspended());
     Expect.equal(
@@ -139,27 +157,47 @@ final class LogTrials {
         leftMicros <= 0;
         micros *= 2) { // a busy server may miss one
       long deadline = db.nowMicros() + micros;
-      box.requireOffered(
-          Removal.dropUntil(suspended, Tick.day(0), deadline), "changes to a suspended table");
+      changeSuspended(box, Removal.dropUntil(suspended, Tick.day(0), deadline), deniesWrites);
       leftMicros = deadline - db.nowMicros();
     }
-    box.query("ALTER TABLE " + table + " ADD COLUMN added INT");
+    changeSuspended(box, "ALTER TABLE " + table + " ADD COLUMN added INT", deniesWrites);
     TableCache.Log log = LookupTrials.lookUp(box, db.clock().nanoTime(), table).logs().get(table);
     Expect.that(
-        log.changing() && !log.settled(),
-        "a pending change of columns in wal_transactions()",
-        "none");
+        log.changing() && !log.settled(), "a pending schema change in wal_transactions()", "none");
+    // A read waits for pending changes, and so notices the suspension. Else it gets old columns.
+    ReadSource source = ReadSource.named(table);
+    Expect.refused(
+        "a read of a suspended table with pending changes",
+        () -> source.current(box.sql(), box.host(), true),
+        ErrorCode.TABLE_SUSPENDED);
 
     db.clock().sleep(TimeUnit.MICROSECONDS.toMillis(leftMicros));
     box.query("ALTER TABLE " + table + " RESUME WAL");
     Expect.soon(
-        "settled columns after RESUME WAL",
+        "no pending schema change after RESUME WAL",
         () -> LookupTrials.lookUp(box, db.clock().nanoTime(), table).logs().get(table).settled());
     Expect.equal("the added column", "INT", db.require(table).columns().get("added"));
+    Expect.equal(
+        "the added column in a read",
+        "INT",
+        source.current(box.sql(), box.host(), true).state().table().columns().get("added"));
     box.expect(
         "the rows after a drop that was logged before its deadline, and applied after it",
         table,
         Tick.ofDays(0, 1));
+  }
+
+  /** If the server does not show its setting, only the error tells that it denies such changes. */
+  private static void changeSuspended(Sandbox box, String statement, Optional<String> deniesWrites)
+      throws SqlFailure, InterruptedException {
+    try {
+      box.query(statement);
+    } catch (SqlFailure e) {
+      if (deniesWrites.isEmpty() && e.describe().contains("table is suspended")) {
+        throw new NotOffered("this server accepts no changes to a suspended table", e.describe());
+      }
+      throw e;
+    }
   }
 
   private static void recovery(Sandbox box) throws SqlFailure, InterruptedException {
@@ -173,7 +211,7 @@ final class LogTrials {
 
     String guarded = "SELECT x FROM " + db.floors().guard(table) + "long_sequence(1)";
     Expect.rows(
-        "a guarded query of a table that has applied its log",
+        "a guarded query of a table that has applied its WAL",
         List.of(List.of(1L)),
         box.query(guarded));
     db.drop(table);
@@ -181,7 +219,7 @@ final class LogTrials {
     Optional<SqlFailure> refusal = box.refusalOf(guarded);
     Expect.that(
         refusal.filter(LogFloors::isGuardFailure).isPresent(),
-        "the guard's refusal for a table that was put back",
-        refusal.map(SqlFailure::describe).orElse("an answer"));
+        "an error from a guarded query of a table that was rolled back",
+        refusal.map(SqlFailure::describe).orElse("a result"));
   }
 }

@@ -20,7 +20,7 @@ import org.questdbsf.verify.sandbox.Expect;
 import org.questdbsf.verify.sandbox.Sandbox;
 import org.questdbsf.verify.sandbox.Tick;
 
-/** What a server says of its tables and settings, and in which words it refuses SQL. */
+/** What a server says of its tables and settings, and with which errors it rejects SQL. */
 final class LookupTrials {
   private LookupTrials() {}
 
@@ -28,13 +28,13 @@ final class LookupTrials {
     return List.of(
         new Trial(
             "lookups",
-            "the server describes tables truly, and the checksums of many tables show a change",
-            "all writes, because their rows are checked against these answers",
+            "table metadata is correct, and its checksum shows a schema change",
+            "all writes, because their rows are checked against this metadata",
             LookupTrials::lookups),
         new Trial(
             "sql-errors",
-            "the connector understands the server's SQL errors",
-            "create_table=on, the catalog, and jobs that nobody watches, because a write may wait"
+            "the connector recognizes the server's SQL errors",
+            "create_table=on, the catalog, and unmonitored jobs, because a write may wait"
                 + " instead of failing",
             LookupTrials::errors),
         new Trial(
@@ -44,7 +44,7 @@ final class LookupTrials {
             LookupTrials::longStatements),
         new Trial(
             "limits",
-            "the server shows its limits of connections and writers",
+            "the server reports its connection and writer limits",
             "the default of max_connections; set it below the server's limit",
             LookupTrials::limits));
   }
@@ -77,12 +77,12 @@ final class LookupTrials {
     Expect.equal("the table's kind", TableDescription.Kind.TABLE, table.kind());
     Expect.equal("the columns", "{ts=TIMESTAMP, k=SYMBOL, v=LONG}", table.columns().toString());
     Expect.equal("the designated timestamp", "ts", table.designated().orElse(null));
-    Expect.equal("the keys", List.of("ts", "k"), table.dedupKeys());
+    Expect.equal("the deduplication keys", List.of("ts", "k"), table.dedupKeys());
     Expect.equal(
-        "the keys of a table that has none",
+        "the deduplication keys of a table without any",
         List.of(),
         both.tables().get(other).orThrow().table().dedupKeys());
-    Expect.equal("the partitions' unit", "DAY", table.partitionBy());
+    Expect.equal("the partitioning", "DAY", table.partitionBy());
     Expect.equal("the TTL", "none", table.ttl().orElse("none"));
     Expect.equal("whether the table is suspended", false, table.suspended());
     Expect.equal("the read-only partitions", Map.of(), state.readOnly().ends());
@@ -129,7 +129,7 @@ final class LookupTrials {
     Optional<SqlFailure> refusal = box.refusalOf(query);
     Expect.that(
         refusal.filter(isKnown).filter(SqlFailure::isPermanent).isPresent(),
-        "the error that the connector knows for " + cause,
+        "an error that the connector recognizes for " + cause,
         refusal.map(SqlFailure::describe).orElse("no error"));
   }
 
@@ -142,7 +142,7 @@ final class LookupTrials {
     box.write(table, Tick.series(1, 3));
     box.db().requireApplied(table);
     Expect.rows(
-        "the answer to a long query",
+        "the result of a long query",
         List.of(List.of("k1", 1L), List.of("k2", 2L)),
         box.query("SELECT" + padding + "k, v FROM " + table));
   }
@@ -153,7 +153,7 @@ final class LookupTrials {
       String value = setting(box, name).orElse("no such setting");
       Expect.that(value.matches("[0-9_]+"), "a number for " + name + " in SHOW PARAMETERS", value);
     }
-    Expect.that(allowed.isPresent(), "a default for max_connections", "no answer in time");
+    Expect.that(allowed.isPresent(), "a default for max_connections", "no response in time");
   }
 
   /** A setting of the server; empty if it is not shown. */

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.QwpType;
@@ -13,6 +14,7 @@ import org.questdbsf.staged.Replaced;
 import org.questdbsf.staged.server.Partitions;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.verify.sandbox.Capability;
 import org.questdbsf.verify.sandbox.Expect;
 import org.questdbsf.verify.sandbox.NotOffered;
 import org.questdbsf.verify.sandbox.Sandbox;
@@ -29,17 +31,17 @@ final class PartitionTrials {
     return List.of(
         new Trial(
             "partitions",
-            "partitions of hours, weeks, months and years have the expected bounds",
+            "hourly, weekly, monthly and yearly partitions have the expected boundaries",
             RANGES + " on such tables",
             PartitionTrials::units),
         new Trial(
             "minute-partitions",
-            "partitions of minutes have the expected bounds",
+            "minute partitions have the expected boundaries",
             "partition_by in minutes",
             PartitionTrials::minutes),
         new Trial(
             "detached-partitions",
-            "an overwrite notices a detached partition, which it would delete",
+            "an overwrite detects a detached partition, which it would delete",
             "mode(\"overwrite\") on tables with detached partitions",
             PartitionTrials::detached),
         new Trial(
@@ -65,7 +67,7 @@ final class PartitionTrials {
   private static void minutes(Sandbox box) throws SqlFailure, InterruptedException {
     String table = box.name("t");
     box.requireOffered(
-        Tick.table(table).partitionBy("5 MINUTES").createStatement(), "partitions of minutes");
+        Tick.table(table).partitionBy("5 MINUTES").createStatement(), Capability.MINUTE_PARTITIONS);
     dropOne(box, table);
   }
 
@@ -82,7 +84,7 @@ final class PartitionTrials {
     box.db().requireApplied(table);
     TimeRanges filled =
         TimeRanges.union(rows.stream().map(row -> partitions.partitionAt(row.time())).toList());
-    Expect.equal("the times in table_partitions()", filled, partitions.filled());
+    Expect.equal("the time ranges in table_partitions()", filled, partitions.filled());
     box.query(Removal.dropUntil(described, one, inTime(box)));
     box.expect("the rows beside a dropped partition", table, List.of(rows.get(0), rows.get(3)));
   }
@@ -122,7 +124,8 @@ final class PartitionTrials {
     TableDescription described = db.require(table);
     if (described.ttl().isEmpty() && db.release().mayHavePolicies()) {
       throw new NotOffered(
-          "this server shows no TTL, as when Enterprise turns it into a storage policy");
+          "this server shows no TTL; QuestDB Enterprise converts it to a storage policy",
+          ServerTables.definition(box.sql(), box.host(), table).replaceAll("\\s+", " "));
     }
     Expect.equal("the TTL in tables()", "2 DAY", described.ttl().orElse("none"));
     box.write(table, Tick.ofDays(0, 0, 1, 2));
@@ -130,7 +133,7 @@ final class PartitionTrials {
     box.write(table, newest);
     box.expect("the rows within the TTL", table, Tick.ofDays(0, 2, 3, 4));
     Expect.equal(
-        "the expired times",
+        "the expired time range",
         TimeRanges.of(null, Tick.day(2).start()),
         new Partitions(db, described).expired(newest.get(newest.size() - 1).time()));
 

@@ -20,7 +20,7 @@ import org.questdbsf.verify.sandbox.Sandbox;
 
 /** Whether the SQL that the reader pushes down means what Spark means. */
 final class PushdownTrials {
-  private static final String AVOID = "pushed filters and groups; set pushdown=off";
+  private static final String AVOID = "predicate and aggregate pushdown; set pushdown=off";
 
   private PushdownTrials() {}
 
@@ -33,7 +33,7 @@ final class PushdownTrials {
         filters("identifier", EdgeColumn.identifiers()),
         new Trial(
             "groups",
-            "pushed groups have the right counts, sums and extremes",
+            "aggregate pushdown returns correct counts, sums, minimums and maximums",
             AVOID,
             PushdownTrials::groups));
   }
@@ -41,7 +41,7 @@ final class PushdownTrials {
   private static Trial filters(String kind, List<EdgeColumn> columns) {
     return new Trial(
         kind + "-filters",
-        "pushed filters on " + kind + "s keep the right rows",
+        "predicate pushdown on " + kind + " columns returns the correct rows",
         AVOID,
         box -> filter(box, columns));
   }
@@ -108,7 +108,7 @@ final class PushdownTrials {
       if (!filter.exact()) {
         read.retainAll(wanted); // Spark filters these rows again
       }
-      Expect.rows("the times of the rows where " + filter.sql(), wanted, read);
+      Expect.rows("the timestamps of the rows where " + filter.sql(), wanted, read);
     }
   }
 

@@ -15,6 +15,7 @@ import org.questdbsf.read.SelectCursor;
 import org.questdbsf.read.ServerChoice;
 import org.questdbsf.read.TableFeatures;
 import org.questdbsf.read.TableVersion;
+import org.questdbsf.verify.sandbox.Capability;
 import org.questdbsf.verify.sandbox.Expect;
 import org.questdbsf.verify.sandbox.Sandbox;
 import org.questdbsf.verify.sandbox.Tick;
@@ -27,17 +28,17 @@ final class ReadTrials {
     return List.of(
         new Trial(
             "reads",
-            "the planned ranges of a read hold each row once",
+            "the partitions of a read return each row once",
             "spark.read and SELECT through the catalog",
             ReadTrials::planned),
         new Trial(
             "continued-reads",
-            "a filtered read goes on after a cut connection, without a gap or a copy",
-            "long reads, and any over an unsteady network",
+            "a filtered read resumes after a lost connection, without gaps or duplicates",
+            "long reads, and reads over an unreliable network",
             ReadTrials::continued),
         new Trial(
             "queries",
-            "a query is described and read, also without some of its columns",
+            "a query is described and read, also with column pruning",
             "the option query",
             ReadTrials::queries),
         new Trial(
@@ -47,7 +48,7 @@ final class ReadTrials {
             ReadTrials::parquet),
         new Trial(
             "covering-indexes",
-            "a read keeps clear of a covering index",
+            "a read of a table with a covering index returns the correct rows",
             "reads of tables with a covering index",
             ReadTrials::covering));
   }
@@ -71,7 +72,7 @@ final class ReadTrials {
       box.knownFault(
           "the server reports a property of tables that this release of the connector does not"
               + " know",
-          "the connector leaves more filters to Spark, which is slower; upgrade questdb-sf");
+          "the connector pushes down fewer filters, which is slower; upgrade questdb-sf");
     }
     Expect.equal("the number of symbols", 5L, stored.layout().symbols().get("k"));
     Expect.that(stored.rowBytes() > 0, "a size in table_partitions()", "none");
@@ -120,8 +121,7 @@ final class ReadTrials {
         List<List<Object>> read = TrialReads.rowsOf(first, TrialReads.OF_TICKS);
         cursor.cut();
         read.addAll(TrialReads.rest(cursor, TrialReads.OF_TICKS));
-        Expect.rows(
-            "the continued read", wanted, TrialReads.ticks(read).stream().sorted().toList());
+        Expect.rows("the resumed read", wanted, TrialReads.ticks(read).stream().sorted().toList());
         Expect.that(cursor.resumes() > 0, "batches within max_batch_rows", "all rows in one batch");
       }
     }
@@ -153,7 +153,7 @@ final class ReadTrials {
     box.requireOffered(
         "ALTER TABLE %s CONVERT PARTITION TO PARQUET WHERE %s"
             .formatted(table, Tick.day(0).sql(box.db().require(table))),
-        "CONVERT PARTITION TO PARQUET");
+        Capability.PARQUET);
     box.db().requireApplied(table);
     Expect.that(
         TrialReads.stored(box, table).features(TrialReads.select(table, List.of())).parquet(),
@@ -173,7 +173,7 @@ final class ReadTrials {
             + table
             + " (ts TIMESTAMP, k SYMBOL INDEX TYPE POSTING INCLUDE (v), v LONG) TIMESTAMP(ts)"
             + " PARTITION BY DAY WAL",
-        "covering indexes");
+        Capability.COVERING_INDEXES);
     List<Tick> rows = Tick.series(0, 200);
     box.write(table, rows);
     List<Object> keys = List.of("k1", "k2");

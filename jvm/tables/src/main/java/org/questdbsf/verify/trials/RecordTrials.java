@@ -25,7 +25,7 @@ final class RecordTrials {
     return List.of(
         new Trial(
             "recorded-types",
-            "Spark's types are recorded, found again and forgotten",
+            "Spark's types are recorded, read back and removed",
             "recorded types; set record_types=off, and read with column_types",
             RecordTrials::recordedTypes));
   }
@@ -61,16 +61,12 @@ final class RecordTrials {
       RecordedTypes.forget(server, successor);
       box.db().requireApplied(box.name("types"));
       Expect.equal(
-          "the record's rows after the table was forgotten",
-          0L,
-          box.db().countFrom(box.name("types")));
+          "the recorded types after their removal", 0L, box.db().countFrom(box.name("types")));
     }
     if (problem.isPresent()) {
       throw new NotOffered(
-          "this login sees no table "
-              + RecordedTypes.TABLE
-              + "; if there is one, "
-              + RecordedTypes.GRANT);
+          "this user sees no table %s; if it exists, the user needs SELECT on it, and INSERT to create tables or columns"
+              .formatted(RecordedTypes.TABLE));
     }
   }
 

@@ -22,8 +22,8 @@ final class RewriteTrials {
     return List.of(
         new Trial(
             "rewrite",
-            "a part of a day is replaced or deleted, and its other rows keep their edge values",
-            "overwrites and deletes of a part of a partition, such as a local day or one symbol",
+            "part of a partition is replaced or deleted, and its other rows keep their values",
+            "overwrites and deletes of part of a partition, such as a local day or one symbol",
             RewriteTrials::rewrite));
   }
 
@@ -68,7 +68,8 @@ final class RewriteTrials {
           edges.get(i).values(),
           TrialReads.column(read, i));
     }
-    Expect.soon("the end of the staging tables", () -> box.tables().list().equals(List.of(table)));
+    Expect.soon(
+        "no staging table after the write", () -> box.tables().list().equals(List.of(table)));
   }
 
   private static EdgeColumn nulls(PlainColumn column) {

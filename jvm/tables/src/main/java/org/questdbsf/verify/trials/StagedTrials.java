@@ -45,22 +45,22 @@ final class StagedTrials {
             box -> overwrite(box, false)),
         new Trial(
             "overwrite-in-place",
-            "an overwrite can keep the table itself",
+            "an overwrite can replace the rows without swapping the table",
             "mode(\"overwrite\") on Enterprise, on a volume, and beside live views",
             box -> overwrite(box, true)),
         new Trial(
             "replace-range",
-            "a day is replaced, and the others stay",
+            "a selective overwrite replaces one day, and keeps the others",
             "overwrite(condition) and REPLACE WHERE",
             StagedTrials::replaceRange),
         new Trial(
             "dynamic-overwrite",
-            "the days of the new rows are replaced, in a table of nanoseconds",
-            "partitionOverwriteMode=dynamic, and replacing a range of a TIMESTAMP_NS table",
+            "a dynamic overwrite replaces the days of the new rows, with nanosecond timestamps",
+            "partitionOverwriteMode=dynamic, and selective overwrites of a TIMESTAMP_NS table",
             StagedTrials::dynamic),
         new Trial(
             "upsert-range",
-            "a part of a day is replaced by its keys",
+            "part of a day is replaced by its deduplication keys",
             "overwrites of a table with dedup_keys",
             StagedTrials::upsert),
         new Trial(
@@ -70,7 +70,7 @@ final class StagedTrials {
             StagedTrials::delete),
         new Trial(
             "conflicts",
-            "a write that reads its own table notices another writer's change",
+            "a write that reads its own table detects a concurrent change",
             "overwrites that read their own table while others write to it",
             StagedTrials::conflicts));
   }
@@ -78,7 +78,8 @@ final class StagedTrials {
   private static void expectOnly(Sandbox box, String table, List<Tick> rows)
       throws SqlFailure, InterruptedException {
     box.expect("the table after the write", table, rows);
-    Expect.soon("the end of the staging tables", () -> box.tables().list().equals(List.of(table)));
+    Expect.soon(
+        "no staging table after the write", () -> box.tables().list().equals(List.of(table)));
   }
 
   private static void create(Sandbox box) throws SqlFailure, InterruptedException {
@@ -88,7 +89,8 @@ final class StagedTrials {
       job.write().commit(job.stage(Tick.ofDays(OLD, 0, 1), false));
     }
     expectOnly(box, table, Tick.ofDays(OLD, 0, 1));
-    Expect.equal("the new table's keys", List.of(), box.db().require(table).dedupKeys());
+    Expect.equal(
+        "the new table's deduplication keys", List.of(), box.db().require(table).dedupKeys());
     try (StagedJob job = StagedJob.replacing(box, table, new Replaced.All())) {
       job.write()
           .defineTable(
@@ -96,7 +98,7 @@ final class StagedTrials {
       job.write().commit(job.stage(Tick.ofDays(NEW, 2), false));
     }
     expectOnly(box, table, Tick.ofDays(NEW, 2));
-    Expect.equal("the new unit of partitions", "MONTH", box.db().require(table).partitionBy());
+    Expect.equal("the new partitioning", "MONTH", box.db().require(table).partitionBy());
   }
 
   private static void append(Sandbox box) throws SqlFailure, InterruptedException {
@@ -132,7 +134,7 @@ final class StagedTrials {
     TableDescription found = box.db().require(table);
     Expect.that(
         found.isDefinedAs(model),
-        "the same columns, keys and partitions after " + after,
+        "the same columns, deduplication keys and partitioning after " + after,
         List.of(found.columns(), found.dedupKeys(), found.partitionBy()));
   }
 
@@ -193,7 +195,7 @@ final class StagedTrials {
 
     box.write(table, Tick.ofDays(NEW, 0));
     Expect.equal(
-        "the verdict on an upsert that has merged another writer's rows",
+        "the result of an upsert that has merged another writer's rows",
         LogWindow.Interference.CONFLICT,
         window.afterUpsert(Tick.day(0), ofOther.size(), ofOther.size()));
     Expect.equal(

@@ -10,11 +10,12 @@ public final class Trials {
   /** What the connector assumes, and no trial can show without harm or without other means. */
   public static final List<String> OUT_OF_REACH =
       List.of(
-          "a crash, a power cut, a restore, REBASE WAL, a full disk or an overload of the server",
-          "failover, replicas, and any host of addr but the first that takes rows",
+          "a crash, a power failure, a restore, REBASE WAL, a full disk or an overload of the"
+              + " server",
+          "failover, replicas, and hosts in addr other than the first that accepts writes",
           "the grants on your own tables, and whether Enterprise hides tables without a grant",
           "read-only partitions, storage policies, and tables that have live views",
-          "known faults that damage a table or crash a server, such as a second column named"
+          "known issues that corrupt a table or crash a server, such as a second column named"
               + " timestamp; the connector sends no such frame or query",
           "Spark itself, and compressed reads, which need its libraries");
 
@@ -25,12 +26,12 @@ public final class Trials {
     return List.of(
         new Trial(
             "sql",
-            "the server answers the lookup of a table",
+            "the server responds to table lookups",
             "this server, because no write can be checked",
             LookupTrials::sql),
         new Trial(
             "writes",
-            "a table is created, shows its acknowledged rows, and is dropped",
+            "a table is created, written, read back and dropped",
             "all writes to this server",
             WriteTrials::writes));
   }

@@ -34,8 +34,8 @@ final class TypeTrials {
         edges("arrays", "arrays of one to three dimensions", EdgeColumn.arrays()),
         new Trial(
             "designated-times",
-            "designated timestamps keep their micro- and nanoseconds, or get the server's time",
-            "a timestamp column of that type, and rows without a time",
+            "designated timestamps keep their precision, or get the server's time",
+            "a timestamp column of that type, and rows without a timestamp",
             TypeTrials::designatedTimes),
         new Trial(
             "conversions",
@@ -47,7 +47,7 @@ final class TypeTrials {
   private static Trial edges(String name, String types, List<EdgeColumn> columns) {
     return new Trial(
         name,
-        types + " keep their edge values",
+        types + " keep their boundary values",
         "columns of that type; choose another with column_types",
         box -> roundTrip(box, columns));
   }
@@ -110,7 +110,7 @@ final class TypeTrials {
       Instant before = Instant.EPOCH.plus(box.db().nowMicros(), ChronoUnit.MICROS);
       box.drain(sender);
       box.expect(
-          "the times in " + type,
+          "the timestamps in " + type,
           table,
           times.stream()
               .map(time -> new Tick(Instant.EPOCH.plus(time, unit), null, time))
@@ -165,7 +165,7 @@ final class TypeTrials {
         box.knownFault(
             "the server acknowledges a value that it must round, such as 16777217 in a FLOAT"
                 + " column",
-            "the connector looks up the column's type and refuses the row, unless you set"
+            "the connector looks up the column's type and rejects the row, unless you set"
                 + " sql_path=off");
       }
     }

@@ -3,6 +3,7 @@ package org.questdbsf.verify.trials;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
@@ -24,12 +25,12 @@ final class ViewTrials {
     return List.of(
         new Trial(
             "views",
-            "a view is read, is traced to its table, and refuses rows",
+            "a view is read, is traced to its table, and rejects writes",
             "reads of views",
             ViewTrials::views),
         new Trial(
             "materialized-views",
-            "a materialized view follows a replaced day and a delete, which saves its rows",
+            "materialized views follow an overwrite and a delete, and their history is saved",
             "overwrites and DELETE on a table with materialized views",
             ViewTrials::materialized));
   }
@@ -54,19 +55,18 @@ final class ViewTrials {
 
   private static void materialized(Sandbox box) throws SqlFailure, InterruptedException {
     if (LookupTrials.setting(box, "cairo.mat.view.enabled").equals(Optional.of("false"))) {
-      throw new NotOffered("the server's setting cairo.mat.view.enabled is off");
+      throw new NotOffered("the server's setting cairo.mat.view.enabled is false");
     }
     List<Tick> old = Tick.ofDays(100, 0, 1, 2);
     String table = box.tableWith(old);
-    // Each hour has one row at most, so the view must equal its table.
-    String view = box.name(OwnTables.MATERIALIZED_VIEW);
-    box.query(
-        "CREATE MATERIALIZED VIEW %s AS (SELECT ts, k, sum(v) v FROM %s SAMPLE BY 1h) PARTITION BY MONTH"
-            .formatted(view, table));
-    Expect.soon("the table's rows in its new view", () -> box.ticks(view).equals(old));
-    box.query(
-        "ALTER MATERIALIZED VIEW " + view + " SET REFRESH LIMIT 50 YEARS"); // so that it has a unit
-    TableDescription described = box.db().require(view);
+    // From QuestDB 10.4 on, a view with a REFRESH LIMIT loses rows by other statements.
+    String limited = createView(box, "limited_", table, old);
+    box.query("ALTER MATERIALIZED VIEW " + limited + " SET REFRESH LIMIT 50 YEARS");
+    box.db().requireApplied(limited);
+    Map<String, String> views = new TreeMap<>();
+    views.put("a view", createView(box, "", table, old));
+    views.put("a view with a REFRESH LIMIT", limited);
+    TableDescription described = box.db().require(limited);
     Expect.equal("the view's kind", TableDescription.Kind.MATERIALIZED_VIEW, described.kind());
     Expect.equal(
         "the view's recorded types", Map.of(), RecordedTypes.of(box.sql(), box.host(), described));
@@ -74,10 +74,34 @@ final class ViewTrials {
     List<Tick> fewer = List.of(Tick.at(25, 7));
     List<String> warnings = StagedJob.run(box, table, new Replaced.Times(Tick.day(1)), fewer);
     Expect.that(warnings.isEmpty(), "a refresh without a warning", warnings);
-    box.expect("the view after a day was replaced", view, Tick.both(Tick.ofDays(100, 0, 2), fewer));
+    for (Map.Entry<String, String> view : views.entrySet()) {
+      box.expect(
+          view.getKey() + " after an overwrite",
+          view.getValue(),
+          Tick.both(Tick.ofDays(100, 0, 2), fewer));
+    }
 
     StagedJob.delete(box, table, TimeRanges.of(null, Tick.day(0).end()));
-    box.expect("the view after a delete", view, Tick.both(Tick.ofDays(100, 2), fewer));
-    box.expect("the rows that the delete has saved", view + "_saved_history", Tick.ofDays(100, 0));
+    for (Map.Entry<String, String> view : views.entrySet()) {
+      box.expect(
+          view.getKey() + " after a delete",
+          view.getValue(),
+          Tick.both(Tick.ofDays(100, 2), fewer));
+      box.expect(
+          "the saved history of " + view.getKey(),
+          view.getValue() + "_saved_history",
+          Tick.ofDays(100, 0));
+    }
+  }
+
+  /** Each hour has one row at most, so the view must equal its table. */
+  private static String createView(Sandbox box, String prefix, String table, List<Tick> rows)
+      throws SqlFailure, InterruptedException {
+    String view = box.name(prefix + OwnTables.MATERIALIZED_VIEW);
+    box.query(
+        "CREATE MATERIALIZED VIEW %s AS (SELECT ts, k, sum(v) v FROM %s SAMPLE BY 1h) PARTITION BY MONTH"
+            .formatted(view, table));
+    Expect.soon("the table's rows in its new view", () -> box.ticks(view).equals(rows));
+    return view;
   }
 }

@@ -24,10 +24,12 @@ import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.reject.Category;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.verify.sandbox.BareConnection;
+import org.questdbsf.verify.sandbox.Capability;
 import org.questdbsf.verify.sandbox.Expect;
 import org.questdbsf.verify.sandbox.NotOffered;
 import org.questdbsf.verify.sandbox.Sandbox;
 import org.questdbsf.verify.sandbox.Tick;
+import org.questdbsf.verify.sandbox.Unexpected;
 
 /** What a server does with frames, and what its replies mean. */
 final class WriteTrials {
@@ -40,7 +42,7 @@ final class WriteTrials {
     return List.of(
         new Trial(
             "keys",
-            "the last row of a key replaces the earlier ones",
+            "deduplication keeps the last row of each key",
             "dedup_keys, update_keys, version_column and exactly_once",
             WriteTrials::keys),
         new Trial(
@@ -50,7 +52,7 @@ final class WriteTrials {
             WriteTrials::skipKeys),
         new Trial(
             "acknowledgements",
-            "an OK names the transaction of its rows, as this release should",
+            "an acknowledgement names the transaction of its rows",
             "all writes to this server, because a lost row may go unnoticed",
             WriteTrials::acknowledgements),
         new Trial(
@@ -60,18 +62,18 @@ final class WriteTrials {
             WriteTrials::durable),
         new Trial(
             "large-frames",
-            "a frame of the usual full size arrives whole",
+            "a frame of the default maximum size is stored completely",
             "the default of frame_bytes; lower it",
             WriteTrials::largeFrames),
         new Trial(
             "cut-connection",
-            "after a cut connection, each row arrives with its symbols",
+            "after a lost connection, each row arrives with its symbols",
             "streams and long writes",
             WriteTrials::cutConnection),
         new Trial(
             "refusals",
-            "a refused frame stores nothing, and the connector understands why",
-            "on_schema_error=drop and on_server_error=drop; a refused write may also wait instead"
+            "a rejected frame stores nothing, and the connector recognizes the error",
+            "on_schema_error=drop and on_server_error=drop; a rejected write may also wait instead"
                 + " of failing",
             WriteTrials::refusals),
         new Trial(
@@ -91,7 +93,9 @@ final class WriteTrials {
     box.drain(sender);
     box.expect("the acknowledged rows", table, Tick.series(0, FRAMES * FRAME_ROWS));
     Expect.equal(
-        "the OKs that did not account for their rows", 0L, sender.counters().acksRejected());
+        "the acknowledgements that did not account for their rows",
+        0L,
+        sender.counters().acksRejected());
     sender.close();
     box.db().drop(table);
     Expect.that(
@@ -132,12 +136,12 @@ final class WriteTrials {
   private static void skipKeys(Sandbox box) throws SqlFailure, InterruptedException {
     String table = box.name("t");
     box.requireOffered(
-        Tick.table(table).createStatement() + " DEDUP SKIP KEYS(ts, k)", "DEDUP SKIP KEYS");
+        Tick.table(table).createStatement() + " DEDUP SKIP KEYS(ts, k)", Capability.SKIP_KEYS);
     box.write(table, Tick.ofDays(100, 0));
     box.write(table, Tick.ofDays(200, 0));
     Expect.that(
         box.db().release().maySkipKeys(),
-        "no DEDUP SKIP KEYS in a release before 10.2",
+        "no DEDUP SKIP KEYS before QuestDB 10.2",
         "a table with such keys");
     box.expect("the first row of each key", table, Tick.ofDays(100, 0));
     String definition = ServerTables.definition(box.sql(), box.host(), table);
@@ -153,7 +157,7 @@ final class WriteTrials {
       ServerReply.Ok ok = bare.ok();
       long logged = box.db().transactionCount(table);
       Expect.equal(
-          "the log's last transaction in the OK",
+          "the WAL's last transaction in the acknowledgement",
           List.of(new ServerReply.TableTxn(table, logged)),
           ok.tables());
       Expect.that(logged > before, "a transaction after " + before, logged);
@@ -183,15 +187,27 @@ final class WriteTrials {
           .close();
     } catch (ConnectFailure e) {
       if (e.kind() == ConnectFailure.Kind.DURABLE_NOT_GRANTED && box.durableAcks().isEmpty()) {
-        throw new NotOffered(
-            "this server does not grant request_durable_ack=local; to try another value, put it"
-                + " into the connect string");
+        throw withoutLocalDurability(box, e);
       }
       throw e;
     }
     String table = box.tableWith(List.of());
     box.write(box.sender(Sender.builder(config)), table, frame(0));
     box.expect("the durable rows", table, frame(0));
+  }
+
+  /** A server gives no reason for a tier that it does not grant, but its commit mode tells. */
+  private static RuntimeException withoutLocalDurability(Sandbox box, ConnectFailure rejection)
+      throws SqlFailure, InterruptedException {
+    Capability local = Capability.LOCAL_DURABILITY;
+    Optional<String> mode = LookupTrials.setting(box, "cairo.commit.mode");
+    if (mode.filter("adaptive"::equalsIgnoreCase).isPresent() && box.mustSupport(local)) {
+      return new Unexpected(local.expectation(), rejection.getMessage());
+    }
+    return new NotOffered(
+        "request_durable_ack=local requires QuestDB 10.2 or later with cairo.commit.mode=adaptive;"
+            + " to test another value, add it to the connect string",
+        "not granted; the commit mode is " + mode.orElse("unknown"));
   }
 
   private static void largeFrames(Sandbox box) throws SqlFailure, InterruptedException {
@@ -209,7 +225,7 @@ final class WriteTrials {
     box.drain(sender);
     box.expect("the rows of a full frame", table, rows);
     Expect.equal(
-        "their unchanged texts",
+        "the rows with an unchanged string",
         (long) rows.size(),
         box.db().countFrom(table + " WHERE note = " + Sql.literal(note)));
   }
@@ -228,7 +244,9 @@ final class WriteTrials {
     box.drain(sender);
     Expect.that(sender.counters().reconnectsSucceeded() > 0, "a new connection", "none");
     box.expect(
-        "the rows from before and after the cut", table, Tick.series(0, FRAMES * FRAME_ROWS));
+        "the rows from before and after the lost connection",
+        table,
+        Tick.series(0, FRAMES * FRAME_ROWS));
   }
 
   private static void refusals(Sandbox box) throws Exception {
@@ -245,8 +263,8 @@ final class WriteTrials {
       bare.send(table, Tick.series(1, 2));
       ServerReply.Nack refusal = bare.finalRefusal("a UUID for a LONG column");
       Expect.equal(
-          "the refusal's category", Category.SCHEMA_MISMATCH, Category.ofStatus(refusal.status()));
-      Expect.equal("the number of the refused frame", 1L, refusal.sequence());
+          "the error's category", Category.SCHEMA_MISMATCH, Category.ofStatus(refusal.status()));
+      Expect.equal("the number of the rejected frame", 1L, refusal.sequence());
     }
     try (BareConnection bare = new BareConnection(box)) {
       bare.send(
@@ -255,9 +273,9 @@ final class WriteTrials {
             row.column("v", QwpType.LONG).putLong(1);
             row.designated(QwpType.TIMESTAMP).putUnchecked(-1);
           });
-      bare.finalRefusal("a designated time before 1970");
+      bare.finalRefusal("a designated timestamp before 1970");
     }
-    box.expect("no row of a refused frame, or of the one behind it", table, Tick.series(0, 1));
+    box.expect("no row of a rejected frame, or of the next one", table, Tick.series(0, 1));
 
     String withoutLog = box.name("nolog");
     box.query(
@@ -265,10 +283,10 @@ final class WriteTrials {
             + withoutLog
             + " (ts TIMESTAMP, k SYMBOL, v LONG) TIMESTAMP(ts) PARTITION BY DAY BYPASS WAL");
     Expect.equal(
-        "walEnabled of a table without a log", false, box.db().require(withoutLog).walEnabled());
+        "walEnabled of a table without a WAL", false, box.db().require(withoutLog).walEnabled());
     try (BareConnection bare = new BareConnection(box)) {
       bare.send(withoutLog, Tick.series(0, 1));
-      bare.explainedRefusal("rows for a table without a log");
+      bare.explainedRefusal("rows for a table without a WAL");
     }
   }
 
@@ -295,7 +313,7 @@ final class WriteTrials {
   static void requireCreation(Sandbox box, String what) throws SqlFailure, InterruptedException {
     String setting = "line.auto.create.new." + what;
     if (LookupTrials.setting(box, setting).equals(Optional.of("false"))) {
-      throw new NotOffered("the server's setting " + setting + " is off");
+      throw new NotOffered("the server's setting " + setting + " is false");
     }
   }
 }
