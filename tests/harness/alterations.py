@@ -6,6 +6,7 @@ import json
 import re
 import subprocess
 import sys
+from functools import reduce
 from typing import Any
 
 from tests.harness.altered import Alteration, Refused
@@ -66,7 +67,18 @@ def answered(pattern: str, replacement: str) -> Alteration:
 
 
 def calling_itself(release: str) -> Alteration:
-    return answered(r"(?<=Build Information: QuestDB )[^,]+", release)
+    """Also replaces the commit, by which the connector recognizes the test server."""
+    return answered(
+        r'(?<=Build Information: QuestDB )[^,]+, JDK [^"]+', f"{release}, JDK 25, Commit Hash 0"
+    )
+
+
+def combined(*alterations: Alteration) -> Alteration:
+    """Applies the changes of SQL and of its answers in this order."""
+    return Alteration(
+        statement=lambda sql: reduce(lambda text, one: one.statement(text), alterations, sql),
+        answer=lambda body: reduce(lambda text, one: one.answer(text), alterations, body),
+    )
 
 
 def received(old: bytes, new: bytes) -> Alteration:

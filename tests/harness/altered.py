@@ -38,7 +38,7 @@ class Alteration:
 class AlteredServer(Relay):
     """Is open within its ``with`` block."""
 
-    def __init__(self, server: QuestDb, alteration: Alteration) -> None:
+    def __init__(self, server: QuestDb | Relay, alteration: Alteration) -> None:
         super().__init__(server)
         self._alteration = alteration
         self.statements: list[str] = []
@@ -54,7 +54,7 @@ class AlteredServer(Relay):
     def _serve(self, client: socket.socket, server: socket.socket) -> None:
         ended = contextlib.suppress(OSError, http.client.HTTPException)
         with client, server, ended, client.makefile("rb") as requests:
-            while head := _head(requests):
+            while head := read_head(requests):
                 try:
                     if b"upgrade: websocket" in head.lower():
                         self._upgrade(head, requests, client, server)
@@ -84,12 +84,12 @@ class AlteredServer(Relay):
         self._alteration.statement(head.split()[1].decode())
         server.sendall(head)
         replies = server.makefile("rb")
-        client.sendall(_head(replies))
-        in_background(_pass_frames, replies, client, self._alteration.reply)
-        _pass_frames(requests, server, self._alteration.request)
+        client.sendall(read_head(replies))
+        in_background(pass_frames, replies, client, self._alteration.reply)
+        pass_frames(requests, server, self._alteration.request)
 
 
-def _head(source: IO[bytes]) -> bytes:
+def read_head(source: IO[bytes]) -> bytes:
     """The head of a request or a response; empty at the end of the connection."""
     head = b""
     for line in source:
@@ -99,7 +99,8 @@ def _head(source: IO[bytes]) -> bytes:
     return b""
 
 
-def _pass_frames(source: IO[bytes], sink: socket.socket, change: Callable[[bytes], bytes]) -> None:
+def pass_frames(source: IO[bytes], sink: socket.socket, change: Callable[[bytes], bytes]) -> None:
+    """Copies WebSocket frames until either side ends, and changes the binary ones."""
     with source, contextlib.suppress(OSError):
         while len(start := source.read(2)) == 2:
             kind, masked, length = start[0], start[1] & _MASKED, start[1] & ~_MASKED

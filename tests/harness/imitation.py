@@ -1,6 +1,6 @@
-"""A relay that makes a server look like QuestDB 10.3 or 10.4, as their manual and their tests describe them.
+"""A relay that gives a server single traits of QuestDB 10.3 or 10.4, as their manual and their tests describe them.
 
-It changes SQL and its answers. WebSockets pass unchanged.
+It changes SQL and its answers. WebSockets pass unchanged. :mod:`tests.harness.releases` imitates whole releases.
 """
 
 from __future__ import annotations
@@ -10,6 +10,8 @@ import json
 import re
 import socket
 from collections.abc import Callable
+from datetime import date
+from typing import Any
 from urllib.parse import parse_qsl, urlsplit
 
 import requests
@@ -29,30 +31,37 @@ def valid_views(statement: str, run: Run) -> Answer:
     No refresh of a range reaches a day that the base lacks.
 
     Earlier servers do that for FORCE DROP PARTITION. The table must be daily, with the time ``ts``.
-    Its first partition must stay, since a server is otherwise wrong about the table's first time.
+    A server is wrong about the table's first timestamp after that, so a TTL removes the first days instead.
     """
     if refresh := re.fullmatch(
         r'REFRESH .* "(\w+)" RANGE FROM \'(.{10}).*TO \'(.{10}).*', statement
     ):
         view, first, last = refresh.groups()
-        [[base]] = _rows(
+        [[base]] = rows_of(
             run, f"SELECT base_table_name FROM materialized_views() WHERE view_name = '{view}'"
         )
-        held = _rows(run, f"SELECT name FROM table_partitions('{base}')")
+        held = rows_of(run, f"SELECT name FROM table_partitions('{base}')")
         return run(statement if any(first <= day <= last for [day] in held) else "SELECT 1")
     drop = re.fullmatch(r'ALTER TABLE "(\w+)" DROP PARTITION WHERE (.*)', statement)
     if not drop:
         return run(statement)
     table, condition = drop.groups()
     days = f"SELECT name, timestamp_floor('d', minTimestamp) ts FROM table_partitions('{table}')"
-    found = _rows(run, f"SELECT name FROM ({days} LIMIT 9999) WHERE {condition}")
+    found = rows_of(run, f"SELECT name FROM ({days} LIMIT 9999) WHERE {condition}")
+    held = [name for [name] in rows_of(run, f"SELECT name FROM table_partitions('{table}')")]
+    if found and [name for [name] in found] == held[: len(found)]:
+        kept = date.fromisoformat(held[-1]) - date.fromisoformat(found[-1][0])
+        if kept.days > 1:
+            run(f"ALTER TABLE {table} SET TTL {kept.days - 1} DAYS")
+            return run(f"ALTER TABLE {table} SET TTL 0 DAYS")
     if names := ",".join(repr(name) for [name] in found):
         run(f"ALTER TABLE {table} FORCE DROP PARTITION LIST {names}")
     # A plain drop is a transaction of the log.
     return run(f"ALTER TABLE {table} SET PARAM maxUncommittedRows = 500000")
 
 
-def _rows(run: Run, query: str) -> list[list[str]]:
+def rows_of(run: Run, query: str) -> list[list[Any]]:
+    """The result of a query that must succeed."""
     return list(json.loads(run(query)[1])["dataset"])
 
 
@@ -85,8 +94,7 @@ class Imitation(Relay):
             http.trust_env = False
             while head := _head(client):
                 if b"upgrade: websocket" in head.lower():
-                    server.sendall(head)
-                    super()._join(client, server)
+                    self._upgrade(head, client, server)
                     return
                 status, body = self._answer(http, head.split()[1].decode())
                 text = body.encode()
@@ -94,6 +102,10 @@ class Imitation(Relay):
                 client.sendall(f"HTTP/1.1 {status} -\r\n{fields}\r\n\r\n".encode() + text)
         hang_up(client)
         hang_up(server)
+
+    def _upgrade(self, head: bytes, client: socket.socket, server: socket.socket) -> None:
+        server.sendall(head)
+        super()._join(client, server)
 
     def _answer(self, http: requests.Session, target: str) -> Answer:
         url = urlsplit(target)

@@ -14,12 +14,12 @@ from tests.harness.ports import free_port
 class Relay:
     """Refuses connections until :meth:`open`, then passes them on to the server. A context manager."""
 
-    def __init__(self, server: QuestDb) -> None:
+    def __init__(self, server: QuestDb | Relay) -> None:
         self._server = server
-        self._port = free_port()
+        self.port = free_port()
         self._sockets: list[socket.socket] = []
         self._closing = threading.Lock()
-        self.addr = f"127.0.0.1:{self._port}"
+        self.addr = f"127.0.0.1:{self.port}"
         self.allowance: int | None = None
         """How many bytes each new connection may send. The rest is swallowed, as by a network that failed."""
         self.exhausted = threading.Event()
@@ -35,7 +35,7 @@ class Relay:
 
     def open(self) -> None:
         """Ends the outage."""
-        listener = socket.create_server(("127.0.0.1", self._port))
+        listener = socket.create_server(("127.0.0.1", self.port))
         self._sockets.append(listener)
         in_background(self._accept, listener)
 

@@ -2,7 +2,8 @@
 
 This covers the tests here, all other tests that need a server, and the demo. Tests that the server cannot support, such
 as scripted ones, are counted as not applicable, with the reason. ``ARGS`` are passed to pytest and skip the demo, e.g.
-``ARGS="-k test_reading"``. ``ARGS="-k test_alterations"`` runs only ``questdb-sf verify`` against its altered servers.
+``ARGS="-k test_reading"``. ``ARGS="-k test_alterations"`` runs only ``questdb-sf verify`` against its altered servers,
+and ``ARGS="-k test_releases"`` against its imitations of QuestDB 10.1 to 10.4.
 """
 
 from __future__ import annotations

@@ -13,6 +13,7 @@ from tests.harness import servers
 from tests.harness.alterations import (
     answered,
     calling_itself,
+    combined,
     denied,
     ignored,
     received,
@@ -24,6 +25,7 @@ from tests.harness.alterations import (
     verify,
 )
 from tests.harness.altered import Alteration, AlteredServer
+from tests.harness.releases import Release
 
 _PI, _ROUNDED_PI = struct.pack("<d", math.pi), struct.pack("<d", 3.14159265358979)
 _NANOS = 1_709_510_400_123_456_789
@@ -44,6 +46,11 @@ def _next_transaction(reply: bytes) -> bytes:
     if reply[0] != 0 or b"sf_verify" not in reply:
         return reply
     return reply[:-8] + _long(struct.unpack("<q", reply[-8:])[0] + 1)
+
+
+def _lacking(release: str, words: str) -> Alteration:
+    """A release does not know the statements with these words."""
+    return combined(refused(words, 400, "unexpected token"), calling_itself(release))
 
 
 FAULTS = {
@@ -113,6 +120,31 @@ FAULTS = {
         restated(r"^SELECT ts, k, v FROM \w+$", r"\g<0> WHERE v != 500"),
     ),
     "an OK names the wrong transaction": ("acknowledgements", Alteration(reply=_next_transaction)),
+    "a read does not wait for the WAL": (
+        "pending-changes",
+        restated("WHERE writerTxn<sequencerTxn", "WHERE false"),
+    ),
+    "a suspended table rejects changes despite its setting": (
+        "pending-changes",
+        combined(
+            refused("ADD COLUMN", 400, "table is suspended"),
+            restated(r"SELECT value .*write\.denied'", "SELECT 'false'"),
+        ),
+    ),
+    "10.1 lacks covering indexes": ("covering-indexes", _lacking("10.1.0", "INCLUDE")),
+    "10.1 lacks Parquet": ("parquet", _lacking("10.1.0", "TO PARQUET")),
+    "10.1 lacks SUSPEND WAL": ("pending-changes", _lacking("10.1.0", "SUSPEND WAL")),
+    "Enterprise 4.2 lacks SKIP KEYS": ("skip-keys", _lacking("Enterprise 4.2.0", "SKIP KEYS")),
+    "10.4 lacks minute partitions": ("minute-partitions", _lacking("10.4.0", "5 MINUTES")),
+    "11.0 lacks minute partitions": ("minute-partitions", _lacking("11.0.0", "5 MINUTES")),
+    "an unknown error is no missing feature": (
+        "minute-partitions",
+        refused("5 MINUTES", 400, "could not create the directory"),
+    ),
+    "adaptive commits are not durable": (
+        "durable-acknowledgements",
+        combined(answered("nosync", "adaptive"), calling_itself("10.2.0")),
+    ),
 }
 """By name, the feature that must fail, and the alteration."""
 
@@ -129,8 +161,15 @@ DENIALS = {
     "REFRESH MATERIALIZED VIEW": "materialized-views",
     "questdb_sf_types WHERE": "recorded-types",
     "/read/v1": "continued-reads",
+    "CONVERT PARTITION": "parquet",
 }
 """For the words of what is denied, the feature that cannot be tried."""
+
+OVERLOADS = {
+    "covering-indexes": ("INCLUDE", "Could not create table, [28]: No space left on device"),
+    "parquet": ("TO PARQUET", "table busy [reason=insert]"),
+}
+"""By feature, the words of a statement and the error with which the server rejects it."""
 
 
 @pytest.fixture(autouse=True)
@@ -161,6 +200,24 @@ def test_a_denial_leaves_its_feature_untried(server: Any, words: str) -> None:
     feature = _outcome(server, DENIALS[words], denied(words))
     assert feature["status"] == "not tried"
     assert words.removesuffix(" WHERE") in feature["grant"]
+    assert feature["server_reason"]
+
+
+@pytest.mark.parametrize("name", OVERLOADS)
+def test_an_overload_is_no_missing_feature(server: Any, name: str) -> None:
+    words, error = OVERLOADS[name]
+    feature = _outcome(server, name, refused(words, 400, error))
+    assert feature["status"] == "not tried"
+    assert error in feature["server_reason"]
+
+
+def test_a_view_of_10_4_that_keeps_removed_rows_fails(server: Any) -> None:
+    keeps = ignored("VIEW .* DROP PARTITION")
+    with Release(server, "10.4") as release, AlteredServer(release, keeps) as altered:
+        status, report = verify(altered.addr, "materialized-views")
+    feature = report["features"]["materialized-views"]
+    assert (status, feature["status"]) == (1, "fails")
+    assert "REFRESH LIMIT" in feature["expected"]
 
 
 def test_the_server_of_july_does_not_pass_for_10_4(server: Any) -> None:
