@@ -69,7 +69,8 @@ def answered(pattern: str, replacement: str) -> Alteration:
 def calling_itself(release: str) -> Alteration:
     """Also replaces the commit, by which the connector recognizes the test server."""
     return answered(
-        r'(?<=Build Information: QuestDB )[^,]+, JDK [^"]+', f"{release}, JDK 25, Commit Hash 0"
+        r"(?<=Build Information: QuestDB )[^,]+, JDK [^,]+, Commit Hash \w+",
+        f"{release}, JDK 25, Commit Hash 0",
     )
 
 

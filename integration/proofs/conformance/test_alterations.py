@@ -131,22 +131,26 @@ FAULTS = {
             restated(r"SELECT value .*write\.denied'", "SELECT 'false'"),
         ),
     ),
+    "an unknown error is no missing feature": (
+        "minute-partitions",
+        refused("5 MINUTES", 400, "could not create the directory"),
+    ),
+}
+"""By name, the feature that must fail, and the alteration."""
+
+OMISSIONS = {
     "10.1 lacks covering indexes": ("covering-indexes", _lacking("10.1.0", "INCLUDE")),
     "10.1 lacks Parquet": ("parquet", _lacking("10.1.0", "TO PARQUET")),
     "10.1 lacks SUSPEND WAL": ("pending-changes", _lacking("10.1.0", "SUSPEND WAL")),
     "Enterprise 4.2 lacks SKIP KEYS": ("skip-keys", _lacking("Enterprise 4.2.0", "SKIP KEYS")),
     "10.4 lacks minute partitions": ("minute-partitions", _lacking("10.4.0", "5 MINUTES")),
     "11.0 lacks minute partitions": ("minute-partitions", _lacking("11.0.0", "5 MINUTES")),
-    "an unknown error is no missing feature": (
-        "minute-partitions",
-        refused("5 MINUTES", 400, "could not create the directory"),
-    ),
     "adaptive commits are not durable": (
         "durable-acknowledgements",
         combined(answered("nosync", "adaptive"), calling_itself("10.2.0")),
     ),
 }
-"""By name, the feature that must fail, and the alteration."""
+"""Like ``FAULTS``, for a release that lacks a feature which it is known to have."""
 
 DENIALS = {
     "wal_transactions": "audit",
@@ -193,6 +197,13 @@ def test_a_fault_fails_its_feature(server: Any, name: str) -> None:
     feature = _outcome(server, *FAULTS[name])
     assert feature["status"] == "fails"
     assert all(feature[key] for key in ("expected", "came", "avoid"))
+
+
+@pytest.mark.parametrize("name", OMISSIONS)
+def test_a_release_must_have_its_features(server: Any, name: str) -> None:
+    feature = _outcome(server, *OMISSIONS[name])
+    assert feature["status"] == "fails"
+    assert feature["expected"].startswith("support for")
 
 
 @pytest.mark.parametrize("words", DENIALS)
