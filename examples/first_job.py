@@ -9,7 +9,6 @@ import os
 import time
 
 from pyspark.sql import SparkSession
-from pyspark.sql.functions import expr
 
 from questdb_sf.spark import await_visible, check_files, configure, execute, plan
 
@@ -35,7 +34,6 @@ options |= {"on_row_error": "dead_letter", "dead_letter_dir": f"{args.state}/let
 checkpoint = f"{args.state}/checkpoints/rides"
 
 spark = configure(SparkSession.builder).getOrCreate()
-spark.conf.set("spark.sql.shuffle.partitions", spark.sparkContext.defaultParallelism)
 if args.brokers:  # By default, Spark also reads the messages of aborted transactions.
     kafka = {"kafka.bootstrap.servers": args.brokers, "kafka.isolation.level": "read_committed"}
     reader = spark.readStream.format("kafka").options(subscribe=args.topic, **kafka)
@@ -51,9 +49,6 @@ options |= dict(option.split("=", 1) for option in args.options)
 messages = messages.where("""NOT ((contains(string(value), 'heartbeat') OR contains(string(value), chr(92)))
     AND get_json_object(string(value), '$.type') <=> 'heartbeat'
     AND json_array_length('[' || string(value) || ']') <=> 1)""")
-# A view's refresh would scan every day up to a year such as 9999, so make that message invalid.
-far = r"""string(value) RLIKE r'"at"\s*:\s*"(2[1-9]|[3-9]\d)\d\d-'"""
-messages = messages.withColumn("value", expr(f"if({far}, binary('after 2099: ') || value, value)"))
 
 while (planned := plan(messages, options)).table == "unknown":
     print("Waiting for QuestDB:", planned.note, flush=True)

@@ -55,10 +55,9 @@ def test_the_view_follows_late_input_a_repeated_batch_a_repair_and_a_replay(
     assert server.sql("SELECT partitionBy FROM tables() WHERE table_name = 'rides'") == [["MONTH"]]
 
     heartbeat = json.dumps({"type": "heartbeat"})
-    far = json.dumps({"at": "9999-12-31T00:00:00Z", "fare": 1})
     bad = [ride(0, "1,5"), heartbeat + ride(0, 7)]
     good = [ride(FEBRUARY, 2), ride(5, 3), ride(5, 3), ride(9, 8), ride(10, None), ride(6, 1, None)]
-    (incoming / "1").write_text("\n".join([*good, heartbeat, far, *bad]))
+    (incoming / "1").write_text("\n".join([*good, heartbeat, *bad]))
     run()
     no_city, newest = [0, None, 1, 1, 1, 1, 1], [FEBRUARY, "Lyon", 2, 2, 2, 2, 1]
     assert server.sql(MINUTES) == [no_city, [0, "Lyon", 3, 8, 3, 8, 4], newest]
@@ -73,7 +72,7 @@ def test_the_view_follows_late_input_a_repeated_batch_a_repair_and_a_replay(
     assert server.sql("SELECT sum(tip) FROM rides") == [[1]]
     letters = dead_letters.find(state / "letters")
     saved = [letter["row"]["value"] for file in letters for letter in dead_letters.show(file)]
-    assert sorted(saved) == sorted([*bad, f"after 2099: {far}"])
+    assert sorted(saved) == sorted(bad)
 
     # As after a restored backup, the view is valid and matches a table that lacks a ride.
     server.sql("DROP MATERIALIZED VIEW ride_minutes")
@@ -89,7 +88,7 @@ def test_the_view_follows_late_input_a_repeated_batch_a_repair_and_a_replay(
     for file in (state / "letters").glob("*.jsonl"):
         file.write_text(file.read_text().replace("1,5", "1.5"))
     outcomes = dead_letters.replay(state / "letters", server.addr)
-    assert sum(len(outcome.left) for outcome in outcomes) == 2, outcomes
+    assert sum(len(outcome.left) for outcome in outcomes) == 1, outcomes
     server.await_applied("rides")
     job = run(with_tip.replace("views = {", f"views = {{{block(PAGE, 'ride_days')}"))
     assert server.sql(MINUTES) == [no_city, [0, "Lyon", 1.5, 8, 1.5, 5, 8], newest]
