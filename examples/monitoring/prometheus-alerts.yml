@@ -14,8 +14,8 @@ groups:
           summary: Rows of {{ $labels.instance }} have not reached QuestDB for {{ $value | humanizeDuration }}.
           description: >-
             The oldest frame has waited for more than 5 minutes for an acknowledgement. No server is connected, the
-            server refuses or does not answer, or Spark has removed the executor whose slot holds the frame. Set the
-            limit to the delay that your data tolerates.
+            server rejects frames or does not answer, or Spark has removed the executor whose slot holds the frame.
+            Set the limit to the delay that your data tolerates.
           runbook: docs/monitoring.md#alerts
 
       - alert: QuestdbSfWriteFailed
@@ -60,9 +60,9 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: QuestDB refuses frames of {{ $labels.instance }}.
+          summary: QuestDB rejects frames of {{ $labels.instance }}.
           description: >-
-            Frames were refused in the last 5 minutes. The driver's log has the server's text and the table. A refusal
+            Frames were rejected in the last 5 minutes. The driver's log has the server's text and the table. A rejection
             that may pass is sent again; any other ends the query or, with a policy "drop", sets the frame aside.
           runbook: docs/monitoring.md#alerts
 

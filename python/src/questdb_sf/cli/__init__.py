@@ -149,7 +149,7 @@ def _parser() -> argparse.ArgumentParser:
         topics,
         "verify",
         _verify.verify,
-        "try each feature on a server, in small tables that are dropped again",
+        "test each feature against a server, using small temporary tables",
         _SERVER,
         "questdb-sf verify localhost:9000 --json > report.json",
     )
@@ -158,7 +158,7 @@ def _parser() -> argparse.ArgumentParser:
         metavar="FEATURES",
         action="append",
         default=[],
-        help="try only these features and the two basic ones, for example keys,audit",
+        help="test only these features and the two basic ones, for example keys,audit",
     )
     sql = _command(
         topics,

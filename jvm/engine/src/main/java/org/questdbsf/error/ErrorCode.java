@@ -194,7 +194,7 @@ public enum ErrorCode {
           + " job again only if all of its rows are missing. After `execute` or `questdb-sf sql`,"
           + " check whether the statement took effect before you repeat it."),
   ROWS_NOT_VISIBLE(
-      "`await_visible` could not confirm that the rows of a write are visible to queries, or"
+      "`await_visible` or `execute` could not confirm that a change is visible to queries, or"
           + " `check_files` found [files that a stream has skipped](sources.md#folders).",
       "Apply the fix that the message gives with the write's health. Rows that wait on disk are"
           + " kept, and the next run sends them.");
