@@ -50,8 +50,9 @@ public enum ErrorCode {
           + " (`http.recv.buffer.size`)."),
   LIMIT_EXCEEDED(
       "A write has too many columns, rows or tables, or exceeds `atomic_max_bytes` or"
-          + " `max_buf_size`. This code is also raised if an SQL statement exceeds 1 MiB, or if the"
-          + " rows of a query become too wide for the server.",
+          + " `max_buf_size`. This code is also raised if an SQL statement exceeds 1 MiB, if the"
+          + " result of `execute` is too large, or if the rows of a query become too wide for the"
+          + " server.",
       "The message names the limit. Select fewer columns, split the write, shorten the statement,"
           + " or set `max_batch_rows`."),
   MESSAGE_MALFORMED(
