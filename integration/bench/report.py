@@ -41,9 +41,7 @@ _TASKS = {
     "The example job, from startup until its view is current": {
         "view_job_vs_by_hand": "a job written by hand"
     },
-    "A job that aggregates in Spark, from startup": {
-        "job_vs_by_hand": "a job written by hand"
-    },
+    "A job that aggregates in Spark, from startup": {"job_vs_by_hand": "a job written by hand"},
     "A stream with `exactly_once`": {"once_vs_keys": "a stream with keys of its own"},
     "Catching up after an outage": {"catch_up_vs_batch": "one batch write of those rows"},
     "A micro-batch of 100 rows": {"small_batch_vs_noop": "a sink that discards them"},
