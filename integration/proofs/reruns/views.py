@@ -50,6 +50,7 @@ class ViewKinds:
             keys = "SELECT 'a'::SYMBOL k, 1L rate UNION ALL SELECT 'b'::SYMBOL, 1L"
             self._server.sql(f"CREATE TABLE {name}_rates AS ({keys})")
             source += f" JOIN {name}_rates r ON t.k = r.k"
+        self._server.await_applied(name)  # A manual or timer view is filled only at its creation.
         total = "sum(n * rate)" if kind == "joined" else "sum(n)"
         self._server.sql(
             f"CREATE MATERIALIZED VIEW {view} WITH BASE {name} {KINDS[kind]} AS"

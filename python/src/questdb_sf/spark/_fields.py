@@ -275,9 +275,9 @@ class OptionFields:
     """
 
     partition_overwrite_mode: Literal["static", "dynamic"] | None = None
-    """Which rows mode("overwrite") replaces. static: all rows. dynamic: only the partitions that
-    receive new rows. Also spelled partitionOverwriteMode or overwrite-mode. Default:
-    spark.sql.sources.partitionOverwriteMode. Batch writes only.
+    """Which rows mode("overwrite") replaces. static: all rows. dynamic: each local day that
+    receives new rows, or each partition if it is shorter. Also spelled overwrite-mode or
+    partitionOverwriteMode. Default: spark.sql.sources.partitionOverwriteMode. Batch writes only.
     """
 
     replace_where: str | None = None
@@ -439,7 +439,7 @@ class OptionFields:
     """
 
     on_internal_error: _Policy | None = None
-    """Overrides on_server_error for a frame that causes an internal server error. Default:
+    """Overrides on_server_error for a frame that fails with an internal server error. Default:
     retry.
     """
 
@@ -515,9 +515,9 @@ class OptionFields:
 
     ack_timeout_millis: int | None = None
     """How long to wait for an acknowledgement before reconnecting, even if the server still
-    responds to pings. The timeout for a durable acknowledgement is ten times as long. For a
-    read, this is how long to wait for the server to respond, and the default is ten minutes.
-    Default: 30000.
+    responds to pings. The timeout for a durable acknowledgement is ten times as long. For a read
+    or execute, this is how long to wait for the server to respond, and the default is ten
+    minutes. Default: 30000.
     """
 
     reconnect_initial_backoff_millis: int | None = None

@@ -170,7 +170,7 @@ def _allow_real_time(builder: SparkSession.Builder) -> None:
     warnings.warn(
         "Spark does not vouch for this sink in Real-Time Mode: it is not on Spark's allowlist. real_time=True sets "
         "spark.sql.streaming.realTimeMode.allowlistCheck=false, so Spark also accepts other sinks and operators that "
-        "it has not approved for that mode; see `questdb-sf manual writing`",
+        "it has not approved for that mode; see `questdb-sf manual streaming-writes`",
         stacklevel=3,
     )
 

@@ -241,7 +241,7 @@ public enum ConnectKey {
   ON_PARSE_ERROR(policy(), is("auto"), policyDoc("that the server cannot parse")),
   ON_SECURITY_ERROR(policy(), is("auto"), policyDoc("that the user has no permission to write")),
   ON_WRITE_ERROR(policy(), is("auto"), policyDoc("that the server fails to write to the table")),
-  ON_INTERNAL_ERROR(policy(), is("auto"), policyDoc("that causes an internal server error")),
+  ON_INTERNAL_ERROR(policy(), is("auto"), policyDoc("that fails with an internal server error")),
   ON_UNKNOWN_ERROR(
       policy(), is("auto"), policyDoc("that the server rejects with an unknown status")),
   ERROR_INBOX_CAPACITY(

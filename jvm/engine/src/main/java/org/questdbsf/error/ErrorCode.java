@@ -117,8 +117,8 @@ public enum ErrorCode {
       "Restore a server, or fix the error that it reported, and then restart. Rows that are stored"
           + " in a slot are kept."),
   SERVER_REJECTED(
-      "The server rejected a frame or an SQL statement, and a retry cannot succeed or is disabled"
-          + " (`on_*_error`).",
+      "The server rejected a frame or one of the connector's own SQL statements, and a retry cannot"
+          + " succeed or is disabled (`on_*_error`).",
       "Read the server's error in the message, and look up [its"
           + " cause](troubleshooting.md#server-errors). Fix the table, the rows, the statement or"
           + " the server. To save rejected frames to the dead-letter queue, set `on_*_error=drop`"
@@ -155,11 +155,12 @@ public enum ErrorCode {
           + " A write that replaces rows also fails with this code.",
       "Fix the cause that `wal_tables()` shows, then run `ALTER TABLE ... RESUME WAL`, for example"
           + " with `questdb-sf sql`. To read only the rows that are already visible, set"
-          + " `wait_for_wal=off`."),
+          + " `wait_for_wal=off`. After `execute`, do not repeat the statement, because it takes"
+          + " effect when the table resumes."),
 
   // Reads
   QUERY_FAILED(
-      "The server rejected a query, or the query failed while it ran.",
+      "The server rejected a query or a statement from `execute`, or it failed while it ran.",
       "Read the server's error in the message. If the query timed out, raise the server's"
           + " `query.timeout`."),
   READ_INTERRUPTED(
@@ -197,8 +198,9 @@ public enum ErrorCode {
   ROWS_NOT_VISIBLE(
       "`await_visible` or `execute` could not confirm that a change is visible to queries, or"
           + " `check_files` found [files that a stream has skipped](sources.md#folders).",
-      "Apply the fix that the message gives with the write's health. Rows that wait on disk are"
-          + " kept, and the next run sends them.");
+      "Apply the fix that the message gives. Rows that wait on disk are kept, and the next run"
+          + " sends them. After `execute` or `questdb-sf sql`, QuestDB has accepted the statement,"
+          + " so do not run it again.");
 
   private final String meaning;
   private final String advice;

@@ -107,7 +107,7 @@ public final class RowIdClaims {
       if (!mayRetry || !write.hasRowsOf(earlier.write)) {
         writeEnds(false); // or the refusal would make the next attempt a retry
         throw OptionRules.conflict(
-            "exactly_once=on cannot distinguish this write to %s from an earlier write to %s in micro-batch %s, so their rows could replace each other. This write has stored nothing. If it is another write, give it a sender_id of its own, for example sender_id=%s_%s. Leave the earlier write unchanged, or its rows will be duplicated. If it is a retry, restart the stream instead; `questdb-sf manual exactly-once` says which retries work."
+            "exactly_once=on cannot distinguish this write to %s from an earlier write to %s in micro-batch %s, so their rows could replace each other. This write has stored nothing. If it is another write, give it a sender_id of its own, for example sender_id=%s_%s. Leave the earlier write unchanged, or its rows will be duplicated. If it is a retry, restart the stream instead; `questdb-sf manual streaming-writes` says which retries work."
                 .formatted(
                     write.options.target(),
                     earlier.write.options.target(),

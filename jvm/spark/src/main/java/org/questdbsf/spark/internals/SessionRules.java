@@ -67,8 +67,8 @@ final class SessionRules {
   private static String advice(String statement, WriteTarget table) {
     String inQuestDb =
         statement.equals("UPDATE")
-            ? "Run it in QuestDB's web console, without the catalog's name, or replace whole rows"
-                + " as follows. "
+            ? "Run it in QuestDB's web console or with questdb-sf sql, without the catalog's name,"
+                + " or replace whole rows as follows. "
             : "";
     String byCondition =
         "To replace or remove rows by a condition, use INSERT INTO ... REPLACE WHERE or DELETE. ";

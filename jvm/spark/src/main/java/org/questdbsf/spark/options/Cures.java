@@ -17,7 +17,8 @@ public final class Cures {
           + " tls_roots, any proxy and the credentials in the same way.";
 
   /** Where to run the SQL that Spark cannot pass on. */
-  public static final String IN_QUESTDB = "In QuestDB's web console, not in Spark";
+  public static final String IN_QUESTDB =
+      "With questdb-sf sql or QuestDB's web console, not in Spark";
 
   /** The conditions by which rows can be replaced or deleted. */
   public static final String EXACT_CONDITIONS =

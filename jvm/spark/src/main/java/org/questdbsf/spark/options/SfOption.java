@@ -232,9 +232,9 @@ public enum SfOption {
       oneOf("static", "dynamic"),
       null,
       Where.BATCH,
-      "Which rows mode(\"overwrite\") replaces. static: all rows. dynamic: only the partitions that"
-          + " receive new rows. Also spelled partitionOverwriteMode or overwrite-mode. Default:"
-          + " spark.sql.sources.partitionOverwriteMode."),
+      "Which rows mode(\"overwrite\") replaces. static: all rows. dynamic: each local day that"
+          + " receives new rows, or each partition if it is shorter. Also spelled overwrite-mode or"
+          + " partitionOverwriteMode. Default: spark.sql.sources.partitionOverwriteMode."),
   REPLACE_WHERE(
       of(STRING),
       null,
@@ -418,8 +418,8 @@ public enum SfOption {
   ACK_TIMEOUT_MILLIS(
       ConnectKey.ACK_TIMEOUT_MILLIS,
       ConnectKey.ACK_TIMEOUT_MILLIS.doc()
-          + " For a read, this is how long to wait for the server to respond, and the default is"
-          + " ten minutes."),
+          + " For a read or execute, this is how long to wait for the server to respond, and the"
+          + " default is ten minutes."),
   RECONNECT_INITIAL_BACKOFF_MILLIS(ConnectKey.RECONNECT_INITIAL_BACKOFF_MILLIS),
   RECONNECT_MAX_BACKOFF_MILLIS(ConnectKey.RECONNECT_MAX_BACKOFF_MILLIS),
   RECONNECT_MAX_DURATION_MILLIS(

@@ -29,7 +29,7 @@ public record Verdict(State state, Instant since, String health, String cause, S
     SUSPENDED(4, "QuestDB has suspended a table"),
     ORPHANED(5, "rows are waiting on a disk that has no executor"),
     BACKPRESSURE(6, "tasks are blocked because the buffer is full"),
-    UNANSWERED(7, "QuestDB is not responding"),
+    UNANSWERED(7, "rows are waiting for QuestDB"),
     REJECTING(8, "QuestDB is rejecting rows"),
     RECONNECTING(9, "QuestDB is unreachable"),
     LOST(10, "committed rows were lost"),
