@@ -28,7 +28,9 @@ _NO_VERSIONS = "QuestDB keeps no old versions, so read the table as it is, and f
 _OF_OTHER_SQL = {
     r"near '(OPTIMIZE|VACUUM)'": "QuestDB manages its own files, so remove the statement.",
     r"near 'RESTORE'|view `HISTORY` cannot": _NO_VERSIONS,
-    r"near 'DEDUP'.*\bALTER\b": "Run this statement with questdb_sf.spark.execute or in QuestDB's web console, without the catalog's name.",
+    r"near 'DEDUP'.*\bALTER\b": (
+        "Run this statement with questdb_sf.spark.execute or in QuestDB's web console, without the catalog's name."
+    ),
     r"Syntax error.*\b(SAMPLE\s+BY|LATEST\s+ON|ASOF\s+JOIN)\b": (
         "Spark does not know QuestDB's SQL. Fill in your own addr and query, without the catalog's name, and run: "
         'spark.read.format("questdb-sf").option("addr", addr).option("query", query).load()'
