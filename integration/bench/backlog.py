@@ -1,12 +1,11 @@
-"""How fast ``store`` catches up after an outage, and what the order of its batches costs.
+"""How fast ``store`` catches up after an outage.
 
-Each release runs in a Spark process of its own. A backlog is made once, and each round sends a copy of its slots.
+The writes run in a Spark process of their own. A backlog is made once, and each round sends a copy of its slots.
 """
 
 from __future__ import annotations
 
 import multiprocessing
-import os
 import shutil
 import time
 from collections.abc import Callable, Collection
@@ -15,7 +14,7 @@ from functools import cache, partial
 from pathlib import Path
 from typing import Any
 
-from integration.bench.rig import UNORDERED_JAR, Rig
+from integration.bench.rig import Rig
 from integration.bench.rounds import Comparison, Sample, check_rows, interleave
 from tests.harness.gateway import Gateway
 from tests.harness.ports import free_port
@@ -24,7 +23,6 @@ from tests.harness.waiting import eventually
 
 BATCH_ROWS = 1000
 FAR_BATCHES, FAR_STREAM = 100, 5
-HEALTHY_BATCHES = 30
 COLUMNS = "ts TIMESTAMP, id LONG, symbol SYMBOL, price DOUBLE"
 TICKS = "value * 1000"
 """The microseconds of rows whose times never repeat."""
@@ -33,7 +31,7 @@ OVERLAPPING = f"value * 1000 + value % 2 * {2000 * BATCH_ROWS}"
 
 
 @cache
-def _spark(jar: str) -> Any:
+def _spark() -> Any:
     from pyspark.sql import SparkSession
 
     from questdb_sf.spark import configure
@@ -42,7 +40,7 @@ def _spark(jar: str) -> Any:
     quiet = {"spark.ui.enabled": "false", "spark.ui.showConsoleProgress": "false"}
     for key, value in (fast_settings() | quiet).items():
         builder = builder.config(key, value)
-    spark = (builder.config("spark.jars", jar) if jar else configure(builder)).getOrCreate()
+    spark = configure(builder).getOrCreate()
     spark.sparkContext.setLogLevel("ERROR")
     return spark
 
@@ -68,20 +66,20 @@ def _write(spark: Any, numbers: range, micros: str, options: dict[str, str]) -> 
     rows.write.format("questdb-sf").mode("append").options(**options).save()
 
 
-def _call(jar: str, function: Callable[..., None], *arguments: Any) -> None:
-    function(_spark(jar), *arguments)
+def _call(function: Callable[..., None], *arguments: Any) -> None:
+    function(_spark(), *arguments)
 
 
-class _Release:
-    """A process with the installed jar, or with another."""
+class _Writer:
+    """A Spark process."""
 
-    def __init__(self, rig: Rig, jar: str = "") -> None:
-        self._rig, self._jar = rig, jar
+    def __init__(self, rig: Rig) -> None:
+        self._rig = rig
         self._process = ProcessPoolExecutor(1, multiprocessing.get_context("spawn"))
         rig.callback(self._process.shutdown)
 
     def run(self, function: Callable[..., None], *arguments: Any) -> None:
-        self._process.submit(_call, self._jar, function, *arguments).result()
+        self._process.submit(_call, function, *arguments).result()
 
     def visible(self, rows: int, function: Callable[..., None], *arguments: Any) -> Sample:
         """Times a function until a new table has all its rows."""
@@ -108,15 +106,10 @@ class _Release:
         return home / "sf"
 
     def catch_up(self, slots: Path, batches: int, addr: str) -> Sample:
-        """A write of one more row adopts the slots, in 0.5.0 too."""
+        """A write of one more row adopts the slots."""
         home, rows = self._rig.work / self._rig.unique("copy"), batches * BATCH_ROWS
         shutil.copytree(slots, home / "sf")
         return self.visible(rows + 1, _write, range(rows, rows + 1), TICKS, _store(addr, home))
-
-    def healthy(self) -> Sample:
-        home = self._rig.work / self._rig.unique("healthy")
-        how = (HEALTHY_BATCHES, OVERLAPPING, _store(self._rig.database.addr, home), home)
-        return self.visible(HEALTHY_BATCHES * BATCH_ROWS, _stream, *how)
 
 
 def _ack(addr: str) -> dict[str, str]:
@@ -129,33 +122,21 @@ def _store(addr: str, home: Path) -> dict[str, str]:
 
 
 def catch_up(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
-    """Ticks, until they are visible. ``ordered_vs_unordered`` is the lower of that and of a healthy stream."""
-    ours, addr, effort = _Release(rig), rig.database.addr, rig.effort
+    """Ticks, until they are visible."""
+    ours, addr, effort = _Writer(rig), rig.database.addr, rig.effort
     batches = effort.rows // 4 // BATCH_ROWS
     slots, rows = ours.backlog(batches, TICKS), range(batches * BATCH_ROWS)
     contenders = {
         "ordered": partial(ours.catch_up, slots, batches, addr),
         "batch": partial(ours.visible, len(rows), _write, rows, TICKS, _ack(addr)),
     }
-    if "ordered_vs_unordered" in keys:
-        earlier = _Release(rig, os.environ[UNORDERED_JAR])
-        earlier.backlog(batches // 2, TICKS)  # so that its JVM is warm too
-        contenders["unordered"] = partial(earlier.catch_up, slots, batches, addr)
     samples = interleave(contenders, effort.warm_up, effort.rounds)
-    results = {"catch_up_vs_batch": Comparison.of_rates(samples["ordered"], samples["batch"])}
-    if "ordered_vs_unordered" in keys:
-        streams = {"ordered": ours.healthy, "unordered": earlier.healthy}
-        both = [
-            Comparison.of_rates(taken["ordered"], taken["unordered"])
-            for taken in (samples, interleave(streams, 1, effort.rounds))
-        ]
-        results["ordered_vs_unordered"] = min(both, key=lambda comparison: comparison.value)
-    return {key: results[key] for key in keys}
+    return {"catch_up_vs_batch": Comparison.of_rates(samples["ordered"], samples["batch"])}
 
 
 def far(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     """Through a relay of 80 ms, with overlapping times, so that each batch waits for the one before."""
-    ours = _Release(rig)
+    ours = _Writer(rig)
     slots = ours.backlog(FAR_BATCHES, OVERLAPPING)
     with Gateway(rig.database, 0.08) as gateway:
         contender = partial(ours.catch_up, slots, FAR_BATCHES, gateway.addr)

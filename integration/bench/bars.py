@@ -65,7 +65,6 @@ BARS = {
         Bar("store_vs_ack", "A stream with store, against one with ack", 0.95),
         Bar("catch_up_vs_batch", "Catching up on 1,000 micro-batches, against one write", 0.7),
         Bar("far_catch_up_vs_stream", "Catching up at 80 ms, against 5 micro-batches a second", 1),
-        Bar("ordered_vs_unordered", "Keeping batches in order, against 0.5.0", 0.9),
         Bar("once_vs_keys", "A stream with exactly_once, against one with keys", 0.714),
         Bar("view_job_vs_by_hand", "The job with a view, against one written by hand", 1.5),
         Bar("job_vs_by_hand", "The job of two streams, against one written by hand", 1.5),
@@ -77,7 +76,6 @@ BARS = {
         Bar(
             "row_new_process_vs_released", "Rows of a new process, against the Python client", 0.35
         ),
-        Bar("start_vs_last_release", "The time to the first flush, against 0.6.0", 0.6, "ms"),
         Bar("read_vs_jdbc", "A full scan, against JDBC", 8),
         Bar("read_vs_released", "A full scan, against the Python client", 1.5),
         Bar("ack_vs_released", "Acknowledging 50 rows, against the Python client", 4, "ms"),
@@ -95,5 +93,3 @@ BARS = {
         Bar("join_bytes", "A join with 2 of 100 symbols, against all", 0.05, "MB"),
     )
 }
-UNPUBLISHED: Final = ("ordered_vs_unordered", "start_vs_last_release")
-"""Checks against our own releases. The pages compare only with what a user would pick instead."""

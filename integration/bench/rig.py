@@ -22,8 +22,6 @@ from tests.harness.spark import fast_settings, session
 OUT = REPOSITORY / "build/bench"
 CLIENT_JAR = "QUESTDB_CLIENT_JAR"
 """The variable that names a jar of QuestDB's Java client."""
-UNORDERED_JAR = "QUESTDB_SF_UNORDERED_JAR"
-"""The variable that names the bundle of 0.5.0, the last release that sent slots in any order."""
 
 
 @dataclass(frozen=True)

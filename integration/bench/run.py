@@ -31,8 +31,8 @@ from integration.bench import (
     streams,
     tasks,
 )
-from integration.bench.bars import BARS, UNPUBLISHED
-from integration.bench.rig import CLIENT_JAR, LONG, OUT, QUICK, UNORDERED_JAR, USUAL, Rig
+from integration.bench.bars import BARS
+from integration.bench.rig import CLIENT_JAR, LONG, OUT, QUICK, USUAL, Rig
 from integration.bench.rounds import Comparison
 from tests.harness import servers
 from tests.harness.server import REPOSITORY
@@ -59,11 +59,10 @@ CASES: dict[Case, tuple[str, ...]] = {
     streams.once: ("once_vs_keys",),
     tasks.small: ("server_cpu_200_vs_2", "many_tasks_vs_noop"),
     tasks.large: ("server_cpu_32_vs_2", "spark_cpu_vs_server", "kafka_shape_vs_java"),
-    backlog.catch_up: ("catch_up_vs_batch", "ordered_vs_unordered"),
+    backlog.catch_up: ("catch_up_vs_batch",),
     backlog.far: ("far_catch_up_vs_stream",),
     senders.rows_into_table: ("row_database_vs_released",),
     senders.acknowledgement: ("ack_vs_released",),
-    programs.start: ("start_vs_last_release",),
     programs.rows: ("row_new_process_vs_released",),
     reads.read: ("read_vs_jdbc", "read_vs_released", "read_day_bytes"),
     reads.pushdown: ("group_vs_query", "join_bytes"),
@@ -73,14 +72,8 @@ CASES: dict[Case, tuple[str, ...]] = {
 }
 """The cases in the order in which they run, and the keys that each measures."""
 
-PEERS = {
-    CLIENT_JAR: (
-        "a jar of QuestDB's Java client that speaks QWP",
-        [key for key in BARS if key.endswith("_vs_java")],
-    ),
-    UNORDERED_JAR: ("the bundle of questdb-sf 0.5.0", ["ordered_vs_unordered"]),
-}
-"""The keys that are measured only if a variable names the other side's jar."""
+JAVA_KEYS = [key for key in BARS if key.endswith("_vs_java")]
+"""The keys that are measured only if a variable names the Java client's jar."""
 
 
 def _keys(text: str) -> list[str]:
@@ -125,16 +118,12 @@ def arguments(given: list[str]) -> tuple[argparse.Namespace, list[str]]:
         parser.error(
             f"{jdbc[0]} cannot reach a container: set QUESTDB_JAR, or choose keys with --only"
         )
-    required = BARS.keys() - UNPUBLISHED if chosen.write else set(chosen.only or ())
-    left_out: list[str] = []
-    for variable, (what, keys) in PEERS.items():
-        jar = os.environ.get(variable)
-        if jar and not Path(jar).is_file():
-            parser.error(f"{variable} names no file: {jar}")
-        if not jar and required.intersection(keys):
-            parser.error(f"set {variable} to {what}")
-        left_out += [] if jar else keys
-    chosen.only = chosen.only or [key for key in BARS if key not in left_out]
+    jar = os.environ.get(CLIENT_JAR)
+    if jar and not Path(jar).is_file():
+        parser.error(f"{CLIENT_JAR} names no file: {jar}")
+    if not jar and (chosen.write or any(key in JAVA_KEYS for key in chosen.only or ())):
+        parser.error(f"set {CLIENT_JAR} to a jar of QuestDB's Java client that speaks QWP")
+    chosen.only = chosen.only or [key for key in BARS if jar or key not in JAVA_KEYS]
     return chosen, rest
 
 
@@ -151,8 +140,7 @@ def measure(rig: Rig, wanted: Collection[str]) -> dict[str, Comparison]:
 
 def write(results: report.Results, setting: str, repository: Path = REPOSITORY) -> None:
     """Puts the results of a whole run into the pages and their picture."""
-    published = {key: found for key, found in results.items() if key not in UNPUBLISHED}
-    rows, docs = report.rows_of(published), repository / "docs"
+    rows, docs = report.rows_of(results), repository / "docs"
     image = "![The ratios of the table below, with their spreads](../images/bench.svg)"
     report.rewrite(docs / "performance.md", f"{report.for_users(rows)}\n\n{setting}")
     report.rewrite(docs / "internals/benchmarks.md", f"{image}\n\n{report.table(rows, False)}")

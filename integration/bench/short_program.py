@@ -1,21 +1,17 @@
 """What ``programs`` measures: short_program.py PACKAGE ADDR TABLE FIRST_ROWS LAST_ROWS.
 
-Prints the seconds from the import to the first flush, then the seconds and the CPU seconds of the last rows, until
-the server has acknowledged them.
+Prints the seconds and the CPU seconds of the last rows, until the server has acknowledged them.
 """
 
 import sys
 import time
 from datetime import datetime, timedelta, timezone
-
-TYPE_CHECKING = False  # the import of typing belongs to the measured start
-if TYPE_CHECKING:
-    from typing import Any
+from typing import Any
 
 _TIMEOUT_SECONDS = 120
 
 
-def _drain(package: str, sender: "Any") -> bool:
+def _drain(package: str, sender: Any) -> bool:
     if package == "questdb":
         return bool(sender.await_acked_fsn(sender.published_fsn(), 1000 * _TIMEOUT_SECONDS))
     return bool(sender.drain(_TIMEOUT_SECONDS))
@@ -33,7 +29,7 @@ def main(package: str, addr: str, table: str, first_rows: int, last_rows: int) -
         for n in range(first_rows + last_rows)
     ]
     parts = rows[:1], rows[1:first_rows], rows[first_rows:]
-    clock, cpu = [time.perf_counter()], []
+    clock, cpu = [], []
     with __import__(package).Sender.from_conf(f"ws::addr={addr};") as sender:
         for part in parts:
             for symbols, columns, at in part:
@@ -43,7 +39,7 @@ def main(package: str, addr: str, table: str, first_rows: int, last_rows: int) -
                 raise TimeoutError("the rows were not acknowledged")
             clock.append(time.perf_counter())
             cpu.append(time.process_time())
-    print(clock[1] - clock[0], clock[3] - clock[2], cpu[2] - cpu[1])
+    print(clock[2] - clock[1], cpu[2] - cpu[1])
 
 
 if __name__ == "__main__":

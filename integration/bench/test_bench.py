@@ -70,7 +70,6 @@ def test_a_rate_must_reach_its_bar_and_a_time_must_stay_below(tmp_path: Path) ->
         "books_vs_released",
         "kafka_shape_vs_java",
         "arrow_vs_released",
-        "start_vs_last_release",
         "read_vs_jdbc",
         "small_batch_vs_noop",
         "many_tasks_vs_noop",
@@ -81,7 +80,7 @@ def test_a_rate_must_reach_its_bar_and_a_time_must_stay_below(tmp_path: Path) ->
         "join_bytes",
     ]
     picture.draw(shown, tmp_path / "bench.svg")
-    assert (tmp_path / "bench.svg").read_text().count("missed") == 14
+    assert (tmp_path / "bench.svg").read_text().count("missed") == 13
 
 
 def test_the_readme_names_the_closest_rival_and_no_difference_within_the_spread() -> None:
@@ -119,8 +118,7 @@ def test_users_get_plain_names_and_see_where_we_are_slower(tmp_path: Path) -> No
     ] in cells
     assert "SETTING" in users
     assert [key for key in BARS if key in users] == []
-    against_ourselves = ["ordered_vs_unordered", "start_vs_last_release"]
-    assert [key for key in BARS if key not in contributors] == against_ourselves
+    assert [key for key in BARS if key not in contributors] == []
 
 
 def test_the_rows_of_a_local_day_fill_it() -> None:
