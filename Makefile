@@ -1,5 +1,5 @@
-# Each target builds its prerequisites and skips those that are up to date. Run `make` to list the targets.
-.DEFAULT_GOAL := help
+# Each target builds its prerequisites and skips those that are up to date. `make` lists the everyday targets, and `make help` all.
+.DEFAULT_GOAL := everyday
 SHELL := /bin/bash
 ARGS ?=
 # The server to run against: testserver, or real (the QuestDB in QUESTDB_JAR or QUESTDB_IMAGE).
@@ -10,25 +10,25 @@ unexport PYTHONDONTWRITEBYTECODE
 PROVE = .venv/bin/python -m integration.proofs $@ $(ARGS)
 .PHONY: $(shell sed -n 's/^\([a-z-]*\):.*/\1/p' Makefile)
 
-##@ To begin with
+##@ Everyday targets
 
-build: setup ## build the jars, build/m2 and the wheel, and print their paths as JSON
+build: setup ## build the jars and the wheel, and print their paths
 	@tools/build.sh
 
-test: ## the fast tier: tests without Spark or QuestDB, quick linters, and one stream through an outage; ARGS=catalog runs a subject
+test: ## run the quick tests; ARGS=catalog runs all tests of one subject
 	@tools/setup.sh system python
 	@.venv/bin/python tools/run_tests.py $(or $(ARGS),fast)
 
-lint: ## formatters, linters, types, and the wording and links of the pages
+lint: ## check the format, style and types of the code, and the links of the docs
 	@$(MAKE) --no-print-directory test ARGS="lint java-lint"
 
 format: setup ## format the Java and Python sources
 	@tools/format.sh
 
-server: setup ## run `questdb-sf server` on QUESTDB_ADDR (default localhost:9000); ARGS="--ack-delay-millis 200"
+server: setup ## start the local development server on QUESTDB_ADDR, by default localhost:9000
 	@tools/server.sh $(ARGS)
 
-demo: build ## stream flights into QuestDB through an outage; SERVER=real; ARGS="--keep" keeps the files
+demo: build ## stream flights into QuestDB through an outage; ARGS=--help lists the options
 	@.venv/bin/python examples/demo/run.py $(ARGS)
 
 ##@ More tests
@@ -179,5 +179,11 @@ clean: ## remove build output but keep downloads
 distclean: clean docker-stop ## also remove .venv and build/, and stop the engine that `make docker` started
 	rm -rf .venv build
 
-help: ## list the targets
-	@awk '/^##@ /{print substr($$0, 5)} /^[a-z-]+:.*## /{name = $$1; sub(/:.*/, "", name); sub(/.*## /, ""); printf "  %-15s%s\n", name, $$0}' Makefile
+LIST = awk -v groups=$(1) '/^\#\#@ /{if (groups-- == 0) exit; print substr($$0, 5)} /^[a-z-]+:.*\#\# /{name = $$1; sub(/:.*/, "", name); sub(/.*\#\# /, ""); printf "  %-15s%s\n", name, $$0}' Makefile
+
+everyday:
+	@$(call LIST,1)
+	@echo 'Run `make help` to list the other targets.'
+
+help: ## list all targets
+	@$(call LIST,-1)

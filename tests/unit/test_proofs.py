@@ -14,6 +14,7 @@ from tests.harness.reports import REPOSITORY
 
 NOT_PROOFS = {
     *(
+        "everyday",
         "help",
         "setup",
         "build",
