@@ -5,6 +5,7 @@ through an outage. The slow tier has all other tests, except those marked ``nigh
 
 The parts of a tier run side by side, each as soon as those it needs are done. A failed part does not stop the others.
 A check that is not a test (a linter, a compilation) counts as one, and the last line is ``N passed, N failed``.
+Each part leaves its output and the CPU time of its test files in ``build/test-results``.
 
 This script needs only the standard library: it installs the packages of its own environment while Gradle builds.
 """
@@ -18,11 +19,11 @@ import sys
 import time
 from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor, wait
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from threading import Event
+from typing import TextIO
 
-import python_lint
 import selection
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -60,7 +61,21 @@ JAVA_SOURCES = selection.java_sources()
 SERVER_CLASSES = selection.on_servers(JAVA_SOURCES)
 QUICK_CLASSES = JAVA_SOURCES.keys() - SERVER_CLASSES
 
-Step = Callable[[Tally], None]
+SHOWN_LINES = 200
+"""How much of a failed part's output is printed."""
+
+
+@dataclass
+class Results:
+    """Where the steps of one part record what they find."""
+
+    log: TextIO
+    cpu_times: Path
+    """Test programs append a line to it for each test file: the seconds, a tab and the name."""
+    tally: Tally = field(default_factory=Tally)
+
+
+Step = Callable[[Results], None]
 
 
 def in_shell(script: str) -> list[str]:
@@ -80,8 +95,9 @@ def gradle_command(tasks: str, otherwise: str) -> list[str]:
 def gradle(tasks: str, otherwise: str = "") -> Step:
     """Runs tasks that must succeed."""
 
-    def step(tally: Tally) -> None:
-        status, output = run(gradle_command(tasks, otherwise), 1200, keep_output=True)
+    def step(results: Results) -> None:
+        words, tally = gradle_command(tasks, otherwise), results.tally
+        status, output = run(words, 1200, keep_output=True, out=results.log)
         failed = sorted(set(re.findall(r"Execution failed for task '(:[^']+)'", output)))
         tally.failures += [f"gradle {task}" for task in failed]
         if not failed:
@@ -92,35 +108,32 @@ def gradle(tasks: str, otherwise: str = "") -> Step:
 
 def command(*words: str | Path) -> Step:
     """Runs a program that must succeed."""
-    return lambda tally: tally.check(" ".join(map(str, words)), run(words, PART_SECONDS)[0] == 0)
+
+    def step(results: Results) -> None:
+        status, _ = run(words, PART_SECONDS, out=results.log)
+        results.tally.check(" ".join(map(str, words)), status == 0)
+
+    return step
 
 
 def class_archive(python: Path, program: str) -> Step:
     """Writes a class archive. A failure only makes the tests slower."""
 
-    def step(_: Tally) -> None:
-        run(
-            [python, "-m", "tests.harness.class_archives", program],
-            300,
-            label=f"archive of {program}: ",
-        )
+    def step(results: Results) -> None:
+        run([python, "-m", "tests.harness.class_archives", program], 300, out=results.log)
 
     return step
-
-
-def lint(tally: Tally) -> None:
-    """Ruff and mypy."""
-    for name, good in python_lint.main(fix=False).items():
-        tally.check(name, good)
 
 
 def suite(name: str, words: Sequence[str | Path], folders: Sequence[Path]) -> Step:
     """Runs a program that writes JUnit reports to these folders, and counts them."""
 
-    def step(tally: Tally) -> None:
+    def step(results: Results) -> None:
         for folder in folders:
             shutil.rmtree(folder, ignore_errors=True)
-        status, _ = run(words, PART_SECONDS, label=f"{name}: ")
+        measured: list[str | Path] = ["env", f"QUESTDB_SF_CPU_TIMES={results.cpu_times}", *words]
+        status, _ = run(measured, PART_SECONDS, out=results.log)
+        tally = results.tally
         before = len(tally.failures)
         found = sum(read_reports(folder, name, tally) for folder in folders)
         if (status or not found) and len(tally.failures) == before:
@@ -146,9 +159,9 @@ def junit_classes(name: str, classes: set[str], jvms: int = 1) -> Step:
     words = gradle_command(f"-PtestJvms={jvms} test {filters}", f"test {' '.join(names)}")
     folders = junit_reports("test")
 
-    def step(tally: Tally) -> None:
+    def step(results: Results) -> None:
         shutil.rmtree(RESULTS / name, ignore_errors=True)
-        suite(name, words, folders)(tally)
+        suite(name, words, folders)(results)
         # The next tier runs the same task, which replaces its reports.
         for folder in filter(Path.is_dir, folders):
             shutil.copytree(folder, RESULTS / name / folder.parents[2].name)
@@ -166,6 +179,8 @@ def pytest(
     """Runs pytest, or a module that wraps it. ``patience`` is the seconds after which a test's wait fails."""
     settings = [] if patience is None else ["env", f"QUESTDB_SF_PATIENCE={patience}"]
     options = ["-q", "--timeout=1800", f"--junitxml={RESULTS / name}/pytest.xml"]
+    if module == "pytest":  # A wrapped pytest runs another release's harness.
+        options += ["-p", "tests.harness.cpu_times"]
     words: list[str | Path] = [*settings, python, "-m", module, *options, *arguments]
     return suite(name, words, [RESULTS / name])
 
@@ -202,7 +217,9 @@ PARTS = {
         ],
         ("java", "venv"),
     ),
-    "lint": Part([lint, pytest("wording", "tests/lint")], ("venv",)),
+    "lint": Part(
+        [command(PYTHON, "tools/python_lint.py"), pytest("wording", "tests/lint")], ("venv",)
+    ),
     "junit-quick": Part([junit_classes("junit-quick", QUICK_CLASSES, jvms=2)], ("java",)),
     "pytest-quick": Part(
         [
@@ -321,15 +338,6 @@ class Clocks:
         return f"{self.wall - start.wall:.0f} s{cores if self.busy else ''}"
 
 
-@dataclass
-class Ran:
-    """A part that has run."""
-
-    tally: Tally
-    start: Clocks
-    end: Clocks
-
-
 def with_needs(names: Iterable[str]) -> dict[str, Part]:
     """The parts, and all that they need, in the order of :data:`PARTS`."""
     wanted = {part for name in names for part in (name, *with_needs(PARTS[name].needs))}
@@ -355,24 +363,37 @@ def rounds(names: Sequence[str]) -> list[dict[str, Part]]:
     ]
 
 
-def run_part(name: str, part: Part, after: Sequence[Future[Ran]], stopped: Event) -> Ran:
-    """Waits for other parts, then runs this one. An exception counts as a failure."""
+def run_part(name: str, part: Part, after: Sequence[Future[Tally]], stopped: Event) -> Tally:
+    """Waits for other parts, then runs this one and prints its line. An exception counts as a failure."""
     wait(after)
-    tally = Tally()
-    start = Clocks.now()
-    say(f"== {name}")
-    for step in part.steps:
-        try:
-            if not stopped.is_set():
-                step(tally)
-        except Exception as error:
-            tally.failures.append(f"{name}: {error!r}")
-    return Ran(tally, start, Clocks.now())
+    start = time.monotonic()
+    RESULTS.mkdir(parents=True, exist_ok=True)
+    cpu_times = RESULTS / f"{name}.cpu"
+    cpu_times.unlink(missing_ok=True)
+    with (RESULTS / f"{name}.log").open("w", encoding="utf-8") as log:
+        results = Results(log, cpu_times)
+        tally = results.tally
+        for step in part.steps:
+            try:
+                if not stopped.is_set():
+                    step(results)
+            except Exception as error:
+                tally.failures.append(f"{name}: {error!r}")
+    if cpu_times.exists():
+        lines = cpu_times.read_text(encoding="utf-8").splitlines(keepends=True)
+        lines.sort(key=lambda line: float(line.split()[0]), reverse=True)
+        cpu_times.write_text("".join(lines), encoding="utf-8")
+    if not stopped.is_set():
+        say(
+            f"{name}: {tally.passed} passed, {len(tally.failures)} failed, "
+            f"{tally.skipped} skipped in {time.monotonic() - start:.0f} s"
+        )
+    return tally
 
 
-def run_parts(parts: dict[str, Part]) -> dict[str, Ran]:
+def run_parts(parts: dict[str, Part]) -> dict[str, Tally]:
     """Runs parts side by side. Those that they need and that are not named count as done."""
-    started: dict[str, Future[Ran]] = {}
+    started: dict[str, Future[Tally]] = {}
     stopped = Event()
     with ThreadPoolExecutor(len(PARTS)) as pool:
         try:
@@ -387,23 +408,17 @@ def run_parts(parts: dict[str, Part]) -> dict[str, Ran]:
             raise
 
 
-def report(ran: dict[str, Ran], began: Clocks) -> int:
-    """Prints the seconds by part, its slowest files and the failures. Returns the exit status."""
-    say(f"== what ran in {Clocks.now().since(began)}")
-    for name, part in ran.items():
-        tally = part.tally
-        say(
-            f"{name}: {tally.passed} passed, {len(tally.failures)} failed, "
-            f"{tally.skipped} skipped in {part.end.since(part.start)}, "
-            f"from second {part.start.wall - began.wall:.0f}"
-        )
-        for where, milliseconds in tally.milliseconds.most_common(5):
-            if milliseconds >= 5000:
-                say(f"  {milliseconds / 1000:4.0f} s  {where}")
-    failures = [failure for part in ran.values() for failure in part.tally.failures]
+def report(ran: dict[str, Tally], began: Clocks) -> int:
+    """Prints the output of the failed parts, the failures and the total. Returns the exit status."""
+    for name in (name for name, tally in ran.items() if tally.failures):
+        log = RESULTS / f"{name}.log"
+        lines = log.read_text(encoding="utf-8", errors="replace").splitlines()
+        say("\n".join([f"== the end of {log}", *lines[-SHOWN_LINES:]]))
+    failures = [failure for tally in ran.values() for failure in tally.failures]
     for failure in failures:
         say(f"FAILED {failure}")
-    say(f"{sum(part.tally.passed for part in ran.values())} passed, {len(failures)} failed")
+    say(f"Finished in {Clocks.now().since(began)}")
+    say(f"{sum(tally.passed for tally in ran.values())} passed, {len(failures)} failed")
     return 1 if failures else 0
 
 
@@ -430,7 +445,8 @@ def main(names: Sequence[str]) -> int:
         except OSError as error:
             say(f"no batch scheduling, so the tests take longer: {error}")
     began = Clocks.now()
-    ran: dict[str, Ran] = {}
+    say(f"Running {' '.join(names)}; the output of each part is in build/test-results")
+    ran: dict[str, Tally] = {}
     for parts in rounds(names):
         ran |= run_parts({name: part for name, part in parts.items() if name not in ran})
     return report(ran, began)

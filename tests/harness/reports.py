@@ -8,7 +8,6 @@ import signal
 import subprocess
 import sys
 import threading
-from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -34,8 +33,6 @@ class Tally:
     passed: int = 0
     skipped: int = 0
     failures: list[str] = field(default_factory=list)
-    milliseconds: Counter[str] = field(default_factory=Counter)
-    """By class or module."""
 
     def check(self, name: str, good: bool) -> None:
         """Counts a check that is not a test."""
@@ -95,7 +92,6 @@ def read_reports(folder: Path, what: str, tally: Tally) -> int:
     count = 0
     for case in cases(folder):
         count += 1
-        tally.milliseconds[case.where] += round(1000 * case.seconds)
         told = f"{what} {case.where}.{case.name}: {short(case.reason)}"
         if case.outcome == "passed":
             tally.passed += 1
@@ -141,7 +137,6 @@ def run(
     limit_seconds: float,
     keep_output: bool = False,
     out: TextIO | None = None,
-    label: str = "",
     directory: Path = REPOSITORY,
 ) -> tuple[int, str]:
     """Runs a program and its children with a time limit. Returns the exit status and, if kept, the output.
@@ -149,15 +144,13 @@ def run(
     Any thread may call this. For calls outside the main thread, use :func:`end_all` to stop the program on Ctrl-C.
 
     :param out: output stream, stdout by default
-    :param label: prefix for each output line, for programs that run in parallel
     :param directory: working directory
     """
     out = out or sys.stdout
-    read = keep_output or bool(label)
     process = subprocess.Popen(
         [str(part) for part in command],
         cwd=directory,
-        stdout=subprocess.PIPE if read else out,
+        stdout=subprocess.PIPE if keep_output else out,
         stderr=subprocess.STDOUT,
         text=True,
         start_new_session=True,
@@ -176,9 +169,8 @@ def run(
     _RUNNING.add(process)
     try:
         for line in process.stdout or ():
-            if keep_output:
-                output.append(line)
-            out.write(label + line)
+            output.append(line)
+            out.write(line)
             out.flush()
         status = process.wait()
     except BaseException:
@@ -188,5 +180,5 @@ def run(
         timer.cancel()
         _RUNNING.discard(process)
     if killed:
-        say(f"{label}stopped: not done within {limit_seconds:.0f} s", out)
+        say(f"stopped: not done within {limit_seconds:.0f} s", out)
     return status, "".join(output)

@@ -2,6 +2,8 @@
 
 import importlib
 import re
+import subprocess
+import sys
 from itertools import combinations
 
 import pytest
@@ -74,3 +76,42 @@ def test_each_pattern_of_a_subject_finds_tests(runner, name):
 def test_an_unknown_name_lists_the_subjects(runner, capsys):
     assert runner.main(["catalogue"]) == 2
     assert ", ".join(selection.SUBJECTS) in capsys.readouterr().out
+
+
+def test_a_run_prints_a_line_for_each_part_and_the_output_of_a_failed_one(
+    runner, tmp_path, monkeypatch, capsys
+):
+    monkeypatch.setattr(runner, "RESULTS", tmp_path)
+    parts = {
+        "good": runner.Part([runner.command("sh", "-c", "echo warming up >&2")]),
+        "bad": runner.Part([runner.command("ls", "/no/such/file")], ("good",)),
+    }
+    assert runner.report(runner.run_parts(parts), runner.Clocks.now()) == 1
+    good, bad, _, output, failure, _, total = capsys.readouterr().out.splitlines()
+    assert good.startswith("good: 1 passed, 0 failed") and bad.startswith("bad: 0 passed, 1 failed")
+    assert output.startswith("ls: ")
+    assert (failure, total) == ("FAILED ls /no/such/file", "1 passed, 1 failed")
+    assert (tmp_path / "good.log").read_text() == "warming up\n"
+
+
+def test_a_file_is_charged_for_the_cpu_time_of_its_child_processes(runner, tmp_path, monkeypatch):
+    monkeypatch.setattr(runner, "RESULTS", tmp_path)
+    spin = [sys.executable, "-c", "import time\nwhile time.process_time() < 0.5: pass"]
+    (tmp_path / "test_a.py").write_text("def test_idle(): pass")
+    (tmp_path / "test_b.py").write_text(
+        f"import subprocess\ndef test_busy(): subprocess.run({spin})"
+    )
+    step = runner.pytest("part", "--noconftest", f"--rootdir={tmp_path}", str(tmp_path))
+    assert runner.run_parts({"part": runner.Part([step])})["part"].passed == 2
+    busy, idle = (line.split() for line in (tmp_path / "part.cpu").read_text().splitlines())
+    assert (busy[1], idle[1]) == ("test_b.py", "test_a.py")
+    assert float(busy[0]) >= 0.4
+
+
+def test_plain_make_lists_six_targets_and_help_lists_all():
+    def listed(*targets):
+        printed = subprocess.check_output(["make", *targets], cwd=REPOSITORY, text=True)
+        return re.findall(r"^  ([a-z-]+) ", printed, re.MULTILINE)
+
+    assert listed() == ["build", "test", "lint", "format", "server", "demo"]
+    assert {*listed(), "bench", "kills", "clean"} <= set(listed("help"))
