@@ -46,15 +46,12 @@ import org.slf4j.Logger;
  * Sends the rows that ended processes or closed senders have left on this executor's disk, and
  * collects what the driver must learn about that. Thread-safe.
  *
- * <p>A slot is a directory below {@code sf_dir} that holds one sender's log of unacknowledged rows.
- * A slot without a sender is an orphan. To adopt it is to lock it, and to drain it is to send all
- * its rows. The {@link DrainerPool} does both: it scans for orphans at the start and then every 30
- * seconds, and calls this class back.
+ * <p>The {@link DrainerPool} adopts and drains {@linkplain org.questdbsf.spark slots}: it scans for
+ * orphans at the start and then every 30 seconds, and calls this class back.
  *
  * <p>An adopter has no connection to the driver. It keeps its events, counters and slot statuses
  * until a pool takes them for a report. "Pool" here means a {@link MeteredPool}, which has the
- * senders (lanes) of a query's tasks. Several pools and runs may share one adopter. A run is one
- * start of a stream, or one batch write; later runs have higher numbers.
+ * senders (lanes) of a query's tasks. Several pools and runs may share one adopter.
  */
 final class Adopter implements DrainListener, AutoCloseable {
   private static final Logger LOG = EscapingLogger.of(Adopter.class);

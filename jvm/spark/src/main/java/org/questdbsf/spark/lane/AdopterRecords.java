@@ -14,10 +14,8 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.SlotStatus;
 
 /**
- * Holds an adopter's slot statuses, counts and events until a report takes them to the driver. A
- * slot is a directory below {@code sf_dir} that holds one sender's log of unacknowledged rows. An
- * adopter sends the rows that ended processes or closed senders have left in slots. To adopt a slot
- * is to lock it, and to drain it is to send all its rows.
+ * Holds an {@linkplain org.questdbsf.spark adopter}'s slot statuses, counts and events until a
+ * report takes them to the driver.
  *
  * <p>Reports are made for pools of senders, and several pools may share one adopter. Each pool sees
  * all statuses, but an event or a count is handed out only once. The driver orders the statuses of

@@ -15,10 +15,8 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.Moves;
 
 /**
- * Shares an executor's adopters among its pools of senders, one adopter for each configuration, and
- * decides when an adopter ends. A slot is a directory below {@code sf_dir} that holds one sender's
- * log of unacknowledged rows. An adopter sends the rows that ended processes or closed senders have
- * left in slots. Thread-safe.
+ * Shares an executor's {@linkplain org.questdbsf.spark adopters} among its pools of senders, one
+ * adopter for each configuration, and decides when an adopter ends. Thread-safe.
  *
  * <p>An adopter outlives its pools, because another executor may leave a slot at any time. An
  * adopter without a pool or work ends in two cases:

@@ -6,12 +6,12 @@ import org.questdbsf.runtime.Threads;
 import org.questdbsf.spark.plan.LaneSettings;
 
 /**
- * Unlocks the slots of a local-mode Spark application that stops while QuestDB is down. A slot is a
- * directory below {@code sf_dir} that holds one sender's log of unacknowledged rows.
+ * Unlocks the {@linkplain org.questdbsf.spark slots} of a local-mode Spark application that stops
+ * while QuestDB is down.
  *
- * <p>The JVM outlives the application, and its file locks would keep an operator from sending those
- * rows with {@code questdb-sf slots drain}. So this class closes all senders. When a server is
- * back, it restarts the adopter: the background sender of whatever is still in the slots.
+ * <p>The JVM outlives the application, and its file locks would keep an operator from sending the
+ * slots' rows with {@code questdb-sf slots drain}. So this class closes all senders. When a server
+ * is back, it restarts the adopter.
  */
 public final class AfterStop {
   private static final long PROBE_MILLIS = 2_000;

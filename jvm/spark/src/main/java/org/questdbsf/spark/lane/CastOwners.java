@@ -10,9 +10,8 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan;
 
 /**
- * Decides, for each table of one {@link Lane} (a sender that tasks borrow in turn), who casts its
- * timestamps: the tasks, or the sender's background thread, the <em>send loop</em>. Not
- * thread-safe.
+ * Decides, for each table of one {@link Lane}, who casts its timestamps: the tasks, or the sender's
+ * background thread, the <em>send loop</em>. Not thread-safe.
  *
  * <p>A table may have <em>recorded types</em>: the Spark types from which its columns were created.
  * To <em>cast</em> is to convert a timestamp to that type; for DATE, it cuts the value to its day.

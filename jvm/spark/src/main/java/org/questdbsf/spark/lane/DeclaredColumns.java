@@ -13,13 +13,12 @@ import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 
 /**
- * Keeps track of the columns that one lane has written to each table, so that whoever sends the
- * rows can check the table first. That is the sender's background thread (the <em>send loop</em>),
- * or a later process if the log is on disk. Not thread-safe.
+ * Keeps track of the columns that one {@linkplain org.questdbsf.spark lane} has written to each
+ * table, so that whoever sends the rows can check the table first. That is the sender's background
+ * thread (the <em>send loop</em>), or a later process if the log is on disk. Not thread-safe.
  *
- * <p>A {@link Lane} is a sender whose log holds rows in groups called frames. A table's set of
- * columns only grows, because older frames may still be in the log. A <em>spec</em> says what the
- * rows require of a table, such as these columns.
+ * <p>A table's set of columns only grows, because older frames may still be in the log. A
+ * <em>spec</em> says what the rows require of a table, such as these columns.
  */
 final class DeclaredColumns {
   private final Sender sender;

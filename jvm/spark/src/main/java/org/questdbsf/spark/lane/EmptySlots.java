@@ -13,9 +13,9 @@ import org.questdbsf.slot.dir.SlotDirectory;
 import org.slf4j.Logger;
 
 /**
- * Deletes empty slots that would otherwise pile up. A slot is a directory below {@code sf_dir} that
- * holds one sender's log of unacknowledged rows. By default its name contains the query's id, so
- * each new checkpoint brings new slots. Only slots with such names are deleted.
+ * Deletes empty {@linkplain org.questdbsf.spark slots} that would otherwise pile up. By default a
+ * slot's name contains the query's id, so each new checkpoint brings new slots. Only slots with
+ * such names are deleted.
  *
  * <p>An empty slot is also the evidence that a removed executor had sent all its rows. So the slot
  * stays until the driver knows that, or for a day. Both methods may block on the disk.

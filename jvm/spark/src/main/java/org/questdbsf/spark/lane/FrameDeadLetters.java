@@ -35,18 +35,14 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.TaskRef;
 
 /**
- * Makes the sinks that save an executor's dropped frames to files, as "dead letters". A frame is a
- * group of encoded rows that is sent and acknowledged as a whole; its sequence number is its FSN. A
- * sink enforces {@code max_dead_letter_rows} by throwing {@link DeadLetterSink.Full}, which halts
- * the sender instead of dropping the frame. Thread-safe.
+ * Makes the sinks that save an executor's dropped {@linkplain org.questdbsf.spark frames} to files,
+ * as "dead letters". A sink enforces {@code max_dead_letter_rows} by throwing {@link
+ * DeadLetterSink.Full}, which halts the sender instead of dropping the frame. Thread-safe.
  *
- * <p>There are sinks for lanes and for adopters. A lane is a sender with its log of unacknowledged
- * rows, which one task uses at a time. The log is in memory or in a slot, a directory below {@code
- * sf_dir}. An adopter sends the rows that ended processes or closed senders have left in slots.
+ * <p>There are sinks for lanes and for adopters.
  *
- * <p>A run is one start of a stream, or one batch write; later runs have higher numbers. A frame in
- * a slot can outlive its run, so it goes to the {@code dead_letter_dir} of the newest run with the
- * same slots and table.
+ * <p>A frame in a slot can outlive its run, so it goes to the {@code dead_letter_dir} of the newest
+ * run with the same slots and table.
  */
 final class FrameDeadLetters {
   /** The table key of a run that picks a table for each row ({@code table_column}). */

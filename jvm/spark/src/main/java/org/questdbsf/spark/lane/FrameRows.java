@@ -6,9 +6,8 @@ import java.util.Optional;
 import org.questdbsf.spark.report.RowRange;
 
 /**
- * Remembers which rows of which task are in each frame of one sender, so that an error about a
- * frame can name its rows. A frame is a group of encoded rows that is sent and acknowledged as a
- * whole; its sequence number is its FSN.
+ * Remembers which rows of which task are in each {@linkplain org.questdbsf.spark frame} of one
+ * sender, so that an error about a frame can name its rows.
  *
  * <p>The task calls {@link #begin} and {@link #end} around publishing rows, which appends them to
  * the sender's log as frames. The thread that reports an error calls {@link #find}. Thread-safe.

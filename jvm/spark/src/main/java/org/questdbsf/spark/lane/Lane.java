@@ -29,10 +29,8 @@ import org.slf4j.Logger;
  * time. A lane outlives tasks, so the next task reuses the connection, the row buffers (blocks) and
  * the symbol dictionary.
  *
- * <p>The log is in memory or in a slot, a directory below {@code sf_dir}. Rows are published
- * (appended) to it as frames. A frame is a group of encoded rows that is sent and acknowledged as a
- * whole; its sequence number is its FSN. What a closed lane leaves in its slot is sent later by a
- * background sender, the adopter.
+ * <p>Rows are published (appended) to the log as {@linkplain org.questdbsf.spark frames}. What a
+ * closed lane leaves in its slot is sent later by the adopter.
  *
  * <p>Only the borrower uses a lane, but any thread may call {@link #report} and {@link #addTo}, and
  * read the state.

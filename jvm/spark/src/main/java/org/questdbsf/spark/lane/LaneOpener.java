@@ -48,14 +48,12 @@ import org.questdbsf.status.SenderState.Kind;
 import org.slf4j.Logger;
 
 /**
- * Opens new lanes for one pool, and waits if there is no space for them. A lane is a sender with
- * its log of unacknowledged rows, which one task uses at a time. The log is in memory or in a slot,
- * a directory below {@code sf_dir}. A lane on disk takes the first slot that is free and empty.
- * Several tasks may open lanes at once.
+ * Opens new {@linkplain org.questdbsf.spark lanes} for one pool, and waits if there is no space for
+ * them. A lane on disk takes the first slot that is free and empty. Several tasks may open lanes at
+ * once.
  *
  * <p>The budget is the number of bytes that the logs may hold together ({@code
- * sf_max_total_bytes}). Other pools may share it. A pool may serve several runs. A run is one start
- * of a stream, or one batch write; later runs have higher numbers.
+ * sf_max_total_bytes}). Other pools may share it. A pool may serve several runs.
  */
 final class LaneOpener {
   private static final Logger LOG = EscapingLogger.of(LaneOpener.class);
@@ -325,8 +323,8 @@ final class LaneOpener {
 
   private Lane openLane() throws InterruptedException {
     TableCheck check = newTableCheck();
-    // Rows are sent in groups, called frames. An error names only its frame, so this index
-    // remembers which rows of which task each frame holds.
+    // An error names only its frame, so this index remembers which rows of which task each frame
+    // holds.
     FrameRows frameRows = new FrameRows();
     SenderBuilder builder =
         Sender.builder(config)

@@ -18,12 +18,11 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.log.SegmentBudget;
 
 /**
- * Lends lanes to the tasks of one executor that have the same settings, and closes lanes that are
- * idle or have failed. If {@code max_lanes} are in use, a task waits interruptibly. Thread-safe.
+ * Lends {@linkplain org.questdbsf.spark lanes} to the tasks of one executor that have the same
+ * settings, and closes lanes that are idle or have failed. If {@code max_lanes} are in use, a task
+ * waits interruptibly. Thread-safe.
  *
- * <p>A lane is a sender with its log of unacknowledged rows, which one task uses at a time. The log
- * is in memory or in a slot, a directory below {@code sf_dir}. It holds the rows in groups called
- * frames, and is drained when the server has acknowledged them all.
+ * <p>A lane's log is drained when the server has acknowledged all its frames.
  *
  * <p>With a slot, a task commits as soon as its rows are on disk. So a lane may still be sending,
  * and may fail, after its task has ended. The pool then throws that error at the next borrower.

@@ -34,13 +34,9 @@ import org.questdbsf.spark.report.TaskReport;
 import org.slf4j.Logger;
 
 /**
- * The root of the sink's state on an executor: creates a pool of lanes for each set of write
- * settings, holds what the pools share, and closes what is no longer used. Spark keeps no object
- * from one task to the next, so tasks use {@link #shared}. Thread-safe.
- *
- * <p>A lane is a sender with its log of unacknowledged rows, which one task uses at a time. The log
- * is in memory or in a slot, a directory below {@code sf_dir}. An adopter sends the rows left in
- * slots by a dead process or a closed sender. A run is one start of a stream, or one batch write.
+ * The root of the sink's state on an executor: creates a pool of {@linkplain org.questdbsf.spark
+ * lanes} for each set of write settings, holds what the pools share, and closes what is no longer
+ * used. Spark keeps no object from one task to the next, so tasks use {@link #shared}. Thread-safe.
  *
  * <p>Writes with equal options and schema share a pool, and therefore report the same gauges. Lanes
  * with the same servers and {@code sf_dir} share a {@link SegmentBudget}, which limits the bytes in

@@ -30,13 +30,13 @@ import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.TextColumns;
 
 /**
- * Decides how the tasks of one lane encode their rows for each table. A lane is a sender with its
- * log of unacknowledged rows, which one task uses at a time. Only that task uses this class.
+ * Decides how the tasks of one {@linkplain org.questdbsf.spark lane} encode their rows for each
+ * table. Only the task that has the lane uses this class.
  *
  * <p>For each table it keeps a <em>binding</em>: a row encoder tied to a row buffer (a block). The
  * encoder follows a <em>plan</em>, which gives each column the type that the table was last seen to
  * have. So a bad row is refused in its own task. Otherwise the sender's background thread, the
- * <em>send loop</em>, would have to convert or refuse the frames (groups of encoded rows) later.
+ * <em>send loop</em>, would have to convert or refuse the frames later.
  *
  * <p>A null {@link TableState} means <em>unknown</em>: the server was not asked or did not answer.
  * Rows are then encoded by what was known before.

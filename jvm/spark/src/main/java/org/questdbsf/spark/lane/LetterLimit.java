@@ -24,8 +24,8 @@ import org.questdbsf.spark.report.TaskRef;
  * saved to a file because it cannot be written. Thread-safe.
  *
  * <p>Two kinds of rows count. The task <em>refuses</em> rows that it cannot encode. The sender's
- * background thread, the send loop, <em>drops</em> rows from the frames (groups of encoded rows)
- * that the task has stored, possibly after the task has ended.
+ * background thread, the send loop, <em>drops</em> rows from the {@linkplain org.questdbsf.spark
+ * frames} that the task has stored, possibly after the task has ended.
  *
  * <ul>
  *   <li>A <em>hard</em> limit (a batch write, or the option is set) fails as soon as the bad rows

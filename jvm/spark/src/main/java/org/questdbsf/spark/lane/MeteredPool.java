@@ -29,18 +29,15 @@ import org.questdbsf.status.SenderState;
 import org.questdbsf.target.SlotTarget;
 
 /**
- * Sets up a {@link LanePool}, and gathers all that the driver is told about it and its adopter:
- * counters, gauges, health and events. It also lends the lanes to tasks, and decides when the pool
- * may close. Thread-safe.
+ * Sets up a {@link LanePool}, and gathers all that the driver is told about it and its {@linkplain
+ * org.questdbsf.spark adopter}: counters, gauges, health and events. It also lends the lanes to
+ * tasks, and decides when the pool may close. Thread-safe.
  *
- * <p>A lane is a sender with its log of unacknowledged rows, which one task uses at a time. The log
- * is in memory or in a slot, a directory below {@code sf_dir}. An adopter sends the rows that ended
- * processes or closed senders have left in slots. A slot is halted if an error has stopped its
- * delivery, failed if that error needs an operator, and stranded if it has rows that no query here
- * will send.
+ * <p>A slot is halted if an error has stopped its delivery, and failed if that error needs an
+ * operator.
  *
- * <p>A run is one start of a stream, or one batch write; later runs have higher numbers. Successive
- * runs with the same settings share a pool, and its reports go to the run that used it last.
+ * <p>Successive runs with the same settings share a pool, and its reports go to the run that used
+ * it last.
  */
 final class MeteredPool {
   private final Clock clock;

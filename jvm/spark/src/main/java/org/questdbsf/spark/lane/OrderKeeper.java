@@ -26,10 +26,9 @@ import org.slf4j.Logger;
  * Helps to deliver batches in order, so that a late row of an earlier batch cannot overwrite a
  * newer row with the same keys. Thread-safe.
  *
- * <p>A slot is a directory below {@code sf_dir} that holds one sender's log of unacknowledged rows.
- * It holds them in groups called frames. {@link BatchOrder} makes a frame wait while another slot
- * has conflicting frames of an earlier batch, but by itself it only knows the slots that are open
- * in this process. This class tells it about the others, in two ways:
+ * <p>{@link BatchOrder} makes a frame wait while another {@linkplain org.questdbsf.spark slot} has
+ * conflicting frames of an earlier batch, but by itself it only knows the slots that are open in
+ * this process. This class tells it about the others, in two ways:
  *
  * <ul>
  *   <li>A <em>scan</em> reads the <em>closed</em> slots: those on this disk but not open here.

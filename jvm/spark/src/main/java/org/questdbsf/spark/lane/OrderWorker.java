@@ -8,8 +8,9 @@ import org.questdbsf.runtime.Clock;
 
 /**
  * Times the background work by which an executor learns of undelivered earlier batches, for which
- * its own frames (groups of encoded rows) must wait. A <em>scan</em> looks for such batches on the
- * local disk. An <em>exchange</em> trades reports with the driver, which knows the other executors.
+ * its own {@linkplain org.questdbsf.spark frames} must wait. A <em>scan</em> looks for such batches
+ * on the local disk. An <em>exchange</em> trades reports with the driver, which knows the other
+ * executors.
  *
  * <p>Any number of requests result in one round of work, on a thread that exists only while there
  * are requests. Thread-safe. Never run a step while holding this object's monitor: the steps take

@@ -11,11 +11,11 @@ import org.questdbsf.status.DeliveryState;
 import org.questdbsf.status.SenderState;
 
 /**
- * Collects the connection states and errors of one pool of lanes, of which the worst becomes the
- * query's health on this executor. Keeps no state of its own. Thread-safe.
+ * Collects the connection states and errors of one pool of {@linkplain org.questdbsf.spark lanes},
+ * of which the worst becomes the query's health on this executor. Keeps no state of its own.
+ * Thread-safe.
  *
- * <p>A {@link Lane} is a sender that may keep its rows in a directory, its slot. A slot is halted
- * if an error has stopped its delivery. An {@link Adopter} sends abandoned slots.
+ * <p>A slot is halted if an error has stopped its delivery.
  */
 final class PoolHealth {
   private static final long FIRST_ATTEMPT_TIMEOUT_SECONDS = 5;

@@ -16,12 +16,12 @@ import org.questdbsf.spark.report.SlotStatus;
 import org.questdbsf.spark.report.TaskReport;
 
 /**
- * Keeps what a pool must still report about its lanes after they have closed: their counters, their
- * last progress, and how many of their slots have failed. Thread-safe.
+ * Keeps what a pool must still report about its {@linkplain org.questdbsf.spark lanes} after they
+ * have closed: their counters, their last progress, and how many of their slots have failed.
+ * Thread-safe.
  *
- * <p>A {@link Lane} is a sender that may keep its rows in a directory, its slot. A slot that needs
- * an operator is marked with a {@code .failed} file, and counts as failed until that mark is
- * removed.
+ * <p>A slot that needs an operator is marked with a {@code .failed} file, and counts as failed
+ * until that mark is removed.
  */
 final class PoolHistory {
   private static final int MAX_CLOSED = 256;

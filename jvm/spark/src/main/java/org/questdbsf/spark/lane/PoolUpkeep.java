@@ -10,15 +10,10 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.Moves;
 
 /**
- * Closes the lanes, pools and adopters that an executor no longer needs, and triggers the periodic
- * checks of its slots.
+ * Closes the {@linkplain org.questdbsf.spark lanes}, pools and adopters that an executor no longer
+ * needs, and triggers the periodic checks of its slots.
  *
- * <ul>
- *   <li>A lane is a sender with its log of unacknowledged rows, which one task uses at a time.
- *   <li>A pool has the lanes of writes with equal settings.
- *   <li>A slot is a directory below {@code sf_dir} that holds one log.
- *   <li>An adopter sends the rows left in slots by a dead process or a closed sender.
- * </ul>
+ * <p>A pool has the lanes of writes with equal settings.
  *
  * <p>Thread-safe. A task and the timer may both find that a pool has closed. Only the one that
  * removes the pool from the map releases its adopter, so that happens exactly once.

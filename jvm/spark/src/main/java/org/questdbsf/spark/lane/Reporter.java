@@ -36,13 +36,10 @@ import org.slf4j.Logger;
  * rows. Tasks carry reports in their commit messages. Between commits, reports are published
  * through a {@link Channel}, if one is connected. Thread-safe.
  *
- * <p>The data comes from pools of lanes. A lane is a sender with its log of unacknowledged rows,
- * which one task uses at a time. The log is in memory or in a slot, a directory below {@code
- * sf_dir}.
+ * <p>The data comes from pools of {@linkplain org.questdbsf.spark lanes}.
  *
- * <p>A run is one start of a stream, or one batch write; later runs have higher numbers. A report
- * has one {@link Snapshot} over all pools of a query, because a stream that restarts with other
- * settings gets a new pool while the old pool may still be sending.
+ * <p>A report has one {@link Snapshot} over all pools of a query, because a stream that restarts
+ * with other settings gets a new pool while the old pool may still be sending.
  */
 public final class Reporter {
   private static final Logger LOG = EscapingLogger.of(Reporter.class);

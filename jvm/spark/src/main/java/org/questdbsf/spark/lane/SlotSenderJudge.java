@@ -10,18 +10,14 @@ import org.questdbsf.slot.dir.SlotDirectory;
 import org.questdbsf.slot.dir.SlotInfo;
 
 /**
- * Judges who will send a slot that a scan has found on this executor's disk, and that is not open
- * in this process. To keep batches in order, the rows of later batches may have to wait for it.
- * Thread-safe.
+ * Judges who will send a {@linkplain org.questdbsf.spark slot} that a scan has found on this
+ * executor's disk, and that is not open in this process. To keep batches in order, the rows of
+ * later batches may have to wait for it. Thread-safe.
  *
- * <p>A slot is a directory below {@code sf_dir} that holds one sender's log of unacknowledged rows.
- * A process locks a slot while it writes or sends it.
+ * <p>A process locks a slot while it writes or sends it.
  */
 final class SlotSenderJudge {
-  /**
-   * The adopters of this process. An adopter sends the rows that ended processes or closed senders
-   * have left in slots.
-   */
+  /** The adopters of this process. */
   interface Adoption {
     /** Whether an adopter is sending a slot, or will. */
     boolean sends(SlotInfo slot);

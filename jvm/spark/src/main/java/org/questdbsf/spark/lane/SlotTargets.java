@@ -6,10 +6,9 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.target.SlotTarget;
 
 /**
- * Builds the content of a slot's {@code .target} file, with the Spark sink named as its writer. A
- * slot is a directory below {@code sf_dir} that holds one sender's log of unacknowledged rows. The
- * file records the servers and tables that the rows are for, so that a later process sends them to
- * the right place.
+ * Builds the content of a {@linkplain org.questdbsf.spark slot}'s {@code .target} file, with the
+ * Spark sink named as its writer. The file records the servers and tables that the rows are for, so
+ * that a later process sends them to the right place.
  */
 final class SlotTargets {
   private SlotTargets() {}

@@ -33,9 +33,7 @@ import org.slf4j.Logger;
  * query's status can show them. It only reads the disk, so it also notices what other processes
  * leave or send. Thread-safe.
  *
- * <p>A slot is a directory below {@code sf_dir} that holds one sender's log of unacknowledged rows.
- * An adopter sends the rows that ended processes or closed senders have left in slots. A slot with
- * rows is in one of these states:
+ * <p>A {@linkplain org.questdbsf.spark slot} with rows is in one of these states:
  *
  * <ul>
  *   <li>Waiting: this query's adopter is sending it, or will.
@@ -46,8 +44,8 @@ import org.slf4j.Logger;
  * <p>Any of them may also be halted: an error, which is stored in the slot, has stopped its
  * delivery.
  *
- * <p>A scan has two results: the <em>survey</em>, which lists the slots with rows except those left
- * to others, and the health, which names a halted slot.
+ * <p>A scan has two results: the survey, which lists the slots with rows except those left to
+ * others, and the health, which names a halted slot.
  */
 final class SlotWatch {
   private static final Logger LOG = EscapingLogger.of(SlotWatch.class);

@@ -13,10 +13,9 @@ import org.questdbsf.spark.report.SlotStatus;
 import org.questdbsf.target.SlotTarget;
 
 /**
- * Explains why a query does not send a slot's rows, and builds the shell command that does. A slot
- * is a directory below {@code sf_dir} that holds one sender's log of unacknowledged rows. A slot is
- * stranded if it has rows that nobody will send. Its <em>target</em> is the database and login that
- * it was written for. Not thread-safe.
+ * Explains why a query does not send a {@linkplain org.questdbsf.spark slot}'s rows, and builds the
+ * shell command that does. A slot's <em>target</em> is the database and login that it was written
+ * for. Not thread-safe.
  */
 final class StrandedSlots {
   private final LaneSettings settings;

@@ -20,9 +20,8 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.status.SenderState;
 
 /**
- * Asks the server about tables for the tasks of one lane, and decides when to ask and how long to
- * wait. A lane is a sender with its log of unacknowledged rows, which one task uses at a time. Not
- * thread-safe.
+ * Asks the server about tables for the tasks of one {@linkplain org.questdbsf.spark lane}, and
+ * decides when to ask and how long to wait. Not thread-safe.
  *
  * <p>A null result means that the task must go on without the table's state. That is safe, because
  * the sender's background thread, the <em>send loop</em>, checks each table before it sends rows.

@@ -10,9 +10,8 @@ import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.TaskReport;
 
 /**
- * One Spark task's access to the executor's pool of lanes: borrows and returns a lane, and sends
- * the task's counts and events to the driver. A lane is a sender with its log of unacknowledged
- * rows, which one task uses at a time.
+ * One Spark task's access to the executor's pool of {@linkplain org.questdbsf.spark lanes}: borrows
+ * and returns a lane, and sends the task's counts and events to the driver.
  *
  * <p>An idle pool may close at any time; the task then moves to a new pool. Not thread-safe, except
  * for {@link #release} and {@link #discardSoon}.

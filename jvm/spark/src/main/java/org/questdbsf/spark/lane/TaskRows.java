@@ -28,15 +28,13 @@ import org.questdbsf.spark.report.SentRows;
 import org.questdbsf.spark.report.TaskRef;
 
 /**
- * Writes one Spark task's rows to its lane. A lane is a sender with its log of unacknowledged rows,
- * which one task uses at a time. All rows go to one table, or, with the option {@code
- * table_column}, each row names its table. Not thread-safe.
+ * Writes one Spark task's rows to its {@linkplain org.questdbsf.spark lane}. All rows go to one
+ * table, or, with the option {@code table_column}, each row names its table. Not thread-safe.
  *
  * <p>Rows are encoded into one buffer for each table, a <em>block</em>. A <em>binding</em> ties the
  * block to an encoder for the table's current column types. A full block is <em>published</em>:
- * appended to the log as frames, which the sender delivers in the background. A frame is a group of
- * encoded rows that is sent and acknowledged as a whole; its sequence number is its FSN. This class
- * records which rows each frame holds, so that errors can name them.
+ * appended to the log as frames, which the sender delivers in the background. This class records
+ * which rows each frame holds, so that errors can name them.
  *
  * <p>The lane keeps the values of SYMBOL columns in a <em>dictionary</em> of limited size. When
  * that is full, the task should switch lanes; see {@link #wantsNewLane}.

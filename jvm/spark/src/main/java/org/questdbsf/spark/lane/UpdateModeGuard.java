@@ -18,7 +18,7 @@ import org.questdbsf.target.SlotTarget;
 /**
  * Refuses a write that updates rows by key while unsent rows for the same target database are on
  * this executor's disk: an older value could arrive late and replace a newer value. Such rows are
- * in slots, the directories below {@code sf_dir} in which senders keep their logs. Thread-safe.
+ * in {@linkplain org.questdbsf.spark slots}. Thread-safe.
  */
 final class UpdateModeGuard {
   private final LaneSettings settings;

@@ -9,9 +9,7 @@ import org.questdbsf.spark.ledger.KeeperTasks.DebouncedTask;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * Decides when a stream's next audit runs. A <i>mark</i> is a transaction that QuestDB has
- * acknowledged, and an <i>audit</i> asks the server by SQL whether it still has the marks. The
- * ledger is the stream's record of its marks.
+ * Decides when a stream's next {@linkplain org.questdbsf.spark.ledger audit} runs.
  *
  * <p>At most one audit is scheduled, at the earliest time that was requested. Not thread-safe: call
  * it only from the given queue of tasks, on which the audits run too.

@@ -8,10 +8,9 @@ import org.questdbsf.audit.Mark;
 import org.questdbsf.net.ConnectSettings;
 
 /**
- * Detects that a server has lost a stream's rows, as after a restore from a backup. A mark is a
- * transaction that QuestDB has acknowledged, and an audit asks the server whether it still has the
- * marks. It also finds suspended tables, whose transactions QuestDB has stopped applying. {@link
- * #audit} and {@link #suspended} block on the network.
+ * Detects that a server has lost a stream's rows, as after a restore from a backup. An {@linkplain
+ * org.questdbsf.spark.ledger audit} also finds suspended tables, whose transactions QuestDB has
+ * stopped applying. {@link #audit} and {@link #suspended} block on the network.
  */
 public interface Audits {
   /**

@@ -6,9 +6,8 @@ import org.questdbsf.spark.ledger.Audits.Failure.Kind;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * Counts the audits that have failed in a row, and decides when to retry and when the stream's
- * health shows the failure. An audit asks QuestDB by SQL whether it still has the acknowledged
- * transactions that the stream has recorded in its ledger.
+ * Counts the {@linkplain org.questdbsf.spark.ledger audits} that have failed in a row, and decides
+ * when to retry and when the stream's health shows the failure.
  */
 final class FailedAudits {
   private static final long FIRST_RETRY_MILLIS = 1000;

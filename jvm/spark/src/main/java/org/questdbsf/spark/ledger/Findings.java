@@ -7,13 +7,8 @@ import javax.annotation.Nullable;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * A snapshot of what a stream's ledger contributes to the stream's health. The ledger is a record
- * in a stream's checkpoint of where the rows of each micro-batch went, by which the sink notices
- * lost rows.
- *
- * <p>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- * acknowledges them. An audit asks QuestDB whether it still has the transactions that it
- * acknowledged.
+ * A snapshot of what a stream's {@linkplain org.questdbsf.spark ledger} contributes to the stream's
+ * health.
  *
  * @param alarm the worst active alarm about missing rows. Without an alarm this is OK, or unknown
  *     if there is no ledger to go by
@@ -21,7 +16,7 @@ import org.questdbsf.spark.report.Verdict;
  * @param unfound the slots of earlier runs whose disks no executor of this run has listed
  * @param earlierSlots the slots in which earlier runs may have left rows
  * @param tables some of the tables that the stream wrote to last, in this run or before
- * @param audited whether a server has answered an audit
+ * @param audited whether a server has answered an {@linkplain org.questdbsf.spark.ledger audit}
  * @param audit unknown while the audits keep failing, and otherwise OK
  */
 public record Findings(

@@ -15,12 +15,12 @@ import org.questdbsf.audit.Mark;
 /**
  * Records which QuestDB transactions hold the rows of which micro-batches. If a server loses a
  * transaction, as after a restore from a backup, the ledger tells from which batch the source must
- * be read again. A mark is a transaction that QuestDB has acknowledged, and an audit asks the
- * server whether it still has the marks. This class reads no clock, file or server.
+ * be read again. This class reads no clock, file or server.
  *
  * <p>A batch is <i>delivered</i> once all its rows are acknowledged. With {@code commit_on=store},
  * Spark goes on before that, so one transaction may hold rows of any undelivered batch. An entry
- * therefore pairs its marks with the first batch that was undelivered when they arrived.
+ * therefore pairs its {@linkplain org.questdbsf.spark.ledger marks} with the first batch that was
+ * undelivered when they arrived.
  *
  * <p>The number of entries is limited. Beyond the limit, two neighbours merge, with the batch of
  * the earlier entry and the newest marks. That is safe, since it can only make the user read again

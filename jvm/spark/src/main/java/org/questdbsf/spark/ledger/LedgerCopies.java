@@ -3,8 +3,8 @@ package org.questdbsf.spark.ledger;
 import java.io.IOException;
 
 /**
- * Knows whether a stream's ledger needs saving, and which of its two files is next. The ledger is a
- * record in the checkpoint of where the rows of each micro-batch went.
+ * Knows whether a stream's {@linkplain org.questdbsf.spark ledger} needs saving, and which of its
+ * two files is next.
  *
  * <p>Each save has a sequence number, whose parity picks the file. So saves alternate, and a crash
  * spoils at most one copy. Each start of the stream writes both files, even without a change. Not

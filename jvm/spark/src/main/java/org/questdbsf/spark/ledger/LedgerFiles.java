@@ -32,9 +32,8 @@ import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.slf4j.Logger;
 
 /**
- * Stores a stream's ledger, and a file for each alarm about missing rows, in the checkpoint's
- * folder {@code questdb-sf}. The ledger is a record in a stream's checkpoint of where the rows of
- * each micro-batch went, by which the sink notices lost rows. Spark's own files ({@code commits},
+ * Stores a stream's {@linkplain org.questdbsf.spark ledger}, and a file for each alarm about
+ * missing rows, in the checkpoint's folder {@code questdb-sf}. Spark's own files ({@code commits},
  * {@code offsets}, {@code metadata}) are only read. {@link DeadLetterDir} is used only for its
  * helpers for Hadoop paths.
  *

@@ -4,10 +4,8 @@ import java.util.List;
 import org.questdbsf.admission.Receipts.Receipt;
 
 /**
- * The events that Spark's driver passes to a stream's ledger. The ledger is a record in a stream's
- * checkpoint of where the rows of each micro-batch went, by which the sink notices lost rows. A
- * slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- * acknowledges them. No method waits.
+ * The events that Spark's driver passes to a stream's {@linkplain org.questdbsf.spark ledger}. No
+ * method waits.
  */
 public interface LedgerInput {
   /** Records where a batch began. */

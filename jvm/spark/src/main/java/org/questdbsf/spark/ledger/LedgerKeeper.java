@@ -20,14 +20,13 @@ import org.questdbsf.spark.report.Verdict;
 
 /**
  * Notices when rows that Spark has committed are lost, during one run of a stream. To do so it
- * maintains the ledger, a record in the checkpoint of where each micro-batch's rows went:
+ * maintains the {@linkplain org.questdbsf.spark ledger}:
  *
  * <ul>
- *   <li>A <i>mark</i> is a transaction that QuestDB has acknowledged. An <i>audit</i> asks the
- *       server whether it still has the marks. Audits run at the start, after each reconnect, when
+ *   <li>{@linkplain org.questdbsf.spark.ledger Audits} run at the start, after each reconnect, when
  *       a table's transaction numbers go back, and every few minutes while there are new marks.
- *   <li>A <i>slot</i> is a directory in which an executor keeps unacknowledged rows. A slot of an
- *       earlier run is <i>unfound</i> until an executor of this run lists the slots on that disk.
+ *   <li>A slot of an earlier run is <i>unfound</i> until an executor of this run lists the slots on
+ *       that disk.
  *   <li>A lost mark or slot raises an <i>alarm</i>: a warning with a file, which the user deletes
  *       to dismiss the alarm.
  * </ul>

@@ -5,10 +5,9 @@ import java.util.List;
 import javax.annotation.Nullable;
 
 /**
- * Stores a stream's ledger and its alarm files, and reads Spark's batch records from the same
- * checkpoint. The ledger is a record in a stream's checkpoint of where the rows of each micro-batch
- * went, by which the sink notices lost rows. It is stored in two copies that are overwritten in
- * turn, so a crash spoils at most one. {@code toString} names the folder for users. Blocking.
+ * Stores a stream's {@linkplain org.questdbsf.spark ledger} and its alarm files, and reads Spark's
+ * batch records from the same checkpoint. The ledger is stored in two copies that are overwritten
+ * in turn, so a crash spoils at most one. {@code toString} names the folder for users. Blocking.
  */
 public interface LedgerStorage {
   /**

@@ -23,10 +23,9 @@ import org.questdbsf.spark.report.IdDigest;
  * per source message.) So batch 7 of query Q must always consist of the same rows.
  *
  * <p>This class therefore compares each attempt at a batch with the previous attempt. Attempts
- * survive restarts in the ledger, a file that the sink keeps in the checkpoint. They differ if the
- * job is not deterministic, or if the checkpoint was <i>wound back</i>, that is, reset to an
- * earlier batch. A <i>run</i> is one start of the stream. A batch's <i>plan</i> is Spark's record
- * of its source offsets and its time. Not thread-safe.
+ * survive restarts in the {@linkplain org.questdbsf.spark ledger}. They differ if the job is not
+ * deterministic, or if the checkpoint was <i>wound back</i>, that is, reset to an earlier batch. A
+ * batch's <i>plan</i> is Spark's record of its source offsets and its time. Not thread-safe.
  */
 final class RowIdCheck {
   /** By default, Spark keeps 100 batches that a checkpoint can be wound back to. */

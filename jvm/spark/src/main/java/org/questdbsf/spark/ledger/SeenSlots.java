@@ -4,9 +4,8 @@ import org.questdbsf.spark.report.SlotStatus;
 import org.questdbsf.spark.report.Snapshot;
 
 /**
- * An executor's listing of the slots in one directory, which shows whether the slots of a stream's
- * earlier run still exist. A slot is a directory below {@code sf_dir} in which an executor keeps
- * rows until QuestDB acknowledges them.
+ * An executor's listing of the {@linkplain org.questdbsf.spark slots} in one directory, which shows
+ * whether the slots of a stream's earlier run still exist.
  *
  * @param sfDir the directory that was listed
  * @param by the executor's report, with its host, its disk's id and the slots that it found

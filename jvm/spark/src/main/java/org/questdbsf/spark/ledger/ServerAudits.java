@@ -22,11 +22,10 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.slf4j.Logger;
 
 /**
- * Detects by SQL that a server has lost a stream's rows, as after a restore from a backup. A mark
- * is a transaction that QuestDB has acknowledged, and an audit asks the server whether it still has
- * the marks. This class picks the host to ask for each mark, and classifies failures; {@link
- * LogAudit} runs the queries. An audit also finds suspended tables, whose transactions QuestDB has
- * stopped applying. Blocking.
+ * Detects by SQL that a server has lost a stream's rows, as after a restore from a backup. This
+ * class picks the host to ask for each {@linkplain org.questdbsf.spark.ledger mark}, and classifies
+ * failures; {@link LogAudit} runs the queries. An audit also finds suspended tables, whose
+ * transactions QuestDB has stopped applying. Blocking.
  */
 public final class ServerAudits implements Audits {
   private static final Logger LOG = EscapingLogger.of(Audits.class);

@@ -10,12 +10,12 @@ import org.questdbsf.spark.report.Verdict;
 
 /**
  * Finds out whether the rows that earlier runs of a stream left on executors' disks are still
- * there. A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- * acknowledges them.
+ * there.
  *
- * <p>A slot of an earlier run is <i>unfound</i> until an executor of this run sends a listing of
- * that {@code sf_dir}. If the listing lacks the slot, the user gets a LOST alarm. If no listing
- * comes in time, the user gets an ORPHANED alarm, which a later listing withdraws. Not thread-safe.
+ * <p>A {@linkplain org.questdbsf.spark slot} of an earlier run is <i>unfound</i> until an executor
+ * of this run sends a listing of that {@code sf_dir}. If the listing lacks the slot, the user gets
+ * a LOST alarm. If no listing comes in time, the user gets an ORPHANED alarm, which a later listing
+ * withdraws. Not thread-safe.
  *
  * <p>The {@code onChange} callbacks let the caller save the search's state.
  */

@@ -3,9 +3,8 @@ package org.questdbsf.spark.ledger;
 import javax.annotation.Nullable;
 
 /**
- * A slot that a stream writes to, recorded so that the next run can check that it still exists. A
- * slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- * acknowledges them.
+ * A {@linkplain org.questdbsf.spark slot} that a stream writes to, recorded so that the next run
+ * can check that it still exists.
  *
  * @param disk identifies the slot's {@code sf_dir} across hosts
  * @param slot the slot's path

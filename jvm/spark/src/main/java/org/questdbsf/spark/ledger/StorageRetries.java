@@ -5,9 +5,8 @@ import javax.annotation.Nullable;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
 
 /**
- * Decides when a failed read or save of a ledger is retried, on which thread, and when to warn. The
- * ledger is a record in a stream's checkpoint of where the rows of each micro-batch went, by which
- * the sink notices lost rows.
+ * Decides when a failed read or save of a {@linkplain org.questdbsf.spark ledger} is retried, on
+ * which thread, and when to warn.
  *
  * <p>A background thread normally does that work. Some storage gives credentials only to the
  * stream's own thread, so after a failure that thread tries too. {@code KeeperTasks} lets only one

@@ -4,9 +4,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The slots in which an earlier run of a stream may have left rows, and whose disks no executor of
- * this run has listed yet. A slot is a directory below {@code sf_dir} in which an executor keeps
- * rows until QuestDB acknowledges them.
+ * The {@linkplain org.questdbsf.spark slots} in which an earlier run of a stream may have left
+ * rows, and whose disks no executor of this run has listed yet.
  *
  * @param from the first batch that the run had not delivered
  */

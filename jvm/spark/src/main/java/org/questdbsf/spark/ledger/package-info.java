@@ -3,12 +3,21 @@
  * records which transactions hold the rows of which micro-batches, and in which slots undelivered
  * rows wait.
  *
+ * <p>Terms, in addition to the {@linkplain org.questdbsf.spark shared terms}:
+ *
+ * <ul>
+ *   <li>A <i>mark</i> is a transaction that QuestDB has acknowledged, as the ledger keeps it.
+ *   <li>An <i>audit</i> asks the server by SQL whether it still has the marks. The engine's {@code
+ *       OkAudit} is a different check.
+ * </ul>
+ *
+ * <p>Reading order:
+ *
  * <ul>
  *   <li>Read {@link org.questdbsf.spark.ledger.LedgerKeeper} first, which decides when to do what.
  *       The keeper takes {@code LedgerInput}, works through {@code KeeperTasks}, and publishes
  *       {@code Findings}.
- *   <li>{@code Ledger} ties each {@link org.questdbsf.audit.Mark}, an acknowledged transaction, to
- *       a {@code BatchStart}.
+ *   <li>{@code Ledger} ties each {@link org.questdbsf.audit.Mark} to a {@code BatchStart}.
  *   <li>{@code ServerAudits} asks the servers for the marks, each through a {@link
  *       org.questdbsf.audit.LogAudit}. {@code AuditSchedule} times the audits with the help of
  *       {@code FailedAudits}, and {@code SuspensionPoller} polls tables until they are resumed.

@@ -8,7 +8,8 @@ import org.questdbsf.status.SenderState;
 
 /**
  * Whether the rows of a write arrive, and what to do if they do not. The counters, the tab, the
- * progress, the events and the gauge all show this one result, and have no rules of their own.
+ * progress, the events and the gauge all show this one result, and have no rules of their own. A
+ * verdict is a health state with its cause and advice.
  *
  * @param since null if nothing is wrong, as are the cause and the advice
  * @param health the text of {@code health}: the state's word, and then since when and why

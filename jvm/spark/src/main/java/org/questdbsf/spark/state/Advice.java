@@ -29,17 +29,9 @@ import org.questdbsf.staged.TargetState;
 import org.questdbsf.status.SenderState;
 
 /**
- * Writes the texts that users read when a query is unhealthy. Most methods build a {@link Verdict}:
- * a health state, its cause, and advice for the operator.
+ * Writes the texts that users read when a query is unhealthy. Most methods build a {@link Verdict}.
  *
- * <p>Terms:
- *
- * <ul>
- *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- *       acknowledges them. A slot is orphaned once Spark has removed its executor, and stranded if
- *       only an operator can send it.
- *   <li>A dead letter is a row that was saved to a file because it could not be written.
- * </ul>
+ * <p>A dead letter is a row that was saved to a file because it could not be written.
  */
 public final class Advice {
   private static final String TIMEOUT_OPTION = "reconnect_max_duration_millis";

@@ -3,8 +3,8 @@ package org.questdbsf.spark.state;
 import java.util.List;
 
 /**
- * Records whether {@code await_visible}, the user's wait for written rows, is done with one batch
- * write. Until the write is confirmed, each such wait asks the server about its table.
+ * Records whether {@link org.questdbsf.spark await_visible} is done with one batch write. Until the
+ * write is confirmed, each such wait asks the server about its table.
  */
 final class Confirmation {
 

@@ -9,17 +9,8 @@ import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.status.SenderState;
 
 /**
- * Judges whether one query can reach QuestDB at one moment, from what its executors, the driver and
- * other queries have found.
- *
- * <p>Terms:
- *
- * <ul>
- *   <li>A verdict is a health state with its cause and advice. A destination is one place that the
- *       query writes to.
- *   <li>A lane is a task's buffer of rows on an executor, with the thread that sends them to
- *       QuestDB. An adopter is the background sender of rows that closed lanes have left on disk.
- * </ul>
+ * Judges whether one {@linkplain org.questdbsf.spark.state query} can reach QuestDB at one moment,
+ * from what its executors, the driver and other queries have found.
  */
 final class ConnectionRules {
   private final QueryState query;

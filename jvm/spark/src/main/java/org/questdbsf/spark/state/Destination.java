@@ -12,9 +12,10 @@ import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.status.SenderState;
 
 /**
- * The driver's record of one query's writes that have the same settings. It tracks the health of
- * their connections from each executor and from the driver, and announces outages and recoveries.
- * Only a stream with {@code foreachBatch} has several destinations.
+ * The driver's record of one {@linkplain org.questdbsf.spark.state query}'s writes that have the
+ * same settings. It tracks the health of their connections from each executor and from the driver,
+ * and announces outages and recoveries. Only a stream with {@code foreachBatch} has several
+ * destinations.
  *
  * <p>An outage can be found in three ways, each with its own field: by a write's checks at its
  * start ({@link #healthAtStart}), by the driver later on ({@link #healthOnDriver}), and by an
@@ -26,12 +27,9 @@ import org.questdbsf.status.SenderState;
  * <p>Terms:
  *
  * <ul>
- *   <li>A lane is a task's buffer of rows on an executor, with the thread that sends them to
- *       QuestDB. Writes with equal settings share their lanes, as a {@link LaneGroup}.
  *   <li>A write is one {@code save()} or streaming sink. The driver checks the server before the
  *       write's tasks start.
  *   <li>A link is the driver's record of one executor's connection health.
- *   <li>A run lasts from one start of a query to its stop.
  * </ul>
  */
 final class Destination {

@@ -3,13 +3,11 @@ package org.questdbsf.spark.state;
 import org.questdbsf.spark.report.MetricValues;
 
 /**
- * Counts the rows that one query has written to one place, and how many were dropped. Each row
- * enters both the totals and the dropped share of the latest rows. A restarted stream begins anew.
+ * Counts the rows that one {@linkplain org.questdbsf.spark.state query} has written to one place,
+ * and how many were dropped. Each row enters both the totals and the dropped share of the latest
+ * rows. A restarted stream begins anew.
  *
- * <p>{@code await_visible} is the user's call that waits until written rows can be queried. It
- * throws if most rows were dropped. To excuse drops is to take them out of the totals, so that they
- * fail no later wait. An expired row was dropped as too old for the table's TTL, and a bad row for
- * any other reason.
+ * <p>{@link org.questdbsf.spark await_visible} throws if most rows were dropped.
  */
 final class DestinationDrops {
 

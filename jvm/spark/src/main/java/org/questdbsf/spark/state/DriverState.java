@@ -26,22 +26,13 @@ import org.questdbsf.spark.report.WriteSummary;
 import org.questdbsf.status.SenderState;
 
 /**
- * The Spark driver's record of all queries that write to QuestDB: their counters, health and
- * undelivered rows. Most public methods make one update. One thread calls them, within {@link
- * #apply}, which then recomputes the verdict (health state, cause and advice) of each changed
- * query.
+ * The Spark driver's record of all {@linkplain org.questdbsf.spark.state queries} that write to
+ * QuestDB: their counters, health and undelivered rows. Most public methods make one update. One
+ * thread calls them, within {@link #apply}, which then recomputes the {@linkplain Verdict verdict}
+ * of each changed query.
  *
- * <ul>
- *   <li>A query is a batch write, or one run of a stream from start to stop. A stream has one write
- *       if it uses the sink, and many if it uses {@code foreachBatch}.
- *   <li>A lane buffers and sends a task's rows on an executor. Writes with equal settings share a
- *       group of lanes, and a destination is one query's use of such a group.
- *   <li>A slot is a lane's directory below {@code sf_dir}. A survey is an executor's report of the
- *       slots in which it has found unsent rows.
- *   <li>The ledger is a record in a stream's checkpoint, by which the sink notices lost rows.
- *   <li>{@code await_visible} is the user's call that waits until written rows can be queried. It
- *       covers the writes of its {@link Caller}: a Spark Connect client, or the whole application.
- * </ul>
+ * <p>{@link org.questdbsf.spark await_visible} covers the writes of its {@link Caller}: a Spark
+ * Connect client, or the whole application.
  *
  * <p>A restarted stream is a new query, which takes over the old query's destinations. So news of
  * rows and connections goes to their present owner, {@code write.destination.query}. News of a

@@ -4,14 +4,12 @@ import java.util.List;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * Decides when so many rows were dropped that {@code await_visible}, the user's wait for written
- * rows, must throw. A run lasts from a query's start to its stop, and a destination is one target
- * of the query, with its counts of rows. An expired row was dropped as too old for the table's TTL.
+ * Decides when so many rows were dropped that {@link org.questdbsf.spark await_visible} must throw.
  * There are two cases:
  *
  * <ul>
  *   <li>{@link #ofRun}: over half of a run's rows were dropped, or over half of one table's rows. A
- *       stream's expired rows are left out here.
+ *       stream's {@linkplain org.questdbsf.spark.state expired} rows are left out here.
  *   <li>{@link #ofLatestRows}: a stream's streak, its latest stretch of mostly dropped rows, is too
  *       long. That takes {@link #MIN_STREAK} bad rows, or more expired rows than the run has kept
  *       in that table.

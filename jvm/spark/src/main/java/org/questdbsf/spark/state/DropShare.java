@@ -10,11 +10,11 @@ import org.questdbsf.spark.report.SfMetric;
  * under {@link #MIN_ROWS} rows is blended with earlier ones, so that one bad row raises no alarm.
  *
  * <p>Rows are dropped in two places, and each has an average of its own. A task drops a row at
- * once, so the tasks' share is exact. A lane, which buffers the tasks' rows and sends them in the
- * background, may drop a row much later, and does not say which task wrote it. So the lanes' rows
- * stay "unjudged", outside the average, until it is certain whether over half of them were dropped.
- * Say that 40 of 100 rows are finished (acknowledged or dropped), with 30 drops. The final share
- * may then be anything from 30% to 90%, so the rows stay unjudged.
+ * once, so the tasks' share is exact. A {@linkplain org.questdbsf.spark lane} may drop a row much
+ * later, and does not say which task wrote it. So the lanes' rows stay "unjudged", outside the
+ * average, until it is certain whether over half of them were dropped. Say that 40 of 100 rows are
+ * finished (acknowledged or dropped), with 30 drops. The final share may then be anything from 30%
+ * to 90%, so the rows stay unjudged.
  */
 final class DropShare {
   private static final int MIN_ROWS = 20;

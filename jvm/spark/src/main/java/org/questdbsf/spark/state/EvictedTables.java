@@ -7,9 +7,9 @@ import javax.annotation.Nullable;
 import org.questdbsf.runtime.LruMap;
 
 /**
- * Keeps the tables of batch writes that the driver has forgotten (evicted) before {@code
- * await_visible}, the user's wait for written rows, saw their rows. The next wait must still ask
- * about those tables.
+ * Keeps the tables of batch writes that the driver has forgotten (evicted) before {@link
+ * org.questdbsf.spark await_visible} saw their rows. The next wait must still ask about those
+ * tables.
  *
  * <p>A caller is the application or a Spark Connect client. A client waits for its own writes, and
  * the application for all.

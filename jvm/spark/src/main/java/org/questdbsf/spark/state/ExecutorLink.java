@@ -14,9 +14,6 @@ import org.questdbsf.status.SenderState;
  * What the driver knows of one executor's connections to one target in QuestDB: their health, and
  * whether a server has answered since the last outage. An executor without any connection reports
  * "ok" too, so only an answer proves a recovery.
- *
- * <p>A frame is a group of rows that is sent and acknowledged as a whole. A receipt names the host,
- * table and transaction of rows that QuestDB has acknowledged.
  */
 final class ExecutorLink {
   /** These counters grow only if a server has answered. */
@@ -27,7 +24,10 @@ final class ExecutorLink {
           SfMetric.RECONNECTS_SUCCEEDED,
           SfMetric.DRAINERS_SUCCEEDED);
 
-  /** An outage in which frames waited, with the answers and receipts up to its first report. */
+  /**
+   * An outage in which frames waited, with the answers and {@linkplain org.questdbsf.spark
+   * receipts} up to its first report.
+   */
   private record Outage(Instant since, long answersBefore, List<Receipt> receiptsBefore) {}
 
   private Health health;

@@ -13,23 +13,14 @@ import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.status.SenderState;
 
 /**
- * Sends a health event to the user's handlers, and a line to the log, when the health of one query
- * changes. It remembers what it has announced, so that it repeats nothing.
+ * Sends a health event to the user's handlers, and a line to the log, when the health of one
+ * {@linkplain org.questdbsf.spark.state query} changes. It remembers what it has announced, so that
+ * it repeats nothing.
  *
- * <p>Terms:
- *
- * <ul>
- *   <li>A lane is a task's buffer of rows on an executor, with the thread that sends them to
- *       QuestDB.
- *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- *       acknowledges them. A slot is orphaned once Spark has removed its executor, and stranded if
- *       only an operator can send it.
- *   <li>A verdict is a health state with its cause and advice. {@code query.health} has several:
- *       {@code orphanVerdict} covers orphaned slots, {@code laneVerdict} adds connections, {@code
- *       queryVerdict} adds the query's other troubles, and {@code shownVerdict} adds the outages
- *       that only other writes have found. A verdict's {@code health()} is its text.
- *   <li>A query has one write, or many if it uses {@code foreachBatch}.
- * </ul>
+ * <p>{@code query.health} has several verdicts: {@code orphanVerdict} covers orphaned {@linkplain
+ * org.questdbsf.spark slots}, {@code laneVerdict} adds connections, {@code queryVerdict} adds the
+ * query's other troubles, and {@code shownVerdict} adds the outages that only other writes have
+ * found. A verdict's {@code health()} is its text.
  */
 final class HealthAnnouncer {
   private static final int MAX_WARNED_SLOTS = 16;

@@ -16,11 +16,10 @@ import org.questdbsf.spark.report.SlotStatus;
 import org.questdbsf.spark.report.Snapshot;
 
 /**
- * The driver's record of the lanes that writes with equal settings share: each executor's last
- * report on them, and which queries use them.
+ * The driver's record of the {@linkplain org.questdbsf.spark lanes} that writes with equal settings
+ * share: each executor's last report on them, and which queries use them.
  *
- * <p>A lane is a task's buffer of rows on an executor, with the thread that sends them to QuestDB.
- * Lanes outlive a write, so several queries may use them in turn. Each such use is a {@link
+ * <p>Lanes outlive a write, so several queries may use them in turn. Each such use is a {@link
  * Destination}, called a user here.
  */
 final class LaneGroup {

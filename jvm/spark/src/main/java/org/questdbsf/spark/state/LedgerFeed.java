@@ -21,18 +21,9 @@ import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.spark.report.TaskReport;
 
 /**
- * Tells a stream's ledger what one run of the stream, from start to stop, has written and
- * delivered. Executors' reports repeat themselves, so this class passes on only the receipts and
- * progress that are new.
- *
- * <p>Terms:
- *
- * <ul>
- *   <li>The ledger is a record in a stream's checkpoint, by which the sink notices lost rows.
- *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- *       acknowledges them.
- *   <li>A receipt names the host, table and transaction of rows that QuestDB has acknowledged.
- * </ul>
+ * Tells a stream's {@linkplain org.questdbsf.spark ledger} what one run of the stream has written
+ * and delivered. Executors' reports repeat themselves, so this class passes on only the receipts
+ * and progress that are new.
  *
  * <p>For each report, call {@link #forwardReceipts} before {@link #reportDelivery}, so that no
  * batch counts as delivered before the ledger has its transactions.

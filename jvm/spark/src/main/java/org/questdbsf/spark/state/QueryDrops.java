@@ -15,24 +15,16 @@ import org.questdbsf.spark.report.Verdict;
 
 /**
  * Counts the rows of one query and how many were dropped, so that the user can be warned when most
- * are. Each destination has counts of its own, which this class keeps in step with the query's
- * totals. It also excuses drops of which the user has been told, and keeps what the warning quotes.
- *
- * <p>Terms:
+ * are. Each {@linkplain org.questdbsf.spark.state destination} has counts of its own, which this
+ * class keeps in step with the query's totals. It also excuses drops of which the user has been
+ * told, and keeps what the warning quotes.
  *
  * <ul>
- *   <li>A query is a batch write, or one run of a stream from start to stop. A destination is one
- *       place that the query writes to, through one group of senders.
- *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- *       acknowledges them. An executor adopts a slot that was left behind, in order to send its
- *       rows. Such a backlog may be dropped too, so its rows count in the totals.
+ *   <li>The backlog of an adopted {@linkplain org.questdbsf.spark slot} may be dropped too, so its
+ *       rows count in the totals.
  *   <li>Rows are committed once the driver has seen their Spark task commit. They may still be
  *       unsent in a slot. The driver knows of other unsent rows from a disk scan or a checkpoint.
- *   <li>{@code await_visible} is the user's call that waits until written rows can be queried. It
- *       throws if most rows were dropped. To excuse drops is to take them out of the totals, so
- *       that they fail no later wait.
- *   <li>An expired row was dropped as too old for the table's TTL, and a bad row for any other
- *       reason.
+ *   <li>{@code await_visible} throws if most rows were dropped.
  * </ul>
  */
 final class QueryDrops {

@@ -11,9 +11,10 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * The health of one query at one moment. The constructor derives the verdicts that users see, and a
- * new instance is made after each change of the query. Making one also updates two things in the
- * query: which surveys are done, and since when each trouble has lasted.
+ * The health of one {@linkplain org.questdbsf.spark.state query} at one moment. The constructor
+ * derives the verdicts that users see, and a new instance is made after each change of the query.
+ * Making one also updates two things in the query: which {@linkplain org.questdbsf.spark surveys}
+ * are done, and since when each trouble has lasted.
  *
  * <p>Each verdict is the worst of its parts:
  *
@@ -26,19 +27,9 @@ import org.questdbsf.spark.report.Verdict;
  * <p>Terms:
  *
  * <ul>
- *   <li>A verdict is a health state with its cause and advice. {@code a.or(b)} is the worse of two
- *       verdicts.
- *   <li>A lane is a task's buffer of rows on an executor, with the thread that sends them to
- *       QuestDB. Writes with equal settings share a group of lanes. A destination is one query's
- *       use of such a group.
- *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- *       acknowledges them. A slot is orphaned once Spark has removed its executor, and stranded if
- *       only an operator can send it. The query's "own" slots are all but the stranded slots of
- *       other writers.
- *   <li>A survey is an executor's report of the slots in which it has found unsent rows.
- *   <li>The ledger is a record in a stream's checkpoint, by which the sink notices lost rows. Its
- *       {@link Findings} include an alarm for such a loss, and the state of its audits, which
- *       compare the ledger with the server.
+ *   <li>{@code a.or(b)} is the worse of two verdicts.
+ *   <li>The ledger's {@link Findings} include an alarm for lost rows, and the state of its audits,
+ *       which compare the ledger with the server.
  * </ul>
  */
 final class QueryHealth {
@@ -115,7 +106,7 @@ final class QueryHealth {
     return verdicts.reduce(Verdict.OK, Verdict::or);
   }
 
-  /** The rules for {@code await_visible}, the user's wait for written rows, at the same moment. */
+  /** The rules for {@code await_visible} at the same moment. */
   WaitRules waitRules() {
     return new WaitRules(query, this, now);
   }

@@ -18,9 +18,8 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * Computes a query's metrics from the executors' last reports. A destination is one place that the
- * query writes to, and a slot is a directory with rows that wait on an executor's disk.
- * Destinations may share one {@link LaneGroup} (a set of senders), which counts once.
+ * Computes a query's metrics from the executors' last reports. {@linkplain
+ * org.questdbsf.spark.state Destinations} may share one {@link LaneGroup}, which counts once.
  */
 final class QueryMetrics {
   private QueryMetrics() {}

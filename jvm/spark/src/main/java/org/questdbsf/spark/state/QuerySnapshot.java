@@ -23,19 +23,9 @@ import org.questdbsf.spark.report.SlotStatus;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * A copy of one query's metrics and health at one moment, which other threads may read. Python's
- * {@code counters}, a stream's progress, the Spark UI and the gauges are all rendered from it.
- *
- * <p>Terms:
- *
- * <ul>
- *   <li>A lane is a task's buffer of rows on an executor, with the thread that sends them to
- *       QuestDB. Writes with equal settings share a group of lanes. A destination is one query's
- *       use of such a group.
- *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- *       acknowledges them. It is orphaned once Spark has removed that executor.
- *   <li>A verdict is a health state with its cause and advice.
- * </ul>
+ * A copy of one {@linkplain org.questdbsf.spark.state query}'s metrics and health at one moment,
+ * which other threads may read. Python's {@code counters}, a stream's progress, the Spark UI and
+ * the gauges are all rendered from it.
  *
  * @param target the table, or the column that names the table
  * @param servers as {@code host:port}; absent for a write that was refused at its start
@@ -43,7 +33,8 @@ import org.questdbsf.spark.report.Verdict;
  * @param isActive whether the query runs, or still has unsent rows on disk
  * @param isCurrent whether the query is active, or has ended in a trouble that users should still
  *     see
- * @param superseded whether a later write has taken over the lanes and their backlog
+ * @param superseded whether a later write has taken over the {@linkplain org.questdbsf.spark lanes}
+ *     and their backlog
  * @param visibility what {@code await_visible} needs to know to wait for the rows
  */
 public record QuerySnapshot(

@@ -21,27 +21,14 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * The driver's mutable record of one query: a batch write, or one run of a stream (from start to
- * stop) with all its writes. It sums the counters and dropped rows, and {@link #refreshAndAnnounce}
- * recomputes and announces the health.
+ * The driver's mutable record of one {@linkplain org.questdbsf.spark.state query} with all its
+ * writes. It sums the counters and dropped rows, and {@link #refreshAndAnnounce} recomputes and
+ * announces the health.
  *
  * <p>Only the driver's event thread uses this class, so nothing is locked. Other classes read the
  * fields, but assign them only through the methods here.
  *
- * <p>Terms:
- *
- * <ul>
- *   <li>A lane is a task's buffer of rows on an executor, with the thread that sends them to
- *       QuestDB. Writes with equal settings share a group of lanes, which outlives the query.
- *   <li>A destination is one place that the query writes to. The query has one for each group of
- *       lanes that it uses.
- *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- *       acknowledges them.
- *   <li>A verdict is a health state with its cause and advice.
- *   <li>A refused query has failed validation before any write began.
- *   <li>The ledger is a record in a stream's checkpoint, by which the sink notices lost rows.
- *   <li>{@code await_visible} is the user's call that waits until written rows can be queried.
- * </ul>
+ * <p>A refused query has failed validation before any write began.
  */
 public final class QueryState {
   private static final int MAX_NAMES_SHOWN = 5;

@@ -21,10 +21,8 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * The driver's registry of queries and their writes. It looks them up for reports, displays and
- * waits, and evicts old ones so that memory stays bounded.
- *
- * <p>A query is a stream or one batch write. A {@code foreachBatch} stream has many writes.
+ * The driver's registry of {@linkplain org.questdbsf.spark.state queries} and their writes. It
+ * looks them up for reports, displays and waits, and evicts old ones so that memory stays bounded.
  *
  * <ul>
  *   <li>An active query runs, or has rows waiting on disk.
@@ -39,14 +37,9 @@ import org.questdbsf.spark.report.Verdict;
  * <p>Terms:
  *
  * <ul>
- *   <li>{@code await_visible} is the user's call that waits until written rows can be queried. A
- *       batch write is unconfirmed until such a wait has seen its rows. A caller is the application
- *       or a Spark Connect client.
- *   <li>A lane is a task's buffer of rows on an executor, with the thread that sends them to
- *       QuestDB. Writes with equal settings share a group of lanes. A destination is one query's
- *       use of such a group. A batch write is superseded once a later one has taken over its lanes.
- *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- *       acknowledges them. A survey is an executor's scan for such slots.
+ *   <li>A batch write is unconfirmed until {@link org.questdbsf.spark await_visible} has seen its
+ *       rows. A caller is the application or a Spark Connect client.
+ *   <li>A batch write is superseded once a later one has taken over its lanes.
  * </ul>
  */
 public final class QueryTable {

@@ -13,21 +13,9 @@ import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.status.SenderState;
 
 /**
- * Merges an executor's report into the driver's state: counters, health, receipts and slots. A
- * report comes with a task's commit, or between commits. It has the executor's running totals
- * (snapshot) and, at a commit, the task's own counts (output).
- *
- * <p>Terms:
- *
- * <ul>
- *   <li>A lane is a task's buffer of rows on an executor, with the thread that sends them to
- *       QuestDB. Writes with equal settings share a group of lanes. A destination is one query's
- *       use of such a group.
- *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- *       acknowledges them. An executor adopts a slot that was left behind, in order to send its
- *       rows.
- *   <li>A receipt names the host, table and transaction of rows that QuestDB has acknowledged.
- * </ul>
+ * Merges an executor's report into the driver's state: counters, health, receipts and {@linkplain
+ * org.questdbsf.spark slots}. A report comes with a task's commit, or between commits. It has the
+ * executor's running totals (snapshot) and, at a commit, the task's own counts (output).
  */
 final class ReportMerger {
   private final DriverState driver;

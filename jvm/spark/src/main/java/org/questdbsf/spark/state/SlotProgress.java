@@ -7,20 +7,9 @@ import org.questdbsf.spark.report.SlotStatus;
 import org.questdbsf.spark.report.Snapshot;
 
 /**
- * Remembers on the driver how far the rows of each slot have been delivered. Executors' reports may
- * repeat or arrive out of order, so only the highest numbers are kept.
- *
- * <p>Terms:
- *
- * <ul>
- *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- *       acknowledges them. It is drained when all its rows are delivered.
- *   <li>A lane writes tasks' rows to one slot and sends them. Slots are reused, and each use has a
- *       higher number, its incarnation.
- *   <li>A frame is a group of rows that is acknowledged as a whole. The FSN is its sequence number.
- *   <li>An adopter is the background sender with which an executor drains a slot that was left
- *       behind.
- * </ul>
+ * Remembers on the driver how far the rows of each {@linkplain org.questdbsf.spark slot} have been
+ * delivered. Executors' reports may repeat or arrive out of order, so only the highest numbers are
+ * kept.
  */
 final class SlotProgress {
   /** Lower than any incarnation. */

@@ -31,23 +31,17 @@ import org.questdbsf.spark.state.SlotProgress.Place;
 
 /**
  * The driver's account of the rows that wait on executors' disks, for all queries. Rows enter when
- * a task commits or a survey finds them. They leave when any executor's report shows them as
- * delivered.
+ * a task commits or a {@linkplain org.questdbsf.spark survey} finds them. They leave when any
+ * executor's report shows them as delivered.
  *
  * <p>Terms:
  *
  * <ul>
- *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- *       acknowledges them. It is drained when all its rows are delivered.
- *   <li>A lane writes tasks' rows to one slot and sends them. Writes with equal settings share a
- *       group of lanes. Slots are reused, and each use has a higher number, its incarnation.
  *   <li>A {@link Place} is a host and a slot's path. A {@link LaneKey} adds the incarnation.
- *   <li>A frame is a group of rows that is acknowledged as a whole. The FSN is its sequence number.
  *   <li>A {@link Snapshot} is an executor's report. It is a survey if it includes a scan of the
- *       disk for unsent rows. An adopter is the background sender with which an executor drains
- *       slots that were left behind.
- *   <li>A slot is orphaned when Spark removes its executor. Nobody reports on the slot then, so its
- *       rows stay until an executor with the same disk shows the slot as drained.
+ *       disk for unsent rows.
+ *   <li>Nobody reports on an orphaned slot, so its rows stay until an executor with the same disk
+ *       shows the slot as drained.
  * </ul>
  */
 final class SlotTable {

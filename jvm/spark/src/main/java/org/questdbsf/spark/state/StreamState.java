@@ -18,19 +18,15 @@ import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * The part of the driver's state that only a stream has, for one run from start to stop. It tracks
- * the open micro-batch and the rows that earlier runs have left on disk, and keeps the stream's
- * ledger informed.
+ * The part of the driver's state that only a stream has, for one {@linkplain org.questdbsf.spark
+ * run}. It tracks the open micro-batch and the rows that earlier runs have left on disk, and keeps
+ * the stream's ledger informed.
  *
  * <p>Terms:
  *
  * <ul>
- *   <li>The ledger is a record in a stream's checkpoint, by which the sink notices lost rows.
- *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- *       acknowledges them. Its name has the writer's {@code sender_id}.
+ *   <li>A slot's name has the writer's {@code sender_id}.
  *   <li>A slot is the stream's own if the stream is responsible for its rows.
- *   <li>In a survey, the driver runs a job that asks the executors which slots they have on disk.
- *   <li>A destination is one target of the stream's writes.
  * </ul>
  *
  * <p>Only the driver's event thread uses this class. {@link DriverState} updates the fields that

@@ -9,11 +9,11 @@ import org.questdbsf.runtime.LruMap;
 
 /**
  * Tracks whether a stream knows yet which rows its earlier runs have left on the executors' disks.
- * To find out, the driver runs a survey: a job that asks the executors which slots they have.
+ * To find out, the driver runs a {@linkplain org.questdbsf.spark survey}: a job that asks the
+ * executors which slots they have.
  *
- * <p>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- * acknowledges them. Its name has the writer's {@code sender_id}, so each pair of these two options
- * needs one survey. A destination is one place that the stream writes to.
+ * <p>A slot's path has {@code sf_dir} and the writer's {@code sender_id}, so each pair of these two
+ * options needs one survey.
  */
 final class StreamSurveys {
   /**

@@ -8,9 +8,8 @@ import org.questdbsf.spark.report.OrderReport;
 import org.questdbsf.spark.report.OrderView.Entry;
 
 /**
- * The driver's list of slots that may hold rows although no running executor reports on them. A
- * slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- * acknowledges them.
+ * The driver's list of {@linkplain org.questdbsf.spark slots} that may hold rows although no
+ * running executor reports on them.
  *
  * <p>To keep batches in order, later rows wait for such a slot until a deadline. After that the
  * slot is out of reach, and they overtake it. A slot leaves the list once an executor reports on

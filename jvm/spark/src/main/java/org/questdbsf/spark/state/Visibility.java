@@ -11,22 +11,18 @@ import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * Tells {@code await_visible}, the user's wait for written rows, whether QuestDB has acknowledged a
- * query's rows. The wait fails on a {@link #failure}, and goes on while there is an {@link
- * #obstacle}. After that, the wait itself asks the server whether the rows are visible. Times are
- * those of the driver's monotonic clock.
+ * Tells {@link org.questdbsf.spark await_visible} whether QuestDB has acknowledged a query's rows.
+ * The wait fails on a {@link #failure}, and goes on while there is an {@link #obstacle}. After
+ * that, the wait itself asks the server whether the rows are visible. Times are those of the
+ * driver's monotonic clock.
  *
  * <p>Terms:
  *
  * <ul>
- *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- *       acknowledges them. The query's "own" slots are those whose rows it must wait for. An
- *       "undelivered" slot has waiting rows, and needs no operator to send them.
- *   <li>A survey is an executor's report of the slots in which it has found unsent rows.
- *   <li>The ledger is a record in a stream's checkpoint, by which the sink notices lost rows. It
- *       names the slots of earlier runs.
- *   <li>A verdict is a health state with its cause and advice. {@code a.or(b)} is the worse of two
- *       verdicts.
+ *   <li>The query's "own" slots are those whose rows it must wait for. An "undelivered" slot has
+ *       waiting rows, and needs no operator to send them.
+ *   <li>The ledger names the slots of earlier runs.
+ *   <li>{@code a.or(b)} is the worse of two verdicts.
  * </ul>
  *
  * @param slots includes the slots that the ledger expects, and that no executor has found yet

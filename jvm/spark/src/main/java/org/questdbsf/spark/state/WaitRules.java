@@ -4,19 +4,15 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * Decides from a query's health when {@code await_visible}, the user's wait for written rows, must
- * fail, and which verdict its error shows.
+ * Decides from a {@linkplain org.questdbsf.spark.state query}'s health when {@link
+ * org.questdbsf.spark await_visible} must fail, and which verdict its error shows.
  *
  * <p>Terms:
  *
  * <ul>
- *   <li>A verdict is a health state with its cause and advice. {@code a.or(b)} is the worse of two
- *       verdicts. {@code health.laneVerdict} is the verdict on connections and slots alone.
- *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- *       acknowledges them. It is stranded if only an operator can send it. The query's "own" slots
- *       are all but the stranded slots of other writers.
+ *   <li>{@code a.or(b)} is the worse of two verdicts. {@code health.laneVerdict} is the verdict on
+ *       connections and slots alone.
  *   <li>Drops are rows that the sink has dropped instead of writing them.
- *   <li>The ledger is a record in a stream's checkpoint, by which the sink notices lost rows.
  *   <li>A batch write is superseded once a later one has taken over its unsent rows.
  * </ul>
  */

@@ -11,9 +11,7 @@ import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.SlotStatus;
 
 /**
- * The driver's view of one slot that has rows. A slot is a directory below {@code sf_dir} in which
- * an executor keeps rows until QuestDB acknowledges them. A slot is orphaned once Spark has removed
- * its executor, and stranded if only an operator can send it.
+ * The driver's view of one {@linkplain org.questdbsf.spark slot} that has rows.
  *
  * @param disk identifies the executor's {@code sf_dir} across hosts; null if unknown
  * @param slot the path of the directory

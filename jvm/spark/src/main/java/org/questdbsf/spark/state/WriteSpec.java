@@ -13,12 +13,8 @@ import org.questdbsf.spark.report.RunId;
 import org.questdbsf.spark.report.TaskReport;
 
 /**
- * The unchanging description of one write, as the driver registers it: a run of the streaming sink
- * from start to stop, or one batch write.
- *
- * <p>A lane is a task's buffer of rows on an executor, with the thread that sends them to QuestDB.
- * A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- * acknowledges them.
+ * The unchanging description of one write, as the driver registers it: a {@linkplain
+ * org.questdbsf.spark run} of the streaming sink, or one batch write.
  *
  * @param run labels the executors' reports; its {@code queryId} is the {@link #writeId}
  * @param queryId the id that users ask for; in {@code foreachBatch}, the stream's id

@@ -16,9 +16,9 @@ import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * The driver's record of one write: a batch write, or a run of the streaming sink from start to
- * stop. Its main job is to turn the cumulative counters in executors' snapshots into increases,
- * although snapshots may be lost, repeated or out of order.
+ * The driver's record of one write: a batch write, or a {@linkplain org.questdbsf.spark run} of the
+ * streaming sink. Its main job is to turn the cumulative counters in executors' snapshots into
+ * increases, although snapshots may be lost, repeated or out of order.
  *
  * <p>A series is a sequence of one executor's snapshots whose counters add up from the same zero.
  * An executor that has forgotten an idle write begins a new series, with a higher id, at zero.
@@ -89,8 +89,8 @@ public final class WriteState {
   }
 
   /**
-   * Notes tables and hosts that {@code await_visible}, the user's wait for written rows, must ask
-   * about. The hosts are those that have acknowledged rows; empty if none is known yet.
+   * Notes tables and hosts that {@code await_visible} must ask about. The hosts are those that have
+   * acknowledged rows; empty if none is known yet.
    */
   void addTablesToAwait(Collection<Endpoint> hosts, Collection<String> tables) {
     destination.query.tables.add(connectSettings, hosts, tables);

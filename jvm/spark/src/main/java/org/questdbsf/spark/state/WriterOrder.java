@@ -22,15 +22,13 @@ import org.questdbsf.spark.state.UnreportedSlots.Origin;
 /**
  * Helps the executors of a cluster to deliver one writer's batches in order. If an earlier batch
  * reached QuestDB after a later one, its rows could replace newer rows with the same keys. So the
- * driver collects here which slots still have rows of which batches, and executors hold later rows
- * back according to its {@link #view}.
+ * driver collects here which {@linkplain org.questdbsf.spark slots} still have rows of which
+ * batches, and executors hold later rows back according to its {@link #view}.
  *
  * <p>Terms:
  *
  * <ul>
  *   <li>A writer is all writes with the same {@code sf_dir}, {@code sender_id} and target server.
- *   <li>A slot is a directory below {@code sf_dir} in which an executor keeps rows until QuestDB
- *       acknowledges them.
  *   <li>A {@link Stamp} is a batch's position in the order.
  *   <li>An {@link Entry} is one item of the view: a slot with its executor and disk.
  *   <li>An executor's rows are held up if its health is not OK, or if QuestDB has left them

@@ -13,8 +13,8 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.qwp.Names;
 
 /**
- * Collects which tables were written, by server address and login. {@code await_visible}, the
- * user's wait for written rows, asks the servers about these tables.
+ * Collects which tables were written, by server address and login. {@link org.questdbsf.spark
+ * await_visible} asks the servers about these tables.
  */
 public final class WrittenTables {
   /** Beyond so many tables of a server, the wait covers all tables there. */

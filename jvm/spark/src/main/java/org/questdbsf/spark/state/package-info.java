@@ -1,6 +1,20 @@
 /**
  * All that the driver knows of its queries, and the rules that judge them.
  *
+ * <p>Terms, in addition to the {@linkplain org.questdbsf.spark shared terms}:
+ *
+ * <ul>
+ *   <li>A <i>query</i> is a batch write, or one run of a stream. A stream has one write if it uses
+ *       the sink, and many if it uses {@code foreachBatch}.
+ *   <li>Writes with equal settings share a <i>group of lanes</i>, which outlives the query.
+ *   <li>A <i>destination</i> is one place that a query writes to. The query has one for each group
+ *       of lanes that it uses.
+ *   <li>A query's <i>own</i> slots are all but the stranded slots of other writers.
+ *   <li>An <i>expired</i> row was dropped as too old for the table's TTL, and a <i>bad</i> row for
+ *       any other reason.
+ *   <li>To <i>excuse</i> drops is to take them out of the totals, so that they fail no later wait.
+ * </ul>
+ *
  * <p>Reading order:
  *
  * <ol>
