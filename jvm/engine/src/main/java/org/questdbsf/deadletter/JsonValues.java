@@ -51,7 +51,7 @@ record JsonValues(
   /** Writes a value that is not null. */
   void put(Object value, String kind) {
     byte[] bytes = bytesOfText(value);
-    if (value instanceof MessageFields.Unfit unfit) {
+    if (value instanceof LetterValues.Unfit unfit) {
       if (!converter.target().isText()) {
         throw unfit.fault();
       }
@@ -200,7 +200,7 @@ record JsonValues(
 
   /** A fraction counts as the double that prints as the same number, if there is one. */
   private static Object elements(Object value) {
-    if (value instanceof MessageFields.Unfit unfit) {
+    if (value instanceof LetterValues.Unfit unfit) {
       throw unfit.fault();
     }
     if (value instanceof List<?> list) {
@@ -221,7 +221,7 @@ record JsonValues(
   }
 
   static String json(Object value) {
-    if (value instanceof MessageFields.Unfit unfit) {
+    if (value instanceof LetterValues.Unfit unfit) {
       throw unfit.fault();
     }
     if (value instanceof Map<?, ?> map) {

@@ -2,14 +2,9 @@ package org.questdbsf.deadletter;
 
 import static org.questdbsf.convert.ColumnConverter.invalid;
 
-import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.time.LocalDate;
-import java.time.LocalDateTime;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,23 +12,32 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.convert.ConversionRules;
-import org.questdbsf.convert.SpelledNumbers;
-import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
 import org.questdbsf.message.FieldFault;
 import org.questdbsf.message.MessageIds;
 import org.questdbsf.message.MessageLayout;
 import org.questdbsf.message.MessageParser;
-import org.questdbsf.message.MessageValues;
-import org.questdbsf.net.sql.JsonReader.Digits;
 
 /**
- * Gives the fields of a letter's JSON message as values like those of any other letter. A value
- * that its declared type does not take is left to the table, which may have been widened for it.
+ * Expands the JSON message of a dead-letter record into rows of fields, with the corrections that
+ * the user has made to the record or to the replay's options.
  */
-final class MessageFields implements MessageValues {
-  /** A value that only a column of texts can take. */
-  record Unfit(String text, SfException fault) {}
+final class MessageFields {
+  private final MessageLayout layout;
+  private final Map<String, Object> given; // the row's other values, and the fields added to it
+  private final List<Object[]> parsed;
+  private final List<Object[]> before; // parsed at the write's paths, without corrections
+
+  private MessageFields(
+      MessageLayout layout,
+      Map<String, Object> given,
+      List<Object[]> parsed,
+      List<Object[]> before) {
+    this.layout = layout;
+    this.given = given;
+    this.parsed = parsed;
+    this.before = before;
+  }
 
   /**
    * Replaces the message in a row with its fields, for each of its rows that is still to be sent. A
@@ -48,7 +52,6 @@ final class MessageFields implements MessageValues {
     }
     MessageLayout recorded = options.amend(MessageLayout.ofStored(stored));
     MessageLayout layout = options.correctPaths(recorded);
-    int width = layout.columns().size();
     MessageParser parser = parser(layout, rules);
     byte[] message = bytes(given.remove(column));
     if (MessageParser.isBlank(message)
@@ -64,29 +67,10 @@ final class MessageFields implements MessageValues {
         .checkMessage(layout, rules, (other, otherRules) -> rowsIfAny(other, otherRules, message));
     List<Object[]> parsed = parser.parse(message);
     List<Object[]> before = layout.equals(recorded) ? parsed : rowsIfAny(recorded, rules, message);
+    MessageFields fields = new MessageFields(layout, given, parsed, before);
     List<Map<String, Object>> rows = new ArrayList<>();
-    for (int position : unsent(stored, parsed.size(), parser)) {
-      Map<String, Object> row = new LinkedHashMap<>(given);
-      for (int i = 0; i < width; i++) {
-        String name = layout.columns().get(i).name();
-        Object value = given.containsKey(name) ? given.get(name) : parsed.get(position)[i];
-        if (value instanceof FieldFault fault) {
-          String place = layout.rows() == null ? "" : "position " + position + ", ";
-          throw SfException.at(fault.code(), place + "field " + name, fault.fault());
-        }
-        Object old = before.size() == parsed.size() ? before.get(position)[i] : null;
-        if (value == null
-            && !given.containsKey(name)
-            && old != null
-            && !(old instanceof FieldFault)) {
-          // A feed that has renamed a field leaves letters with each name.
-          throw invalid(
-              ("field %s has a value at the write's path, and none at that of json_fields. Replay"
-                      + " this letter without that path, or add the field to its row as null")
-                  .formatted(name));
-        }
-        row.put(name, value);
-      }
+    for (int position : UnsentRows.positions(stored, parsed.size(), parser)) {
+      Map<String, Object> row = fields.row(position);
       if (firstId != null) {
         row.put(TableSpec.ROW_ID, MessageIds.ofRow(firstId, position));
       }
@@ -95,10 +79,35 @@ final class MessageFields implements MessageValues {
     return rows;
   }
 
+  private Map<String, Object> row(int position) {
+    Map<String, Object> row = new LinkedHashMap<>(given);
+    for (int i = 0; i < layout.columns().size(); i++) {
+      String name = layout.columns().get(i).name();
+      Object value = given.containsKey(name) ? given.get(name) : parsed.get(position)[i];
+      if (value instanceof FieldFault fault) {
+        String place = layout.rows() == null ? "" : "position " + position + ", ";
+        throw SfException.at(fault.code(), place + "field " + name, fault.fault());
+      }
+      Object old = before.size() == parsed.size() ? before.get(position)[i] : null;
+      if (value == null
+          && !given.containsKey(name)
+          && old != null
+          && !(old instanceof FieldFault)) {
+        // A feed that has renamed a field leaves letters with each name.
+        throw invalid(
+            ("field %s has a value at the write's path, and none at that of json_fields. Replay"
+                    + " this letter without that path, or add the field to its row as null")
+                .formatted(name));
+      }
+      row.put(name, value);
+    }
+    return row;
+  }
+
   private static MessageParser parser(MessageLayout layout, ConversionRules rules) {
     int width = layout.columns().size();
     int[] slots = IntStream.range(0, width).toArray();
-    return new MessageParser(layout, slots, width, rules, new MessageFields(), Instant.EPOCH);
+    return new MessageParser(layout, slots, width, rules, new LetterValues(), Instant.EPOCH);
   }
 
   private static List<Object[]> rowsIfAny(
@@ -110,41 +119,6 @@ final class MessageFields implements MessageValues {
     }
   }
 
-  /** The sink has stored a message's other rows, so it must still have them in their places. */
-  private static List<Integer> unsent(Map<?, ?> stored, int count, MessageParser parser) {
-    if (!(stored.get("positions") instanceof List<?> positions)) {
-      return IntStream.range(0, count).boxed().toList();
-    }
-    int before = number(stored.get("count"));
-    List<Integer> unsent = positions.stream().map(MessageFields::number).distinct().toList();
-    if (before > 0
-        && before == unsent.size()
-        && unsent.stream().allMatch(position -> position >= 0 && position < before)) {
-      return IntStream.range(0, count).boxed().toList(); // none was stored
-    }
-    if (before != count
-        || unsent.stream().anyMatch(position -> position < 0 || position >= count)) {
-      throw invalid(
-          ("the message had %s rows, of which those at the positions %s were not stored, and now"
-               + " has %s. Correct those rows in their places, or change count and positions under"
-               + " json")
-              .formatted(before, Escaping.value(unsent), count));
-    }
-    if (stored.get("keys_digest") instanceof String digest
-        && !digest.equals(parser.keysDigest(unsent))) {
-      throw invalid(
-          ("the keys of the message have another order or spelling than when a part of it was"
-                  + " stored, so the positions %s may now name other rows. Restore the keys, or"
-                  + " correct positions and remove keys_digest under json")
-              .formatted(Escaping.value(unsent)));
-    }
-    return unsent;
-  }
-
-  private static int number(Object value) {
-    return Integer.parseInt(value instanceof Digits digits ? digits.text() : String.valueOf(value));
-  }
-
   /** A user may also put the corrected object itself in place of its text. */
   private static byte[] bytes(Object saved) {
     byte[] bytes = JsonValues.bytesOfText(saved);
@@ -152,93 +126,5 @@ final class MessageFields implements MessageValues {
         ? bytes
         : (saved instanceof String text ? text : JsonValues.json(saved))
             .getBytes(StandardCharsets.UTF_8);
-  }
-
-  @Override
-  public Object whole(long value, int bytes) {
-    return new Digits(Long.toString(value));
-  }
-
-  @Override
-  public Object ofFloat(float value) {
-    return Float.isFinite(value) ? new Digits(Float.toString(value)) : Float.toString(value);
-  }
-
-  @Override
-  public Object ofDouble(double value) {
-    return Double.isFinite(value) ? new Digits(Double.toString(value)) : Double.toString(value);
-  }
-
-  @Override
-  public Object decimal(BigDecimal value, int precision) {
-    return new Digits(value.toPlainString());
-  }
-
-  @Override
-  public Object text(byte[] utf8, int length) {
-    return new String(utf8, 0, length, StandardCharsets.UTF_8);
-  }
-
-  @Override
-  public Object binary(byte[] bytes) {
-    return Base64.getEncoder().encodeToString(bytes);
-  }
-
-  @Override
-  public Object time(Instant time) {
-    return time.toString();
-  }
-
-  @Override
-  public Object wallClock(LocalDateTime time) {
-    return time.toString();
-  }
-
-  @Override
-  public Object day(LocalDate day) {
-    return day.toString();
-  }
-
-  @Override
-  public Object array(Object[] elements) {
-    return Arrays.asList(elements);
-  }
-
-  @Override
-  public Object map(Object[] keys, Object[] values) {
-    Map<Object, Object> members = new LinkedHashMap<>();
-    for (int i = 0; i < keys.length; i++) {
-      members.put(keys[i], values[i]);
-    }
-    return members;
-  }
-
-  @Override
-  public Object struct(List<String> names, Object[] values) {
-    return map(names.toArray(), values);
-  }
-
-  @Override
-  public boolean keepsUnfit() {
-    return true;
-  }
-
-  @Override
-  public Object unfit(String text, boolean isNumber, SfException fault) {
-    if (isNumber && isNumber(text)) {
-      return new Digits(text);
-    }
-    boolean nested = text.startsWith("{") || text.startsWith("[");
-    String advice = ". If it means null, name it in --option json_nulls=WORD";
-    return new Unfit(text, nested ? fault : invalid(fault.fault() + advice));
-  }
-
-  private static boolean isNumber(String text) {
-    try {
-      SpelledNumbers.exact(text);
-      return true;
-    } catch (SfException e) {
-      return false;
-    }
   }
 }

@@ -159,7 +159,7 @@ public final class UnknownNames {
     return false;
   }
 
-  /** {@link MessageFields} gives a timestamp as ISO text, which sorts by its year. */
+  /** {@link LetterValues} gives a timestamp as ISO text, which sorts by its year. */
   private static boolean isPlausible(Object value) {
     return value instanceof String time && time.compareTo("1973") > 0 && time.compareTo("2287") < 0;
   }

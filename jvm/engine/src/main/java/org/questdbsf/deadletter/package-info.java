@@ -4,11 +4,11 @@
  * <p>In reading order: {@link org.questdbsf.command.ReplayCommand} is the program that the Python
  * package starts; {@link org.questdbsf.deadletter.Letter} is one line of its input, amended by
  * {@code ReplayOptions} and checked by {@code UnknownNames}; {@link
- * org.questdbsf.deadletter.MessageFields} parses its JSON message, if it has one; {@link
- * org.questdbsf.deadletter.RowReplay} sends letters in frames and knows the outcome of each; {@link
- * org.questdbsf.deadletter.LetterEncoder} matches their fields with a table's columns and keys;
- * {@link org.questdbsf.deadletter.JsonValues} gives each value to {@link
- * org.questdbsf.convert.ColumnConverter}.
+ * org.questdbsf.deadletter.MessageFields} parses its JSON message, if it has one, into {@code
+ * LetterValues}, and keeps the {@code UnsentRows}; {@link org.questdbsf.deadletter.RowReplay} sends
+ * letters in frames and knows the outcome of each; {@link org.questdbsf.deadletter.LetterEncoder}
+ * matches their fields with a table's columns and keys; {@link org.questdbsf.deadletter.JsonValues}
+ * gives each value to {@link org.questdbsf.convert.ColumnConverter}.
  *
  * <p>May depend on: the packages below it ({@code PackagesTest} has the list).
  */
