@@ -3,8 +3,6 @@ package org.questdbsf.admission;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -58,6 +56,7 @@ public final class SchemaMatch {
   private final Map<String, RecordedCast> casts = new HashMap<>();
   private final List<String> recordFaults = new ArrayList<>();
   private final TableRules table;
+  private final FrameTimes times;
   private final Set<String> keys = new HashSet<>();
   private final Map<String, List<Column>> declared;
   private final String designated;
@@ -68,6 +67,7 @@ public final class SchemaMatch {
     this.state = state;
     this.facts = state.table();
     this.table = new TableRules(state);
+    this.times = new FrameTimes(state);
     this.declared =
         spec.columns().stream().collect(Collectors.groupingBy(c -> Names.fold(c.name())));
     this.designated = facts == null ? "" : facts.designated().orElse("");
@@ -148,6 +148,10 @@ public final class SchemaMatch {
 
   public ReadOnlyPartitions readOnly() {
     return state.readOnly();
+  }
+
+  public FrameTimes times() {
+    return times;
   }
 
   /**
@@ -261,7 +265,8 @@ public final class SchemaMatch {
   }
 
   /**
-   * Whether every frame with these column names and types fits as it is, if it {@link #takesTimes}.
+   * Whether every frame with these column names and types fits as it is, if it {@link
+   * FrameTimes#takesTimes}.
    */
   public boolean takesAnyLike(StoredFrame frame) {
     return casts.isEmpty()
@@ -290,61 +295,9 @@ public final class SchemaMatch {
             && like.stream().allMatch(c -> c.values().filter(v -> holds(c.name(), v)).isPresent());
   }
 
-  /**
-   * Whether no designated timestamp of a frame can be in a read-only partition, or is too old.
-   *
-   * @param keptFrom the earliest time to take, or {@link RetentionFloor#NONE}
-   */
-  public boolean takesTimes(StoredFrame frame, long keptFrom) {
-    return frame.columns().stream().allMatch(column -> isKept(column, frame.rows(), keptFrom));
-  }
-
-  private boolean isKept(StoredColumn column, int rows, long keptFrom) {
-    long from = column.name().isEmpty() ? Math.max(keptFrom, readOnly().writableFrom()) : 0;
-    for (int row = 0; from > 0 && row < rows; row++) {
-      long micros = column.isNull(row) ? from : micros(column, row);
-      if (micros < from && (micros < keptFrom || readOnly().mayContain(micros))) {
-        return false;
-      }
-    }
-    return true;
-  }
-
-  private static long micros(StoredColumn column, int row) {
-    long time = column.integer(row);
-    return column.type() == QwpType.TIMESTAMP_NANOS ? time / 1000 : time;
-  }
-
   /** Whether the rows are dead letters, which must not be retired unless the table keeps them. */
   public boolean isReplay() {
     return spec.isReplay();
-  }
-
-  /**
-   * What a TTL makes of a frame.
-   *
-   * @param keptFrom see {@link RetentionFloor#keptFrom}
-   * @param rows how many of its rows are older
-   */
-  public record Expiry(long keptFrom, int rows) {
-    public static final Expiry NONE = new Expiry(RetentionFloor.NONE, 0);
-  }
-
-  /** Judges a frame's rows but the {@code unsent} ones, after they have raised the floor. */
-  public Expiry expiry(StoredFrame frame, BitSet unsent, RetentionFloor floor, long nowMicros) {
-    StoredColumn time =
-        frame.columns().stream().filter(c -> c.name().isEmpty()).findAny().orElse(null);
-    if (facts == null) {
-      return Expiry.NONE;
-    }
-    long[] times =
-        IntStream.range(0, time == null ? 0 : frame.rows())
-            .filter(row -> !unsent.get(row))
-            .mapToLong(row -> time.isNull(row) ? nowMicros : micros(time, row))
-            .toArray();
-    Arrays.stream(times).max().ifPresent(floor::observe);
-    long keptFrom = floor.keptFrom(nowMicros, facts.partitionBy());
-    return new Expiry(keptFrom, (int) Arrays.stream(times).filter(one -> one < keptFrom).count());
   }
 
   /** The types that a frame gives the columns that the table lacks, by folded name. */
@@ -515,7 +468,7 @@ public final class SchemaMatch {
         checked && cast == null && !rules.hasLength() && holds(name, source)
             ? null
             : converter(rules, name);
-    boolean timed = name.isEmpty() && cast != null || !isKept(column, rows, keptFrom);
+    boolean timed = name.isEmpty() && cast != null || !times.isKept(column, rows, keptFrom);
     // A driver warns of its tasks' rows, unless they were stored before the table was known.
     if (converter != null && (spec.isPlain() || !spec.uncastZones().isEmpty())) {
       table
@@ -593,20 +546,5 @@ public final class SchemaMatch {
         .map(Column::origin)
         .max(Comparator.naturalOrder())
         .orElse(declared.isEmpty() ? Origin.UNCHECKED : Origin.SPARSE);
-  }
-
-  /** Describes why a row was refused, without the table and the row's number. */
-  public static String describe(ConvertedFrame.Fault fault) {
-    if (fault.column() == null) {
-      return fault.error().fault();
-    }
-    String column =
-        fault.column().isEmpty() ? "designated timestamp" : "column '" + fault.column() + "'";
-    return column + ": " + fault.error().fault();
-  }
-
-  /** As {@link #describe}, and names the statement that cures it, if there is one. */
-  public static String withCure(String table, ConvertedFrame.Fault fault) {
-    return describe(fault) + TypeChange.toStore(table, fault.column(), fault.role(), fault.error());
   }
 }

@@ -13,9 +13,10 @@
  *       ConnectionTables} implements it without SQL, and a {@code TableInspection} makes its
  *       lookups.
  *   <li>{@link org.questdbsf.admission.SchemaMatch} compares rows with a table, by the {@link
- *       org.questdbsf.admission.TableRules} that all ways of writing share. {@link
- *       org.questdbsf.admission.TypeChange} advises another type for a column that is too narrow,
- *       or is a {@link org.questdbsf.admission.TextColumn}.
+ *       org.questdbsf.admission.TableRules} that all ways of writing share. {@code FrameTimes}
+ *       finds the rows that the table would discard, and {@code FaultText} says why a row was
+ *       rejected. {@link org.questdbsf.admission.TypeChange} advises another type for a column that
+ *       is too narrow, or is a {@link org.questdbsf.admission.TextColumn}.
  *   <li>{@link org.questdbsf.admission.TableDigests} pass a lookup on to other processes, and
  *       {@link org.questdbsf.admission.Receipts} keep the transactions that were acknowledged.
  * </ol>

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import org.questdbsf.admission.FaultText;
 import org.questdbsf.admission.KnownTables;
 import org.questdbsf.admission.SchemaMatch;
 import org.questdbsf.admission.TableSpec;
@@ -84,7 +85,7 @@ final class RowValidator {
       long number = firstNumber + rows.from + fault.row();
       String row = firstNumber < 0 ? ", " : ", row " + number + ", ";
       String place = fault.column() == null ? " cannot take the rows: " : row;
-      String message = "table '%s'%s%s".formatted(table, place, SchemaMatch.withCure(table, fault));
+      String message = "table '%s'%s%s".formatted(table, place, FaultText.withCure(table, fault));
       throw isOfValue(fault)
           ? new ValueMismatchException(message)
           : new SfException(fault.error().code(), message);

@@ -10,9 +10,10 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.questdbsf.admission.FaultText;
+import org.questdbsf.admission.FrameTimes.Expiry;
 import org.questdbsf.admission.RetentionFloor;
 import org.questdbsf.admission.SchemaMatch;
-import org.questdbsf.admission.SchemaMatch.Expiry;
 import org.questdbsf.admission.TableWatch;
 import org.questdbsf.admission.TooOld;
 import org.questdbsf.config.Policy;
@@ -122,14 +123,14 @@ final class FrameConverter {
     boolean refusesOld = match.isReplay() || keepsLetters(match);
     long keptFrom =
         ages && refusesOld
-            ? match.expiry(frame, new BitSet(), floor, now).keptFrom()
+            ? match.times().expiry(frame, new BitSet(), floor, now).keptFrom()
             : RetentionFloor.NONE;
     if (ages && refusesOld && floor.isDeferred()) {
       // A row that may be staged must not count as dropped too, or it could hide a lost row.
       keptFrom = history.pinFloor(fsn, keptFrom);
     }
     ConvertedFrame converted = null;
-    if (!match.takesAnyLike(frame) || !anyTime && !match.takesTimes(frame, keptFrom)) {
+    if (!match.takesAnyLike(frame) || !anyTime && !match.times().takesTimes(frame, keptFrom)) {
       converted = match.convert(frame, keptFrom).orElse(null);
     } else if (newColumns.values().stream().allMatch(type -> type.precision() == 0)) {
       // The schema of a frame does not show scales and dimensions.
@@ -139,7 +140,9 @@ final class FrameConverter {
     if (ages && !refusesOld) {
       expiryTable = table;
       expiry =
-          match.expiry(frame, converted == null ? new BitSet() : converted.refused(), floor, now);
+          match
+              .times()
+              .expiry(frame, converted == null ? new BitSet() : converted.refused(), floor, now);
     }
     if (!newColumns.isEmpty()
         && (converted == null || converted.refused().cardinality() < frame.rows())) {
@@ -292,7 +295,7 @@ final class FrameConverter {
     byte[] original = replacement.converted.original(rows);
     byte[] bytes = isTooLarge(replacement) ? asLetter(original) : original;
     SenderError whole =
-        error.withMessage(describe(replacement, Integer.MAX_VALUE, SchemaMatch::describe));
+        error.withMessage(describe(replacement, Integer.MAX_VALUE, FaultText::describe));
     long fsn = replacement.fsn;
     return new Letters(new Action.SaveLetters(fsn, fsn, same -> bytes, whole)) {
       private static final long serialVersionUID = 1L;
@@ -327,7 +330,7 @@ final class FrameConverter {
 
   /** For an error. A letter's reason lists all faults instead, and no cure, which may get stale. */
   private static String describe(Replacement of) {
-    return describe(of, FAULTS_REPORTED, fault -> SchemaMatch.withCure(of.table, fault));
+    return describe(of, FAULTS_REPORTED, fault -> FaultText.withCure(of.table, fault));
   }
 
   private static String describe(

@@ -1,0 +1,74 @@
+package org.questdbsf.admission;
+
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.stream.IntStream;
+import org.questdbsf.metadata.TableState;
+import org.questdbsf.qwp.QwpType;
+import org.questdbsf.qwp.frame.StoredColumn;
+import org.questdbsf.qwp.frame.StoredFrame;
+
+/**
+ * Finds the designated timestamps of a frame whose rows a table would acknowledge and then discard,
+ * because of its TTL or a read-only partition. Goes by one description of the table. Immutable.
+ */
+public final class FrameTimes {
+  private final TableState state;
+
+  FrameTimes(TableState state) {
+    this.state = state;
+  }
+
+  /**
+   * Whether no designated timestamp of a frame can be in a read-only partition, or is too old.
+   *
+   * @param keptFrom the earliest time to take, or {@link RetentionFloor#NONE}
+   */
+  public boolean takesTimes(StoredFrame frame, long keptFrom) {
+    return frame.columns().stream().allMatch(column -> isKept(column, frame.rows(), keptFrom));
+  }
+
+  /** As {@link #takesTimes}, for one column. True for any but the designated timestamp. */
+  boolean isKept(StoredColumn column, int rows, long keptFrom) {
+    long from = column.name().isEmpty() ? Math.max(keptFrom, state.readOnly().writableFrom()) : 0;
+    for (int row = 0; from > 0 && row < rows; row++) {
+      long micros = column.isNull(row) ? from : micros(column, row);
+      if (micros < from && (micros < keptFrom || state.readOnly().mayContain(micros))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static long micros(StoredColumn column, int row) {
+    long time = column.integer(row);
+    return column.type() == QwpType.TIMESTAMP_NANOS ? time / 1000 : time;
+  }
+
+  /**
+   * What a TTL makes of a frame.
+   *
+   * @param keptFrom see {@link RetentionFloor#keptFrom}
+   * @param rows how many of its rows are older
+   */
+  public record Expiry(long keptFrom, int rows) {
+    public static final Expiry NONE = new Expiry(RetentionFloor.NONE, 0);
+  }
+
+  /** Judges a frame's rows but the {@code unsent} ones, after they have raised the floor. */
+  public Expiry expiry(StoredFrame frame, BitSet unsent, RetentionFloor floor, long nowMicros) {
+    StoredColumn time =
+        frame.columns().stream().filter(c -> c.name().isEmpty()).findAny().orElse(null);
+    if (state.table() == null) {
+      return Expiry.NONE;
+    }
+    long[] times =
+        IntStream.range(0, time == null ? 0 : frame.rows())
+            .filter(row -> !unsent.get(row))
+            .mapToLong(row -> time.isNull(row) ? nowMicros : micros(time, row))
+            .toArray();
+    Arrays.stream(times).max().ifPresent(floor::observe);
+    long keptFrom = floor.keptFrom(nowMicros, state.table().partitionBy());
+    return new Expiry(keptFrom, (int) Arrays.stream(times).filter(one -> one < keptFrom).count());
+  }
+}
