@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import hashlib
 import os
 import shutil
 import subprocess
@@ -39,13 +38,6 @@ class RealServer(ServerProcess):
 
     def _limit_files(self, size: int) -> None:
         raise NotApplicable("QuestDB crashes if mapped files cannot grow: use SERVER=testserver")
-
-
-def fingerprint() -> bytes:
-    """Identifies the server that the environment names, for results that are kept between runs."""
-    if os.environ.get("QUESTDB_JAR"):
-        return hashlib.sha256(_jar().read_bytes()).digest()
-    return os.environ.get("QUESTDB_IMAGE", "").encode()
 
 
 def _jar() -> Path:

@@ -72,11 +72,6 @@ final class PermitHolder implements ConnectionPermits.Holder {
     mailbox.wake();
   }
 
-  /** Whether the loop is one of several that share a budget, as the sink's lanes are. */
-  boolean isShared() {
-    return budget != null;
-  }
-
   boolean isScarce() {
     return budget != null && budget.get().isScarce();
   }

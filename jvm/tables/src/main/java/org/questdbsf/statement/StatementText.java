@@ -40,7 +40,7 @@ final class StatementText {
 
   private static final int CONTEXT = 40;
 
-  private record Token(String text, int at, int depth) {
+  private record Token(String text, int depth) {
     String word() {
       return text.toLowerCase(Locale.ROOT);
     }
@@ -95,7 +95,7 @@ final class StatementText {
       } else {
         end = endOfToken(at);
         depth -= first == ')' ? 1 : 0;
-        tokens.add(new Token(text.substring(at, end), at, depth));
+        tokens.add(new Token(text.substring(at, end), depth));
         depth += first == '(' ? 1 : 0;
         sent.append(text, at, end);
       }

@@ -54,11 +54,6 @@ public record TestServerOptions(
     return new TestServerOptions(newRoot, host, ports, user, password, token, tls, like);
   }
 
-  /** Listens on this address. */
-  public TestServerOptions withHost(String newHost) {
-    return new TestServerOptions(root, newHost, ports, user, password, token, tls, like);
-  }
-
   /** Listens on these ports. 0 picks a free port. */
   public TestServerOptions withPorts(Integer... newPorts) {
     return new TestServerOptions(root, host, List.of(newPorts), user, password, token, tls, like);

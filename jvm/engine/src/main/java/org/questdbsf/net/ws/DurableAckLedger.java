@@ -76,14 +76,6 @@ public final class DurableAckLedger {
     return waiting.size();
   }
 
-  /** Clears sequences and watermarks for a new connection. */
-  public void reset() {
-    waiting.clear();
-    watermarks.clear();
-    acknowledged.clear();
-    covered = -1;
-  }
-
   private long release() {
     while (!waiting.isEmpty() && isDurable(waiting.peekFirst())) {
       covered = waiting.removeFirst().sequence();

@@ -81,15 +81,6 @@ class DurableAckLedgerTest {
   }
 
   @Test
-  void aNewConnectionStartsAfresh() {
-    ledger.onOk(4, List.of(t("a", 1)));
-    ledger.onDurableAck(List.of(t("a", 1)));
-    ledger.reset();
-    assertEquals(-1, ledger.onDurableAck(List.of()));
-    assertEquals(-1, ledger.onOk(0, List.of(t("a", 1))), "the old watermark is gone");
-  }
-
-  @Test
   void agreesWithTheModel() {
     long seed = Seeds.SEED;
     Random random = new Random(seed);
