@@ -6,11 +6,10 @@ import re
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
-from questdb_sf import __version__
-from questdb_sf.errors import ConfigError, ErrorCode, QuestDBSfError, SetupError
+from questdb_sf.errors import ConfigError, ErrorCode, QuestDBSfError
 from questdb_sf.spark._failures import failure
 from questdb_sf.spark._options import SinkOptions, as_texts
-from questdb_sf.spark._session import connector, context_of, is_connect
+from questdb_sf.spark._session import connect_lacks_jar, connector, context_of, is_connect
 
 if TYPE_CHECKING:
     from pyspark.sql import DataFrame
@@ -49,11 +48,7 @@ def parse_messages(frame: DataFrame, options: SinkOptions | Mapping[str, Any]) -
         if (found := failure(error)) is not None:
             raise found from None
         if re.search(f"(?i)cannot find.*{_CATALOG_CLASS}", str(error)):
-            raise SetupError(
-                ErrorCode.JAR_MISSING,
-                "the Spark Connect server lacks the questdb-sf jar of this version: start the server with "
-                f"--packages org.questdbsf:questdb-sf-bundle:{__version__}",
-            ) from error
+            raise connect_lacks_jar() from error
         raise
 
 

@@ -368,6 +368,15 @@ def connector(context: Any, name: str) -> Any:
     return found
 
 
+def connect_lacks_jar() -> SetupError:
+    """The error for a Spark Connect server that does not find a class of the connector."""
+    return SetupError(
+        ErrorCode.JAR_MISSING,
+        "the Spark Connect server lacks the questdb-sf jar of this version: start the server with "
+        f"--packages {_COORDINATES}:{__version__}",
+    )
+
+
 def label(query: Any) -> str:
     """Names a stream in a message as the driver does: ``'name' (id)``, or the id if it has no ``queryName``."""
     return f"'{query.name}' ({query.id})" if query.name else str(query.id)

@@ -7,11 +7,10 @@ import uuid
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
-from questdb_sf import __version__
 from questdb_sf._text import statements
-from questdb_sf.errors import ConfigError, ErrorCode, SetupError, error_of
+from questdb_sf.errors import ConfigError, ErrorCode, error_of
 from questdb_sf.spark._options import SinkOptions, as_texts
-from questdb_sf.spark._session import connector, context_of, is_connect
+from questdb_sf.spark._session import connect_lacks_jar, connector, context_of, is_connect
 
 if TYPE_CHECKING:
     from pyspark.sql import DataFrame, SparkSession
@@ -96,11 +95,7 @@ def _through_connect(spark: Any, sql: str, options: dict[str, str]) -> DataFrame
     except Exception as error:
         spark.conf.unset(_REQUESTS + name)
         if "UNEXPECTED_CLASS_TYPE" in str(error):
-            raise SetupError(
-                ErrorCode.JAR_MISSING,
-                "the Spark Connect server lacks the questdb-sf jar of this version: start the server with "
-                f"--packages org.questdbsf:questdb-sf-bundle:{__version__}",
-            ) from error
+            raise connect_lacks_jar() from error
         raise
     if problem:
         raise error_of(problem.partition(": ")[0], problem)
