@@ -151,7 +151,7 @@ final class WriterWatch {
       notes.accept(
           ("Others wrote to table '%s' in the moment before its rows %s were replaced. Its counts"
                   + " show no row of theirs in these times, but only a log that keeps each"
-                  + " transaction's times can prove that; see `questdb-sf manual rerunning`.")
+                  + " transaction's times can prove that; see `questdb-sf manual overwriting`.")
               .formatted(target.name(), watched));
     }
     return Outcome.done(change);
