@@ -1,0 +1,76 @@
+package org.questdbsf.spark.write;
+
+import java.util.ArrayList;
+import java.util.List;
+import javax.annotation.Nullable;
+import org.questdbsf.spark.correction.FormatWrite;
+import org.questdbsf.spark.driver.QueryRegistry;
+import org.questdbsf.spark.driver.RowIdClaims;
+import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.driver.SparkRules;
+import org.questdbsf.spark.driver.StartCheck;
+import org.questdbsf.spark.driver.WriteRun;
+import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
+
+/**
+ * Checks a batch write against the rules of its save mode, and creates its run.
+ *
+ * @param loadedAt see {@link SfWrite#loadedAt}
+ */
+record BatchStarter(
+    WriteRequest request, WriteChecks checks, Staging staging, @Nullable Long loadedAt) {
+
+  WriteRun start() {
+    return SinkException.raised(
+        () -> request.table().correcting(this::newRun, this::saveMode, this::checkSaveMode));
+  }
+
+  private WriteRun newRun() {
+    QueryRegistry registry = QueryRegistry.shared();
+    SfOptions options = request.options();
+    final RowIdClaims claims = registry.batchWriteBegins(request.context());
+    checkSaveMode(options);
+    StartCheck check = new StartCheck(options, request.schema(), false, request.queryId());
+    if (request.isStaged()) {
+      check.forStagedWrite();
+    } else if (loadedAt != null) {
+      check.asOf(loadedAt);
+    }
+    boolean appends = !replaces(); // ask now, because the checks stage an atomic append
+    Checked checked = checks.ofBatch(check, registry.nextRunNumber());
+    WriteRun run = request.table().newRun(checked.settings(), null);
+    List<String> warnings = new ArrayList<>(checked.warnings());
+    if (appends) {
+      warnings.addAll(check.foreachBatchWarnings(request.plan(), request.schema()));
+    }
+    run.warnAtStart(warnings);
+    run.among(claims, new RowIdClaims.Write(options, request.schema(), request.plan()));
+    check.connectFailure().ifPresent(run::unreachableAtStart);
+    return run;
+  }
+
+  /** Before the checks: whether this is an overwrite, a CREATE or a REPLACE. */
+  private boolean replaces() {
+    return request.overwrites() || staging.run() != null;
+  }
+
+  private FormatWrite.Mode saveMode() {
+    return request.overwrites() ? FormatWrite.Mode.OVERWRITE : FormatWrite.Mode.APPEND;
+  }
+
+  private void checkSaveMode(SfOptions options) {
+    if (replaces()) {
+      SparkRules.checkReplacement(options);
+    }
+    if (request.overwrites()) {
+      OptionRules.checkOverwrite(options);
+      return;
+    }
+    OptionRules.checkAppend(options);
+    if (options.on(SfOption.ATOMIC)) {
+      OptionRules.checkStaged(options, "atomic=on");
+    }
+  }
+}

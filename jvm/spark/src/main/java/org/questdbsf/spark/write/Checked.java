@@ -1,0 +1,8 @@
+package org.questdbsf.spark.write;
+
+import java.util.List;
+import org.questdbsf.spark.driver.StartCheck;
+import org.questdbsf.spark.plan.LaneSettings;
+
+/** The result of a {@link StartCheck} that has passed. */
+record Checked(LaneSettings settings, List<String> warnings) {}

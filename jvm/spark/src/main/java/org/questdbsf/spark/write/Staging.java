@@ -1,0 +1,114 @@
+package org.questdbsf.spark.write;
+
+import java.util.List;
+import javax.annotation.Nullable;
+import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.SfException;
+import org.questdbsf.spark.driver.QueryRegistry;
+import org.questdbsf.spark.driver.StagedRun;
+import org.questdbsf.spark.driver.StartCheck;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.RowPlan;
+import org.questdbsf.spark.rowid.NullIds;
+import org.questdbsf.spark.ui.QuestDbTab;
+import org.questdbsf.staged.Replaced;
+import org.questdbsf.staged.StagedWrite;
+
+/**
+ * Prepares the {@link StagedRun} of a write, and directs the write's tasks to its staging table.
+ */
+final class Staging {
+  private final WriteRequest request;
+  private final RowIdFallback fallback;
+  private StagedRun staged;
+
+  Staging(WriteRequest request, RowIdFallback fallback) {
+    this.request = request;
+    this.fallback = fallback;
+  }
+
+  /** Takes the run of a CREATE or a REPLACE, instead of preparing one. */
+  void adopt(StagedRun begun) {
+    staged = begun;
+  }
+
+  /** Null until a run is adopted or prepared, and so always for a plain append. */
+  @Nullable
+  StagedRun run() {
+    return staged;
+  }
+
+  /** Runs before the first job of the statement, so before any of its reads. */
+  Checked stage(Checked first) throws InterruptedException {
+    Checked checked = first;
+    if (staged == null) {
+      if (first.settings().times() == null) { // the checks have not seen the table
+        checked = checkWithServer(first.settings());
+      }
+      prepare(checked.settings());
+    }
+    RowPlan rows = checked.settings().plan();
+    List<String> columns = rows.columns().stream().map(RowPlan.ColumnPlan::name).toList();
+    StagedWrite write = staged.write();
+    return new Checked(
+        checked
+            .settings()
+            .forStaging(write, write.chooseNumbering(columns, rows.designated() == null)),
+        checked.warnings());
+  }
+
+  /** Waits for the server, and repeats the checks. */
+  private Checked checkWithServer(LaneSettings first) throws InterruptedException {
+    stagedWrite(first, new Replaced.None()).prepare();
+    return fallback.run(
+        new StartCheck(request.options(), fallback.written(), false, request.queryId()),
+        first.run());
+  }
+
+  private void prepare(LaneSettings settings) throws InterruptedException {
+    Replaced rows =
+        request.overwrites()
+            ? OverwriteMode.fitted(request.replaced(), settings, request.table())
+            : new Replaced.None();
+    QueryRegistry registry = QueryRegistry.shared();
+    QuestDbTab.show(request.context(), registry);
+    staged = StagedRun.prepare(registry, stagedWrite(settings, rows));
+    if (request.overwrites()) {
+      request.table().readsIn(request.plan()).guard(staged.write());
+    }
+  }
+
+  private static StagedWrite stagedWrite(LaneSettings settings, Replaced rows) {
+    return new StagedWrite(
+        settings.config().connectSettings(),
+        settings.plan().table(),
+        rows,
+        settings.config().reconnectMaxDurationMillis());
+  }
+
+  /** After the checks: the schema with {@code sf_row_id} if rows without an id get one, or null. */
+  @Nullable
+  StructType schemaToFillIds() {
+    boolean fillsIds = request.overwrites() && NullIds.isAmong(staged.write().keys());
+    return fillsIds ? fallback.written() : null;
+  }
+
+  /** Rewords an error to name the user's table instead of the staging table. */
+  SfException forUser(SfException e) {
+    return staged == null ? e : staged.write().forUser(e);
+  }
+
+  /** The write's options, with the user's table instead of the staging table. */
+  SfOptions optionsForUser() {
+    SfOptions options = request.options();
+    return staged == null ? options : options.with(SfOption.TABLE, staged.write().table());
+  }
+
+  void close() {
+    if (staged != null) {
+      staged.close();
+    }
+  }
+}

@@ -1,0 +1,65 @@
+package org.questdbsf.spark.write;
+
+import javax.annotation.Nullable;
+import org.questdbsf.spark.correction.FormatWrite;
+import org.questdbsf.spark.driver.QueryRegistry;
+import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.driver.SparkRules;
+import org.questdbsf.spark.driver.StartCheck;
+import org.questdbsf.spark.driver.WriteRun;
+import org.questdbsf.spark.internals.Answer;
+import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.ui.QuestDbTab;
+
+/** Finds the run of a micro-batch. The first micro-batch checks the stream and begins that run. */
+record StreamStarter(WriteRequest request, WriteChecks checks) {
+
+  WriteRun runOfBatch() {
+    return SinkException.raisedInQuery(
+        () ->
+            request.table().correcting(this::findOrStart, this::outputMode, this::checkOutputMode));
+  }
+
+  private WriteRun findOrStart() {
+    if (request.overwrites()) {
+      throw SparkRules.complete(request.options());
+    }
+    WriteRun known = request.table().runOf(request.queryId()).orElse(null);
+    return known != null && known.hasBegun() ? known : start(known);
+  }
+
+  /** Takes the run that the stream has had without a server, or null. */
+  private WriteRun start(@Nullable WriteRun known) {
+    QueryRegistry registry = QueryRegistry.shared();
+    SfTable table = request.table();
+    StartCheck check = new StartCheck(table.options(), request.schema(), true, request.queryId());
+    long number = known == null ? registry.nextRunNumber() : known.settings().run();
+    Checked checked = checks.ofStream(check, number, known == null);
+    WriteRun run =
+        known == null ? table.newRun(checked.settings(), table.stream(request.queryId())) : known;
+    run.complete(checked.settings());
+    if (known == null) {
+      registry.register(table.session(), run);
+    }
+    check.connectFailure().ifPresent(run::unreachableAtStart);
+    run.warnAtStart(checked.warnings());
+    run.begin();
+    check.keysWarning(request.plan().stream()).ifPresent(warning -> registry.warn(run, warning));
+    run.openGate(table.session()).watch();
+    QuestDbTab.show(request.context(), registry);
+    return run;
+  }
+
+  private FormatWrite.Mode outputMode() {
+    return request.plan().stream().updateMode() == Answer.YES
+        ? FormatWrite.Mode.UPDATE
+        : FormatWrite.Mode.STREAM;
+  }
+
+  private void checkOutputMode(SfOptions options) {
+    if (request.overwrites()) {
+      throw SparkRules.complete(options);
+    }
+    SparkRules.check(options, request.plan().stream());
+  }
+}

@@ -1,0 +1,66 @@
+package org.questdbsf.spark.write;
+
+import java.io.UncheckedIOException;
+import org.apache.spark.SparkContext;
+import org.questdbsf.error.SfException;
+import org.questdbsf.runtime.LogContext;
+import org.questdbsf.spark.driver.QueryRegistry;
+import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.driver.StartCheck;
+import org.questdbsf.spark.lane.LanePools;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.state.WriteFailure;
+import org.questdbsf.spark.ui.QuestDbTab;
+import org.questdbsf.staged.TargetState;
+
+/**
+ * Runs the steps that may reject a write at its start: the {@link StartCheck}, the check of the
+ * disk, and the {@link Staging}. Spark aborts no write that fails here, so this class also cleans
+ * up and reports the failure.
+ */
+record WriteChecks(WriteRequest request, RowIdFallback fallback, Staging staging) {
+
+  Checked ofBatch(StartCheck check, long number) {
+    return run(check, number, false, true);
+  }
+
+  /** Takes whether the UI has no run on which to show a failure. */
+  Checked ofStream(StartCheck check, long number, boolean unregistered) {
+    return run(check, number, true, unregistered);
+  }
+
+  private Checked run(StartCheck check, long number, boolean isStream, boolean unregistered) {
+    SparkContext context = request.context();
+    String name = request.options().text(SfOption.TABLE).orElse(null);
+    try (var scope = LogContext.ofQuery(request.queryId(), name).open()) {
+      Checked checked = fallback.run(check, number);
+      if (context.isLocal()) {
+        LanePools.shared().prepareDisk(request.options());
+      }
+      return request.isStaged() ? staging.stage(checked) : checked;
+    } catch (InterruptedException e) {
+      staging.close();
+      throw new UncheckedIOException(SinkException.interrupted(e, "interrupted during startup"));
+    } catch (SfException cause) {
+      staging.close();
+      SfException shown = staging.forUser(cause);
+      check.shareRefusedLogin(shown, QueryRegistry.shared());
+      if (unregistered) {
+        showInUi(shown, cause, isStream);
+      }
+      throw shown;
+    }
+  }
+
+  private void showInUi(SfException shown, SfException cause, boolean isStream) {
+    QueryRegistry registry = QueryRegistry.shared();
+    registry.endedWithoutTasks(
+        request.queryId(),
+        isStream,
+        staging.optionsForUser(),
+        request.isStaged() && !isStream
+            ? WriteFailure.ofStaged(shown.getMessage(), cause, TargetState.UNCHANGED)
+            : WriteFailure.of(shown.getMessage()));
+    QuestDbTab.show(request.context(), registry);
+  }
+}

@@ -1,0 +1,35 @@
+package org.questdbsf.spark.write;
+
+import javax.annotation.Nullable;
+import org.apache.spark.SparkContext;
+import org.apache.spark.sql.types.StructType;
+import org.questdbsf.spark.internals.WritePlan;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.staged.Replaced;
+
+/**
+ * What Spark asks of one {@link SfWrite}.
+ *
+ * @param replaced null for an append
+ */
+record WriteRequest(
+    SfTable table, String queryId, StructType schema, WritePlan plan, @Nullable Replaced replaced) {
+
+  SfOptions options() {
+    return table.options();
+  }
+
+  SparkContext context() {
+    return table.session().sparkContext();
+  }
+
+  boolean overwrites() {
+    return replaced != null;
+  }
+
+  /** Whether the rows go through a staging table. */
+  boolean isStaged() {
+    return overwrites() || options().on(SfOption.ATOMIC);
+  }
+}
