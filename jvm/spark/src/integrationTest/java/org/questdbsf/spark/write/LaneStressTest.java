@@ -154,8 +154,7 @@ class LaneStressTest {
   private void work(LaneSettings settings, SplittableRandom random) {
     while (goesOn()) {
       Thread.interrupted();
-      SfDataWriter writer =
-          new SfDataWriter(pools, settings, SCHEMA, 0, tasks.incrementAndGet(), 1);
+      SfDataWriter writer = Writers.of(pools, settings, SCHEMA, tasks.incrementAndGet(), 1);
       try {
         int rows = random.nextInt(200);
         for (int n = 0; n < rows; n++) {

@@ -72,7 +72,7 @@ class LeakTest {
     commitOne(settings, 0);
     Held before = Held.now();
     for (int i = 1; i <= 50; i++) {
-      SfDataWriter writer = new SfDataWriter(pools, settings, SCHEMA, 0, i, i);
+      SfDataWriter writer = Writers.of(pools, settings, SCHEMA, i, i);
       write(writer, i);
       writer.abort();
       writer.close();
@@ -90,7 +90,7 @@ class LeakTest {
   }
 
   private void commitOne(LaneSettings settings, long id) throws Exception {
-    SfDataWriter writer = new SfDataWriter(pools, settings, SCHEMA, 0, id, id);
+    SfDataWriter writer = Writers.of(pools, settings, SCHEMA, id, id);
     write(writer, id);
     writer.commit();
     writer.close();

@@ -5,31 +5,31 @@ import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
 import java.util.Optional;
 import java.util.function.ToIntFunction;
+import javax.annotation.Nullable;
 import org.apache.spark.TaskContext;
 import org.apache.spark.sql.catalyst.InternalRow;
-import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
-import org.apache.spark.sql.catalyst.expressions.JoinedRow;
 import org.apache.spark.sql.connector.write.DataWriter;
 import org.apache.spark.sql.connector.write.DataWriterFactory;
-import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.connector.write.streaming.StreamingDataWriterFactory;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.admission.TableDigests;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectionBudget;
+import org.questdbsf.order.Stamp;
 import org.questdbsf.sender.BuildInfo;
 import org.questdbsf.spark.driver.WorkedPaths;
 import org.questdbsf.spark.internals.Hook;
 import org.questdbsf.spark.internals.OwnShuffle;
 import org.questdbsf.spark.internals.ShuffleKeys;
+import org.questdbsf.spark.json.MessageRows;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.lane.RowDeadLetters;
+import org.questdbsf.spark.lane.TaskLanes;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.BatchPlace;
-import org.questdbsf.spark.report.TaskRef;
 import org.questdbsf.spark.rowid.NullIds;
 import org.questdbsf.spark.rowid.OrderedWriter;
 import org.questdbsf.spark.rowid.RowIds;
@@ -102,49 +102,58 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
       pools.driverWaited(settings, waitedMillis);
     }
     StructType written = withIds == null ? schema : withIds;
-    SfDataWriter writer = new SfDataWriter(pools, settings, written, partitionId, taskId, epochId);
-    writer.relyOn(digests);
-    if (place != null) {
-      writer.stampWith(place.stamp());
-      if (place.earlier() != null) {
-        pools.follow(settings, place.earlier());
-      }
+    Stamp stamp = place == null ? null : place.stamp();
+    WriteTask task =
+        WriteTask.current(pools, settings, written, partitionId, taskId, epochId, digests, stamp);
+    TaskIds ids =
+        settings.options().on(SfOption.EXACTLY_ONCE)
+            ? TaskIds.exactlyOnce(new RowIds(settings, schema, epochId))
+            : nullIds(written, taskId);
+    SfDataWriter writer = innermost(task, ids);
+    if (place != null && place.earlier() != null) {
+      pools.follow(settings, place.earlier());
     }
     Optional<Long> linger = settings.options().number(SfOption.LINGER_MILLIS);
     DataWriter<InternalRow> timed =
         linger.isEmpty() ? writer : new LingeringWriter(writer, linger.get(), pools.clock());
-    DataWriter<InternalRow> identifying =
-        settings.options().on(SfOption.EXACTLY_ONCE)
-            ? withRowIds(timed, writer, epochId)
-            : withNullIds(timed, writer, written, taskId);
-    TaskRef task = RowDeadLetters.task(settings, epochId, partitionId, taskId);
-    DataWriter<InternalRow> counting = BadMessages.counting(identifying, writer, settings, task);
+    DataWriter<InternalRow> identifying = ids.decorator().apply(timed);
+    DataWriter<InternalRow> counting =
+        BadMessages.counting(identifying, writer, settings, task.ref());
     DataWriter<InternalRow> checked =
         arrangement == null
             ? new GatheredWriter(counting, writer, schema)
             : arranged(counting, writer, partitionId);
-    TaskContext context = TaskContext.get();
+    TaskContext context = task.context();
     DataWriter<InternalRow> killable =
         context == null ? checked : new KillableWriter(checked, context, writer.lanes());
     return results.collecting(killable, writer);
   }
 
-  private DataWriter<InternalRow> withRowIds(
-      DataWriter<InternalRow> next, SfDataWriter innermost, long epoch) {
-    RowIds ids = new RowIds(settings, schema, epoch);
-    innermost.onLetter(ids::refused);
-    return new ForwardingWriter(next) {
-      @Override
-      public void write(InternalRow row) throws IOException {
-        writer.write(ids.addTo(row));
-      }
+  /** Builds the writer inside all decorators. Chooses its input and its policy for bad rows. */
+  static SfDataWriter innermost(WriteTask task, TaskIds ids) {
+    LaneSettings settings = task.settings();
+    TaskLanes lanes = new TaskLanes(task.pools(), settings);
+    InputPosition position = new InputPosition(task);
+    LaneWriter output = new LaneWriter(task, lanes, position);
+    FlatSchema flat = new FlatSchema(settings.options(), task.schema());
+    MessageRows messages = flat.message().isEmpty() ? null : MessageInput.parser(task, flat);
+    RowErrorPolicy errors =
+        settings.options().is(SfOption.ON_ROW_ERROR, "dead_letter")
+            ? new DeadLetterPolicy(
+                task, lanes, position, deadLetters(task, flat, messages), ids.onLetter())
+            : new FailPolicy(task, lanes, position);
+    RowInput input =
+        messages == null
+            ? new PlainInput(task, flat, position, output, errors)
+            : new MessageInput(task, messages, ids.ofMessageRow(), position, output, errors);
+    return new SfDataWriter(task, lanes, position, input, output, errors);
+  }
 
-      @Override
-      public WriterCommitMessage commit() throws IOException {
-        SfCommitMessage done = (SfCommitMessage) writer.commit(); // may refuse the last rows
-        return done.with(ids.digest());
-      }
-    };
+  private static RowDeadLetters deadLetters(
+      WriteTask task, FlatSchema flat, @Nullable MessageRows messages) {
+    RowDeadLetters letters =
+        new RowDeadLetters(task.settings(), task.ref(), flat.schema(), task.clock());
+    return messages == null ? letters : letters.keeping(messages.letters());
   }
 
   /** Adds the checks of the distribution and the order. */
@@ -179,26 +188,19 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
         });
   }
 
-  private DataWriter<InternalRow> withNullIds(
-      DataWriter<InternalRow> writer, SfDataWriter innermost, StructType written, long taskId) {
+  private TaskIds nullIds(StructType written, long taskId) {
     // A repair gives an id to the whole message, as its stream did.
     boolean parses =
         settings.options().isSet(SfOption.JSON_COLUMN) && !NullIds.areOfStream(written);
     StructType rows = parses ? new FlatSchema(settings.options(), written).schema() : written;
     if (NullIds.position(rows) < 0) {
-      return writer;
+      return TaskIds.NONE;
     }
     NullIds ids =
         new NullIds(settings, rows, withIds != null, highHalfOfIds, taskId, results::countNullId);
-    if (!parses) {
-      return ForwardingWriter.mapping(writer, ids::apply);
-    }
-    innermost.mapMessageRows(ids::apply); // the rows of one message must not share an id
-    JoinedRow joined = new JoinedRow();
-    InternalRow noId = new GenericInternalRow(1);
-    return written.length() == schema.length()
-        ? writer
-        : ForwardingWriter.mapping(writer, row -> joined.apply(row, noId));
+    return parses
+        ? TaskIds.ofMessageRows(ids, written.length() != schema.length())
+        : TaskIds.ofRows(ids);
   }
 
   /** Writes the version first, because another version might fail on the rest or misread it. */

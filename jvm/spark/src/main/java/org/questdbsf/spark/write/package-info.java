@@ -2,12 +2,28 @@
  * Spark's interfaces for writing, and what a write asks of its query's plan.
  *
  * <p>On the driver, {@link org.questdbsf.spark.write.SfTable} checks the options and the schema,
- * and {@code SfWriteBuilder} builds an {@code SfWrite}, which becomes an {@code SfBatchWrite} or an
- * {@code SfStreamingWrite}. On an executor, {@code SfWriterFactory} gives each task an {@code
- * SfDataWriter}, inside a {@code LingeringWriter} if rows are published by age, and a {@code
- * KillableWriter}, which stops a cancelled task. {@code TaskResults} takes each {@code
- * SfCommitMessage} back to the driver. {@code ExecutorLanes} lets the driver reach the lanes
- * between batches. No {@code abort} throws.
+ * and {@code SfWriteBuilder} builds an {@code SfWrite} for a {@code WriteRequest}. That becomes an
+ * {@code SfBatchWrite} or an {@code SfStreamingWrite}, whose run comes from a {@code BatchStarter}
+ * or a {@code StreamStarter}. Both get their {@code Checked} settings from {@code WriteChecks},
+ * which uses {@code RowIdFallback} and {@code Staging}.
+ *
+ * <p>On an executor, {@code SfWriterFactory} gives each {@code WriteTask} an {@code SfDataWriter},
+ * inside a {@code LingeringWriter} if rows are published by age, and a {@code KillableWriter},
+ * which stops a cancelled task. {@code TaskResults} takes each {@code SfCommitMessage} back to the
+ * driver. {@code ExecutorLanes} lets the driver reach the lanes between batches. No {@code abort}
+ * throws.
+ *
+ * <p>To follow a plain row, read {@code SfDataWriter}, {@code PlainInput} and {@code LaneWriter}.
+ * The writer's other parts have one subject each:
+ *
+ * <ul>
+ *   <li>JSON: {@code MessageInput} is the other {@code RowInput}.
+ *   <li>Bad rows: the {@code RowErrorPolicy} is a {@code FailPolicy} or a {@code DeadLetterPolicy}.
+ *       {@code InputPosition} names the row, and {@code TaskErrors} words the errors of a lane.
+ *   <li>The order of batches: {@code LaneOrder}.
+ *   <li>Row ids: {@code TaskIds}.
+ *   <li>Counts: {@code LaneTotals} for the driver, and {@code TaskMetrics} for Spark.
+ * </ul>
  *
  * <p>{@code OverwriteMode} tells a dynamic overwrite from a static one, and {@code BadMessages}
  * judges a batch by its share of bad messages. A {@code ForwardingWriter} adds a step to a task's

@@ -75,8 +75,9 @@ class LetterLimitTest {
   }
 
   private void write(LaneSettings settings, long batch, List<String> texts) throws IOException {
-    SfDataWriter writer = new SfDataWriter(executor.pools, settings, Planned.SCHEMA, 0, 0, batch);
-    writer.stampWith(new Stamp(1, batch + 1, batch));
+    SfDataWriter writer =
+        Writers.stamped(
+            executor.pools, settings, Planned.SCHEMA, batch, new Stamp(1, batch + 1, batch));
     try {
       for (long n = 0; n < texts.size(); n++) {
         String text = texts.get((int) n);

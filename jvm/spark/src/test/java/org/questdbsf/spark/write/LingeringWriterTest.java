@@ -37,7 +37,7 @@ class LingeringWriterTest {
 
   private LingeringWriter writer(long lingerMillis, String... options) {
     settings = Planned.stream("q", options);
-    SfDataWriter writer = new SfDataWriter(executor.pools, settings, Planned.SCHEMA, 0, 0, 0);
+    SfDataWriter writer = Writers.of(executor.pools, settings, Planned.SCHEMA, 0, 0);
     return new LingeringWriter(writer, lingerMillis, executor.clock);
   }
 

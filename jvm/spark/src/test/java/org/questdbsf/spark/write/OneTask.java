@@ -114,7 +114,7 @@ public final class OneTask {
     long epoch = settings.streaming() ? 0 : SfWriterFactory.NO_EPOCH;
     UnsafeProjection asSparkHasIt = UnsafeProjection.create(schema);
     try (LanePools pools = new LanePools(EngineContext.shared());
-        SfDataWriter task = new SfDataWriter(pools, settings, schema, 0, 0, epoch)) {
+        SfDataWriter task = Writers.of(pools, settings, schema, 0, epoch)) {
       var writer =
           BadMessages.counting(task, task, settings, RowDeadLetters.task(settings, epoch, 0, 0));
       for (InternalRow row : rows) {

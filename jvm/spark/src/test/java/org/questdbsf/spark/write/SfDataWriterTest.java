@@ -57,7 +57,7 @@ class SfDataWriterTest {
   @TempDir Path dir;
 
   private SfDataWriter writer(LaneSettings settings) {
-    return new SfDataWriter(executor.pools, settings, Planned.SCHEMA, 0, 0, 0);
+    return Writers.of(executor.pools, settings, Planned.SCHEMA, 0, 0);
   }
 
   private static InternalRow row(long n) {
@@ -93,7 +93,7 @@ class SfDataWriterTest {
     LaneSettings settings =
         Planned.settings(
             options, SchemaCheck.plan(options, schema, null), true, new RunId("q", 1), "family");
-    SfDataWriter writer = new SfDataWriter(executor.pools, settings, schema, 0, 0, 0);
+    SfDataWriter writer = Writers.of(executor.pools, settings, schema, 0, 0);
     for (long n = 0; n < 20; n++) {
       writer.write(new GenericInternalRow(new Object[] {UTF8String.fromString("t" + n), n, n}));
     }
@@ -183,8 +183,8 @@ class SfDataWriterTest {
     LaneSettings settings =
         Planned.stream("q", Planned.store(dir, "symbols", "sym", "max_symbols_per_slot", "1000"));
     for (int task = 0; task < 2; task++) {
-      SfDataWriter writer = writer(settings);
-      writer.stampWith(new Stamp(TaskSlots.driverBegan(), Stamp.STEP_MICROS, 0));
+      Stamp stamp = new Stamp(TaskSlots.driverBegan(), Stamp.STEP_MICROS, 0);
+      SfDataWriter writer = Writers.stamped(executor.pools, settings, Planned.SCHEMA, 0, stamp);
       for (long n = 0; n < 2500; n++) {
         writer.write(row(task * 2500 + n));
       }

@@ -1,0 +1,69 @@
+package org.questdbsf.spark.write;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.questdbsf.admission.TextColumn;
+import org.questdbsf.spark.lane.Lane;
+import org.questdbsf.spark.lane.TaskRows;
+import org.questdbsf.spark.lane.TaskTextColumns;
+import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.report.SentRows;
+import org.questdbsf.spark.report.TaskReport;
+
+/** Adds up what a task has committed to each of its lanes, for the driver. Not thread-safe. */
+final class LaneTotals {
+  private final LaneSettings settings;
+  private final List<TaskReport.Part> parts = new ArrayList<>();
+  private final Map<String, Boolean> tables = new HashMap<>();
+  private final List<TextColumn> textColumns = new ArrayList<>();
+  private final SentRows sent;
+  private long unsent;
+  private long rowsInParts;
+
+  LaneTotals(WriteTask task) {
+    int attempt = task.context() == null ? 0 : task.context().attemptNumber();
+    this.settings = task.settings();
+    this.sent = new SentRows(task.id(), task.ref().partition(), attempt);
+  }
+
+  /** Takes a lane's rows after their commit, and the task's count of rows in all lanes. */
+  void addCommitted(TaskRows rows, long written) {
+    textColumns.addAll(TaskTextColumns.of(rows, settings));
+    rows.moveSentRowsTo(sent);
+    unsent += rows.unsentRows();
+    if (settings.staged() == null) {
+      rows.tables().forEach((table, old) -> tables.merge(table, old, Boolean::logicalOr));
+    }
+    if (rows.lastFsn() >= 0) {
+      Lane lane = rows.lane();
+      parts.add(
+          new TaskReport.Part(
+              lane.slot(), lane.incarnation(), rows.lastFsn(), written - rowsInParts));
+      rowsInParts = written;
+    }
+  }
+
+  List<TaskReport.Part> parts() {
+    return List.copyOf(parts);
+  }
+
+  /** As {@link TaskRows#tables}; empty for a staged write. */
+  Map<String, Boolean> tables() {
+    return tables;
+  }
+
+  List<TextColumn> textColumns() {
+    return textColumns;
+  }
+
+  SentRows sent() {
+    return sent;
+  }
+
+  /** How many of the written rows the lanes have dropped. */
+  long unsent() {
+    return unsent;
+  }
+}

@@ -1,0 +1,73 @@
+package org.questdbsf.spark.write;
+
+import javax.annotation.Nullable;
+import org.apache.spark.TaskContext;
+import org.apache.spark.sql.types.StructType;
+import org.questdbsf.admission.TableDigests;
+import org.questdbsf.error.SfException;
+import org.questdbsf.order.Stamp;
+import org.questdbsf.runtime.Clock;
+import org.questdbsf.spark.driver.SparkRules;
+import org.questdbsf.spark.lane.LanePools;
+import org.questdbsf.spark.lane.RowDeadLetters;
+import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.report.TaskRef;
+
+/**
+ * One attempt of a task, and what the driver has told it.
+ *
+ * @param schema of the rows that reach the {@link SfDataWriter}
+ * @param ref all parts of the writer must share this object, because the limit of dead letters is
+ *     keyed weakly by it
+ * @param context null outside Spark
+ * @param digests null if the driver has not looked the tables up
+ * @param stamp null if the batch's order does not matter
+ */
+record WriteTask(
+    LaneSettings settings,
+    StructType schema,
+    TaskRef ref,
+    long id,
+    LanePools pools,
+    @Nullable TaskContext context,
+    @Nullable TableDigests digests,
+    @Nullable Stamp stamp) {
+  private static final String BATCH_ID = "streaming.sql.batchId";
+
+  /**
+   * Describes the task of the calling thread.
+   *
+   * @throws SfException if the task belongs to a continuous trigger
+   */
+  static WriteTask current(
+      LanePools pools,
+      LaneSettings settings,
+      StructType schema,
+      int partition,
+      long taskId,
+      long epoch,
+      @Nullable TableDigests digests,
+      @Nullable Stamp ofBatch) {
+    TaskRef ref = RowDeadLetters.task(settings, epoch, partition, taskId);
+    TaskContext context = TaskContext.get();
+    if (epoch != SfWriterFactory.NO_EPOCH
+        && context != null
+        && context.getLocalProperty(BATCH_ID) == null) {
+      throw SparkRules.continuous();
+    }
+    Stamp stamp =
+        ofBatch == null || context == null
+            ? ofBatch
+            : ofBatch.ofAttempt(context.attemptNumber() + context.stageAttemptNumber());
+    return new WriteTask(settings, schema, ref, taskId, pools, context, digests, stamp);
+  }
+
+  Clock clock() {
+    return pools.clock();
+  }
+
+  /** Throws if Spark has killed the task. */
+  void failIfKilled() {
+    KillableWriter.failIfKilled(context);
+  }
+}

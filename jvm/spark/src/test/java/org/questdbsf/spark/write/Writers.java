@@ -1,0 +1,23 @@
+package org.questdbsf.spark.write;
+
+import org.apache.spark.sql.types.StructType;
+import org.questdbsf.order.Stamp;
+import org.questdbsf.spark.lane.LanePools;
+import org.questdbsf.spark.plan.LaneSettings;
+
+/** Builds the writer of partition 0 without its decorators. */
+final class Writers {
+  private Writers() {}
+
+  static SfDataWriter of(
+      LanePools pools, LaneSettings settings, StructType schema, long taskId, long epoch) {
+    return SfWriterFactory.innermost(
+        WriteTask.current(pools, settings, schema, 0, taskId, epoch, null, null), TaskIds.NONE);
+  }
+
+  static SfDataWriter stamped(
+      LanePools pools, LaneSettings settings, StructType schema, long epoch, Stamp stamp) {
+    return SfWriterFactory.innermost(
+        WriteTask.current(pools, settings, schema, 0, 0, epoch, null, stamp), TaskIds.NONE);
+  }
+}
