@@ -98,8 +98,8 @@ final class DropAndInsert {
   }
 
   private void requireAllStillStaged() throws SqlFailure, InterruptedException {
-    if (claim.rows().count() > 0 && !claim.rows().areAllStillStaged(db, table)) {
-      throw Obstacle.of(RowChecks.LOST);
+    if (claim.rows().count() > 0) {
+      claim.rows().requireAllStillStaged(db, table);
     }
   }
 

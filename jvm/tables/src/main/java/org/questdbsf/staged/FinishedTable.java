@@ -1,9 +1,7 @@
 package org.questdbsf.staged;
 
-import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.server.Partitions;
@@ -45,9 +43,7 @@ record FinishedTable(TableDescription definition, Map<TimeRanges, Long> rowCount
     }
     Map<TimeRanges, Long> found = new Partitions(db, now).rowCounts();
     // Asked after the counts, because the TTL removes more as time passes.
-    Optional<Instant> newest = db.newest(now, TimeRanges.all());
-    TimeRanges expired =
-        newest.isEmpty() ? TimeRanges.none() : new Partitions(db, now).expired(newest.get());
+    TimeRanges expired = new Partitions(db, now).expired();
     return rowCounts.entrySet().stream()
         .filter(partition -> !expired.overlaps(partition.getKey()))
         .allMatch(partition -> found.getOrDefault(partition.getKey(), 0L) >= partition.getValue());

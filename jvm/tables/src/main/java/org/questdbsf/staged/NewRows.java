@@ -121,4 +121,12 @@ record NewRows(
       throws SqlFailure, InterruptedException {
     return db.countFrom(stagingFromClause(table, expired.not())) >= count;
   }
+
+  /** Throws unless {@link #areAllStillStaged}. */
+  void requireAllStillStaged(StagingSql db, TableDescription table)
+      throws SqlFailure, InterruptedException {
+    if (!areAllStillStaged(db, table)) {
+      throw Obstacle.of(RowChecks.LOST);
+    }
+  }
 }

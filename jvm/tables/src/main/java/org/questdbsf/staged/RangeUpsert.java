@@ -150,9 +150,7 @@ final class RangeUpsert {
       watch.verify(copy, replaced, /* ownTransactions= */ sends);
       // If staged rows were lost, old rows stand in their place, and the target's count looks
       // right.
-      if (!rows.areAllStillStaged(db, copy.destination())) {
-        throw Obstacle.of(RowChecks.LOST);
-      }
+      rows.requireAllStillStaged(db, copy.destination());
       copy.requireLogged(watch.transactionsBefore()); // last, because no count shows a lost upsert
       return watch.outcome(change, interference, watched);
     } catch (SqlFailure | InterruptedException | RuntimeException e) {

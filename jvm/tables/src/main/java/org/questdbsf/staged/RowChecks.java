@@ -25,9 +25,7 @@ record RowChecks(
 
   /** Refuses to go on if rows have left the staging table's log, as in a power cut. */
   void requireAllStillStaged() throws SqlFailure, InterruptedException {
-    if (!rows.areAllStillStaged(db, staging)) {
-      throw Obstacle.of(LOST);
-    }
+    rows.requireAllStillStaged(db, staging);
   }
 
   /** Refuses rows that are not among those which the write replaces. */

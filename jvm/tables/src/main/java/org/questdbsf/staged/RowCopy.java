@@ -3,9 +3,7 @@ package org.questdbsf.staged;
 import static org.questdbsf.metadata.Sql.identifier;
 import static org.questdbsf.staged.server.StagingSql.statement;
 
-import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.questdbsf.error.ErrorCode;
@@ -189,13 +187,7 @@ record RowCopy(StagingSql db, NewRows rows, TableDescription destination, String
 
   /** The times whose partitions the table's TTL removes. */
   TimeRanges expired() throws SqlFailure, InterruptedException {
-    if (destination.ttl().isEmpty()) {
-      return TimeRanges.none();
-    }
-    Optional<Instant> newest = db.newest(destination, TimeRanges.all());
-    return newest.isEmpty()
-        ? TimeRanges.none()
-        : new Partitions(db, destination).expired(newest.get());
+    return new Partitions(db, destination).expired();
   }
 
   /** The fewest rows that the copy leaves in these times. */

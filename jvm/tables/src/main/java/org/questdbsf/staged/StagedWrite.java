@@ -198,15 +198,14 @@ public final class StagedWrite {
     } catch (ConnectFailure e) {
       throw stagingError(anyHostRefused, e.getMessage());
     } catch (Obstacle e) { // there is no lock or staged row yet to ask about
-      new Ending(
-              Outcome.stopped(e),
-              names,
-              db.host(),
-              isCreation(),
-              /* lostLock= */ false,
-              /* lostRows= */ false)
-          .raise();
+      endingWithoutLookup(Outcome.stopped(e)).raise();
     }
+  }
+
+  /** Unlike {@link Ending#of}, does not ask the server for a lost lock or lost rows. */
+  private Ending endingWithoutLookup(Outcome last) {
+    return new Ending(
+        last, names, db.host(), isCreation(), /* lostLock= */ false, /* lostRows= */ false);
   }
 
   /** Prepares the write on one host, which it then keeps. A ConnectFailure moves on to the next. */
@@ -572,13 +571,7 @@ public final class StagedWrite {
       Outcome last = outcome == null ? Outcome.NOTHING : outcome;
       new Cleanup(db, names, replaced instanceof Replaced.All, lateRowsMayArrive)
           .run(
-              new Ending(
-                  last,
-                  names,
-                  db.host(),
-                  isCreation(),
-                  /* lostLock= */ false,
-                  /* lostRows= */ false),
+              endingWithoutLookup(last),
               /* hasSucceeded= */ outcome != null && !outcome.hasFailed());
     }
     Optional.ofNullable(context.lostUpdateCheck().mark()).ifPresent(ReadMark::drop);

@@ -127,7 +127,7 @@ final class Staging {
       return;
     }
     this.serverAssignsTimestamps = serverAssignsTimestamps;
-    addColumn(stagingName, Numbering.COLUMN, "LONG");
+    db.addColumn(stagingName, Numbering.COLUMN, "LONG");
     Set<String> keys = new LinkedHashSet<>(asCreated.dedupKeys());
     keys.addAll(List.of(asCreated.designated().orElseThrow(), Numbering.COLUMN));
     // If the server assigns timestamps, a resent row gets a new one, and so a new key.
@@ -145,12 +145,6 @@ final class Staging {
 
   private boolean hasUserKeys() {
     return !asCreated.dedupKeys().isEmpty();
-  }
-
-  private void addColumn(String tableName, String column, String type)
-      throws SqlFailure, InterruptedException {
-    db.runRepeatable(
-        statement("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s ", tableName, column) + type);
   }
 
   private void setKeys(String tableName, Collection<String> keys)
@@ -251,11 +245,8 @@ final class Staging {
     if (isNumbered() || !hasUserKeys() || sent.hadRetries()) {
       return false;
     }
-    String merged =
-        "SELECT wal_dedup_row_count_since_start FROM tables() WHERE table_name = "
-            + Sql.literal(stagingName);
     Wait wait = db.newWait().atMost(STATISTICS_MILLIS);
-    while (db.sumOfFirstColumn(merged) < missing) {
+    while (db.mergedRows(stagingName) < missing) {
       if (wait.isOver()) {
         return false;
       }
@@ -338,7 +329,7 @@ final class Staging {
     }
     String tableName = target.table().name();
     for (Map.Entry<String, String> column : added.entrySet()) {
-      addColumn(tableName, column.getKey(), column.getValue());
+      db.addColumn(tableName, column.getKey(), column.getValue());
     }
     TableDescription widened = awaitAndDescribe(tableName);
     copySparkTypesTo(tableName);
@@ -429,7 +420,7 @@ final class Staging {
     // The rows will be copied by the names of all columns of the target, so add the missing ones.
     for (Map.Entry<String, String> column : rival.table().columns().entrySet()) {
       if (table.columnType(column.getKey()).isEmpty()) {
-        addColumn(stagingName, column.getKey(), column.getValue());
+        db.addColumn(stagingName, column.getKey(), column.getValue());
       }
     }
     db.requireApplied(stagingName);

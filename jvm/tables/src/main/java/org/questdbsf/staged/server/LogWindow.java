@@ -1,7 +1,5 @@
 package org.questdbsf.staged.server;
 
-import static org.questdbsf.metadata.Sql.literal;
-
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -58,10 +56,7 @@ public final class LogWindow {
         long rows = db.count(table, TimeRanges.all());
         long merged = 0;
         if (!table.dedupKeys().isEmpty()) {
-          merged =
-              db.sumOfFirstColumn(
-                  "SELECT wal_dedup_row_count_since_start FROM tables() WHERE table_name = "
-                      + literal(table.name()));
+          merged = db.mergedRows(table.name());
         }
         long last = db.transactionCount(table.name());
         if (last == first || attempt == ATTEMPTS) {

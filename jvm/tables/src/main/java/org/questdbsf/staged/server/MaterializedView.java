@@ -14,6 +14,13 @@ import org.questdbsf.qwp.Names;
 /**
  * The state of a materialized view at one moment, from QuestDB's {@code materialized_views()}.
  *
+ * <p>A materialized view stores an aggregate of another table or view, its <i>base</i>, by
+ * intervals of time called <i>buckets</i>. Its <i>history</i> is the rows whose source rows are
+ * gone, as after a TTL. A <i>full refresh</i>, or rebuild, computes the whole view again, and so
+ * erases history. A refresh <i>in place</i> computes only the changed buckets. Times older than a
+ * view's REFRESH LIMIT are <i>frozen</i>: the server does not refresh them. A view is
+ * <i>invalid</i> when the server has stopped refreshing it.
+ *
  * @param base the table or view from which this view is computed
  * @param appliedTxn the last transaction of the base that the view has seen; negative if none
  * @param lastStart when the last refresh began; only compared, to notice a new refresh

@@ -9,6 +9,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.PartitionUnit;
@@ -60,6 +61,15 @@ public record Partitions(StagingSql db, TableDescription table) {
   /** The partitions for which the server acknowledges rows and then discards them. */
   public TimeRanges readOnly() throws SqlFailure, InterruptedException {
     return partitionsWhere("readOnly");
+  }
+
+  /** The partitions that the table's TTL removes, given its newest row; none without a TTL. */
+  public TimeRanges expired() throws SqlFailure, InterruptedException {
+    if (table.ttl().isEmpty()) {
+      return TimeRanges.none();
+    }
+    Optional<Instant> newest = db.newest(table, TimeRanges.all());
+    return newest.isEmpty() ? TimeRanges.none() : expired(newest.get());
   }
 
   /** The partitions that the table's TTL removes once it has a row of this time. */

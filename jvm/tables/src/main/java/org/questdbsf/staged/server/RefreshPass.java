@@ -16,13 +16,7 @@ import org.questdbsf.staged.server.Views.Change;
 /**
  * Refreshes a table's materialized views after one write, as far as that is safe, and warns of the
  * rest. Pass each view to {@link #update} after its base, because what a view needs depends on what
- * has become of its base. One thread at a time.
- *
- * <p>A materialized view stores an aggregate of another table or view, its <i>base</i>, by
- * intervals of time called <i>buckets</i>. Its <i>history</i> is the rows whose source rows are
- * gone, as after a TTL. A <i>full refresh</i> computes the whole view anew, and so erases history.
- * Times older than a view's REFRESH LIMIT are <i>frozen</i>: the server does not refresh them. A
- * refresh <i>in place</i> computes only the changed buckets.
+ * has become of its base. One thread at a time. {@link MaterializedView} defines the terms.
  *
  * <p>After a base has lost rows:
  *

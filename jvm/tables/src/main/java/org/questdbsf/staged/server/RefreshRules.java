@@ -23,10 +23,7 @@ import org.questdbsf.staged.server.Views.Change;
  *       decisions.
  * </ol>
  *
- * <p>A materialized view stores an aggregate of another table or view, its <i>base</i>, by
- * intervals of time called <i>buckets</i>. Its <i>history</i> is the rows whose source rows are
- * gone, as after a TTL. A <i>full refresh</i> computes the whole view anew, and so erases history.
- * Times older than a view's REFRESH LIMIT are <i>frozen</i>: the server does not refresh them.
+ * <p>{@link MaterializedView} defines the terms.
  */
 final class RefreshRules {
   private static final String REASON_HAS_HISTORY =

@@ -13,9 +13,8 @@ import org.questdbsf.net.sql.SqlFailure;
 
 /**
  * Backs up a materialized view's rows in a plain table, before a DELETE removes the rows that they
- * were computed from. A materialized view stores an aggregate of another table or view, its
- * <i>base</i>, by intervals of time called <i>buckets</i>. The refresh after the DELETE erases the
- * buckets of the deleted times.
+ * were computed from. The refresh after the DELETE erases the buckets of the deleted times. {@link
+ * MaterializedView} defines the terms.
  */
 record SavedHistory(StagingSql db, TableDescription view) {
   String name() {
@@ -106,9 +105,7 @@ record SavedHistory(StagingSql db, TableDescription view) {
     TableDescription saved = db.require(name());
     for (Map.Entry<String, String> column : view.columns().entrySet()) {
       if (!saved.columns().containsKey(column.getKey())) {
-        db.runRepeatable(
-            statement("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s ", name(), column.getKey())
-                + column.getValue());
+        db.addColumn(name(), column.getKey(), column.getValue());
       }
     }
     return saved;

@@ -262,6 +262,12 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     }
   }
 
+  /** Adds a column unless the table has it. */
+  public void addColumn(String table, String column, String type)
+      throws SqlFailure, InterruptedException {
+    runRepeatable(statement("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s ", table, column) + type);
+  }
+
   public void drop(String table) throws SqlFailure, InterruptedException {
     runRepeatable(statement("DROP TABLE IF EXISTS %s", table));
   }
@@ -300,6 +306,13 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   /** The sum of a quick query's first column; 0 without rows. */
   public long sumOfFirstColumn(String query) throws SqlFailure, InterruptedException {
     return rows(query).stream().mapToLong(row -> row.get(0) instanceof Long n ? n : 0).sum();
+  }
+
+  /** How many rows of a table deduplication has merged since the server started. */
+  public long mergedRows(String table) throws SqlFailure, InterruptedException {
+    return sumOfFirstColumn(
+        "SELECT wal_dedup_row_count_since_start FROM tables() WHERE table_name = "
+            + literal(table));
   }
 
   public Optional<TableDescription> find(String table) throws SqlFailure, InterruptedException {

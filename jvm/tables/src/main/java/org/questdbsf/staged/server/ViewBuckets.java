@@ -18,10 +18,9 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 
 /**
- * Works out which time range each row of a materialized view aggregates. A materialized view stores
- * an aggregate of another table or view, its <i>base</i>, by intervals of time called
- * <i>buckets</i>. A row's timestamp is the start of its bucket, and the length is parsed from the
- * view's query.
+ * Works out which time range each row of a materialized view aggregates. A row's timestamp is the
+ * start of its bucket, and the length is parsed from the view's query. {@link MaterializedView}
+ * defines the terms.
  *
  * @param sql the view's query
  */

@@ -17,10 +17,8 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 
 /**
- * Finds out whether a materialized view has <i>history</i>: rows whose source rows are gone, as
- * after a TTL, and that a full refresh would therefore erase. A materialized view stores an
- * aggregate of another table or view, its <i>base</i>, by intervals of time called <i>buckets</i>.
- * A view is <i>invalid</i> when the server has stopped refreshing it.
+ * Finds out whether a materialized view has history, which a full refresh would erase. {@link
+ * MaterializedView} defines the terms.
  *
  * <p>A base loses rows by whole partitions, or by a DELETE of all rows before some time. So a row
  * of the view is history if its bucket lies in a gap between the base's partitions, or before the

@@ -13,9 +13,9 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.Wait;
 
 /**
- * Refreshes a materialized view, and waits for the result, since a server only queues a REFRESH.
- * The view's <i>base</i> is the table or view that it is computed from. If the server has marked
- * the view invalid, it ignores all but a full refresh.
+ * Refreshes a materialized view, and waits for the result, since a server only queues a REFRESH. If
+ * the server has marked the view invalid, it ignores all but a full refresh. {@link
+ * MaterializedView} defines the terms.
  */
 record ViewRefresh(StagingSql db, MaterializedView view) {
   /** Give up on a begun refresh if the view stays invalid for this long without progress. */

@@ -20,10 +20,8 @@ import org.questdbsf.net.sql.SqlFailure;
  *   <li>To finish for a crashed write, call only {@link #refreshAfterCrash}.
  * </ul>
  *
- * <p>A materialized view stores an aggregate of another table or view, its <i>base</i>. Its
- * <i>history</i> is the rows whose source rows are gone, as after a TTL. A <i>full refresh</i>, or
- * rebuild, computes the whole view anew, and so erases history. <i>Live views</i> are another kind
- * of QuestDB view, about which this class only warns.
+ * <p>{@link MaterializedView} defines the terms. <i>Live views</i> are another kind of QuestDB
+ * view, about which this class only warns.
  */
 public final class Views {
   /** What a write does to the rows in the time ranges that it touches. */

@@ -13,7 +13,7 @@
  *       That gives it the {@code ViewRefresh} which the {@code RefreshRules} allow, and checks the
  *       result for {@code RangeErrors} and {@code KeptRows}. {@code ViewHistory} with {@code
  *       ViewBuckets} finds rows that a refresh would erase, and {@code SavedHistory} keeps the rows
- *       that a DELETE takes from a view.
+ *       that a DELETE takes from a view. {@code MaterializedView} defines their terms.
  * </ul>
  *
  * <p>May depend on: {@code metadata}, {@code net}, {@code net.sql}, {@code qwp}, {@code error},
