@@ -68,7 +68,7 @@ def test_the_pages_test_passes_and_fails_for_a_broken_job(tmp_path, monkeypatch)
         test_job=shown,
         test_job_that_gives_up=shown.replace(
             "addr=addr", "addr=addr, reconnect_max_duration_millis=500"
-        ),
+        ).replace("awaitTermination(3)", "awaitTermination(120)"),
         test_later=LATER_TESTS,
     )
     assert re.findall(r"^(?:FAILED|ERROR) (\w+)", said, re.M) == ["test_job_that_gives_up"], said

@@ -92,7 +92,7 @@ def test_a_restart_with_a_new_address_sends_the_waiting_rows(
     source.add(rows(100, 150))
     query = start(source.stream(spark), way, tmp_path / "cp", options | {"addr": server.addr})
     eventually("a micro-batch after the move", lambda: batches_done(query) == 1)
-    await_visible(query, timeout=30)
+    await_visible(query)
     assert_written(server, "t", 150)
     eventually("health", lambda: counters(query).health == "ok")
     eventually("no row waits", lambda: counters(query).oldest_unacked_millis == 0)

@@ -10,12 +10,14 @@ import org.junit.jupiter.api.Test;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.Database;
+import org.questdbsf.fixture.ManualClock;
 import org.questdbsf.fixture.Recorder;
 import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.ScriptServer.Session;
 import org.questdbsf.fixture.ScriptServer.Upgrade;
 import org.questdbsf.fixture.Senders;
 import org.questdbsf.net.ws.ServerReply.TableTxn;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.sender.Sender;
 
 /** Durable acknowledgements. */
@@ -63,10 +65,13 @@ class DurableTest {
                 (session, sequence, n, message) -> {
                   session.okNaming(sequence); // no table: durable as it is
                 }));
-    try (ScriptServer server = new ScriptServer(script);
-        Sender sender = Senders.open(server, DURABLE)) {
+    ManualClock clock = new ManualClock(); // an OK that takes a second would cause a PING too
+    try (EngineContext context = clock.newContext();
+        ScriptServer server = new ScriptServer(script);
+        Sender sender = Senders.builder(server.address(), DURABLE).context(context).build()) {
       Senders.publish(sender, "t", 0, 1);
       sender.awaitAcked(0);
+      clock.passMillis(100);
       Thread.sleep(100);
       assertEquals(0, script.pings.size());
     }

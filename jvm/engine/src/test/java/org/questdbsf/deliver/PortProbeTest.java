@@ -15,12 +15,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fixture.ManualClock;
 import org.questdbsf.fixture.RawServer;
 import org.questdbsf.fixture.RawServer.Peer;
 import org.questdbsf.fixture.RawServer.Script;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.PortProbe;
-import org.questdbsf.runtime.Clock;
 import org.questdbsf.sender.Sender;
 
 /** Tests which servers that hang up are a wrong port, and which are an outage. */
@@ -88,10 +88,17 @@ class PortProbeTest {
   @ParameterizedTest
   @MethodSource("proxies")
   void aProxyThatHangsUpStaysAnOutage(Script proxy) throws Exception {
-    try (RawServer server = new RawServer(peer -> quietly(proxy, peer))) {
+    // The probe gives one connection twice the time that the other took, so make that time long.
+    ManualClock clock = new ManualClock();
+    Script slow =
+        peer -> {
+          clock.passMillis(RawServer.PATIENCE_MILLIS / 2);
+          quietly(proxy, peer);
+        };
+    try (RawServer server = new RawServer(slow)) {
       var settings = SenderConfig.parse("ws::addr=" + server.endpoint() + ";").connectSettings();
       ConnectFailure failure = ConnectFailure.hangUp(server.endpoint(), "hung up", null);
-      assertSame(failure, PortProbe.explain(failure, settings, Clock.SYSTEM));
+      assertSame(failure, PortProbe.explain(failure, settings, clock));
     }
   }
 

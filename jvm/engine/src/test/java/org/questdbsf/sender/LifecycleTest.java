@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.questdbsf.fixture.Database.assertTrueEventually;
+import static org.questdbsf.fixture.RawServer.PATIENCE_MILLIS;
 
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -32,6 +33,9 @@ import org.questdbsf.status.SenderState;
 /** Tests waiting, interrupts, shutdown, the error inbox, threads and descriptors. */
 class LifecycleTest {
   private static final String SMALL = "sf_max_segment_bytes=4k;sf_max_total_bytes=8k;";
+
+  /** Outlasts the test, so that the deadline cannot be what ends a wait. */
+  private static final String LONG_APPEND = "sf_append_deadline_millis=600000;";
 
   private static Recorder accepting() {
     Recorder[] self = new Recorder[1];
@@ -62,8 +66,8 @@ class LifecycleTest {
                 || thread.getState() == Thread.State.TIMED_WAITING,
         "waiting");
     thread.interrupt();
-    thread.join(10_000);
-    assertFalse(thread.isAlive(), "it ends at once");
+    thread.join(PATIENCE_MILLIS);
+    assertFalse(thread.isAlive(), "the interrupt ends it");
     return thrown.get();
   }
 
@@ -81,7 +85,8 @@ class LifecycleTest {
   void anInterruptEndsPublishAndNothingIsTorn() throws Exception {
     Recorder script = silent();
     try (ScriptServer server = new ScriptServer(script);
-        Sender sender = Senders.open(server, SMALL + "close_flush_timeout_millis=0;")) {
+        Sender sender =
+            Senders.open(server, SMALL + LONG_APPEND + "close_flush_timeout_millis=0;")) {
       Throwable thrown = interrupted(() -> fill(sender));
       assertTrue(thrown instanceof InterruptedException, "" + thrown);
       long published = sender.publishedFsn();
@@ -138,9 +143,7 @@ class LifecycleTest {
   void aTerminalErrorWakesAProducerThatWaitsForSpace() throws Exception {
     try (ScriptServer server = new ScriptServer(silent())) {
       Sender sender =
-          Senders.builder(server.address(), SMALL + "sf_append_deadline_millis=60000;")
-              .errorHandler(error -> {})
-              .build();
+          Senders.builder(server.address(), SMALL + LONG_APPEND).errorHandler(error -> {}).build();
       AtomicReference<Throwable> thrown = new AtomicReference<>();
       Thread producer =
           new Thread(
@@ -155,7 +158,7 @@ class LifecycleTest {
       assertTrueEventually(
           () -> sender.state().kind() == SenderState.Kind.BACKPRESSURE, "back-pressure");
       server.run(() -> server.open.forEach(s -> s.nack(0x05, 0, "end")));
-      producer.join(10_000);
+      producer.join(PATIENCE_MILLIS);
       assertTrue(thrown.get() instanceof SfException, "" + thrown.get());
       assertEquals(ErrorCode.SERVER_REJECTED, ((SfException) thrown.get()).code());
       Senders.assertCloseAbandons(sender);
@@ -218,7 +221,10 @@ class LifecycleTest {
   @Test
   void anInterruptDuringCloseIsKeptAndTheThreadEnds() throws Exception {
     try (ScriptServer server = new ScriptServer(silent())) {
-      Sender sender = Senders.builder(server.address(), "").name("interrupted-close").build();
+      Sender sender =
+          Senders.builder(server.address(), "close_flush_timeout_millis=600000;")
+              .name("interrupted-close")
+              .build();
       Senders.publish(sender, "t", 0, 1);
       boolean[] kept = new boolean[1];
       assertEquals(
@@ -334,12 +340,13 @@ class LifecycleTest {
 
   @Test
   void theSinkCanTellHowOldTheOldestFrameIs() throws Exception {
+    long began = System.nanoTime();
     try (ScriptServer server = new ScriptServer(silent());
         Sender sender = Senders.open(server, "close_flush_timeout_millis=0;")) {
       assertEquals(0, sender.oldestUnackedMillis());
       Senders.publish(sender, "t", 0, 1);
       assertTrueEventually(() -> sender.oldestUnackedMillis() >= 50, "it ages");
-      assertTrue(sender.oldestUnackedMillis() < 20_000);
+      assertTrue(sender.oldestUnackedMillis() <= (System.nanoTime() - began) / 1_000_000);
     }
   }
 

@@ -326,8 +326,7 @@ class SlotFormatsTest {
   /** The first row needs the last id, and the ids below it do not fit its frame. */
   @Test
   void inAnOutageSymbolsGoAheadInFramesOfTheirOwn() throws Exception {
-    try (Sender sender =
-        builder(NOBODY, "sf_max_segment_bytes=4k;sf_append_deadline_millis=5000;").build()) {
+    try (Sender sender = builder(NOBODY, "sf_max_segment_bytes=4k;").build()) {
       for (long n = 1_999; n >= 0; n--) {
         sender.dictionary().idOf(symbol(n));
       }

@@ -263,8 +263,12 @@ class SelectCursorTest extends WithTestServer {
         ErrorCode.QUERY_FAILED, failure(open(select("ts", false, -1, "gone"), QwpType.LONG)));
     assertEquals(
         ErrorCode.TABLE_MISMATCH, failure(open(select("ts", false, -1, "x"), QwpType.DOUBLE)));
-    server.script().queryTimeoutMillis(1).readDelayMillis(200);
-    assertEquals(ErrorCode.QUERY_FAILED, failure(open()));
+    server.script().queryTimeoutMillis(1);
+    String endless = "(SELECT max(x) x, max(x)::timestamp ts FROM long_sequence(1000000000000))";
+    Select slow = new Select(table, List.of("x"), endless, null, "ts", null, null, false, -1);
+    SfException late = assertThrows(SfException.class, open(slow, QwpType.LONG)::next);
+    assertEquals(ErrorCode.QUERY_FAILED, late.code());
+    assertTrue(late.getMessage().contains("timeout=1ms"), late::getMessage);
     server.script().reset().readDelayMillis(600_000);
     options += "ack_timeout_millis=1;";
     assertEquals(ErrorCode.READ_INTERRUPTED, failure(open()));

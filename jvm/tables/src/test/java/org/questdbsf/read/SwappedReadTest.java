@@ -56,9 +56,12 @@ class SwappedReadTest extends WithTestServer {
     private final Thread owner = Thread.currentThread();
     private long skippedMillis;
 
+    /** Only for a wait that must expire. A wait for the server would use up its limit too soon. */
+    private volatile boolean countsPauses;
+
     @Override
     public synchronized long nanoTime() {
-      return SYSTEM.nanoTime() + skippedMillis * 1_000_000;
+      return SYSTEM.nanoTime() + (countsPauses ? skippedMillis * 1_000_000 : 0);
     }
 
     @Override
@@ -312,6 +315,7 @@ class SwappedReadTest extends WithTestServer {
 
   @Test
   void onlyASwapIsWaitedForAndAStalledOneOnlyOnce() {
+    clock.countsPauses = true;
     ReadSource source = ReadSource.named(table);
     Runnable isMissing =
         () -> {

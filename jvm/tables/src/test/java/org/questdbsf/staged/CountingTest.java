@@ -2,6 +2,7 @@ package org.questdbsf.staged;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.questdbsf.fixture.Database.assertTrueEventually;
 
 import java.time.ZoneOffset;
 import java.util.List;
@@ -147,6 +148,9 @@ class CountingTest extends WithMeters {
     assertEquals(Numbering.NONE, write.chooseNumbering(List.of("k", "v"), false));
     write.open();
     stage("2026-01-12", 9, 8, 7);
+    String merged = "SELECT wal_dedup_row_count_since_start FROM tables() WHERE table_name = '%s'";
+    assertTrueEventually( // the write waits only briefly for this count
+        () -> server.query(merged.formatted(write.stagingName())).get(0)[0].equals(2L), "merged");
     if (sent == 3) {
       commit(sent, 0);
     } else {

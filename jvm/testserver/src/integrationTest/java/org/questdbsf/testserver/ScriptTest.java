@@ -46,16 +46,29 @@ class ScriptTest {
   }
 
   @Test
+  void aDelayedAcknowledgementHoldsUpLaterRepliesButNoPong() throws Exception {
+    server.script().ackDelayMillis(600_000);
+    try (RawClient client = open()) {
+      client.message(Messages.row("overtaken", 1));
+      client.ping();
+      assertEquals(RawClient.PONG, client.read().opcode(), "a PONG is not delayed");
+      server.script().ackDelayMillis(0);
+      client.message(new byte[] {1});
+      client.ping();
+      assertEquals(RawClient.PONG, client.read().opcode(), "the error waits for its turn");
+    }
+    awaitNothingOwed();
+  }
+
+  @Test
   void acknowledgementsAreDelayedInOrder() throws IOException {
-    server.script().ackDelayMillis(3000);
+    server.script().ackDelayMillis(300);
     try (RawClient client = open()) {
       long start = System.nanoTime();
       client.message(Messages.row("delayed", 1));
-      client.ping();
-      assertEquals(RawClient.PONG, client.read().opcode(), "a PONG is not delayed");
-      client.message(Messages.row("delayed", 2));
       assertEquals(0, client.read().sequence());
-      assertTrue(System.nanoTime() - start >= TimeUnit.MILLISECONDS.toNanos(3000));
+      assertTrue(System.nanoTime() - start >= TimeUnit.MILLISECONDS.toNanos(300));
+      client.message(Messages.row("delayed", 2));
       server.script().ackDelayMillis(0);
       client.message(new byte[] {1});
       assertEquals(1, client.read().sequence(), "still before the error behind it");
@@ -87,6 +100,10 @@ class ScriptTest {
       client.ping();
       client.read();
     }
+    awaitNothingOwed();
+  }
+
+  private static void awaitNothingOwed() throws InterruptedException {
     while (server.counters().rowsUnacked() != 0 || server.counters().connections() != 0) {
       Thread.sleep(5);
     }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.RawServer.PATIENCE_MILLIS;
 import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.io.FileInputStream;
@@ -145,7 +146,7 @@ class TlsTest {
 
   private static ConnectSettings settings(Endpoint e, TlsSettings tls) {
     return new ConnectSettings(
-        List.of(e), true, tls, Credentials.NONE, 60_000, 60_000, false, "t/1");
+        List.of(e), true, tls, Credentials.NONE, PATIENCE_MILLIS, PATIENCE_MILLIS, false, "t/1");
   }
 
   private static TlsSettings roots(String file) {
@@ -167,7 +168,7 @@ class TlsTest {
       QwpConnection c = QwpConnection.open(e, settings(e, tls), events);
       QwpConnectionTest.send(c, new byte[300_000]);
       assertEquals(new ServerReply.Ok(0, List.of(new TableTxn("t", 300_000))), events.reply());
-      c.close(5000);
+      c.close(PATIENCE_MILLIS);
       assertTrue(events.closed().orderly());
     }
   }
@@ -223,7 +224,14 @@ class TlsTest {
       Endpoint e = server.endpoint();
       ConnectSettings plain =
           new ConnectSettings(
-              List.of(e), false, TlsSettings.SYSTEM, Credentials.NONE, 5000, 5000, false, "t/1");
+              List.of(e),
+              false,
+              TlsSettings.SYSTEM,
+              Credentials.NONE,
+              PATIENCE_MILLIS,
+              PATIENCE_MILLIS,
+              false,
+              "t/1");
       failure = assertThrows(ConnectFailure.class, () -> QwpConnection.open(e, plain, events));
     }
     assertEquals(Kind.TRANSPORT, failure.kind());
@@ -338,7 +346,14 @@ class TlsTest {
       Endpoint e = server.endpoint();
       ConnectSettings s =
           new ConnectSettings(
-              List.of(e), true, TlsSettings.SYSTEM, Credentials.NONE, 5000, 300, false, "t/1");
+              List.of(e),
+              true,
+              TlsSettings.SYSTEM,
+              Credentials.NONE,
+              PATIENCE_MILLIS,
+              300,
+              false,
+              "t/1");
       ConnectFailure failure =
           assertThrows(ConnectFailure.class, () -> QwpConnection.open(e, s, events));
       assertNames(failure.getMessage(), "TLS", "300 ms");

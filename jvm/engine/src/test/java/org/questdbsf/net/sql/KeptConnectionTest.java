@@ -37,7 +37,14 @@ class KeptConnectionTest {
   private static SqlOverHttp client(Endpoint e, int millis) {
     ConnectSettings settings =
         new ConnectSettings(
-            List.of(e), false, TlsSettings.SYSTEM, () -> "Basic eA==", 5000, millis, false, "t/1");
+            List.of(e),
+            false,
+            TlsSettings.SYSTEM,
+            () -> "Basic eA==",
+            PATIENCE_MILLIS,
+            millis,
+            false,
+            "t/1");
     return new SqlOverHttp(settings);
   }
 

@@ -31,7 +31,14 @@ class SqlOverHttpTest {
 
   private static ConnectSettings settings(Endpoint e, Credentials credentials, int authMillis) {
     return new ConnectSettings(
-        List.of(e), false, TlsSettings.SYSTEM, credentials, 5000, authMillis, false, "t/1");
+        List.of(e),
+        false,
+        TlsSettings.SYSTEM,
+        credentials,
+        PATIENCE_MILLIS,
+        authMillis,
+        false,
+        "t/1");
   }
 
   private Script answering(String text) {
@@ -212,7 +219,7 @@ class SqlOverHttpTest {
   @Test
   void reportsAnUnreachableServer() {
     Endpoint e = new Endpoint("127.0.0.1", 1);
-    SqlOverHttp http = new SqlOverHttp(settings(e, Credentials.NONE, 1000));
+    SqlOverHttp http = new SqlOverHttp(settings(e, Credentials.NONE, PATIENCE_MILLIS));
     SqlFailure failure = assertThrows(SqlFailure.class, () -> http.query(e, "select 1"));
     assertEquals(0, failure.httpStatus());
     assertTrue(failure.getMessage().contains("Connection refused"), failure.getMessage());
@@ -235,15 +242,16 @@ class SqlOverHttpTest {
           new Thread(
               () -> {
                 try {
-                  new SqlOverHttp(settings(e, Credentials.NONE, 60_000)).query(e, "select 1");
+                  new SqlOverHttp(settings(e, Credentials.NONE, 10 * PATIENCE_MILLIS))
+                      .query(e, "select 1");
                 } catch (Throwable t) {
                   thrown.set(t);
                 }
               });
       asker.start();
-      assertTrue(asked.await(10, TimeUnit.SECONDS));
+      assertTrue(asked.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
       asker.interrupt();
-      asker.join(10_000);
+      asker.join(PATIENCE_MILLIS);
       assertEquals(InterruptedException.class, thrown.get().getClass());
     }
   }

@@ -79,7 +79,7 @@ class ConnectAttemptTest extends UpgradeFixture {
       assertTrue(System.nanoTime() - start >= TimeUnit.MILLISECONDS.toNanos(190));
       assertEquals(Kind.TRANSPORT, failure.kind());
       assertNames(failure.getMessage(), "200 ms");
-      assertTrue(reset.await(10, TimeUnit.SECONDS), "the connection is reset");
+      assertTrue(reset.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS), "the connection is reset");
     }
   }
 
@@ -93,7 +93,9 @@ class ConnectAttemptTest extends UpgradeFixture {
     ConnectFailure failure =
         assertThrows(
             ConnectFailure.class,
-            () -> QwpConnection.open(e, settings(e, Credentials.NONE, 3000, false), events));
+            () ->
+                QwpConnection.open(
+                    e, settings(e, Credentials.NONE, PATIENCE_MILLIS, false), events));
     assertEquals(Kind.TRANSPORT, failure.kind());
     assertTrue(failure.getMessage().contains("Connection refused"), failure.getMessage());
   }
@@ -104,7 +106,9 @@ class ConnectAttemptTest extends UpgradeFixture {
     ConnectFailure failure =
         assertThrows(
             ConnectFailure.class,
-            () -> QwpConnection.open(e, settings(e, Credentials.NONE, 3000, false), events));
+            () ->
+                QwpConnection.open(
+                    e, settings(e, Credentials.NONE, PATIENCE_MILLIS, false), events));
     assertEquals(Kind.MISCONFIGURED, failure.kind());
     assertTrue(failure.getMessage().contains("no-such-host.invalid"), failure.getMessage());
   }
@@ -119,7 +123,7 @@ class ConnectAttemptTest extends UpgradeFixture {
               peer.readFrame();
             })) {
       Endpoint e = new Endpoint("localhost", server.endpoint().port());
-      QwpConnection.open(e, settings(e, Credentials.NONE, 3000, false), events).close(0);
+      QwpConnection.open(e, settings(e, Credentials.NONE, PATIENCE_MILLIS, false), events).close(0);
     }
   }
 
@@ -141,17 +145,18 @@ class ConnectAttemptTest extends UpgradeFixture {
           new Thread(
               () -> {
                 try {
-                  QwpConnection.open(e, settings(e, Credentials.NONE, 60_000, false), events);
+                  QwpConnection.open(
+                      e, settings(e, Credentials.NONE, 10 * PATIENCE_MILLIS, false), events);
                 } catch (Throwable t) {
                   thrown.set(t);
                 }
               });
       opener.start();
-      assertTrue(asked.await(10, TimeUnit.SECONDS));
+      assertTrue(asked.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
       opener.interrupt();
-      opener.join(10_000);
+      opener.join(PATIENCE_MILLIS);
       assertEquals(InterruptedException.class, thrown.get().getClass());
-      assertTrue(gone.await(10, TimeUnit.SECONDS));
+      assertTrue(gone.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
       assertEquals(List.of(), events.order);
     }
   }
@@ -261,7 +266,7 @@ class ConnectAttemptTest extends UpgradeFixture {
       Credentials credentials = () -> Credentials.bearer("token" + rotation.incrementAndGet());
       for (int i = 1; i <= 2; i++) {
         QwpConnection.open(e, settings(e, credentials, PATIENCE_MILLIS, false), events).close(0);
-        assertEquals("Bearer token" + i, seen.poll(10, TimeUnit.SECONDS));
+        assertEquals("Bearer token" + i, seen.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
       }
     }
     assertEquals("Basic dXPDqXI6cDphw59z", Credentials.basic("usér", "p:aßs"));
@@ -274,7 +279,7 @@ class ConnectAttemptTest extends UpgradeFixture {
     ConnectFailure failure =
         assertThrows(
             ConnectFailure.class,
-            () -> QwpConnection.open(e, settings(e, () -> header, 3000, false), events));
+            () -> QwpConnection.open(e, settings(e, () -> header, PATIENCE_MILLIS, false), events));
     assertFalse(failure.toString().contains("gehe"), failure.toString());
     assertNull(failure.getCause());
   }
@@ -283,7 +288,7 @@ class ConnectAttemptTest extends UpgradeFixture {
   void settingsShowNoCredentials() {
     Endpoint e = new Endpoint("127.0.0.1", 1);
     record Literal(String authorization) implements Credentials {}
-    String text = settings(e, new Literal("geheim"), 3000, false).toString();
+    String text = settings(e, new Literal("geheim"), PATIENCE_MILLIS, false).toString();
     assertFalse(text.contains("geheim"), text);
   }
 }

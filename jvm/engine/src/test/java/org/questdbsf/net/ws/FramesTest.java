@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.RawServer.PATIENCE_MILLIS;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -39,6 +40,16 @@ class FramesTest {
   private void assertClosedOnceAndLast() {
     assertEquals(1, events.count("closed"), events.order.toString());
     assertEquals("closed", events.order.get(events.order.size() - 1), events.order.toString());
+  }
+
+  /** After a reset, close() waits for the end, but gives a stalled event loop only two seconds. */
+  private CloseInfo endOfResetSince(long start) throws InterruptedException {
+    assertTrue(
+        events.count("closed") > 0 || System.nanoTime() - start >= TimeUnit.SECONDS.toNanos(2),
+        "close() has not waited for the end");
+    CloseInfo info = events.closed();
+    assertClosedOnceAndLast();
+    return info;
   }
 
   private CloseInfo endOf(Script script) throws Exception {
@@ -152,12 +163,12 @@ class FramesTest {
               peer.readFrame();
             })) {
       QwpConnection c = open(server);
-      Frame pong = frames.poll(10, TimeUnit.SECONDS);
+      Frame pong = frames.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
       assertEquals(10, pong.opcode());
       assertTrue(pong.masked());
       assertArrayEquals(new byte[] {4, 5, 6}, pong.payload());
       c.ping();
-      assertEquals(9, frames.poll(10, TimeUnit.SECONDS).opcode());
+      assertEquals(9, frames.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS).opcode());
       events.reply();
       c.close(0);
     }
@@ -305,7 +316,7 @@ class FramesTest {
             })) {
       QwpConnection c = open(server);
       QwpConnectionTest.send(c, new byte[] {1});
-      c.close(10_000);
+      c.close(PATIENCE_MILLIS);
       assertClosedOnceAndLast();
       assertEquals(100, events.count("reply"));
       assertEquals(new CloseInfo(1000, "", null, true), events.closed());
@@ -325,8 +336,7 @@ class FramesTest {
       long start = System.nanoTime();
       c.close(100);
       assertTrue(System.nanoTime() - start >= TimeUnit.MILLISECONDS.toNanos(90));
-      assertClosedOnceAndLast();
-      CloseInfo info = events.closed();
+      CloseInfo info = endOfResetSince(start);
       assertEquals(CloseInfo.NONE, info.code());
       assertFalse(info.orderly());
       assertTrue(info.reason().contains("did not answer"), info.reason());
@@ -343,10 +353,11 @@ class FramesTest {
               assertFalse(peer.endedByFin(), "RST expected");
             })) {
       QwpConnection c = open(server);
+      long start = System.nanoTime();
       Thread.currentThread().interrupt();
-      c.close(60_000);
+      c.close(10 * PATIENCE_MILLIS);
       assertTrue(Thread.interrupted());
-      assertClosedOnceAndLast();
+      endOfResetSince(start);
     }
   }
 

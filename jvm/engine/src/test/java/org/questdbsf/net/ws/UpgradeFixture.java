@@ -22,7 +22,14 @@ abstract class UpgradeFixture {
   static ConnectSettings settings(
       Endpoint e, Credentials credentials, int authMillis, boolean durable) {
     return new ConnectSettings(
-        List.of(e), false, TlsSettings.SYSTEM, credentials, 5000, authMillis, durable, "t/1");
+        List.of(e),
+        false,
+        TlsSettings.SYSTEM,
+        credentials,
+        PATIENCE_MILLIS,
+        authMillis,
+        durable,
+        "t/1");
   }
 
   ConnectFailure failureOf(Script script, boolean durable) throws Exception {
