@@ -29,10 +29,10 @@ DRIVER_FAULTS = (
     ),
     fault(
         "one failed read turns the ledger off",
-        "ledger/LedgerKeeper",
-        "boolean shouldRetry = retries.failed(e, onStreamThread, ended);",
-        "if (!loaded) { isNewCheckpoint = true; workQueue.stop(() -> {}); }"
-        " boolean shouldRetry = loaded && retries.failed(e, onStreamThread, ended);",
+        "ledger/LedgerSync",
+        "boolean shouldRetry = retries.failed(e, onStreamThread, run.hasEnded());",
+        "if (!run.isLoaded()) { run.begin(run.firstBatch(), true); workQueue.stop(() -> {}); }"
+        " boolean shouldRetry = run.isLoaded() && retries.failed(e, onStreamThread, run.hasEnded());",
     ),
     fault(
         "await_visible judges dead letters by the latest rows",

@@ -126,7 +126,7 @@ class PackagesTest {
         .should()
         .dependOnClassesThat()
         .haveNameMatching(
-            "org.apache.*|java.util.concurrent.(?!TimeUnit).*|.*\\.(Threads?|Clock|EngineContext|TaskSlots|LedgerKeeper)")
+            "org.apache.*|java.util.concurrent.(?!TimeUnit).*|.*\\.(Threads?|Clock|EngineContext|TaskSlots|StreamChecks)")
         .check(SINK);
     ArchRuleDefinition.noMethods()
         .that()

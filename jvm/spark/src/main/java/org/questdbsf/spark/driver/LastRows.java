@@ -8,7 +8,7 @@ import java.util.concurrent.TimeoutException;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.Wait;
-import org.questdbsf.spark.ledger.LedgerKeeper;
+import org.questdbsf.spark.ledger.StreamChecks;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Verdict;
@@ -66,7 +66,7 @@ final class LastRows {
   }
 
   private static boolean settle(StreamWatch watch) throws InterruptedException {
-    await(watch.keeper().map(keeper -> keeper.settle(false)).stream().toList());
+    await(watch.checks().map(checks -> checks.settle(false)).stream().toList());
     return watch.lendThread();
   }
 
@@ -107,8 +107,8 @@ final class LastRows {
     }
     await(
         watches.stream()
-            .flatMap(watch -> watch.keeper().stream())
-            .map(LedgerKeeper::close)
+            .flatMap(watch -> watch.checks().stream())
+            .map(StreamChecks::close)
             .toList());
   }
 

@@ -26,9 +26,9 @@ import org.questdbsf.spark.internals.ui.QueryStatus;
 import org.questdbsf.spark.ledger.BatchStart;
 import org.questdbsf.spark.ledger.Findings;
 import org.questdbsf.spark.ledger.LedgerFiles;
-import org.questdbsf.spark.ledger.LedgerKeeper;
 import org.questdbsf.spark.ledger.Scheduler;
 import org.questdbsf.spark.ledger.ServerAudits;
+import org.questdbsf.spark.ledger.StreamChecks;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.report.FailureCause;
@@ -63,7 +63,7 @@ final class StreamWatch {
   private final QueryRegistry registry;
   private final SparkContext context;
   private final QueryStatus status;
-  @Nullable private final LedgerKeeper keeper;
+  @Nullable private final StreamChecks checks;
   private final Map<ServerWatch, Reconnects> servers = new ConcurrentHashMap<>();
   private volatile boolean batchRan;
 
@@ -76,27 +76,27 @@ final class StreamWatch {
     this.status = new QueryStatus(session, id);
     this.beganNanos = registry.clock().nanoTime();
     this.newest = first;
-    this.keeper =
+    this.checks =
         status
             .query()
             .flatMap(Streams::checkpoint)
-            .map(path -> newKeeper(session, path))
+            .map(path -> newChecks(session, path))
             .orElse(null);
-    if (keeper != null) {
+    if (checks != null) {
       openLedger();
     }
     this.query =
         registry.loop.ask(
             state -> {
-              Findings found = keeper == null ? Findings.NO_LEDGER : keeper.findings();
+              Findings found = checks == null ? Findings.NO_LEDGER : checks.findings();
               QueryState stream =
-                  state.streamBegan(first.spec(), status.name(), keeper, found, this::show);
+                  state.streamBegan(first.spec(), status.name(), checks, found, this::show);
               first.register(state, stream);
               return stream;
             });
     this.lookout = new SlotLookout(registry, context, query, runId);
     postFindings();
-    if (keeper == null) {
+    if (checks == null) {
       String warning =
           "Query %s keeps no ledger, because Spark does not expose its checkpoint location or the sink cannot open the checkpoint. Data loss on the server will not be detected; see questdb-sf manual losses."
               .formatted(QueryLabel.of(status.name(), id));
@@ -105,11 +105,11 @@ final class StreamWatch {
   }
 
   @Nullable
-  private LedgerKeeper newKeeper(SparkSession session, String checkpoint) {
+  private StreamChecks newChecks(SparkSession session, String checkpoint) {
     try {
       LedgerFiles files = new LedgerFiles(checkpoint, Sessions.hadoop(session));
       Consumer<String> warnings = text -> registry.loop.post(state -> state.warn(id, text));
-      return new LedgerKeeper(
+      return new StreamChecks(
           id,
           files,
           new ServerAudits(),
@@ -126,29 +126,29 @@ final class StreamWatch {
   private void postFindings() {
     registry.loop.post(
         state -> {
-          if (keeper != null
+          if (checks != null
               && query != null) { // the ledger may be read before the stream is registered
-            state.ledgerFound(query, keeper.findings());
+            state.ledgerFound(query, checks.findings());
           }
         });
   }
 
-  /** Reads the ledger, once the keepers of earlier runs have let go of its files. */
+  /** Reads the ledger, once the checks of earlier runs have let go of its files. */
   private void openLedger() {
     CompletableFuture<?>[] closing =
         registry.watches.stream()
-            .flatMap(other -> other.keeper().stream())
-            .filter(keeper::sharesFilesWith)
-            .map(LedgerKeeper::close)
+            .flatMap(other -> other.checks().stream())
+            .filter(checks::sharesFilesWith)
+            .map(StreamChecks::close)
             .toArray(CompletableFuture[]::new);
     StreamingQueryProgress[] past =
         status.query().map(StreamingQuery::recentProgress).orElse(new StreamingQueryProgress[0]);
     // A foreachBatch may have skipped its first batches, which is no sign of a missing ledger.
     boolean isNew = past.length > 0 && past[0].batchId() == 0;
     if (newest.options().on(SfOption.EXACTLY_ONCE)) {
-      keeper.checkRowIds();
+      checks.checkRowIds();
     }
-    keeper.open(CompletableFuture.allOf(closing), newest.microBatch(context), isNew);
+    checks.open(CompletableFuture.allOf(closing), newest.microBatch(context), isNew);
   }
 
   /** Whether this is that run of the stream, as far as both are known. */
@@ -161,8 +161,8 @@ final class StreamWatch {
     return runId != null || !ended;
   }
 
-  Optional<LedgerKeeper> keeper() {
-    return Optional.ofNullable(keeper);
+  Optional<StreamChecks> checks() {
+    return Optional.ofNullable(checks);
   }
 
   QuerySnapshot snapshot() {
@@ -173,9 +173,9 @@ final class StreamWatch {
   void follow(WriteRun run) {
     newest = run;
     run.watch = this;
-    if (keeper != null && run.settings().staged() == null) {
+    if (checks != null && run.settings().staged() == null) {
       ConnectSettings settings = run.settings().config().connectSettings();
-      keeper.writesTo(settings, run.stream != null);
+      checks.writesTo(settings, run.stream != null);
       Reconnects reconnects = new Reconnects(settings);
       if (hasRoomFor(settings) && servers.putIfAbsent(reconnects.watch, reconnects) == null) {
         reconnects.watch.add(reconnects);
@@ -206,24 +206,24 @@ final class StreamWatch {
   void recordAttempt(WriteRun run, @Nullable Long rows, @Nullable IdDigest ids) {
     long batch = run.microBatch(context);
     SfOptions options = run.options();
-    if (keeper != null && run.stream != null) {
-      keeper.attempted(batch, rows, ids);
-    } else if (keeper != null && options.on(SfOption.EXACTLY_ONCE)) {
+    if (checks != null && run.stream != null) {
+      checks.attempted(batch, rows, ids);
+    } else if (checks != null && options.on(SfOption.EXACTLY_ONCE)) {
       String table = options.text(SfOption.TABLE).map(Names::fold).orElse("");
-      keeper.checkRowIds();
-      keeper.attempted(batch, table, options.text(SfOption.SENDER_ID).orElse(""), rows, ids);
+      checks.checkRowIds();
+      checks.attempted(batch, table, options.text(SfOption.SENDER_ID).orElse(""), rows, ids);
     }
     lendThread();
   }
 
   /** Lets a ledger whose files fail use this thread's credentials. Returns whether they fail. */
   boolean lendThread() {
-    if (keeper == null || !keeper.needsThread()) {
+    if (checks == null || !checks.needsThread()) {
       return false;
     }
     try {
       snapshot(); // passes the pending events on to the ledger
-      keeper.lendThread();
+      checks.lendThread();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // Spark is stopping the stream
     }
@@ -294,14 +294,14 @@ final class StreamWatch {
     takeProgress();
     poll();
     ended = true;
-    if (keeper != null && keeper.findings().awaitsLook() && !status.isRestarted()) {
+    if (checks != null && checks.findings().awaitsLook() && !status.isRestarted()) {
       lookout.lookAtClose();
     }
     close();
     newest.closeGate();
     String failure = trace.isEmpty() ? null : FailureCause.of(trace);
     registry.loop.await(state -> state.streamEnded(query, failure));
-    keeper().ifPresent(LedgerKeeper::end);
+    checks().ifPresent(StreamChecks::end);
   }
 
   void close() {
@@ -337,7 +337,7 @@ final class StreamWatch {
 
     @Override
     public boolean needsWatch() {
-      return !keeper.findings().tables().isEmpty();
+      return !checks.findings().tables().isEmpty();
     }
 
     @Override
@@ -354,7 +354,7 @@ final class StreamWatch {
     @Override
     public void attempted(Health found, boolean refused) {
       if (found.isOk() && wasAway) {
-        keeper.reconnected();
+        checks.reconnected();
       }
       wasAway = !found.isOk();
       if (found.isOk() || refused || hasRoute) {

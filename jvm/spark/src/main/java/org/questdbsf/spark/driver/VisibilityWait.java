@@ -31,7 +31,7 @@ import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.ledger.LedgerFiles;
-import org.questdbsf.spark.ledger.LedgerKeeper;
+import org.questdbsf.spark.ledger.StreamChecks;
 import org.questdbsf.spark.report.Amounts;
 import org.questdbsf.spark.report.QueryLabel;
 import org.questdbsf.spark.report.RunId;
@@ -151,7 +151,7 @@ public final class VisibilityWait {
       return;
     }
     settle(id, false); // an alarm's file may have been deleted just now
-    while (keeper(id).filter(LedgerKeeper::isUnread).isPresent()) {
+    while (checks(id).filter(StreamChecks::isUnread).isPresent()) {
       pause("its ledger has not been read");
       settle(id, false);
     }
@@ -368,22 +368,22 @@ public final class VisibilityWait {
     throw neverHadSql ? error(verdict(), why) : timedOut(why);
   }
 
-  /** The keeper of the newest run. A restart during the wait stops the earlier keeper. */
-  private Optional<LedgerKeeper> keeper(String id) {
-    return registry.watchOf(id, null).flatMap(StreamWatch::keeper);
+  /** The checks of the newest run. A restart during the wait stops the earlier ones. */
+  private Optional<StreamChecks> checks(String id) {
+    return registry.watchOf(id, null).flatMap(StreamWatch::checks);
   }
 
-  /** See {@link LedgerKeeper#settle}. A stream without a ledger has had its warning. */
+  /** See {@link StreamChecks#settle}. A stream without a ledger has had its warning. */
   @Nullable
   private String settle(String id, boolean audits) throws InterruptedException {
-    LedgerKeeper keeper = keeper(id).orElse(null);
-    if (keeper == null) {
+    StreamChecks checks = checks(id).orElse(null);
+    if (checks == null) {
       return null;
     }
-    keeper.lendThread();
+    checks.lendThread();
     try {
       long millis = Math.max(MIN_ANSWER_MILLIS, wait.millisLeft());
-      return keeper.settle(audits).get(millis, TimeUnit.MILLISECONDS);
+      return checks.settle(audits).get(millis, TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
       return "no answer";
     }

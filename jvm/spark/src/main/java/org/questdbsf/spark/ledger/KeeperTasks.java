@@ -19,9 +19,9 @@ import org.questdbsf.runtime.Clock;
 import org.slf4j.Logger;
 
 /**
- * The task queue of one {@link LedgerKeeper}, which saves a stream's {@linkplain
+ * The task queue of one {@link StreamChecks}, which saves a stream's {@linkplain
  * org.questdbsf.spark ledger} and checks it against QuestDB. Tasks run in order and one at a time,
- * so the keeper's state needs no other lock.
+ * so the checks' state needs no other lock.
  *
  * <p>Tasks normally run on a background thread. Some storage gives credentials only to the stream's
  * own thread, so that thread can also run work itself, through {@link #runHere}.

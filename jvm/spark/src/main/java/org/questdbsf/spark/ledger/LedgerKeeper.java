@@ -3,11 +3,6 @@ package org.questdbsf.spark.ledger;
 import java.io.IOException;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import javax.annotation.Nullable;
 import org.questdbsf.admission.Receipts.Receipt;
 import org.questdbsf.audit.LogAudit;
@@ -15,7 +10,6 @@ import org.questdbsf.audit.Mark;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.spark.ledger.KeeperTasks.DebouncedTask;
-import org.questdbsf.spark.report.IdDigest;
 import org.questdbsf.spark.report.Verdict;
 
 /**
@@ -33,244 +27,101 @@ import org.questdbsf.spark.report.Verdict;
  *
  * <p>A batch is <i>delivered</i> once QuestDB has acknowledged all its rows.
  *
- * <p>The keeper also watches for suspended tables and, with {@code exactly_once}, checks that a
- * retried batch has the same row ids.
- *
- * <p>Thread-safe. File and server work is queued in order on the keeper's thread, so no failure
- * here ends a stream. If the files fail on that thread, which may lack credentials, the stream's
- * thread does the file work; see {@link #lendThread}. Until the stored ledger is read, the run's
- * records gather in memory and nothing is overwritten.
+ * <p>Not thread-safe: call it only from the given queue of tasks, on which its audits and polls run
+ * too.
  */
-public final class LedgerKeeper implements LedgerInput {
-  private static final long AT_ONCE = 0;
-  private static final long MIN_SAVE_GAP_MILLIS = 200;
+final class LedgerKeeper {
   private static final long POLL_MILLIS = 2000;
-  private static final long UNKNOWN_BATCH = Long.MAX_VALUE;
 
   /** How long executors get to start on the hosts that have an earlier run's slots. */
   private static final long EXECUTOR_START_TIMEOUT_MILLIS = 30_000;
 
-  // settle() gives these reasons why the ledger could not be audited.
-  private static final String JOB_DID_NOT_FINISH = "its keeper has failed or stopped";
-  private static final String NOT_LOADED = "its files have not been read";
+  /** What the keeper asks of its owner, and tells it. */
+  interface Listener {
+    /** The {@link Records} have changed, and their save may wait for a moment. */
+    void saveSoon();
 
-  private final String queryId;
-  private final LedgerStorage files;
-  private final Clock clock;
-  private final Consumer<String> warnings;
-  private final Runnable onChange;
-  private final long beganMillis;
+    /** The {@link Records} have changed, and their save must not wait. */
+    void saveAtOnce();
+
+    /** Asks for the pending work on the files, which includes {@link #forgetDismissedAlarms}. */
+    void syncNow() throws InterruptedException;
+
+    void auditSucceeded(Audits.Outcome outcome);
+  }
+
+  /** The keeper's part of a {@link LedgerStorage.Stored}. */
+  record Records(
+      long firstUndelivered,
+      List<Ledger.Entry> entries,
+      List<BatchStart> starts,
+      List<SlotUse> slots,
+      List<UnfoundSlots> unfound,
+      List<Alarm> alarms) {}
+
+  private final RunState run;
   private final KeeperTasks workQueue;
-  private final DebouncedTask fileSync;
-  private final DebouncedTask alarmPoll;
-  private final StorageRetries retries;
-
-  /** The first batch that this run executes. Never increases. */
-  private final AtomicLong firstBatch = new AtomicLong(UNKNOWN_BATCH);
-
-  private volatile boolean isNewCheckpoint; // known to have begun in this run
-  private volatile boolean hasRowIds; // the stream uses exactly_once
-  private volatile Findings findings = Findings.NONE; // replaced only by updateFindings()
-  private volatile boolean ended; // set by end() or close(), and never cleared
-
-  // Used only by the work queue's jobs.
-  private final Audits auditor;
+  private final Clock clock;
+  private final Listener listener;
+  private final long beganMillis;
   private final Alarms alarms;
-  private final SlotSearch slotSearch;
-  private final SuspensionPoller suspensionPoller;
-  private final RowIdCheck rowIdCheck;
-  private final AuditSchedule auditSchedule;
-  private final LedgerCopies copies; // the ledger has two files, and each save writes one
+  private final DebouncedTask alarmPoll;
+  private Ledger ledger = Ledger.empty(/* firstBatch= */ 0); // replaced by resume()
 
-  private Ledger ledger = Ledger.empty(/* firstBatch= */ 0);
-  private List<SlotUse> slotsOfThisRun = List.of();
-  private List<SlotUse> earlierSlots = List.of(); // the slots that were unfound at the load
-  private boolean loaded; // the stored ledger was read; nothing is saved before that
-  private long reportedFirstUndelivered; // advanceDelivered() passes it on to the ledger
+  // Lost transactions.
+  private final Audits auditor;
+  private final AuditSchedule auditSchedule;
   private boolean audited; // an audit of this run has succeeded
 
   /** True from a load that storage errors delayed until the next audit. */
   private boolean awaitsLateAudit;
 
-  /**
-   * Creates a keeper that does nothing until {@link #open}.
-   *
-   * @param warnings gets each alarm, and a ledger that is missing or damaged
-   * @param onChange is called when the {@link #findings} have changed
-   */
-  public LedgerKeeper(
-      String queryId,
-      LedgerStorage files,
+  // Lost slots.
+  private final SlotSearch slotSearch;
+  private List<SlotUse> slotsOfThisRun = List.of();
+  private List<SlotUse> earlierSlots = List.of(); // the slots that were unfound at the load
+  private long reportedFirstUndelivered; // advanceDelivered() passes it on to the ledger
+
+  LedgerKeeper(
+      RunState run,
+      Alarms alarms,
       Audits auditor,
-      Scheduler scheduler,
+      KeeperTasks workQueue,
       Clock clock,
-      Consumer<String> warnings,
-      Runnable onChange) {
-    this.queryId = queryId;
-    this.files = files;
+      Listener listener) {
+    this.run = run;
+    this.alarms = alarms;
     this.auditor = auditor;
+    this.workQueue = workQueue;
     this.clock = clock;
-    this.warnings = warnings;
-    this.onChange = onChange;
+    this.listener = listener;
     this.beganMillis = clock.epochMillis();
-    this.alarms = new Alarms(files, warnings);
-    this.rowIdCheck = new RowIdCheck(files, warnings);
-    this.retries = new StorageRetries(files, warnings);
-    this.workQueue = new KeeperTasks(scheduler, clock, retries::warn, this::updateFindings);
-    this.fileSync = workQueue.debounced(() -> syncFiles(/* onStreamThread= */ false));
     this.auditSchedule = new AuditSchedule(auditor, clock, workQueue, this::audit);
-    this.copies = new LedgerCopies(files);
     this.alarmPoll = workQueue.debounced(this::pollAlarms);
     this.slotSearch = new SlotSearch(alarms, clock, beganMillis);
-    this.suspensionPoller =
-        new SuspensionPoller(auditor, clock, workQueue, () -> ledger.newestMarks(), () -> ended);
-  }
-
-  /** What the ledger contributes to the stream's health, as of the last finished job. */
-  public Findings findings() {
-    return findings;
   }
 
   /**
-   * Whether earlier runs are unverified: their ledger is not loaded, or was loaded late and is not
-   * audited yet.
-   */
-  public boolean isUnread() {
-    Verdict lossVerdict = findings.alarm();
-    return lossVerdict.state() == Verdict.State.UNKNOWN;
-  }
-
-  /** Turns on the checks of {@code exactly_once}. Call this before {@link #open}. */
-  public void checkRowIds() {
-    hasRowIds = true;
-  }
-
-  /** Whether another keeper has the same folder. */
-  public boolean sharesFilesWith(LedgerKeeper other) {
-    return files.toString().equals(other.files.toString());
-  }
-
-  /**
-   * Reads the ledger. Call this first.
+   * Takes over the stored ledger, and appends what this run has recorded in the meantime. An
+   * IOException changes nothing.
    *
-   * @param previousKeeperClosed completes when no earlier keeper writes to these files any more
-   * @param batch the batch that the run is executing, or {@code Long.MAX_VALUE} before the first
-   * @param isNewCheckpoint whether the checkpoint is known to have begun in this run
+   * @param stored null if there is no usable ledger
    */
-  public void open(CompletableFuture<?> previousKeeperClosed, long batch, boolean isNewCheckpoint) {
-    this.isNewCheckpoint = isNewCheckpoint;
-    firstBatch.set(batch);
-    updateFindings();
-    workQueue.run(
-        () -> {
-          previousKeeperClosed.join();
-          fileSync.runNow();
-        });
-  }
-
-  /** Whether the files fail on the keeper's thread, which may lack the stream's credentials. */
-  public boolean needsThread() {
-    return retries.needsStreamThread();
-  }
-
-  /**
-   * Does the pending work on the files on the calling thread, if {@link #needsThread}. Blocking.
-   */
-  public void lendThread() throws InterruptedException {
-    if (needsThread()) {
-      workQueue.runHere(() -> syncFiles(/* onStreamThread= */ true));
-    }
-  }
-
-  /**
-   * Does all pending work on the files, beginning with the load. After a failure, schedules a retry
-   * and returns false.
-   *
-   * @param onStreamThread whether this runs on the thread that called {@link #lendThread}
-   */
-  private boolean syncFiles(boolean onStreamThread) {
-    try {
-      if (!loaded) {
-        load();
-      }
-      forgetDismissedAlarms();
-      rowIdCheck.warnIfRetriesDiffer();
-      // The first sync of a run saves twice, once to each of the two files.
-      while (copies.needsSave()) {
-        writeLedger();
-        retries.saved(onStreamThread);
-      }
-      if (hasRowIds) {
-        rowIdCheck.warnIfCheckpointCopied(queryId, firstBatch.get());
-      }
-      return true;
-    } catch (IOException | RuntimeException e) {
-      boolean shouldRetry = retries.failed(e, onStreamThread, ended);
-      if (shouldRetry) {
-        fileSync.runWithin(retries.pauseMillis());
-      }
-      return false;
-    }
-  }
-
-  private void forgetDismissedAlarms() throws IOException {
-    for (Alarm dismissed : alarms.takeDismissed()) {
-      slotSearch.dismiss(dismissed);
-      copies.markChanged();
-    }
-  }
-
-  /** Whether earlier runs may have committed batches, whose ledger this run has not read yet. */
-  private boolean mayHaveUnloadedLedger() {
-    return !loaded && !isNewCheckpoint && firstBatch.get() > 0;
-  }
-
-  /** Reads the stored ledger, and appends what this run has recorded in the meantime. */
-  private void load() throws IOException {
-    long startBatch = firstBatch.accumulateAndGet(files.nextBatch(), Math::min);
-    updateFindings(); // a new stream's health need not wait for the files
-    LedgerStorage.Loaded found = files.load(queryId);
-    LedgerStorage.Stored stored = found.newest();
-    final Ledger recordedBeforeLoad = ledger;
+  void resume(@Nullable LedgerStorage.Stored stored, long startBatch) throws IOException {
+    Ledger recordedBeforeLoad = ledger;
     if (stored == null) {
       ledger = Ledger.empty(startBatch);
     } else {
-      resume(stored, startBatch);
+      takeOver(stored, startBatch);
     }
-    warnIfMissingOrDamaged(found, startBatch);
-    auditIfLoadWasDelayed();
-    loaded = true;
     // While a slot is unfound, older rows may still come, so no further batch counts as delivered.
     ledger.append(recordedBeforeLoad, /* trustsDelivery= */ !slotSearch.hasUnfound());
-    slotSearch.compareDeferred(this::slotsCompared);
-    advanceDelivered();
   }
 
-  private void warnIfMissingOrDamaged(LedgerStorage.Loaded found, long startBatch) {
-    boolean isMissing = found.newest() == null && mayHaveUnloadedLedger();
-    if (isMissing || !found.damaged().isEmpty()) {
-      warnings.accept(found.warning(files, startBatch));
-    }
-  }
-
-  /** After a delayed load, the health stays unknown until the loaded marks have been audited. */
-  private void auditIfLoadWasDelayed() {
-    // Before the first save, needsStreamThread() means that an earlier try to load has failed.
-    boolean loadWasDelayed = mayHaveUnloadedLedger() && retries.needsStreamThread();
-    if (loadWasDelayed) {
-      awaitsLateAudit = true;
-      // Queue the audit directly, because end() turns scheduled audits off.
-      workQueue.run(auditSchedule::runNow);
-    }
-  }
-
-  /** Takes over an earlier run's state. */
-  private void resume(LedgerStorage.Stored stored, long startBatch) throws IOException {
+  private void takeOver(LedgerStorage.Stored stored, long startBatch) throws IOException {
     List<Alarm> dismissed = alarms.resume(stored.alarms());
     slotSearch.resume(stored.unfound());
     dismissed.forEach(slotSearch::dismiss);
-    copies.resume(stored);
-    rowIdCheck.resume(stored);
     long firstUndelivered = stored.undelivered();
     ledger = new Ledger(stored.entries(), stored.starts(), firstUndelivered, startBatch);
     boolean committedRowsMayWait = firstUndelivered < startBatch && !stored.slots().isEmpty();
@@ -282,61 +133,42 @@ public final class LedgerKeeper implements LedgerInput {
     auditSchedule.requestAtOnce();
   }
 
+  /** After a delayed load, the health stays unknown until the loaded marks have been audited. */
+  void auditAfterDelayedLoad() {
+    awaitsLateAudit = true;
+    // Queue the audit directly, because end() turns scheduled audits off.
+    workQueue.run(auditSchedule::runNow);
+  }
+
+  Records recordsToSave() {
+    return new Records(
+        ledger.firstUndelivered(),
+        ledger.entries(),
+        ledger.pruneAndListStarts(),
+        slotsOfThisRun,
+        slotSearch.unfoundGroups(),
+        alarms.standing());
+  }
+
+  /** Records where in the source a batch began. */
+  void began(BatchStart start) {
+    ledger.recordStart(start);
+    listener.saveSoon();
+  }
+
   /** Registers a server to audit. */
-  public void writesTo(ConnectSettings settings, boolean isOnlyServer) {
-    workQueue.run(
-        () -> {
-          auditor.use(settings, isOnlyServer);
-          if (ledger.marks().stream().anyMatch(mark -> awaitsFirstAudit(mark.host()))) {
-            auditSchedule.requestAtOnce();
-          }
-        });
+  void writesTo(ConnectSettings settings, boolean isOnlyServer) {
+    auditor.use(settings, isOnlyServer);
+    if (ledger.marks().stream().anyMatch(mark -> awaitsFirstAudit(mark.host()))) {
+      auditSchedule.requestAtOnce();
+    }
   }
 
   private boolean awaitsFirstAudit(String host) {
     return auditor.isUnasked(host);
   }
 
-  /** Records a batch before its tasks start, and again with its rows once all have finished. */
-  public void attempted(long batch, @Nullable Long rows, @Nullable IdDigest ids) {
-    firstBatch.accumulateAndGet(batch, Math::min);
-    if (hasRowIds) {
-      workQueue.run(
-          () -> {
-            rowIdCheck.add(batch, rows, ids);
-            saveSoon(MIN_SAVE_GAP_MILLIS);
-          });
-    }
-  }
-
-  /**
-   * Records a write with row ids in {@code foreachBatch}. {@code table} and {@code senderId} are
-   * empty strings if not configured.
-   */
-  public void attempted(
-      long batch, String table, String senderId, @Nullable Long rows, @Nullable IdDigest ids) {
-    workQueue.run(
-        () -> rowIdCheck.addWrite(batch, new RowIdCheck.Write(table, senderId, rows, ids)));
-    attempted(batch, /* rows= */ null, /* ids= */ null);
-  }
-
-  /** Records where in the source a batch began. */
-  @Override
-  public void began(BatchStart start) {
-    firstBatch.compareAndSet(UNKNOWN_BATCH, start.batch());
-    workQueue.run(
-        () -> {
-          ledger.recordStart(start);
-          saveSoon(MIN_SAVE_GAP_MILLIS);
-        });
-  }
-
-  @Override
-  public void acknowledged(Receipt receipt, long atMillis) {
-    workQueue.run(() -> addMark(receipt, atMillis));
-  }
-
-  private void addMark(Receipt receipt, long atMillis) {
+  void addMark(Receipt receipt, long atMillis) {
     String host = receipt.host().toString();
     Mark mark =
         new Mark(
@@ -353,58 +185,18 @@ public final class LedgerKeeper implements LedgerInput {
     }
     ledger.add(mark);
     auditSchedule.requestRoutine();
-    saveSoon(MIN_SAVE_GAP_MILLIS);
+    listener.saveSoon();
   }
 
-  /** Records that all rows before this batch are acknowledged, and which slots the run uses. */
-  @Override
-  public void deliveredBefore(long batch, List<SlotUse> inUse) {
-    workQueue.run(
-        () -> {
-          reportedFirstUndelivered = batch;
-          advanceDelivered();
-          // A new slot is saved at once: after a kill, the next run notices the loss of a slot
-          // only if the ledger names that slot.
-          boolean hasNewSlot =
-              inUse.stream().anyMatch(slot -> slotsOfThisRun.stream().noneMatch(slot::isSame));
-          slotsOfThisRun = inUse;
-          saveSoon(hasNewSlot ? AT_ONCE : MIN_SAVE_GAP_MILLIS);
-        });
-  }
-
-  /** Takes an executor's list of the slots on its disk. */
-  @Override
-  public void looked(SeenSlots seen) {
-    workQueue.run(
-        () -> {
-          if (loaded) {
-            slotSearch.compare(seen, this::slotsCompared);
-          } else {
-            slotSearch.defer(seen); // load() compares it with the stored slots
-          }
-        });
-  }
-
-  private void slotsCompared() {
-    advanceDelivered();
-    saveSoon(AT_ONCE);
-  }
-
-  @Override
-  public void reconnected() {
-    workQueue.run(auditSchedule::requestAfterReconnect);
-  }
-
-  @Override
-  public void sawSuspendedTable() {
-    workQueue.run(suspensionPoller::startPolling);
+  void reconnected() {
+    auditSchedule.requestAfterReconnect();
   }
 
   /** Asks the servers for all marks, and raises an alarm if one is lost. */
   private void audit() throws InterruptedException {
     List<Mark> marks = ledger.marks();
-    List<Mark> newestMarks = ledger.newestMarks(); // their tables are checked for suspension
-    if (marks.isEmpty() || mayHaveUnloadedLedger()) {
+    List<Mark> newestMarks = ledger.newestMarks();
+    if (marks.isEmpty() || run.mayHaveUnloadedLedger()) {
       auditSchedule.recordEnd(/* failure= */ null);
       awaitsLateAudit = false;
       return;
@@ -413,12 +205,12 @@ public final class LedgerKeeper implements LedgerInput {
     LogAudit.Result result = outcome.result();
     OptionalLong firstLostBatch = ledger.apply(result); // also removes the lost marks
     firstLostBatch.ifPresent(batch -> alarms.raise(lossAlarm(marks, result, batch)));
-    saveSoon(AT_ONCE);
+    listener.saveAtOnce();
     auditSchedule.recordEnd(outcome.failure());
     awaitsLateAudit = false;
     if (outcome.failure() == null) {
       audited = true;
-      suspensionPoller.update(outcome.suspended());
+      listener.auditSucceeded(outcome);
     }
     auditSchedule.retryIfNeeded(outcome, newestMarks);
     alarmPoll.runWithin(POLL_MILLIS);
@@ -432,18 +224,40 @@ public final class LedgerKeeper implements LedgerInput {
     return new Alarm(Verdict.State.LOST, clock.epochMillis(), cause, ledger.startOf(batch));
   }
 
-  /** Polls for deleted alarm files, and for the executors' start timeout. */
-  private void pollAlarms() throws InterruptedException {
-    if (!alarms.standing().isEmpty() || slotSearch.hasUnfound()) {
-      alarmPoll.runWithin(POLL_MILLIS);
+  /** Records that all rows before this batch are acknowledged, and which slots the run uses. */
+  void deliveredBefore(long batch, List<SlotUse> inUse) {
+    reportedFirstUndelivered = batch;
+    advanceDelivered();
+    // A new slot is saved at once: after a kill, the next run notices the loss of a slot only if
+    // the ledger names that slot.
+    boolean hasNewSlot =
+        inUse.stream().anyMatch(slot -> slotsOfThisRun.stream().noneMatch(slot::isSame));
+    slotsOfThisRun = inUse;
+    if (hasNewSlot) {
+      listener.saveAtOnce();
+    } else {
+      listener.saveSoon();
     }
-    if (!alarms.standing().isEmpty()) {
-      fileSync.runNow(); // also notices deleted alarm files
+  }
+
+  /** Takes an executor's list of the slots on its disk. */
+  void looked(SeenSlots seen) {
+    if (run.isLoaded()) {
+      slotSearch.compare(seen, this::slotsCompared);
+    } else {
+      slotSearch.defer(seen);
     }
-    if (clock.epochMillis() - beganMillis >= EXECUTOR_START_TIMEOUT_MILLIS) {
-      // A slot that is still unfound now counts as orphaned.
-      slotSearch.raiseOrphanedAlarms(() -> saveSoon(AT_ONCE));
-    }
+  }
+
+  /** Compares the lists that came before the load with the stored slots. */
+  void compareDeferredListings() {
+    slotSearch.compareDeferred(this::slotsCompared);
+    advanceDelivered();
+  }
+
+  private void slotsCompared() {
+    advanceDelivered();
+    listener.saveAtOnce();
   }
 
   /**
@@ -457,95 +271,77 @@ public final class LedgerKeeper implements LedgerInput {
     }
   }
 
-  private void saveSoon(long pauseMillis) {
-    copies.markChanged();
-    fileSync.runAfterPause(pauseMillis);
-  }
-
-  private void writeLedger() throws IOException {
-    LedgerStorage.Stored content =
-        new LedgerStorage.Stored(
-            queryId,
-            copies.nextSequence(),
-            ledger.firstUndelivered(),
-            ledger.entries(),
-            ledger.pruneAndListStarts(),
-            slotsOfThisRun,
-            slotSearch.unfoundGroups(),
-            alarms.standing(),
-            files.location(),
-            rowIdCheck.attempts());
-    copies.save(content, ended);
-  }
-
-  /** Recomputes {@link #findings}. Runs after every job. */
-  private void updateFindings() {
-    Verdict ofAlarms = alarms.verdict();
-    boolean isUnchecked = mayHaveUnloadedLedger() || awaitsLateAudit;
-    Verdict ofHistory = isUnchecked ? Verdict.unknown(retries.unreadReason()) : Verdict.OK;
-    Findings now =
-        new Findings(
-            ofAlarms.or(ofHistory),
-            suspensionPoller.names(),
-            suspensionPoller.since(),
-            slotSearch.unfoundSlots(),
-            earlierSlots,
-            ledger.newestMarks().stream().map(Mark::table).collect(Collectors.toSet()),
-            audited,
-            auditSchedule.verdict(ended));
-    if (!now.equals(findings)) {
-      findings = now;
-      onChange.run();
+  /** Polls for deleted alarm files, and for the executors' start timeout. */
+  private void pollAlarms() throws InterruptedException {
+    if (!alarms.standing().isEmpty() || slotSearch.hasUnfound()) {
+      alarmPoll.runWithin(POLL_MILLIS);
+    }
+    if (!alarms.standing().isEmpty()) {
+      listener.syncNow(); // also notices deleted alarm files
+    }
+    if (clock.epochMillis() - beganMillis >= EXECUTOR_START_TIMEOUT_MILLIS) {
+      // A slot that is still unfound now counts as orphaned.
+      slotSearch.raiseOrphanedAlarms(listener::saveAtOnce);
     }
   }
 
-  /**
-   * Brings the findings up to date for a waiting caller: loads, audits if due, and saves.
-   *
-   * @param forceAudit whether to audit the servers in any case
-   * @return why the last audit has failed, or null
-   */
-  public CompletableFuture<String> settle(boolean forceAudit) {
-    var failure = new AtomicReference<>(JOB_DID_NOT_FINISH);
-    return workQueue
-        .submit(
-            () -> {
-              catchUp(forceAudit);
-              failure.set(mayHaveUnloadedLedger() ? NOT_LOADED : auditSchedule.failureCause());
-            })
-        .thenApply(ran -> failure.get());
+  /** Ends the alarms whose files the user has deleted, and returns whether there were any. */
+  boolean forgetDismissedAlarms() throws IOException {
+    List<Alarm> dismissed = alarms.takeDismissed();
+    dismissed.forEach(slotSearch::dismiss);
+    return !dismissed.isEmpty();
   }
 
-  private void catchUp(boolean forceAudit) throws InterruptedException {
-    if (!loaded) {
-      fileSync.runNow();
-    }
-    boolean due = forceAudit || isUnread() || auditSchedule.isDueSoon();
+  /** Audits now if that is due or forced, and polls the alarms. */
+  void catchUp(boolean forceAudit) throws InterruptedException {
+    boolean due = forceAudit || auditSchedule.isDueSoon();
     if (due && !auditSchedule.isLoginBackingOff()) {
       auditSchedule.runNow();
     }
     alarmPoll.runNow();
-    fileSync.runNow();
   }
 
-  /** Does the last audit of a stream that has ended. Later acknowledgements are still recorded. */
-  public CompletableFuture<?> end() {
-    ended = true;
-    return workQueue.submit(
-        () -> {
-          fileSync.runNow(); // loads the ledger, if needed
-          if (auditSchedule.isDueSoon()) {
-            auditSchedule.runNow();
-          }
-          auditSchedule.stopScheduling();
-          alarmPoll.stopScheduling();
-          fileSync.runNow(); // saves the audit's result
-        });
+  /** Does the last audit if one is due, and schedules no further work. */
+  void end() throws InterruptedException {
+    if (auditSchedule.isDueSoon()) {
+      auditSchedule.runNow();
+    }
+    auditSchedule.stopScheduling();
+    alarmPoll.stopScheduling();
   }
 
-  /** Saves the ledger, and leaves its files to another keeper. */
-  public CompletableFuture<?> close() {
-    ended = true;
-    return workQueue.stop(fileSync::runNow);
+  Verdict alarmVerdict() {
+    return alarms.verdict();
+  }
+
+  /** Whether the ledger of earlier runs is not loaded, or was loaded late and awaits its audit. */
+  boolean areEarlierRunsUnchecked() {
+    return run.mayHaveUnloadedLedger() || awaitsLateAudit;
+  }
+
+  boolean hasAudited() {
+    return audited;
+  }
+
+  Verdict auditVerdict() {
+    return auditSchedule.verdict(run.hasEnded());
+  }
+
+  /** Why the last audit has failed; null if it has not. */
+  @Nullable
+  String auditFailure() {
+    return auditSchedule.failureCause();
+  }
+
+  List<Mark> newestMarks() {
+    return ledger.newestMarks();
+  }
+
+  List<SlotUse> unfoundSlots() {
+    return slotSearch.unfoundSlots();
+  }
+
+  List<SlotUse> earlierSlots() {
+    return earlierSlots;
   }
 }

@@ -103,9 +103,21 @@ final class RowIdCheck {
   /** Only the first changed batch of a run gets a warning. */
   private boolean warned;
 
+  private volatile boolean isOn; // the stream uses exactly_once
+
   RowIdCheck(LedgerStorage files, Consumer<String> warnings) {
     this.files = files;
     this.warnings = warnings;
+  }
+
+  /** Records that the stream uses {@code exactly_once}. Any thread. */
+  void turnOn() {
+    isOn = true;
+  }
+
+  /** Whether batches are to be added. Any thread. */
+  boolean isOn() {
+    return isOn;
   }
 
   /** Takes over the attempts that earlier runs have stored. */
@@ -276,6 +288,9 @@ final class RowIdCheck {
 
   /** Warns of a copied checkpoint. The ledger must have been saved in its new place. */
   void warnIfCheckpointCopied(String query, long firstBatch) {
+    if (!isOn) {
+      return; // a later write in foreachBatch may still turn the check on
+    }
     if (formerLocation != null && files.mayBeCopyOf(formerLocation, query)) {
       warnings.accept(
           "exactly_once may not hold from micro-batch %s on: the checkpoint %s is a copy of %s, and both generate the same row IDs. If both streams write to one table, their rows replace or duplicate each other. In that case, give one stream a new checkpoint, and overwrite only the time range written since the copy, as questdb-sf manual overwriting shows. If the original has not run since the copy and never will, do nothing."

@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import org.questdbsf.runtime.Threads;
 
 /**
- * Runs the background tasks of a {@link LedgerKeeper} one at a time, by due time and then in the
+ * Runs the background tasks of a {@link StreamChecks} one at a time, by due time and then in the
  * order of the calls.
  */
 public interface Scheduler {

@@ -14,25 +14,27 @@
  * <p>Reading order:
  *
  * <ul>
- *   <li>Read {@link org.questdbsf.spark.ledger.LedgerKeeper} first, which decides when to do what.
- *       The keeper takes {@code LedgerInput}, works through {@code KeeperTasks}, and publishes
- *       {@code Findings}.
- *   <li>{@code Ledger} ties each {@link org.questdbsf.audit.Mark} to a {@code BatchStart}.
+ *   <li>Read {@link org.questdbsf.spark.ledger.StreamChecks} first. It takes {@code LedgerInput},
+ *       runs three checks through {@code KeeperTasks}, and publishes {@code Findings}. {@code
+ *       RunState} says how far the run has come.
+ *   <li>{@code LedgerKeeper} is the check for lost transactions and slots. Its {@code Ledger} ties
+ *       each {@link org.questdbsf.audit.Mark} to a {@code BatchStart}.
  *   <li>{@code ServerAudits} asks the servers for the marks, each through a {@link
  *       org.questdbsf.audit.LogAudit}. {@code AuditSchedule} times the audits with the help of
- *       {@code FailedAudits}, and {@code SuspensionPoller} polls tables until they are resumed.
+ *       {@code FailedAudits}.
  *   <li>{@code SlotSearch} compares each {@code SlotUse} of an earlier run with the {@code
  *       SeenSlots} of the executors.
- *   <li>{@code Alarms} holds an {@code Alarm} for each loss. {@code RowIdCheck} warns when a batch
- *       of {@code exactly_once} comes back with other rows.
- *   <li>{@code LedgerFiles} stores the ledger, {@code LedgerCopies} knows which copy is due, and
- *       {@code StorageRetries} times its retries.
+ *   <li>{@code Alarms} holds an {@code Alarm} for each loss.
+ *   <li>The other two checks: {@code SuspensionPoller} polls tables until they are resumed, and
+ *       {@code RowIdCheck} warns when a batch of {@code exactly_once} comes back with other rows.
+ *   <li>{@code LedgerSync} loads and saves the ledger. {@code LedgerFiles} stores it, {@code
+ *       LedgerCopies} knows which copy is due, and {@code StorageRetries} times its retries.
  * </ul>
  *
  * <p>A simulation replaces {@code Scheduler}, {@code LedgerStorage} and {@code Audits}.
  *
- * <p>Threads: each keeper has a thread while there is work, and borrows the stream's thread while
- * the files fail. {@code KeeperTasks} lets one thread at a time touch the keeper's state.
+ * <p>Threads: each run has a thread while there is work, and borrows the stream's thread while the
+ * files fail. {@code KeeperTasks} lets one thread at a time touch the checks' state.
  *
  * <p>Must not depend on: Spark, or the driver's state.
  */

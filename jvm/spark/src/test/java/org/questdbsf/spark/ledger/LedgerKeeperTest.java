@@ -46,7 +46,7 @@ class LedgerKeeperTest {
   private final ManualClock clock = new ManualClock();
   private final List<String> warnings = new CopyOnWriteArrayList<>();
   private volatile Predicate<String> fails = method -> false;
-  private LedgerKeeper keeper;
+  private StreamChecks checks;
 
   /** A first run that commits batches 0 to 3, and leaves the last two on disk. */
   @BeforeEach
@@ -55,26 +55,26 @@ class LedgerKeeperTest {
     Files.writeString(checkpoint.resolve("metadata"), "{}");
     start();
     Files.createFile(checkpoint.resolve("commits/3"));
-    keeper.began(new BatchStart(2, "2026-01-05T09:00:00Z", List.of(OFFSET)));
-    keeper.deliveredBefore(2, List.of(new SlotUse("host", "disk", SLOT, 300)));
-    keeper.close().get();
+    checks.began(new BatchStart(2, "2026-01-05T09:00:00Z", List.of(OFFSET)));
+    checks.deliveredBefore(2, List.of(new SlotUse("host", "disk", SLOT, 300)));
+    checks.close().get();
     assertEquals(List.of(), warnings);
   }
 
   @AfterEach
   void close() throws Exception {
-    keeper.close().get();
+    checks.close().get();
   }
 
   private void start() throws Exception {
     CompletableFuture<?> earlier =
-        keeper == null ? CompletableFuture.completedFuture(null) : keeper.close();
+        checks == null ? CompletableFuture.completedFuture(null) : checks.close();
     LedgerStorage files = failing(new LedgerFiles(checkpoint.toString(), new Configuration()));
-    keeper =
-        new LedgerKeeper(
+    checks =
+        new StreamChecks(
             "q", files, new ServerAudits(), Scheduler.background(), clock, warnings::add, () -> {});
-    keeper.checkRowIds();
-    keeper.open(earlier, Long.MAX_VALUE, false);
+    checks.checkRowIds();
+    checks.open(earlier, Long.MAX_VALUE, false);
     state();
   }
 
@@ -102,8 +102,8 @@ class LedgerKeeperTest {
     String settings =
         "{\"batchTimestampMs\":%s,\"conf\":%s}".formatted(plannedAt, clock.epochMillis());
     Files.writeString(log.resolve("" + batch), "v1\n" + settings + "\n" + offsets);
-    keeper.attempted(batch, null, null);
-    keeper.attempted(batch, rows, ids);
+    checks.attempted(batch, null, null);
+    checks.attempted(batch, rows, ids);
     state();
   }
 
@@ -113,8 +113,8 @@ class LedgerKeeperTest {
   }
 
   private Verdict.State state() throws Exception {
-    keeper.settle(false).get();
-    return keeper.findings().alarm().state();
+    checks.settle(false).get();
+    return checks.findings().alarm().state();
   }
 
   private void look(String host, String disk, Map<String, Long> created) {
@@ -125,7 +125,7 @@ class LedgerKeeperTest {
     var snapshot =
         new Snapshot(
             new ExecutorId(host, "1"), null, 0, 0, null, null, disk, listed, true, true, null, 0);
-    keeper.looked(new SeenSlots("/sf", snapshot));
+    checks.looked(new SeenSlots("/sf", snapshot));
   }
 
   private Path file(String name) {
@@ -138,8 +138,8 @@ class LedgerKeeperTest {
     moveWithHadoop(backups.resolve("first"), file(""));
     assertTrue(Files.exists(file(".ledger-0.json.crc")));
     start();
-    keeper.deliveredBefore(4, List.of());
-    keeper.close().get();
+    checks.deliveredBefore(4, List.of());
+    checks.close().get();
     moveWithHadoop(file(""), backups.resolve("second"));
   }
 
@@ -155,10 +155,10 @@ class LedgerKeeperTest {
   @CsvSource({"host, copied", "new pod, disk"})
   void aSlotThatIsStillThereIsNoLoss(String host, String disk) throws Exception {
     start();
-    assertEquals(300, keeper.findings().unfound().get(0).rows());
+    assertEquals(300, checks.findings().unfound().get(0).rows());
     look(host, disk, Map.of(SLOT, clock.epochMillis() - 1));
     assertEquals(Verdict.State.OK, state());
-    assertEquals(List.of(List.of(), List.of()), List.of(keeper.findings().unfound(), warnings));
+    assertEquals(List.of(List.of(), List.of()), List.of(checks.findings().unfound(), warnings));
   }
 
   @ParameterizedTest
@@ -189,7 +189,7 @@ class LedgerKeeperTest {
     assertTrue(files.doubt("q").orElseThrow().startsWith("300 committed rows"));
     start();
     look("host", null, Map.of());
-    keeper.deliveredBefore(4, List.of());
+    checks.deliveredBefore(4, List.of());
     assertEquals(Verdict.State.LOST, state());
     assertTrue(files.doubt("q").orElseThrow().startsWith("Rows were lost"));
     Files.delete(file("lost-2.json"));
@@ -205,7 +205,7 @@ class LedgerKeeperTest {
     assertEquals(Verdict.State.ORPHANED, state());
     start();
     assertEquals(
-        List.of(Verdict.State.ORPHANED, 1), List.of(state(), keeper.findings().unfound().size()));
+        List.of(Verdict.State.ORPHANED, 1), List.of(state(), checks.findings().unfound().size()));
     look("host", "disk", Map.of(SLOT, 0L));
     assertEquals(Verdict.State.OK, state());
     assertFalse(Files.exists(file("orphaned-2.json")));
@@ -214,11 +214,11 @@ class LedgerKeeperTest {
   @Test
   void aDamagedCopyIsNamedAndTheOtherIsUsed() throws Exception {
     start(); // both copies now have the slot
-    keeper.close().get();
+    checks.close().get();
     Files.writeString(
         file("ledger-0.json"), Files.readString(file("ledger-0.json")).replace("300", "301"));
     start();
-    assertEquals(300, keeper.findings().unfound().get(0).rows());
+    assertEquals(300, checks.findings().unfound().get(0).rows());
     start();
     assertEquals(1, warnings.size());
     assertTrue(warnings.get(0).contains("ledger-0.json"), warnings.get(0));
@@ -246,9 +246,9 @@ class LedgerKeeperTest {
     fails = method::equals;
     start();
     look("host", "disk", Map.of());
-    keeper.deliveredBefore(4, List.of());
+    checks.deliveredBefore(4, List.of());
     assertEquals(Verdict.State.UNKNOWN, state());
-    assertEquals("its files have not been read", keeper.settle(true).get());
+    assertEquals("its files have not been read", checks.settle(true).get());
     fails = any -> false;
     assertEquals(Verdict.State.LOST, state());
     assertTrue(Files.exists(file("lost-2.json")));
@@ -273,9 +273,9 @@ class LedgerKeeperTest {
     Thread stream = Thread.currentThread();
     fails = any -> !stream.equals(Thread.currentThread());
     start();
-    keeper.lendThread();
+    checks.lendThread();
     look("host", "disk", Map.of());
-    keeper.lendThread();
+    checks.lendThread();
     LedgerFiles files = new LedgerFiles(checkpoint.toString(), new Configuration());
     assertTrue(files.doubt("q").orElseThrow().startsWith("Rows were lost"));
   }
@@ -286,9 +286,9 @@ class LedgerKeeperTest {
     Files.delete(checkpoint.resolve("commits/3"));
     Files.createFile(file(""));
     start();
-    keeper.lendThread();
+    checks.lendThread();
     assertEquals(Verdict.State.OK, state());
-    assertNull(keeper.settle(true).get());
+    assertNull(checks.settle(true).get());
     assertWarned("may not be detected");
     Files.delete(file(""));
     state();
@@ -297,7 +297,7 @@ class LedgerKeeperTest {
 
   @Test
   void aStoppedKeeperPassesNoAudit() throws Exception {
-    assertEquals("its keeper has failed or stopped", keeper.settle(true).get());
+    assertEquals("its keeper has failed or stopped", checks.settle(true).get());
   }
 
   @ParameterizedTest
@@ -360,8 +360,8 @@ class LedgerKeeperTest {
   void aCheckpointThatWasDeletedIsNotMadeAgain() throws Exception {
     start();
     FileUtil.fullyDeleteContents(checkpoint.toFile());
-    keeper.deliveredBefore(4, List.of());
-    keeper.end().get();
+    checks.deliveredBefore(4, List.of());
+    checks.end().get();
     assertEquals(List.of(0, 0), List.of(checkpoint.toFile().list().length, warnings.size()));
   }
 }

@@ -62,12 +62,12 @@ final class AwaitVisible {
     if (queries.isEmpty()) {
       return true;
     }
-    world.join(job.keeper.settle(false));
-    while (job.keeper.isUnread()) {
+    world.join(job.checks.settle(false));
+    while (job.checks.isUnread()) {
       if (!pause("the ledger is unread")) {
         return false;
       }
-      world.join(job.keeper.settle(false));
+      world.join(job.checks.settle(false));
     }
     long cut = world.clock.nanoTime();
     return acknowledged(cut) && applied(List.of()) && audited() && acknowledged(cut);
@@ -125,7 +125,7 @@ final class AwaitVisible {
 
   private boolean audited() {
     while (true) {
-      String obstacle = world.join(job.keeper.settle(true));
+      String obstacle = world.join(job.checks.settle(true));
       if (obstacle == null || !pause(obstacle)) {
         return obstacle == null;
       }

@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import javax.annotation.Nullable;
 import org.questdbsf.spark.ledger.BatchStart;
-import org.questdbsf.spark.ledger.LedgerKeeper;
+import org.questdbsf.spark.ledger.StreamChecks;
 import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.RunId;
@@ -69,7 +69,7 @@ final class Job {
   /** The id that the user asks for. Absent until the job has run in this driver. */
   @Nullable String queryId;
 
-  @Nullable LedgerKeeper keeper;
+  @Nullable StreamChecks checks;
   Verdict displayed = Verdict.OK;
 
   private final World world;
@@ -185,15 +185,15 @@ final class Job {
   }
 
   private void beginRun() {
-    if (keeper != null) {
-      world.join(keeper.close());
+    if (checks != null) {
+      world.join(checks.close());
     }
     world.note(runs == 0 ? "start" : "restart", this);
     forgetRun();
     running = true;
     checkpoint.runBegins();
-    keeper =
-        new LedgerKeeper(
+    checks =
+        new StreamChecks(
             id,
             checkpoint,
             new ModelAudits(world, routes),
@@ -201,22 +201,22 @@ final class Job {
             world.clock,
             warning -> world.note("warning", warning),
             this::postFindings);
-    keeper.open(
+    checks.open(
         CompletableFuture.completedFuture(null),
         kind == WriteSpec.Kind.SINK ? Long.MAX_VALUE : checkpoint.nextBatch,
         runs == 1);
     world.post(
         state -> {
           stream =
-              state.streamBegan(spec, id, keeper, keeper.findings(), shown -> displayed = shown);
+              state.streamBegan(spec, id, checks, checks.findings(), shown -> displayed = shown);
           write = writeBegan(state);
         });
-    keeper.writesTo(spec.settings().config().connectSettings(), kind == WriteSpec.Kind.SINK);
+    checks.writesTo(spec.settings().config().connectSettings(), kind == WriteSpec.Kind.SINK);
   }
 
   private void postFindings() {
     if (stream != null) {
-      world.post(state -> state.ledgerFound(stream, keeper.findings()));
+      world.post(state -> state.ledgerFound(stream, checks.findings()));
     }
   }
 
@@ -244,7 +244,7 @@ final class Job {
     routes.forEach(route -> route.pools.clear());
     running = false;
     queryId = null;
-    keeper = null;
+    checks = null;
   }
 
   /** With {@code ack}, the driver holds a batch back in an outage. Returns false if it gives up. */
@@ -260,7 +260,7 @@ final class Job {
       world.post(state -> state.serverAnswered(write));
     }
     if (isStream()) {
-      keeper.attempted(checkpoint.nextBatch, null, null);
+      checks.attempted(checkpoint.nextBatch, null, null);
     }
     world.post(
         state -> state.batchBegan(write, isStream() ? checkpoint.nextBatch : WriteSpec.NO_BATCH));
@@ -336,8 +336,8 @@ final class Job {
       running = false;
       failed = failure != null;
       world.post(state -> state.streamEnded(stream, failure));
-      world.join(keeper.end());
-      if (keeper.findings().awaitsLook()) {
+      world.join(checks.end());
+      if (checks.findings().awaitsLook()) {
         look();
       }
     }
@@ -346,7 +346,7 @@ final class Job {
   /** The driver watches the server for each running stream. */
   void serverReturned() {
     if (running) {
-      keeper.reconnected();
+      checks.reconnected();
       world.post(state -> state.serverTried(routes.get(0).login(), Health.OK));
     }
     if (running && kind == WriteSpec.Kind.SINK) {

@@ -400,7 +400,7 @@ final class World implements Scheduler, DriverState.Output {
     if (millis >= 1000 && !storageFails && end >= storageTrustedAt) {
       note("time to save");
       for (Job job : jobs) {
-        for (Rows rows : job.keeper == null ? List.<Rows>of() : job.rows) {
+        for (Rows rows : job.checks == null ? List.<Rows>of() : job.rows) {
           rows.slotSaved |= rows.committed;
           rows.receiptSaved |= rows.reported;
         }
