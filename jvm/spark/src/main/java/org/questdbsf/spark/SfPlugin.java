@@ -20,7 +20,7 @@ import org.questdbsf.spark.internals.Hook;
 import org.questdbsf.spark.internals.Redaction;
 import org.questdbsf.spark.lane.AfterStop;
 import org.questdbsf.spark.lane.LanePools;
-import org.questdbsf.spark.lane.Reporter;
+import org.questdbsf.spark.lane.ReportedPools;
 import org.questdbsf.spark.options.JavaRelease;
 import org.questdbsf.spark.report.OrderReport;
 import org.questdbsf.spark.report.Parcel;
@@ -99,12 +99,12 @@ public final class SfPlugin implements SparkPlugin {
       // names would collide with the driver's.
       local = "driver".equals(SparkEnv.get().executorId());
       if (!local) {
-        Reporter reporter = LanePools.shared().reporter();
-        reporter.connect(plugin::send);
+        ReportedPools pools = LanePools.shared().reported();
+        LanePools.shared().publisher().connect(plugin::send);
         LanePools.shared().orders().connect(plugin::ask);
         ReadWait.sendThrough(read -> send(plugin, read));
         ReadWarning.sendThrough(warning -> send(plugin, warning));
-        Hook.DISPLAY.run(() -> register(plugin.metricRegistry(), reporter::value));
+        Hook.DISPLAY.run(() -> register(plugin.metricRegistry(), pools::value));
       }
     }
 
@@ -119,7 +119,7 @@ public final class SfPlugin implements SparkPlugin {
     @Override
     public void shutdown() {
       LanePools.shared().orders().disconnect();
-      LanePools.shared().reporter().disconnect();
+      LanePools.shared().publisher().disconnect();
       try {
         if (local) {
           AfterStop.releaseSlots(LanePools.shared());

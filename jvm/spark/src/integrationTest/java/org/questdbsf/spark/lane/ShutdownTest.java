@@ -19,7 +19,7 @@ class ShutdownTest {
     /** Ends at once; Spark stops the plugin from a shutdown hook. */
     public static void main(String[] args) {
       Runtime.getRuntime()
-          .addShutdownHook(new Thread(() -> LanePools.shared().reporter().disconnect()));
+          .addShutdownHook(new Thread(() -> LanePools.shared().publisher().disconnect()));
     }
   }
 

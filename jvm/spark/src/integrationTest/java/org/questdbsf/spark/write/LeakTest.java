@@ -85,7 +85,7 @@ class LeakTest {
     }
     SERVER.script().reset();
     commitOne(settings, 3000);
-    assertTrue(pools.reporter().value(SfMetric.RECONNECTS_SUCCEEDED) >= 100, "reconnects");
+    assertTrue(pools.reported().value(SfMetric.RECONNECTS_SUCCEEDED) >= 100, "reconnects");
     before.assertNothingGained();
   }
 

@@ -54,7 +54,9 @@ public final class LanePools implements AutoCloseable {
   private static final long LIST_TIMEOUT_MILLIS = 15_000;
 
   private final EngineContext engine;
+  private final ReportedPools reported = new ReportedPools();
   private final Reporter reporter;
+  private final ReportPublisher publisher;
   private final FrameDeadLetters deadLetters; // saves the rows that senders drop
   private final ConnectionBudgets connections = new ConnectionBudgets();
   private final Housekeeper housekeeper = new Housekeeper(); // runs timers and disk work
@@ -72,9 +74,10 @@ public final class LanePools implements AutoCloseable {
   /** Creates an instance without pools or threads. Close it before its engine. */
   public LanePools(EngineContext engine) {
     this.engine = engine;
-    this.reporter = new Reporter(engine);
+    this.reporter = new Reporter(engine, reported);
+    this.publisher = new ReportPublisher(reported, reporter);
     this.orderKeepers = new OrderKeepers(engine, housekeeper, adopters);
-    this.upkeep = new PoolUpkeep(pools, adopters, reporter, housekeeper, engine);
+    this.upkeep = new PoolUpkeep(pools, adopters, reported, publisher, housekeeper, engine);
     this.deadLetters = new FrameDeadLetters(engine.clock());
   }
 
@@ -83,8 +86,16 @@ public final class LanePools implements AutoCloseable {
     return SHARED.in(EngineContext.shared());
   }
 
-  public Reporter reporter() {
+  public ReportedPools reported() {
+    return reported;
+  }
+
+  Reporter reporter() {
     return reporter;
+  }
+
+  public ReportPublisher publisher() {
+    return publisher;
   }
 
   public OrderKeepers orders() {
@@ -163,7 +174,7 @@ public final class LanePools implements AutoCloseable {
   public TaskReport look(LaneSettings settings) throws InterruptedException {
     RunId run = MeteredPool.runIdOf(settings);
     // Prefer the pool that the run has used, so that a look creates no second one.
-    MeteredPool pool = reporter.poolOf(run).orElseGet(() -> getOrCreatePool(settings));
+    MeteredPool pool = reported.poolOf(run).orElseGet(() -> getOrCreatePool(settings));
     pool.adoptFor(settings);
     List<SlotStatus> listed = null;
     try {
@@ -185,7 +196,7 @@ public final class LanePools implements AutoCloseable {
    */
   public Optional<TaskReport> report(LaneSettings settings) {
     return Optional.ofNullable(pools.get(settings.identity()))
-        .or(() -> reporter.poolOf(MeteredPool.runIdOf(settings)))
+        .or(() -> reported.poolOf(MeteredPool.runIdOf(settings)))
         .map(pool -> reporter.report(MeteredPool.runIdOf(settings), pool, TaskReport.Output.NONE));
   }
 
@@ -206,13 +217,13 @@ public final class LanePools implements AutoCloseable {
   }
 
   /**
-   * Not in the constructor, which may run during the JVM's shutdown, when only the reporter is
+   * Not in the constructor, which may run during the JVM's shutdown, when only the publisher is
    * needed and no hook can be added.
    */
   private void startTimersOnce() {
     if (started.compareAndSet(false, true)) {
       housekeeper.every(TICK_MILLIS, this::tick);
-      housekeeper.every(PUBLISH_MILLIS, reporter::publishAll);
+      housekeeper.every(PUBLISH_MILLIS, publisher::publishAll);
       Runtime.getRuntime().addShutdownHook(atExit);
     }
   }
@@ -240,9 +251,9 @@ public final class LanePools implements AutoCloseable {
             connections,
             adopters::sends,
             orderKeepers);
-    Consumer<MeteredPool> publish = pool -> reporter.publish(pool.lastRun(), pool);
+    Consumer<MeteredPool> publish = pool -> publisher.publish(pool.lastRun(), pool);
     var pool = new MeteredPool(services, settings, config, budget, adopter, publish);
-    reporter.add(pool);
+    reported.add(pool);
     return pool;
   }
 
@@ -252,7 +263,7 @@ public final class LanePools implements AutoCloseable {
       return null;
     }
     SenderConfig config = SenderSettings.ofAdopter(settings, maxLanes);
-    Runnable publish = () -> housekeeper.soon(reporter::publishAll);
+    Runnable publish = () -> housekeeper.soon(publisher::publishAll);
     return adopters.acquire(
         config,
         () ->
@@ -343,7 +354,7 @@ public final class LanePools implements AutoCloseable {
     open.forEach(
         (key, pool) -> {
           pool.lanes().awaitClosed();
-          reporter.publish(pool.lastRun(), pool);
+          publisher.publish(pool.lastRun(), pool);
           upkeep.forget(key, pool);
         });
   }

@@ -235,7 +235,7 @@ final class MeteredPool {
 
   /**
    * Returns how much the counters have grown since the last call, so that only one run gets each
-   * count. The caller must hold the monitor of the executor's {@code Reporter}.
+   * count. The caller must hold the monitor of the executor's {@code ReportedPools}.
    */
   MetricValues takeNewCounts() {
     MetricValues growth = collectTotals().since(alreadyReported);

@@ -41,19 +41,22 @@ final class PoolUpkeep {
   private final Map<String, MeteredPool> pools;
 
   private final Adopters adopters;
-  private final Reporter reporter;
+  private final ReportedPools reported;
+  private final ReportPublisher publisher;
   private final Housekeeper housekeeper;
   private final EngineContext engine;
 
   PoolUpkeep(
       Map<String, MeteredPool> pools,
       Adopters adopters,
-      Reporter reporter,
+      ReportedPools reported,
+      ReportPublisher publisher,
       Housekeeper housekeeper,
       EngineContext engine) {
     this.pools = pools;
     this.adopters = adopters;
-    this.reporter = reporter;
+    this.reported = reported;
+    this.publisher = publisher;
     this.housekeeper = housekeeper;
     this.engine = engine;
   }
@@ -97,7 +100,7 @@ final class PoolUpkeep {
     if (removed) {
       adopters.release(closed.adopter());
     }
-    reporter.remove(closed);
+    reported.remove(closed);
   }
 
   /**
@@ -148,15 +151,15 @@ final class PoolUpkeep {
     replaced.forEach(Adopter::close);
     for (MeteredPool pool : closing) {
       pool.lanes().awaitClosed();
-      reporter.publish(pool.lastRun(), pool);
-      reporter.remove(pool);
+      publisher.publish(pool.lastRun(), pool);
+      reported.remove(pool);
     }
     successor.scanAfterHandover();
   }
 
   /** Closes the pools that have rested too long or are too many, and deletes their empty slots. */
   private void closeUnusedPools(List<PoolAge> newestFirst) {
-    boolean canPublish = reporter.isConnected();
+    boolean canPublish = publisher.isConnected();
     List<Path> unusedSlots = new ArrayList<>();
     int restingSoFar = 0;
     for (PoolAge age : newestFirst) {
@@ -169,7 +172,7 @@ final class PoolUpkeep {
       if (!closed) {
         continue;
       }
-      reporter.publish(pool.lastRun(), pool);
+      publisher.publish(pool.lastRun(), pool);
       forget(age.key(), pool);
       // An empty slot proves that its rows were sent, so delete it only if the driver was told.
       if (canPublish && pool.options().commitOn().onDisk()) {

@@ -112,7 +112,7 @@ public final class TaskLanes {
   /** Sends an event to the driver, immediately if possible. */
   public void announce(SfEvent event) {
     enqueue(event);
-    pools.reporter().publish(MeteredPool.runIdOf(settings), pool);
+    pools.publisher().publish(MeteredPool.runIdOf(settings), pool);
   }
 
   /** Builds the report of a task that commits. */
@@ -122,7 +122,7 @@ public final class TaskLanes {
 
   /** The report of a failed task; empty if its errors reach the driver anyway. */
   public Optional<TaskReport> reportOfFailure() {
-    if (pools.reporter().isConnected()) {
+    if (pools.publisher().isConnected()) {
       return Optional.empty();
     }
     return Optional.of(

@@ -21,7 +21,9 @@
  *       which works through an {@code OrderWorker} and asks {@code SlotSenderJudge} who will send a
  *       slot. {@code UpdateModeGuard} refuses updates that older rows on disk could overwrite.
  *   <li>Reports: {@code MeteredPool} measures a pool with a {@code PoolHistory}, a {@code
- *       PoolHealth} and an {@code EventQueue}, and {@code Reporter} tells the driver.
+ *       PoolHealth} and an {@code EventQueue}. {@code ReportedPools} lists the pools and has their
+ *       totals. {@code Reporter} builds a run's report from its {@code CounterSeries} with a {@code
+ *       SnapshotReader}, and {@code ReportPublisher} sends reports between commits.
  *   <li>Dead letters: {@code RowDeadLetters} and {@code FrameDeadLetters} save dropped rows within
  *       the {@code LetterLimit}.
  * </ol>

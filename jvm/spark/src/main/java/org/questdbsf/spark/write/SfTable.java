@@ -197,7 +197,7 @@ public final class SfTable implements ReportsSinkMetrics {
   WriteRun newRun(LaneSettings settings, WriteRun.Stream stream) {
     QueryRegistry registry = QueryRegistry.shared();
     if (session.sparkContext().isLocal()) {
-      LanePools.shared().reporter().connect(registry::receive);
+      LanePools.shared().publisher().connect(registry::receive);
     }
     registry.listenToExecutors(session.sparkContext());
     return new WriteRun(registry, settings, stream, new ExecutorLanes(session));

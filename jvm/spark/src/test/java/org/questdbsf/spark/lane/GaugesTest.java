@@ -39,7 +39,7 @@ class GaugesTest {
     List<Loan> loans = List.of(executor.borrow(settings), executor.borrow(settings));
     for (Loan loan : loans) {
       executor.awaitInTime("an acknowledgement", loan.publishRow(table).lane()::drained);
-      assertEquals(1, executor.pools.reporter().value(SfMetric.SUSPENDED_TABLES));
+      assertEquals(1, executor.pools.reported().value(SfMetric.SUSPENDED_TABLES));
     }
     List<SfEvent> events = executor.pools.report(settings).orElseThrow().events();
     assertEquals(List.of(SfEvent.Kind.TABLE), events.stream().map(SfEvent::kind).toList());
@@ -79,7 +79,7 @@ class GaugesTest {
     AtomicReference<Snapshot> firstWithDrain = new AtomicReference<>();
     executor
         .pools
-        .reporter()
+        .publisher()
         .connect(
             report -> {
               if (report.snapshot().metrics().get(SfMetric.DRAINERS_SUCCEEDED) == 1) {
@@ -92,7 +92,7 @@ class GaugesTest {
     executor.awaitInTime(
         "the drain is published",
         () -> {
-          executor.pools.reporter().publishAll();
+          executor.pools.publisher().publishAll();
           return firstWithDrain.get() != null;
         });
     assertEquals(slot, firstWithDrain.get().slots(SlotStatus.State.DRAINED).get(0).slot());

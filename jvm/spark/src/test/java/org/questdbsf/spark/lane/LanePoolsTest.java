@@ -89,7 +89,7 @@ class LanePoolsTest {
     assertEquals(List.of(false, false), locked());
     Errors.of(ErrorCode.SENDER_CLOSED, lent::publishRow);
     lent.giveBack();
-    assertEquals(2, executor.pools.reporter().value(SfMetric.FRAMES_WRITTEN));
+    assertEquals(2, executor.pools.reported().value(SfMetric.FRAMES_WRITTEN));
 
     LaneSettings adopting = Planned.stream("later", Planned.store(dir, "drain_orphans", "own"));
     executor.pools.getOrCreatePool(adopting);

@@ -35,7 +35,8 @@ class ReporterTest {
   private static final SfMetric FRAMES = SfMetric.FRAMES_WRITTEN;
 
   @RegisterExtension final TestExecutor executor = new TestExecutor();
-  private final Reporter reporter = executor.pools.reporter();
+  private final ReportedPools reported = executor.pools.reported();
+  private final ReportPublisher publisher = executor.pools.publisher();
   private final LaneSettings settings = Planned.stream("q");
   private final List<TaskReport> received = new CopyOnWriteArrayList<>();
 
@@ -79,7 +80,7 @@ class ReporterTest {
     assertSame(earlier.lane(), executor.borrow(second).publishRow().lane());
     assertEquals(1, executor.value(second, FRAMES));
     assertEquals(2, executor.value(first, FRAMES));
-    assertEquals(3, reporter.value(FRAMES));
+    assertEquals(3, reported.value(FRAMES));
   }
 
   @Test
@@ -110,7 +111,7 @@ class ReporterTest {
     Snapshot after = executor.snapshot(settings);
     assertNotEquals(before.series(), after.series());
     assertEquals(1, after.metrics().get(FRAMES));
-    assertEquals(2, reporter.value(FRAMES));
+    assertEquals(2, reported.value(FRAMES));
   }
 
   /** Each JVM counts on from the clock of the host, not from its own start. */
@@ -137,9 +138,9 @@ class ReporterTest {
     task.report(new TaskReport.Output(List.of(), 5, 100, 2));
     Snapshot snapshot = task.report(new TaskReport.Output(List.of(), 6, 10, 0)).snapshot();
     assertEquals(new MetricValues(), snapshot.metrics());
-    assertEquals(11, reporter.value(SfMetric.ROWS_WRITTEN));
-    assertEquals(110, reporter.value(SfMetric.BYTES_WRITTEN));
-    assertEquals(2, reporter.value(SfMetric.ROWS_DROPPED));
+    assertEquals(11, reported.value(SfMetric.ROWS_WRITTEN));
+    assertEquals(110, reported.value(SfMetric.BYTES_WRITTEN));
+    assertEquals(2, reported.value(SfMetric.ROWS_DROPPED));
   }
 
   @Test
@@ -177,22 +178,22 @@ class ReporterTest {
   @Test
   void withoutAChannelEventsWaitForACommit() {
     TaskLanes task = new TaskLanes(executor.pools, settings);
-    reporter.connect(received::add);
-    reporter.disconnect();
+    publisher.connect(received::add);
+    publisher.disconnect();
     task.enqueue(event("one"));
-    reporter.publishAll();
+    publisher.publishAll();
     assertEquals(List.of("one"), messages(task.report(TaskReport.Output.NONE).events()));
   }
 
   @Test
   void aPoolWithoutLanesIsPublishedOnlyWhenSomethingChanged() throws Exception {
     executor.borrow(settings).publishRow().abort();
-    reporter.connect(received::add);
-    reporter.publishAll();
-    reporter.publishAll();
+    publisher.connect(received::add);
+    publisher.publishAll();
+    publisher.publishAll();
     assertEquals(1, received.size());
     executor.borrow(settings).publishRow().abort();
-    reporter.publishAll();
+    publisher.publishAll();
     assertEquals(2, received.get(received.size() - 1).snapshot().metrics().get(FRAMES));
   }
 
@@ -201,13 +202,13 @@ class ReporterTest {
     Loan loan = executor.borrow(settings).publishRow();
     loan.abort();
     loan.task().enqueue(event("one"));
-    reporter.connect(
+    publisher.connect(
         report -> {
           throw new IOException("the driver is away");
         });
-    reporter.publishAll();
-    reporter.connect(received::add);
-    reporter.publishAll();
+    publisher.publishAll();
+    publisher.connect(received::add);
+    publisher.publishAll();
     TaskReport copy = SerializationUtils.clone(received.get(0)); // as Spark carries it
     assertEquals(new RunId("q", 1), copy.snapshot().run());
     assertEquals(1, copy.snapshot().metrics().get(FRAMES));

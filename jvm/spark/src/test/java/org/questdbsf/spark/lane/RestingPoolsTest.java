@@ -70,7 +70,7 @@ class RestingPoolsTest {
 
   @Test
   void rotatedTokensLeaveAFewPoolsAndThenOneAdopterThatStillAdopts() throws Exception {
-    executor.pools.reporter().connect(received::add);
+    executor.pools.publisher().connect(received::add);
     List<Adopter> adopters =
         IntStream.range(0, 20).mapToObj(n -> open(adopterSettings("job", "token" + n))).toList();
     executor.pass(REST);
@@ -110,7 +110,7 @@ class RestingPoolsTest {
     openOthers();
     executor.pass(REST);
     assertEquals(List.of(true, false), List.of(isOpen(stored), isOpen(inMemory)));
-    executor.pools.reporter().connect(received::add);
+    executor.pools.publisher().connect(received::add);
     executor.pass(REST);
     assertFalse(isOpen(stored));
     assertTrue(received.stream().anyMatch(one -> one.snapshot().run().queryId().equals("stored")));
@@ -121,7 +121,7 @@ class RestingPoolsTest {
     neighbour.borrow(adopterSettings("failed", "t")).publishRow();
     neighbour.pools.closeLanes();
     Files.writeString(dir.resolve("failed-0/.failed"), "until an operator has looked");
-    executor.pools.reporter().connect(received::add);
+    executor.pools.publisher().connect(received::add);
     LaneSettings halted = adopterSettings("failed", "t");
     open(halted);
     Await.until("the scan", () -> executor.value(halted, SfMetric.FAILED_SLOTS) == 1);
@@ -132,7 +132,7 @@ class RestingPoolsTest {
 
   @Test
   void theEmptySlotsOfQueriesGoWithTheirPoolOrAfterADay() throws Exception {
-    executor.pools.reporter().connect(received::add);
+    executor.pools.publisher().connect(received::add);
     List<String> ids = IntStream.range(0, 3).mapToObj(n -> "spark-" + UUID.randomUUID()).toList();
     for (String id : List.of(ids.get(0), ids.get(1), "named")) {
       neighbour.borrow(adopterSettings(id, "t"));
