@@ -41,6 +41,9 @@ import org.slf4j.Logger;
  * <p>Both run on a worker thread that exists only while there are requests. An executor has one
  * keeper for each writer: the writes with the same {@code sf_dir}, {@code sender_id} and target
  * database.
+ *
+ * <p>For the sequence diagram, see "Slots wait for each other" in {@code
+ * docs/internals/architecture.md}.
  */
 final class OrderKeeper implements BatchOrder.Listener {
   private static final Logger LOG = EscapingLogger.of(OrderKeeper.class);
