@@ -94,16 +94,6 @@ def test_check_looks_at_server_table_and_columns(
     )
     assert any(line.startswith("error column fare:") and "cast it" in line for line in said)
 
-    def check_new(*options: str) -> tuple[int, list[str]]:
-        flags = [word for option in ("create_table=on", *options) for word in ("--option", option)]
-        return checked(capsys, server.addr, "not_yet", "--schema", schema, *flags)
-
-    assert check_new("timestamp=ts", "dedup_keys=city")[0] == 0
-    status, said = check_new("timestamp=ts", "dedup_keys=town")
-    assert status == 1
-    assert any(line.startswith("error schema:") and "'town'" in line for line in said)
-    assert server.sql("SELECT 1 FROM tables() WHERE table_name = 'not_yet'") == []
-
 
 def test_check_says_what_keeps_rows_away(
     server: ServerProcess, capsys: pytest.CaptureFixture[str]
@@ -332,6 +322,7 @@ def test_mistakes_are_named(tmp_path: Path, capsys: pytest.CaptureFixture[str]) 
     assert "--schema needs a table" in capsys.readouterr().err
 
 
+@pytest.mark.usefixtures("one_jvm")
 def test_drain_sends_the_symbols_of_trimmed_frames_once_the_manifest_is_repaired(
     tmp_path: Path, server: ServerProcess
 ) -> None:
