@@ -1,33 +1,36 @@
 """The dead letters of each release are replayed."""
 
 import json
+import shutil
 import struct
-
-import pytest
 
 from questdb_sf import cli, dead_letters
 from tests.compat import writer
-from tests.compat.releases import RELEASES, copy_of
+from tests.compat.releases import DATA, RELEASES
 
 
-@pytest.mark.parametrize("release", RELEASES)
-def test_dead_letters_are_replayed(server, tmp_path, release):
-    directory = copy_of(release, "dead-letters", tmp_path)
+def test_dead_letters_are_replayed(server, tmp_path):
+    """One replay takes them all, because each release has tables of its own."""
     types = "id LONG, sym SYMBOL, text VARCHAR, eighth DOUBLE"
-    for name, more in (("rows", ", flag INT"), ("frames", "")):
-        server.sql(
-            f"CREATE TABLE {name}_{release} ({types}{more}, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL"
-        )
-    outcomes = dead_letters.replay(directory, f"ws::addr={server.addr};sf_min_free_bytes=0;")
-    rows = [[*writer.row(n), None] for n in (1, 3, 5)]
-    server.assert_rows(f"rows_{release}", f"{writer.VALUES}, flag", rows)
-    # 82070a7 left out the symbols that its connection had sent before. Such a frame stays, and holds up no other.
-    whole = release != "82070a7"
-    sent = [*range(5), *(range(10, 15) if whole else ())]
-    server.assert_rows(f"frames_{release}", writer.VALUES, map(writer.row, sent))
+    for release in RELEASES:
+        shutil.copytree(DATA / release / "dead-letters", tmp_path, dirs_exist_ok=True)
+        for name, more in (("rows", ", flag INT"), ("frames", "")):
+            server.sql(
+                f"CREATE TABLE {name}_{release} ({types}{more}, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL"
+            )
+    outcomes = dead_letters.replay(tmp_path, f"ws::addr={server.addr};sf_min_free_bytes=0;")
+    assert len(outcomes) == 3 * len(RELEASES)
+    for release in RELEASES:
+        rows = [[*writer.row(n), None] for n in (1, 3, 5)]
+        server.assert_rows(f"rows_{release}", f"{writer.VALUES}, flag", rows)
+        # 82070a7 left out the symbols that its connection had sent before. Such a frame stays, and holds up no other.
+        whole = release != "82070a7"
+        sent = [*range(5), *(range(10, 15) if whole else ())]
+        server.assert_rows(f"frames_{release}", writer.VALUES, map(writer.row, sent))
     left = [one.file for one in outcomes if one.left]
-    assert [str(one.file) for one in dead_letters.find(directory)] == left
-    assert len(left) == (0 if whole else 1)
+    kept = [(str(one.file), one.tables) for one in dead_letters.find(tmp_path)]
+    assert kept == [(file, ["frames_82070a7"]) for file in left]
+    assert len(left) == 1
 
 
 def test_the_operator_names_what_a_line_lacks(server, table, tmp_path, capsys):
