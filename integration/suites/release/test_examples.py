@@ -14,6 +14,7 @@ import pytest
 
 from questdb_sf import dead_letters
 from tests.harness.pages import ANY_BLOCK, MISTAKE, Reader, block
+from tests.harness.ports import free_port
 from tests.harness.server import ServerProcess
 
 REPO = Path(__file__).resolve().parents[3]
@@ -310,22 +311,33 @@ def test_the_manuals_pipeline_is_the_one_that_runs():
     assert shown in (EXAMPLES / "pipeline_tables.py").read_text(encoding="utf-8")
 
 
+@pytest.fixture
+def remote(spark: Any) -> Iterator[str]:
+    """Serves Spark Connect from the shared session's JVM. Each client gets a session of its own."""
+    context, port = spark._jsc.sc(), free_port()
+    context.conf().set("spark.connect.grpc.binding.address", "127.0.0.1")
+    context.conf().set("spark.connect.grpc.binding.port", str(port))
+    service = spark._jvm.org.apache.spark.sql.connect.service.SparkConnectService
+    service.start(context)
+    yield f"sc://127.0.0.1:{port}"
+    no_timeout = spark._jvm.scala.Option.empty()
+    service.stop(no_timeout, no_timeout)
+
+
 @pytest.mark.usefixtures("connect_port")
 def test_a_pipelines_tables_survive_a_second_run_a_new_column_and_a_full_refresh(
-    reader, server, new_home
+    reader, server, new_home, remote
 ):
+    """The page's command starts a Spark for the first run. The later runs use the shared one."""
     pytest.importorskip("yaml")
     command = block(PAGE, "pipeline_tables.py").rstrip()
     command = command.replace("UTC\n", "UTC\n  spark.sql.catalog.questdb.unsupported: flatten\n")
+    again = "python -m pyspark.pipelines.cli run --spec build/tables/spark-pipeline.yml"
 
-    def run(constants, flags=""):
+    def run(constants, command, **variables):
         source = "".join(f"{name} = {value!r}\n" for name, value in constants.items()) + SHAPES
         script = 'mkdir -p build/tables/steps; echo "$SOURCE" >build/tables/steps/shapes.py\n'
-        reader.run(
-            ["bash", "-eu", "-c", f"{script}{command} {flags}"],
-            JDK_JAVA_OPTIONS=new_home,
-            SOURCE=source,
-        )
+        reader.run(["bash", "-eu", "-c", script + command], SOURCE=source, **variables)
 
     def rows(table, columns):
         server.await_applied(table)
@@ -341,11 +353,11 @@ def test_a_pipelines_tables_survive_a_second_run_a_new_column_and_a_full_refresh
         ]
 
     server.sql("CREATE TABLE sites AS (SELECT x site FROM long_sequence(2))")
-    run(FIRST_RUN)
+    run(FIRST_RUN, command, JDK_JAVA_OPTIONS=new_home)
     check_example(100)
     assert rows("totals", "n, gone") == [[2, 1]]
 
-    run(LATER_RUN)
+    run(LATER_RUN, again, SPARK_REMOTE=remote)
     check_example(200)
     shapes = [[n, "a", n, "Oslo" if n > 1 else None] for n in range(4)]
     assert rows("shapes", "small, k, point_x, city") == shapes
@@ -356,7 +368,7 @@ def test_a_pipelines_tables_survive_a_second_run_a_new_column_and_a_full_refresh
     )
     assert ["gone"] not in server.sql("SELECT \"column\" FROM table_columns('totals')")
 
-    run(LATER_RUN, "--full-refresh-all")
+    run(LATER_RUN, f"{again} --full-refresh-all", SPARK_REMOTE=remote)
     check_example(100)
     assert rows("shapes", "small, k, point_x, city") == [[n, "a", n, "Oslo"] for n in range(2)]
     assert rows("totals", "n, k") == [[0.5, "a"]]
