@@ -25,7 +25,6 @@ class Shape:
 
 BOOK = "ARRAY<ARRAY<DOUBLE>>"
 NESTED = {"unsupported": "flatten"}
-NANOS = {"column_types": "time TIMESTAMP_NS"}
 
 SHAPES = {
     "Bitstamp book": Shape(
@@ -36,18 +35,6 @@ SHAPES = {
         f"data STRUCT<microtimestamp TIMESTAMP, bids {BOOK}, asks {BOOK}>, channel STRING",
         [[at("000250"), [[99.5, 2], [99, 0.1]], [], "diff_order_book_btceur"]],
         NESTED | {"timestamp": "data.microtimestamp"},
-    ),
-    "Telegraf": Shape(
-        [f'{{"fields":{{"used":41.5,"n":3}},"name":"mem","tags":{{"host":"a"}},"timestamp":{S}}}'],
-        "timestamp TIMESTAMP, fields STRUCT<used DOUBLE, n LONG>, tags STRUCT<host STRING>",
-        [[at(), 41.5, 3, "a"]],
-        change=NESTED,
-    ),
-    "Docker": Shape(
-        ['{"log":"ready\\n","stream":"stdout","time":"2026-01-01T07:00:00.529382719Z"}'],
-        "time TIMESTAMP, log STRING",
-        [[at("529382719"), "ready\n"]],
-        change=NANOS,
     ),
     "overlooked envelope": Shape(
         [f'{{"ts_ms":{MS},"op":"c","after":{{"id":{n},"fare":1.5}}}}' for n in range(3)],

@@ -86,10 +86,8 @@ def test_a_mostly_bad_batch_fails_and_leaves_no_letters(numbers, options, tmp_pa
     assert letters(tmp_path) == BAD
 
 
-def test_the_limit_is_hard_if_it_is_set_or_outside_a_stream(spark, numbers, options, tmp_path):
-    rows = numbers(3 * BAD).selectExpr(*BAD_FIRST)
-    with pytest.raises(Exception, match="max_dead_letter_rows=10000 rows of this task"):
-        run("sink", rows, options | {"max_dead_letter_rows": "10000"}, tmp_path)
+def test_the_limit_is_hard_outside_a_stream(spark, options):
+    """``BadMessagesTest`` has the stream that sets the limit."""
     with pytest.raises(Exception, match="max_dead_letter_rows=10000 rows of this task"):
         save(spark.range(0, 3 * BAD, 1, 1).selectExpr(*BAD_FIRST), options)
 

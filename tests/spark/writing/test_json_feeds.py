@@ -1,6 +1,6 @@
 """Real feeds are stored by options alone, and a field that does not match its messages is never silent.
 
-``FeedsTest`` and ``MessageLettersTest`` have the cases that need no Spark job.
+``FeedsTest``, ``MessageLettersTest`` and ``StoredTimesTest`` have the cases that need no Spark job.
 """
 
 import json
@@ -8,13 +8,13 @@ from contextlib import contextmanager
 
 import pytest
 
-from questdb_sf import cli, dead_letters, slot_commands
+from questdb_sf import dead_letters, slot_commands
 from questdb_sf.spark import failure, on_error, on_event
 from tests.harness.ports import free_port
 from tests.harness.relay import Relay
 from tests.harness.spark import Feed, end_writes, time_zone, write_stream
 from tests.harness.waiting import eventually
-from tests.spark.feeds import LAYOUTS, MS, SHAPES, S, at
+from tests.spark.feeds import MS, SHAPES, S, at
 
 pytestmark = pytest.mark.spark
 
@@ -61,55 +61,9 @@ def test_a_feed_is_stored_at_once_or_after_the_named_change(spark, server, table
     if shape.change:
         told = write(spark, shape.messages, shape.schema, options | {"table": f"{table}_first"})
         server.sql(f"DROP TABLE IF EXISTS {table}_first")
-        option, value = next(iter(shape.change.items()))
-        assert option in told, told
-        assert "TIMESTAMP_NS" not in value or "TIMESTAMP_NS" in told
+        assert next(iter(shape.change)) in told, told
     assert write(spark, shape.messages, shape.schema, options | shape.change) == ""
     assert stored(server, table) == sorted(shape.rows, key=str)
-
-
-@pytest.mark.parametrize("name", LAYOUTS)
-def test_a_layout_gives_the_same_rows_in_a_write_and_a_replay(
-    spark, server, table, options, tmp_path, name
-):
-    shape = LAYOUTS[name]
-    cut = [f"{message}cut" for message in shape.messages]
-    options |= shape.first | letters_in(tmp_path)
-    assert "replace" not in write(spark, shape.messages + cut, shape.schema, options)
-    assert stored(server, table) == sorted(shape.rows, key=str)
-    (letter,) = dead_letters.find(tmp_path)
-    letter.file.write_text(letter.file.read_text().replace('cut"', '"'))
-    (outcome,) = dead_letters.replay(tmp_path, server.addr)
-    assert (outcome.sent, outcome.left) == (len(cut), [])
-    assert stored(server, table) == sorted(shape.rows * 2, key=str)
-
-
-QUOTES = "t TIMESTAMP, id STRING, bid INT, btc INT"
-
-
-def test_a_book_with_one_side_is_stored_as_its_refusal_says(spark, server, table, options):
-    messages = [json.dumps({"meta": {"t": S}, "bids": [[9, 1], [8, 2]]})]
-    options["json_fields"] = "t $.meta.t, id [key], bid [0], btc [1]"
-    assert "use [each]" in write(spark, messages, QUOTES, options | {"json_rows": "[bids|asks]"})
-    server.sql(f"DROP TABLE IF EXISTS {table}")
-    assert write(spark, messages, QUOTES, options | {"json_rows": "[each]"}) == ""
-    assert [row[1:] for row in stored(server, table)] == [["bids", 8, 2], ["bids", 9, 1]]
-
-
-def test_a_replay_of_a_split_object_sends_no_other_key(spark, server, table, options, tmp_path):
-    message = json.dumps({"t": S, "a": 1, "b": "ground", "c": "-", "d": "ground"})
-    options |= {"json_rows": "[each]", "json_fields": "t $.t, id [key], v @", "json_nulls": "-"}
-    write(spark, [message], "t TIMESTAMP, id STRING, v INT", options | letters_in(tmp_path))
-    (letter,) = dead_letters.find(tmp_path)
-    saved = letter.file.read_text()
-    assert "json_nulls" in dead_letters.replay(tmp_path, server.addr)[0].left[0]
-
-    letter.file.write_text(saved.replace('d\\": \\"ground', 'd\\": \\"-'))
-    words = ["dlq", "replay", str(tmp_path), "--to", server.addr, "--option", "json_nulls=ground"]
-    assert cli.main(words) == 0
-    assert [row[1:] for row in stored(server, table)] == [
-        *(["a", 1], ["b", None], ["c", None], ["d", None])
-    ]
 
 
 def test_a_replay_takes_corrected_options(spark, server, table, options, tmp_path):
@@ -143,11 +97,6 @@ def in_outage(addr, directory):
 
 SPLIT = {"json_rows": "data", "json_fields": "n #, pair $.pair"}
 TRADE = "t TIMESTAMP, n INT, pair STRING, p INT"
-
-
-def test_each_refused_row_of_a_message_counts_towards_the_limit(spark, options, tmp_path):
-    options |= SPLIT | letters_in(tmp_path) | {"max_dead_letter_rows": "2"}
-    assert "max_dead_letter_rows=2" in write(spark, [trades(*"xyz")], TRADE, options)
 
 
 def test_rows_that_are_dropped_from_frames_count_too(spark, server, table, options, tmp_path):
@@ -215,24 +164,14 @@ def test_a_time_that_is_too_fine_is_cut_only_on_request(spark, server, table, op
     assert stored(server, table) == [[at("123456")]] * 2
 
 
-@pytest.mark.parametrize(
-    ("column", "precision", "expected"),
-    [
-        ("TIMESTAMP_NS", "exact", "123456789"),
-        ("TIMESTAMP_NS", "truncate", "123456789"),
-        ("TIMESTAMP", "truncate", "123456"),
-    ],
-)
-def test_nanoseconds_wait_for_their_table(
-    spark, server, table, options, tmp_path, column, precision, expected
-):
-    server.sql(f"CREATE TABLE {table} (ts {column}) TIMESTAMP(ts) PARTITION BY DAY WAL")
-    options |= in_outage(f"127.0.0.1:{free_port()}", tmp_path) | {"time_precision": precision}
+def test_nanoseconds_wait_for_their_table(spark, server, table, options, tmp_path):
+    server.sql(f"CREATE TABLE {table} (ts TIMESTAMP_NS) TIMESTAMP(ts) PARTITION BY DAY WAL")
+    options |= in_outage(f"127.0.0.1:{free_port()}", tmp_path) | {"time_precision": "truncate"}
     assert write(spark, FINE, "ts TIMESTAMP", options) == ""
     end_writes(spark)
     (slot,) = tmp_path.glob("fine*")
     assert slot_commands.drain(slot, f"ws::addr={server.addr};", any_target=True) == 0
-    assert stored(server, table) == [[at(expected)]]
+    assert stored(server, table) == [[at("123456789")]]
 
 
 def test_the_catalog_counts_nanoseconds_and_catches_a_forgotten_unit(spark, server, table):

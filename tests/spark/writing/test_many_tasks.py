@@ -59,6 +59,12 @@ def job(spark, server, table, tmp_path):
     return Job(spark, server, table, tmp_path)
 
 
+@pytest.fixture
+def short_job(spark, server, table, tmp_path):
+    """Has two micro-batches: the sink measures the first, and may shuffle the second."""
+    return Job(spark, server, table, tmp_path, batches=2)
+
+
 def _ack(job):
     job.run(job.frame())
 
@@ -112,13 +118,13 @@ def _rows_of_the_last_tasks(spark, query):
     return [one.recordsRead() for one in read]
 
 
-def test_larger_batches_without_keys_have_two_writers_with_equal_shares(job, spark, spark_log):
-    job.create(keys="")
-    query = job.run(job.frame(32, "id % 3000", 3000))
+def test_larger_batches_without_keys_have_two_writers_with_equal_shares(short_job, spark, spark_log):
+    short_job.create(keys="")
+    query = short_job.run(short_job.frame(32, "id % 3000", 3000))
     assert _rows_of_the_last_tasks(spark, query) == [16 * 3000] * 2
-    assert job.transactions() < 2 * 32
-    last = f"SELECT second(ts), k, count(), last(v) FROM {job.table} ORDER BY 1, 2"
-    assert job.server.sql(last) == [[b, k, 3000, 2999] for b in range(BATCHES) for k in range(32)]
+    assert short_job.transactions() < 2 * 32
+    last = f"SELECT second(ts), k, count(), last(v) FROM {short_job.table} ORDER BY 1, 2"
+    assert short_job.server.sql(last) == [[b, k, 3000, 2999] for b in range(2) for k in range(32)]
     assert f"{CHOICE}, now 2." in spark_log()
 
 
@@ -190,15 +196,15 @@ def test_a_later_task_corrects_an_earlier_one(spark, server, table, tmp_path, sp
 
 
 @pytest.mark.parametrize("columns", [63, 64, 65])
-def test_texts_and_nulls_of_wide_rows_pass_the_shuffle(job, columns):
+def test_texts_and_nulls_of_wide_rows_pass_the_shuffle(short_job, columns):
     texts = [f"if(k % 3 = {n % 3}, null, k || '-{n}') c{n}" for n in range(columns - 2)]
-    job.run(job.frame(versions=1).selectExpr("ts", "k", *texts), create_table="on")
-    assert job.transactions() == TASKS + BATCHES - 1
+    short_job.run(short_job.frame(versions=1).selectExpr("ts", "k", *texts), create_table="on")
+    assert short_job.transactions() == TASKS + 1
     names = ", ".join(f"c{n}" for n in range(columns - 2))
-    assert job.server.sql(f"SELECT {names} FROM {job.table} ORDER BY k") == [
+    assert short_job.server.sql(f"SELECT {names} FROM {short_job.table} ORDER BY k") == [
         [None if k % 3 == n % 3 else f"{k}-{n}" for n in range(columns - 2)]
         for k in range(TASKS)
-        for _ in range(BATCHES)
+        for _ in range(2)
     ]
 
 
@@ -219,9 +225,9 @@ def test_a_view_follows_shuffled_batches_beside_a_feed(job):
 
 
 @pytest.mark.parametrize(("tasks", "options"), [(TASKS - 1, {}), (TASKS, {"linger_millis": "100"})])
-def test_few_tasks_and_rows_that_must_not_wait_stay_as_they_are(job, spark_log, tasks, options):
-    job.create()
-    query = job.run(job.frame(tasks), **options)
+def test_few_tasks_and_rows_that_must_not_wait_stay_as_they_are(short_job, spark_log, tasks, options):
+    short_job.create()
+    query = short_job.run(short_job.frame(tasks), **options)
     assert "source_partition" not in query._jsq.explainInternal(False)
     assert CHOICE not in spark_log()
 
@@ -246,9 +252,10 @@ def test_an_error_names_the_partition_that_made_the_row(job):
 
 
 @pytest.mark.oldest_spark
-def test_an_aggregation_keeps_its_partitions_and_its_checkpoint(job, spark, spark_log):
+def test_an_aggregation_keeps_its_partitions_and_its_checkpoint(spark, server, table, tmp_path, spark_log):
     from pyspark.sql import functions as f
 
+    job = Job(spark, server, table, tmp_path, batches=1)
     rows = job.frame().selectExpr("ts", "explode(sequence(k * 10, k * 10 + 9)) k")
     counts = rows.groupBy(f.window("ts", "1 hour"), "k").count()
     frame = counts.selectExpr("window.start ts", "k", "count v")
@@ -259,12 +266,12 @@ def test_an_aggregation_keeps_its_partitions_and_its_checkpoint(job, spark, spar
         with time_zone(spark, "Asia/Tokyo"):
             job.run(frame, "update", update_keys="k", linger_millis="100")
             unshuffled = job.transactions()
-            for batch in range(BATCHES, 2 * BATCHES):
+            for batch in range(1, 1 + BATCHES):
                 job.feed.add([{"batch": batch}])
             query = job.run(frame, "update", update_keys="k")
     finally:
         spark.conf.set("spark.sql.shuffle.partitions", before)
     assert query.lastProgress["stateOperators"][0]["numShufflePartitions"] == TASKS
-    assert job.stored() == [[0, k, 2 * BATCHES * VERSIONS] for k in range(10 * TASKS)]
+    assert job.stored() == [[0, k, (1 + BATCHES) * VERSIONS] for k in range(10 * TASKS)]
     assert job.transactions() - unshuffled == TASKS + BATCHES - 1
     assert CHOICE in spark_log()

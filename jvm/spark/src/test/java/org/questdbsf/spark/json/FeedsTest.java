@@ -101,6 +101,22 @@ class FeedsTest {
   }
 
   @Test
+  void aBookWithOneSideIsStoredAsItsErrorSays() throws Exception {
+    var messages = List.of("{\"meta\": {\"t\": 1767250800}, \"bids\": [[9, 1], [8, 2]]}");
+    var options = SampleFeed.parsing("t TIMESTAMP, id STRING, bid INT, btc INT");
+    options.put("json_fields", "t $.meta.t, id [key], bid [0], btc [1]");
+    options.put("json_rows", "[bids|asks]");
+    Errors.says(errorOrWarnings(messages, options), "use [each]");
+
+    options.put("json_rows", "[each]");
+    var rows =
+        List.of(
+            "[\"2026-01-01T07:00:00.000000Z\", \"bids\", 9, 1]",
+            "[\"2026-01-01T07:00:00.000000Z\", \"bids\", 8, 2]");
+    assertWritten(rows, messages, options);
+  }
+
+  @Test
   void anIndexIntoTheSplitArrayIsRefused() {
     var options = SampleFeed.parsing("t TIMESTAMP, n INT, pair STRING, p INT");
     options.put("json_rows", "data");

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.questdbsf.deadletter.RowReplay;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.spark.Errors;
 import org.questdbsf.spark.ShownRows;
@@ -129,7 +130,16 @@ class MessageLettersTest extends WithTestServer {
   }
 
   @Test
-  void aPartlyStoredObjectMustKeepTheOrderOfItsKeys() throws Exception {
+  void eachRejectedRowOfAMessageCountsTowardsTheLimit() {
+    var options = SampleFeed.parsing("t TIMESTAMP, n INT, pair STRING, p INT");
+    options.putAll(Map.of("json_rows", "data", "json_fields", "n #, pair $.pair"));
+    options.put("max_dead_letter_rows", "2");
+    var messages = List.of(trades("\"x\"", "\"y\"", "\"z\""));
+    Errors.of(ErrorCode.VALUE_INVALID, () -> write(messages, options), "max_dead_letter_rows=2");
+  }
+
+  /** Returns the letter of an object whose keys a and c are stored, and b and d are rejected. */
+  private String letterOfASplitObject() throws Exception {
     var options = SampleFeed.parsing("t TIMESTAMP, id STRING, v INT");
     options.putAll(
         Map.of("json_rows", "[each]", "json_fields", "t $.t, id [key], v @", "json_nulls", "-"));
@@ -137,10 +147,25 @@ class MessageLettersTest extends WithTestServer {
         List.of(
             "{\"t\": 1767250800, \"a\": 1, \"b\": \"ground\", \"c\": \"-\", \"d\": \"ground\"}"),
         options);
+    return letters(1).get(0);
+  }
 
+  @Test
+  void aReplayOfASplitObjectSendsNoOtherKey() throws Exception {
+    String letter = letterOfASplitObject();
+    Errors.says(replay(letter, Map.of()), "json_nulls");
+
+    String message = "{\"t\": 1767250800, \"a\": 1, \"b\": \"ground\", \"c\": \"-\", \"d\": \"-\"}";
+    assertNull(replay(corrected(letter, message), Map.of("json_nulls", "ground")));
+    assertStored("id, v", List.of("[\"a\", 1]", "[\"b\", null]", "[\"c\", null]", "[\"d\", null]"));
+  }
+
+  @Test
+  void aPartlyStoredObjectMustKeepTheOrderOfItsKeys() throws Exception {
+    String letter = letterOfASplitObject();
     JsonNode reordered =
         json.readTree("{\"t\": 1767250800, \"b\": 2, \"a\": 1, \"d\": 4, \"c\": \"-\"}");
-    Errors.says(replay(corrected(letters(1).get(0), reordered), Map.of()), "another order");
+    Errors.says(replay(corrected(letter, reordered), Map.of()), "another order");
     assertStored("id, v", List.of("[\"a\", 1]", "[\"c\", null]"));
   }
 

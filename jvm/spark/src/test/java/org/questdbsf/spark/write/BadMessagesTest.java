@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.types.StructType;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -79,6 +80,22 @@ class BadMessagesTest {
     LetterLimit.Tally tally = task.runTask(SampleFeed.frameOf(lines)).tally();
     assertEquals(1, tally.messages());
     assertEquals(1, tally.bad());
+  }
+
+  @Test
+  void aLimitThatIsSetIsHardAlthoughItEqualsTheDefault() throws Exception {
+    var options = receiver.options(Map.of("timestamp", "ts", "max_dead_letter_rows", "10000"));
+    options.putAll(Map.of("on_row_error", "dead_letter", "dead_letter_dir", dir.toString()));
+    OneTask limited = OneTask.ofStream(StructType.fromDDL("ts TIMESTAMP, id LONG"), options);
+    List<InternalRow> rows = new ArrayList<>();
+    for (long id = 0; id < 3 * 10_001; id++) {
+      Long time = id < 10_001 ? null : (1_767_603_600 + id) * 1_000_000;
+      rows.add(new GenericInternalRow(new Object[] {time, id}));
+    }
+    Errors.of(
+        ErrorCode.VALUE_INVALID,
+        () -> limited.write(rows),
+        "max_dead_letter_rows=10000 rows of this task");
   }
 
   /**
