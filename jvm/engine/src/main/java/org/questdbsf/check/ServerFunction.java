@@ -1,5 +1,7 @@
 package org.questdbsf.check;
 
+import org.questdbsf.metadata.WalMetadata;
+
 /** The server's functions that the connector reads, each with the columns that it uses. */
 enum ServerFunction {
   TABLES(
@@ -10,7 +12,7 @@ enum ServerFunction {
       "All reads, and the checks of all writes, need it"),
   WAL_TABLES(
       "wal_tables()",
-      "SELECT name, suspended, writerTxn, sequencerTxn FROM wal_tables() LIMIT 1",
+      WalMetadata.PROBE_OF_TABLES,
       "Reads, await_visible and the checks of writes need it"),
   TABLE_COLUMNS(
       "table_columns()",
@@ -21,11 +23,9 @@ enum ServerFunction {
       "SELECT index, name, minTimestamp, maxTimestamp, numRows, diskSize, readOnly, attached,"
           + " detached, attachable FROM table_partitions(%1$s) LIMIT 1",
       "Reads, overwrites and the check for read-only partitions need it"),
-  // The id keeps the server from reusing the plan of an earlier table with this name.
   WAL_TRANSACTIONS(
       "wal_transactions()",
-      "SELECT sequencerTxn, timestamp, walId, rowCount, minTimestamp, maxTimestamp,"
-          + " structureVersion FROM wal_transactions(%1$s) t%2$s LIMIT 1",
+      WalMetadata.PROBE_OF_TRANSACTIONS,
       "A stream needs it to notice lost rows, and await_visible and overwrites need it too"),
   DEFINITION(
       "SHOW CREATE TABLE",

@@ -42,7 +42,7 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
   private static final String ENTRIES =
       RecordedEntry.COLUMNS + " FROM " + TABLE + " WHERE table_key";
 
-  static final String BEHIND = UnionQuery.isBehind("name=" + literal(TABLE));
+  static final String BEHIND = WalMetadata.isBehind(WalMetadata.NAME + "=" + literal(TABLE));
 
   /** How many ids back a new table looks for the rows of its predecessors. */
   private static final int PREDECESSOR_IDS = 32;

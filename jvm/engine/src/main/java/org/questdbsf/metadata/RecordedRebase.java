@@ -6,6 +6,8 @@ import org.questdbsf.error.Escaping;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.UnionQuery.Row;
+import org.questdbsf.metadata.WalMetadata.Early;
+import org.questdbsf.metadata.WalMetadata.History;
 import org.questdbsf.net.sql.SqlFailure;
 import org.slf4j.Logger;
 
@@ -100,19 +102,18 @@ record RecordedRebase(RecordedEntries entries, TableDescription table) {
 
   /** The question for {@link #mayBeSeeds}. */
   static String seeds(TableDescription table) {
-    return "sequencerTxn::string,timestamp::long::string,walId=1 AND rowCount IS NULL FROM(%s LIMIT %s)"
-        .formatted(TableLog.function(table), SEEDS);
+    return WalMetadata.earliest(table, SEEDS);
   }
 
   /** A server may have deleted the start of the log. */
-  static boolean mayBeSeeds(List<Row> first) {
-    if (!first.isEmpty() && Long.parseLong(first.get(0).name()) > 1) {
+  static boolean mayBeSeeds(List<Row> rows) {
+    List<Early> first = rows.stream().map(Early::of).toList();
+    if (!first.isEmpty() && first.get(0).number() > 1) {
       return true;
     }
     return first.size() == SEEDS
-        && Long.parseLong(first.get(1).value()) - Long.parseLong(first.get(0).value())
-            < SEED_GAP_MICROS
-        && first.stream().allMatch(Row::flag);
+        && first.get(1).commitMicros() - first.get(0).commitMicros() < SEED_GAP_MICROS
+        && first.stream().allMatch(Early::mayBeEmpty);
   }
 
   private List<RecordedEntry> inherit(long id, List<RecordedEntry> earlier)
@@ -190,22 +191,16 @@ record RecordedRebase(RecordedEntries entries, TableDescription table) {
     }
     long counted = (Long) found.get(0).get(0);
     long mostRows = counted * (Long) found.get(0).get(1);
-    List<Object> logged =
-        query(
-                ("SELECT sum(CASE WHEN walId > 0 AND sequencerTxn <= %s THEN 1 ELSE 0 END),"
-                        + " min(sequencerTxn) = 1 AND min(timestamp) > pg_postmaster_start_time(),"
-                        + " max(structureVersion) FROM %s")
-                    .formatted(
-                        Math.max(SEEDS, (Long) found.get(0).get(2)), TableLog.function(table)))
-            .get(0);
-    long uncounted = (Long) logged.get(0) - counted;
-    if (!Boolean.TRUE.equals(logged.get(1))) {
+    long last = Math.max(SEEDS, (Long) found.get(0).get(2));
+    History logged = WalMetadata.history(entries.sql(), entries.host(), table, last);
+    long uncounted = logged.writes() - counted;
+    if (!logged.beganInThisProcess()) {
       return Origin.UNKNOWN;
     } else if (uncounted < SEEDS) {
       return Origin.CREATED;
     }
     // A rename restarts the counts too, and two changes of structure may be one there and back.
-    boolean keptName = table.directory().startsWith(table.name() + "~") && (Long) logged.get(2) < 2;
+    boolean keptName = table.directory().startsWith(table.name() + "~") && logged.changes() < 2;
     return keptName && uncounted == SEEDS && rows > mostRows ? Origin.REBASED : Origin.UNKNOWN;
   }
 

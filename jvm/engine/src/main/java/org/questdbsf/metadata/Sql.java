@@ -1,5 +1,6 @@
 package org.questdbsf.metadata;
 
+import java.util.concurrent.ThreadLocalRandom;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
@@ -48,6 +49,14 @@ public final class Sql {
     return sql.length() <= 2 * SHOWN_CHARACTERS
         ? sql
         : sql.substring(0, SHOWN_CHARACTERS) + "… (" + sql.length() + " characters)";
+  }
+
+  /**
+   * The SQL for a call such as {@code table_partitions('trades')}. A random alias keeps the server
+   * from reusing a cached plan, which could still refer to an earlier table of that name.
+   */
+  public static String call(String function, String table) {
+    return "%s(%s) t%x".formatted(function, literal(table), ThreadLocalRandom.current().nextLong());
   }
 
   /** Quotes a string as a literal. */

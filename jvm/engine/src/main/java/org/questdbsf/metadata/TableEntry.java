@@ -18,6 +18,10 @@ public record TableEntry(String name, List<String> fields, boolean suspended) {
         row.name(), List.of(row.value().replace("/N/A/", "/NONE/").split("/", -1)), row.flag());
   }
 
+  public long id() {
+    return Long.parseLong(fields.get(0));
+  }
+
   /** See {@link TableDescription#identity}. */
   public String identity() {
     return fields.get(1) + fields.get(0);
@@ -30,7 +34,7 @@ public record TableEntry(String name, List<String> fields, boolean suspended) {
     return new TableDescription(
         name,
         fields.get(2),
-        Long.parseLong(fields.get(0)),
+        id(),
         fields.get(1),
         Collections.unmodifiableMap(types),
         Optional.of(fields.get(7)).filter(designated -> !designated.isEmpty()),

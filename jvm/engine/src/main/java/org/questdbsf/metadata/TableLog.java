@@ -3,6 +3,8 @@ package org.questdbsf.metadata;
 import static org.questdbsf.metadata.TableCache.later;
 
 import org.questdbsf.metadata.UnionQuery.Row;
+import org.questdbsf.metadata.WalMetadata.ChangeCount;
+import org.questdbsf.metadata.WalMetadata.Position;
 
 /**
  * Tells whether the cached columns of a table are those of its write-ahead log.
@@ -23,8 +25,6 @@ import org.questdbsf.metadata.UnionQuery.Row;
  * <p>Times are clock nanoseconds. Guarded by its cache.
  */
 final class TableLog {
-  static final String POSITIONS = "name,concat(writerTxn,'/',sequencerTxn),false FROM wal_tables()";
-
   /** An estimate of what a scan takes for each transaction. */
   private static final long SCAN_NANOS = 10;
 
@@ -55,25 +55,13 @@ final class TableLog {
   }
 
   /**
-   * With the id in its text, because the server's cached plan stays with the table it first met.
-   */
-  static String function(TableDescription table) {
-    return "wal_transactions(%s) t%s".formatted(Sql.literal(table.name()), table.id());
-  }
-
-  /**
    * Asks for the last change of columns, and for how many the cached columns may lack. Unless those
    * must be counted, it asks only whether there is a new one, and a row with its flag set says so.
-   * That is a scalar subquery, which is done with its log before the next is opened.
    */
   String changes(TableDescription table) {
     return mustCount()
-        ? ("max(sequencerTxn)::string,concat(sum((sequencerTxn>%1$s)::int),'/%1$s'),false FROM %2$s"
-                + " WHERE walId<0")
-            .formatted(columnsThrough, function(table))
-        : ("null,null,true FROM long_sequence(1) WHERE x::timestamp<=(SELECT count()::timestamp"
-                + " FROM %s WHERE walId<0 AND sequencerTxn>%s)")
-            .formatted(function(table), Math.max(change, columnsThrough));
+        ? WalMetadata.countChanges(table, columnsThrough)
+        : WalMetadata.hasChange(table, Math.max(change, columnsThrough));
   }
 
   /** A count holds until another change is logged, or the columns are read further. */
@@ -89,10 +77,11 @@ final class TableLog {
     if (found != null && found.flag()) {
       unlocated = true;
       return false;
-    } else if (found != null && found.name() != null) {
-      String[] numbers = found.value().split("/", -1);
-      countedAfter = Long.parseLong(numbers[1]);
-      scanned(Long.parseLong(found.name()), Long.parseLong(numbers[0]), at);
+    }
+    ChangeCount changes = ChangeCount.of(found);
+    if (changes != null) {
+      countedAfter = changes.after();
+      scanned(changes.last(), changes.count(), at);
     } else if (change > columnsThrough) {
       scanned(change, counted.count(), at);
     } else {
@@ -101,12 +90,12 @@ final class TableLog {
     return true;
   }
 
-  /** Takes a row of {@link #POSITIONS}, or null for a table without a log. */
+  /** Takes a row of {@link WalMetadata#POSITIONS}, or null for a table without a log. */
   void listed(Row row, boolean isSuspended, long at) {
-    String[] numbers = (row == null ? "0/0" : row.value()).split("/", -1);
+    Position position = row == null ? new Position(0, 0) : Position.of(row);
     appliedBefore = applied;
-    applied = Long.parseLong(numbers[0]);
-    logged = Math.max(change, Long.parseLong(numbers[1]));
+    applied = position.applied();
+    logged = Math.max(change, position.logged());
     suspended = isSuspended && row != null;
     endUnknown |= suspended;
     listedAt = at;

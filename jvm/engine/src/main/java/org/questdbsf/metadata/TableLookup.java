@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.collectingAndThen;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toList;
 import static org.questdbsf.metadata.TableCache.later;
+import static org.questdbsf.metadata.WalMetadata.NAME;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -402,7 +403,7 @@ final class TableLookup {
         UnionQuery.MAX_BYTES
             - RECORD_BYTES
             - UnionQuery.bytes(TableEntry.SELECT + CacheEntry.CHECKSUMS + BUILD)
-            - UnionQuery.bytes(TableLog.POSITIONS + UnionQuery.isBehind(""))
+            - UnionQuery.bytes(WalMetadata.POSITIONS + WalMetadata.isBehind(""))
             - (prefixed == null ? 0 : UnionQuery.bytes(prefixed))
             - 4 * UnionQuery.bytes(scope.where("table_name"));
     Optional<List<Question>> joined =
@@ -463,8 +464,7 @@ final class TableLookup {
   /** Goes on without {@code wal_tables()} if a bare listing was refused for that alone. */
   private void listWithoutLogs(Statement listing, SqlFailure failure)
       throws SqlFailure, InterruptedException {
-    boolean named = String.valueOf(failure.serverMessage()).contains("wal_tables");
-    if (tables.hidesLogs || !failure.isPermanent() || !named) {
+    if (tables.hidesLogs || !failure.isPermanent() || !WalMetadata.isAboutPositions(failure)) {
       throw failure;
     }
     tables.hidesLogs = true;
@@ -529,12 +529,12 @@ final class TableLookup {
     String checksums =
         statement.checksums ? CacheEntry.CHECKSUMS + scope.where("table_name") : null;
     boolean logs = scope != null && !tables.hidesLogs;
-    String positions = logs ? TableLog.POSITIONS + scope.where("name") : null;
+    String positions = logs ? WalMetadata.POSITIONS + scope.where(NAME) : null;
     String log =
         purpose == Purpose.READ
-            ? UnionQuery.isBehind("lower(name)=" + Sql.literal(names.iterator().next()))
+            ? WalMetadata.isBehind("lower(" + NAME + ")=" + Sql.literal(names.iterator().next()))
             : logs && purpose.atLeast(Purpose.WRITE) && needsColumns()
-                ? UnionQuery.isBehind(scope.condition("name"))
+                ? WalMetadata.isBehind(scope.condition(NAME))
                 : null;
     String recordLog =
         questions.stream().anyMatch(q -> q.detail() == Detail.RECORD)

@@ -29,18 +29,6 @@ final class UnionQuery {
     return FormEncoding.of(" UNION ALL SELECT 00," + question).length();
   }
 
-  /**
-   * A question that has a row while a table that meets a condition on its {@code name} has changes
-   * in its log. Put it first. The server opens all tables of a union before it returns a row, and
-   * only a scalar subquery runs earlier than that.
-   */
-  static String isBehind(String condition) {
-    return "null,null,false FROM long_sequence(1) WHERE x::timestamp<=(SELECT count()::timestamp"
-        + " FROM wal_tables() WHERE writerTxn<sequencerTxn AND "
-        + condition
-        + ")";
-  }
-
   /** Returns the rows of one question. */
   static List<Row> run(SqlOverHttp sql, Endpoint host, String question)
       throws SqlFailure, InterruptedException {

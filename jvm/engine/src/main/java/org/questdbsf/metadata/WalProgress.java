@@ -4,7 +4,6 @@ import java.util.concurrent.TimeUnit;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.runtime.Clock;
 
 /** How a wait for a table's write-ahead log ended. Rows are visible only once they are applied. */
@@ -27,19 +26,6 @@ public enum WalProgress {
     return await(sql, host, table, timeoutMillis, false);
   }
 
-  /** The number of transactions in a table's log; -1 if it has none. */
-  public static long logged(SqlOverHttp sql, Endpoint host, String table)
-      throws SqlFailure, InterruptedException {
-    SqlResult wal = position(sql, host, table);
-    return wal.rows().isEmpty() ? -1 : (Long) wal.value(0, "sequencerTxn");
-  }
-
-  private static SqlResult position(SqlOverHttp sql, Endpoint host, String table)
-      throws SqlFailure, InterruptedException {
-    String query = "SELECT suspended, writerTxn, sequencerTxn FROM wal_tables() WHERE name = ";
-    return sql.lookUp(host, query + Sql.literal(table), false);
-  }
-
   /** With {@code inAll}, the time also counts while the server advances. */
   static WalProgress await(
       SqlOverHttp sql, Endpoint host, String table, long timeoutMillis, boolean inAll)
@@ -56,16 +42,16 @@ public enum WalProgress {
     long target = last;
     for (long idle = 0, pause = 5; timeoutMillis == 0 || idle <= timeoutMillis; pause += 5) {
       long asked = clock.nanoTime();
-      SqlResult wal = position(sql, host, table);
-      if (wal.rows().isEmpty()) {
+      WalMetadata.Status wal = WalMetadata.status(sql, host, table).orElse(null);
+      if (wal == null) {
         return APPLIED; // it has no log
       }
-      long now = (Long) wal.value(0, "writerTxn");
-      target = Math.min(target, (Long) wal.value(0, "sequencerTxn"));
+      long now = wal.applied();
+      target = Math.min(target, wal.logged());
       if (now >= target) {
         return APPLIED;
       }
-      if (Boolean.TRUE.equals(wal.value(0, "suspended"))) {
+      if (wal.suspended()) {
         return SUSPENDED;
       }
       clock.sleep(Math.min(pause, PAUSE_MILLIS));

@@ -12,6 +12,10 @@
  * RecordedRebase} and {@code RecordedView} find those that a table inherits. {@link
  * org.questdbsf.metadata.HiddenTime} names the column that reads hide.
  *
+ * <p>{@link org.questdbsf.metadata.WalMetadata} has all SQL over the server's WAL metadata, for
+ * every module. {@link org.questdbsf.metadata.WalProgress} waits for a WAL, and {@link
+ * org.questdbsf.metadata.TableFloors} for the transaction that a statement must see.
+ *
  * <p>May depend on: {@code error}, {@code net}, {@code net.sql}, {@code qwp}, {@code runtime}.
  */
 @org.questdbsf.Internal

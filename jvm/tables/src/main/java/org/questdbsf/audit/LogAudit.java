@@ -5,12 +5,13 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.questdbsf.metadata.Sql;
-import org.questdbsf.metadata.WalProgress;
+import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.Login;
 import org.questdbsf.net.sql.SqlFailure;
@@ -140,28 +141,15 @@ public final class LogAudit {
     }
   }
 
-  /**
-   * Reads one log with each statement, because a server confuses those that are open together. The
-   * id in the text keeps it from reusing another table's plan.
-   */
+  /** Reads one log with each statement, because a server confuses those that are open together. */
   private void judgeByLog(Listed table, List<Mark> marks, Mark.Identity server, Result result)
       throws SqlFailure, InterruptedException {
-    String log =
-        "SELECT sequencerTxn, timestamp::long FROM wal_transactions(%s) t%s"
-            .formatted(Sql.literal(table.name), table.id);
-    String numbers =
-        marks.stream().map(mark -> "" + mark.transaction()).collect(Collectors.joining(","));
-    Map<Long, Long> times = new HashMap<>();
-    for (List<Object> row : ask("%s WHERE sequencerTxn IN (%s)".formatted(log, numbers))) {
-      times.put((Long) row.get(0), (Long) row.get(1));
-    }
+    List<Long> numbers = marks.stream().map(Mark::transaction).toList();
+    Map<Long, Long> times = WalMetadata.commitMicros(sql, host, table.name, table.id, numbers);
     long first = 0;
     if (marks.stream().anyMatch(mark -> !times.containsKey(mark.transaction()))) {
-      List<List<Object>> start = ask(log + " LIMIT 1");
-      first =
-          start.isEmpty()
-              ? WalProgress.logged(sql, host, table.name) + 1
-              : (Long) start.get(0).get(0);
+      OptionalLong start = WalMetadata.firstLogged(sql, host, table.name, table.id);
+      first = start.isEmpty() ? WalMetadata.logged(sql, host, table.name) + 1 : start.getAsLong();
     }
     for (Mark mark : marks) {
       Long micros = times.get(mark.transaction());

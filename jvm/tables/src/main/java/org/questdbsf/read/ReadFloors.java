@@ -1,32 +1,30 @@
 package org.questdbsf.read;
 
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.TableFloors;
+import org.questdbsf.metadata.WalMetadata.Position;
 
 /**
- * The transactions that each query of a cursor must see. For one thread.
+ * Holds each query of a cursor until its tables are at their {@link TableFloors}. For one thread.
  *
- * <p>After a crash, a server in the adaptive commit mode puts its tables back, and answers queries
- * while it replays their logs. A task that first connects after the crash sees no failure. So each
- * query is preceded by a look at its tables on its own connection, which another crash would end.
- * Only the floor is awaited, so that neither a feed nor a later suspension holds the read up.
+ * <p>A task that first connects after a server's crash sees no failure. So each query is preceded
+ * by a look at its tables on its own connection, which another crash would end.
  */
 final class ReadFloors {
-  private final Map<String, Long> floors = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+  private final TableFloors floors;
 
   /** Takes those of the {@link CursorSettings}. */
   ReadFloors(Map<String, Long> planned) {
-    floors.putAll(planned);
-    floors.values().removeIf(floor -> floor <= 0);
+    floors = TableFloors.startingAt(planned);
   }
 
   /** Waits until each table has reached its floor, and returns their identities by name. */
   Map<String, String> awaitAll(RunningQuery query, ServerTables server)
       throws QueryInterrupted, InterruptedException {
     Map<String, String> identities = new TreeMap<>();
-    for (String table : List.copyOf(floors.keySet())) {
+    for (String table : floors.tables()) {
       identities.put(table, await(table, false, query, server).identity());
     }
     return identities;
@@ -40,13 +38,12 @@ final class ReadFloors {
   TableVersion await(String table, boolean wholeLog, RunningQuery query, ServerTables server)
       throws QueryInterrupted, InterruptedException {
     TableVersion now = outsideSwap(table, query, server);
-    // A table that has taken the name since may have a shorter log.
-    long floor = wholeLog ? now.logged() : Math.min(now.logged(), floors.getOrDefault(table, -1L));
-    if (now.applied() < floor) {
-      server.awaitTransaction(table, floor);
+    Position position = new Position(now.applied(), now.logged());
+    long required = floors.await(table, position, wholeLog, server::awaitTransaction);
+    if (now.applied() < required) {
       now = outsideSwap(table, query, server);
     }
-    floors.put(table, now.applied());
+    floors.set(table, now.applied());
     return now;
   }
 

@@ -97,7 +97,7 @@ public final class SwapRetry {
     if (now.ids().isEmpty() && failure.code() == ErrorCode.TABLE_MISSING) {
       return false; // a swap has two tables at all times
     }
-    if (tables.addAll(read.throughViews(sql, host))) {
+    if (tables.addAll(SourceTables.of(read, sql, host).names())) {
       now = SwapListing.of(sql, host, tables);
     }
     boolean mayBeSwap =

@@ -2,6 +2,7 @@ package org.questdbsf.read;
 
 import java.io.Serializable;
 import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.swap.SwapNames;
 
@@ -19,9 +20,11 @@ public record TableVersion(String identity, long applied, long logged) implement
   private static final String OLD_TABLE = "old ";
 
   private static final String QUERY =
-      "SELECT concat(%scoalesce(writerTxn, -1), ' ', coalesce(sequencerTxn, -1), ' ',"
-          + " directoryName, id) version FROM tables() t LEFT JOIN wal_tables() w ON w.name ="
-          + " t.table_name WHERE %s";
+      "SELECT concat(%s"
+          + WalMetadata.JOINED_POSITION
+          + ", ' ', directoryName, id) version FROM tables() t "
+          + WalMetadata.JOIN
+          + " WHERE %s";
 
   /** The query for at most one text, which {@link #parse} reads. */
   static String query(String table) {

@@ -2,13 +2,16 @@
  * Reads tables, views and queries, without Spark.
  *
  * <p>Planning: {@link org.questdbsf.read.ServerChoice}, {@link org.questdbsf.read.ReadSource} with
- * {@code QueryText} and {@code NamesInQuery}, {@link org.questdbsf.read.TableLayout} with {@code
- * TableFeatures}, {@link org.questdbsf.read.RowCensus}, and {@link org.questdbsf.read.ReadPlan},
- * which makes a {@link org.questdbsf.read.Select} for each range. Running one: {@link
- * org.questdbsf.read.SelectCursor} with {@code ReadServers}, {@code RunningQuery}, {@code
- * TableVersion}, {@code ReadFloors}, {@code BatchSize} and {@code ReadPosition}. {@code ScanRuns}
- * gives the cursors of each action one {@code TableChoice}. {@link org.questdbsf.read.SwapRetry}
- * repeats a step of planning or a query that an overwrite has made fail.
+ * {@code QueryText} and {@code NamesInQuery}. {@link org.questdbsf.read.SourceLookup} describes a
+ * source, {@link org.questdbsf.read.SourceTables} finds the tables behind it, and {@link
+ * org.questdbsf.read.SourceCheck} checks a view or a query. Then come {@link
+ * org.questdbsf.read.TableLayout} with {@code TableFeatures}, {@link org.questdbsf.read.RowCensus},
+ * and {@link org.questdbsf.read.ReadPlan}, which makes a {@link org.questdbsf.read.Select} for each
+ * range. Running one: {@link org.questdbsf.read.SelectCursor} with {@code ReadServers}, {@code
+ * RunningQuery}, {@code TableVersion}, {@code ReadFloors}, {@code BatchSize} and {@code
+ * ReadPosition}. {@code ScanRuns} gives the cursors of each action one {@code TableChoice}. {@link
+ * org.questdbsf.read.SwapRetry} repeats a step of planning or a query that an overwrite has made
+ * fail.
  *
  * <p>Pushdown: for a {@link org.questdbsf.read.ServerColumn}, {@link org.questdbsf.read.Conditions}
  * writes the {@code Translation} of a filter, and {@code AggregateSql} a function.

@@ -6,6 +6,7 @@ import java.time.ZoneOffset;
 import java.util.Map;
 import org.questdbsf.metadata.PartitionUnit;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.server.Checksums;
 import org.questdbsf.staged.server.LogWindow;
@@ -148,7 +149,7 @@ final class LostUpdateCheck {
       return false;
     }
     boolean logShowsWrites =
-        db.countFrom(StagingSql.writesAfterSql(name, lastTransactionBeforeRead())) > 0;
+        db.countFrom(WalMetadata.writesAfter(name, lastTransactionBeforeRead())) > 0;
     // The server deletes old parts of the log. If one is missing, a write must be assumed.
     return logShowsWrites || !db.logStillContains(name, lastTransactionBeforeRead());
   }

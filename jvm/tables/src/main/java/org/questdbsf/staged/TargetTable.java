@@ -1,6 +1,5 @@
 package org.questdbsf.staged;
 
-import static org.questdbsf.metadata.Sql.literal;
 import static org.questdbsf.staged.server.StagingSql.statement;
 
 import java.util.ArrayList;
@@ -11,6 +10,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.server.Partitions;
 import org.questdbsf.staged.server.StagingSql;
@@ -135,8 +135,7 @@ final class TargetTable {
    * unknown later time.
    */
   void requireNotSuspended() throws SqlFailure, InterruptedException {
-    String suspended = "SELECT 1 FROM wal_tables() WHERE suspended AND name = " + literal(name);
-    if (!db.rows(suspended).isEmpty()) {
+    if (!db.rows(WalMetadata.suspendedSql(name)).isEmpty()) {
       throw Obstacle.of(
           ErrorCode.TABLE_SUSPENDED, "it is suspended, so first run " + resumeSql(name));
     }

@@ -171,7 +171,11 @@ class SelectCursorTest extends WithTestServer {
     ReadSource plain = ReadSource.named(table);
     for (ReadSource source : List.of(plain, ReadSource.named(view), ReadSource.query(view))) {
       assertEquals(
-          2L, tables.run((sql, host) -> source.current(sql, host, true)).floors().get(table));
+          2L,
+          tables
+              .run((sql, host) -> SourceLookup.current(source, sql, host, true))
+              .floors()
+              .get(table));
       assertEquals(2L, tables.run(source::check).floors().get(table));
     }
     server.sql("ALTER TABLE " + table + " SUSPEND WAL");

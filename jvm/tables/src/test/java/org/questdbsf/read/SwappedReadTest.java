@@ -205,7 +205,7 @@ class SwappedReadTest extends WithTestServer {
 
   /** Loads, plans and reads with one cursor. */
   private List<Long> read(ReadSource source) throws Exception {
-    TableDescription loaded = source.load(tables, true, true).table();
+    TableDescription loaded = SourceLookup.load(source, tables, true, true).table();
     boolean isTable = loaded.isOnDisk();
     if (isTable) {
       assertEquals(Set.of("x", "ts"), loaded.columns().keySet());
@@ -309,7 +309,7 @@ class SwappedReadTest extends WithTestServer {
               server.awaitApplied(RecordedTypes.TABLE);
             }
           };
-      assertEquals(days, ReadSource.named(table).load(tables, true, true).recorded());
+      assertEquals(days, SourceLookup.load(ReadSource.named(table), tables, true, true).recorded());
     }
   }
 
@@ -320,7 +320,8 @@ class SwappedReadTest extends WithTestServer {
     Runnable isMissing =
         () -> {
           for (ReadSource one : List.of(source, ReadSource.query(table))) {
-            var failure = assertThrows(SfException.class, () -> one.load(tables, true, true));
+            var failure =
+                assertThrows(SfException.class, () -> SourceLookup.load(one, tables, true, true));
             assertEquals(ErrorCode.TABLE_MISSING, failure.code());
           }
         };

@@ -7,6 +7,8 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.metadata.WalMetadata;
+import org.questdbsf.metadata.WalMetadata.Status;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -18,16 +20,6 @@ import org.slf4j.Logger;
 /** Asks how far the logs of written tables are applied, for one {@link VisibilityWait}. */
 final class LogPositions {
   private static final Logger LOG = EscapingLogger.of(LogPositions.class);
-  private static final String STATEMENT =
-      "SELECT name, suspended, writerTxn, sequencerTxn FROM wal_tables()";
-
-  /** The last transaction that a table shows, and the last one in its log. */
-  record Position(String table, boolean suspended, Long applied, Long logged) {
-    static Position of(List<Object> row) {
-      boolean suspended = Boolean.TRUE.equals(row.get(1));
-      return new Position((String) row.get(0), suspended, (Long) row.get(2), (Long) row.get(3));
-    }
-  }
 
   private record Refusal(SqlFailure failure, LoginRest rest, int count) {}
 
@@ -47,7 +39,7 @@ final class LogPositions {
    * have been replaced since. So if it is refused, the login of another awaited write may answer,
    * provided that it sees all the tables.
    */
-  List<Position> of(OnServer written, Endpoint host) throws SqlFailure, InterruptedException {
+  List<Status> of(OnServer written, Endpoint host) throws SqlFailure, InterruptedException {
     try {
       return askAs(written, host);
     } catch (SqlFailure failure) {
@@ -56,7 +48,7 @@ final class LogPositions {
       }
       for (OnServer other : awaited) {
         if (!other.equals(written) && other.login().endpoints().contains(host)) {
-          List<Position> seen = seenBy(other, host);
+          List<Status> seen = seenBy(other, host);
           if (names(seen).containsAll(written.tables())) {
             return seen;
           }
@@ -66,11 +58,11 @@ final class LogPositions {
     }
   }
 
-  private static Set<String> names(List<Position> logs) {
-    return logs.stream().map(log -> Names.fold(log.table)).collect(Collectors.toSet());
+  private static Set<String> names(List<Status> logs) {
+    return logs.stream().map(log -> Names.fold(log.table())).collect(Collectors.toSet());
   }
 
-  private List<Position> seenBy(OnServer writer, Endpoint host) throws InterruptedException {
+  private List<Status> seenBy(OnServer writer, Endpoint host) throws InterruptedException {
     try {
       return askAs(writer, host);
     } catch (SqlFailure e) {
@@ -79,7 +71,7 @@ final class LogPositions {
     }
   }
 
-  private List<Position> askAs(OnServer writer, Endpoint host)
+  private List<Status> askAs(OnServer writer, Endpoint host)
       throws SqlFailure, InterruptedException {
     Refusal last = refusals.get(writer);
     if (last != null && !last.rest.isOver()) {
@@ -88,9 +80,7 @@ final class LogPositions {
     int earlier = last == null ? 0 : last.count;
     LoginRest rest = new LoginRest(writer.login().credentials(), earlier, clock);
     try {
-      return sql.apply(writer).lookUp(host, STATEMENT, true).rows().stream()
-          .map(Position::of)
-          .toList();
+      return WalMetadata.statusOfAll(sql.apply(writer), host);
     } catch (SqlFailure e) {
       if (e.isRefusedLogin()) {
         refusals.put(writer, new Refusal(e, rest, earlier + 1));

@@ -21,6 +21,7 @@ import org.apache.spark.sql.streaming.StreamingQueryProgress;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -327,7 +328,7 @@ public final class VisibilityWait {
     while (true) {
       Set<String> behind = new TreeSet<>();
       try {
-        for (LogPositions.Position log : logs.of(server, host)) {
+        for (WalMetadata.Status log : logs.of(server, host)) {
           String name = log.table();
           if (server.covers(name)) {
             if (log.suspended()) {

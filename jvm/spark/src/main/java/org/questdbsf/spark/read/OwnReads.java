@@ -17,6 +17,7 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.read.ReadSource;
+import org.questdbsf.read.SourceTables;
 import org.questdbsf.read.TableVersion;
 import org.questdbsf.spark.internals.PlanLookup;
 import org.questdbsf.spark.internals.QuestDbRead;
@@ -170,7 +171,11 @@ public final class OwnReads {
   private static boolean isOwn(Read read, String table, ConnectSettings target) {
     ServerTables server = new ServerTables(read.servers());
     try {
-      if (table != null && !server.run(read.source()::throughViews).contains(Names.fold(table))) {
+      if (table != null
+          && !server
+              .run((sql, host) -> SourceTables.of(read.source(), sql, host))
+              .names()
+              .contains(Names.fold(table))) {
         return false;
       }
       // Other addresses may still be the same server; the table's identity tells.

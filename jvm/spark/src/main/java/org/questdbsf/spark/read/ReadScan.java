@@ -38,10 +38,12 @@ import org.questdbsf.read.Conditions;
 import org.questdbsf.read.CursorSettings;
 import org.questdbsf.read.ReadPlan;
 import org.questdbsf.read.ReadServers;
-import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.RowCensus;
 import org.questdbsf.read.ScanRuns;
 import org.questdbsf.read.Select;
+import org.questdbsf.read.SourceCheck;
+import org.questdbsf.read.SourceLookup;
+import org.questdbsf.read.SourceTables;
 import org.questdbsf.read.SwapRetry;
 import org.questdbsf.read.TableLayout;
 import org.questdbsf.read.TableVersion;
@@ -269,7 +271,7 @@ public final class ReadScan
     return table.ask(
         serverOf(planned().look()).tables(),
         (sql, host) -> {
-          ReadSource.Current current = table.source().current(sql, host, false);
+          SourceLookup.Current current = SourceLookup.current(table.source(), sql, host, false);
           TableDescription now = current.state().table();
           table.checkUnchanged(sql, host, now, used);
           RewriteCheck.warn(sql, host, current.staged(), TaskContext.get()::getLocalProperty);
@@ -374,8 +376,8 @@ public final class ReadScan
     Map<String, Long> floors = new HashMap<>(look.floors());
     Set<String> staged = look.staged();
     if (now.kind() != TableDescription.Kind.TABLE) {
-      ReadSource.Behind behind = table.source().check(sql, host);
-      behind.floors().forEach(floors::putIfAbsent);
+      SourceTables behind = SourceCheck.run(table.source(), sql, host);
+      behind.applied().forEach(floors::putIfAbsent);
       staged = behind.staged();
     }
     RewriteCheck.warn(sql, host, staged, spark::getLocalProperty);

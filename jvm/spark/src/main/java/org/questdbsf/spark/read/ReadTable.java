@@ -34,6 +34,7 @@ import org.questdbsf.read.ReadServers;
 import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.RowCensus;
 import org.questdbsf.read.ServerChoice;
+import org.questdbsf.read.SourceLookup;
 import org.questdbsf.read.SwapRetry;
 import org.questdbsf.read.TableLayout;
 import org.questdbsf.runtime.EngineContext;
@@ -53,7 +54,7 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
    *
    * @param stored null unless it was asked for
    * @param execution the id of the SQL execution that waited for the WAL; null outside of one
-   * @param floors see {@link ReadSource.Current}, also for {@code staged}
+   * @param floors see {@link SourceLookup.Current}, also for {@code staged}
    */
   record Look(
       Endpoint host,
@@ -84,8 +85,9 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
             .table()
             .map(ReadSource::named)
             .orElseGet(() -> ReadSource.query(asked.query().orElseThrow()));
-    ReadSource.Loaded loaded =
-        named.load(serverOf(asked), asked.on(ReadOption.WAIT_FOR_WAL), asked.usesRecordedTypes());
+    SourceLookup.Loaded loaded =
+        SourceLookup.load(
+            named, serverOf(asked), asked.on(ReadOption.WAIT_FOR_WAL), asked.usesRecordedTypes());
     described = loaded.table();
     options = respell ? asked.with(Map.of("table", described.name())) : asked;
     source = respell ? ReadSource.named(described.name()) : named;
@@ -206,7 +208,7 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
     return ask(
         serverOf(ofScan),
         (sql, host) -> {
-          ReadSource.Current current = source.current(sql, host, waits);
+          SourceLookup.Current current = SourceLookup.current(source, sql, host, waits);
           TableDescription now = shapeOf(current.state().table());
           RowCensus stored =
               examine && now.isOnDisk()

@@ -17,6 +17,7 @@ import org.questdbsf.read.CursorSettings;
 import org.questdbsf.read.ReadServers;
 import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.ScanRuns;
+import org.questdbsf.read.SourceTables;
 import org.questdbsf.spark.internals.QuestDbRead;
 
 /**
@@ -85,9 +86,10 @@ record ReaderFactory(
         .tables()
         .run(
             (sql, host) -> {
-              ReadSource.Behind behind = source.applied(sql, host);
+              SourceTables behind = SourceTables.of(source, sql, host);
+              Map<String, Long> floors = behind.awaitApplied(sql, host);
               RewriteCheck.warn(sql, host, behind.staged(), task::getLocalProperty);
-              return behind.floors();
+              return floors;
             });
   }
 

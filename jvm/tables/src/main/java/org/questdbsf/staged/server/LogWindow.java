@@ -1,12 +1,12 @@
 package org.questdbsf.staged.server;
 
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.WalMetadata;
+import org.questdbsf.metadata.WalMetadata.Write;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.Wait;
 import org.questdbsf.staged.server.WindowEvidence.Entry;
@@ -37,7 +37,7 @@ public final class LogWindow {
   /** How often to try to read the counts without a transaction arriving in between. */
   private static final int ATTEMPTS = 3;
 
-  /** How long to watch whether a new writer is only a known one under another {@code walId}. */
+  /** How long to watch whether a new writer is only a known one under another id. */
   private static final long ID_CHANGE_MILLIS = 1000;
 
   /**
@@ -156,8 +156,7 @@ public final class LogWindow {
   private Set<Long> readKnownWriters() throws SqlFailure, InterruptedException {
     return db
         .readAfterReplay(
-            "SELECT DISTINCT cast(walId AS long) FROM "
-                + transactionsSql(atJobStart.maxTransaction, atCheck.maxTransaction))
+            WalMetadata.writersSql(table.name(), atJobStart.maxTransaction, atCheck.maxTransaction))
         .stream()
         .map(row -> (Long) row.get(0))
         .collect(Collectors.toSet());
@@ -165,30 +164,12 @@ public final class LogWindow {
 
   /** Reads the transactions of writers, from the start of the window up to {@code last}. */
   private List<Entry> readWritesUpTo(long last) throws SqlFailure, InterruptedException {
-    String query =
-        "SELECT sequencerTxn, cast(walId AS long), cast(minTimestamp AS long),"
-            + " cast(maxTimestamp AS long), rowCount FROM ";
-    return db.readAfterReplay(query + transactionsSql(atCheck.maxTransaction, last)).stream()
-        .map(LogWindow::entry)
-        .toList();
+    String query = WalMetadata.writesSql(table.name(), atCheck.maxTransaction, last);
+    return db.readAfterReplay(query).stream().map(Write::of).map(LogWindow::entry).toList();
   }
 
-  private static Entry entry(List<Object> row) {
-    long rows = row.get(4) instanceof Long count ? count : 0;
-    return new Entry((Long) row.get(0), (Long) row.get(1), times(row.get(2), row.get(3)), rows);
-  }
-
-  /** The server shows whole microseconds, rounded down, also for a table in nanoseconds. */
-  private static TimeRanges times(Object first, Object last) {
-    if (first instanceof Long from && last instanceof Long to) {
-      return TimeRanges.of(
-          Instant.EPOCH.plus(from, ChronoUnit.MICROS),
-          Instant.EPOCH.plus(to + 1, ChronoUnit.MICROS));
-    }
-    return null;
-  }
-
-  private String transactionsSql(long after, long last) {
-    return StagingSql.writesAfterSql(table.name(), after) + " AND sequencerTxn <= " + last;
+  private static Entry entry(Write write) {
+    TimeRanges times = write.from() == null ? null : TimeRanges.of(write.from(), write.until());
+    return new Entry(write.number(), write.writer(), times, write.rows());
   }
 }

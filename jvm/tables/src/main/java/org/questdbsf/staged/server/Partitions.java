@@ -13,6 +13,7 @@ import java.util.Optional;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.PartitionUnit;
+import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 
@@ -100,7 +101,7 @@ public record Partitions(StagingSql db, TableDescription table) {
       throws SqlFailure, InterruptedException {
     String query =
         "SELECT name, numRows FROM %s WHERE NOT detached AND NOT attachable AND %s"
-            .formatted(StagingSql.call("table_partitions", table.name()), condition);
+            .formatted(Sql.call("table_partitions", table.name()), condition);
     Map<TimeRanges, Long> counts = new HashMap<>();
     for (List<Object> row : db.readAfterReplay(query)) {
       // The server lists each part of a split partition.

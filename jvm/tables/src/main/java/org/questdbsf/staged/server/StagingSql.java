@@ -7,7 +7,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.questdbsf.error.ErrorCode;
@@ -19,7 +18,7 @@ import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.metadata.WalProgress;
+import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.Retry;
 import org.questdbsf.net.sql.SqlFailure;
@@ -353,38 +352,24 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   }
 
   /**
-   * The text after FROM that selects a table's transactions with numbers above {@code after}.
-   * {@code walId > 0} leaves out those that no writer made, such as a rename.
-   */
-  public static String writesAfterSql(String table, long after) {
-    return call("wal_transactions", table) + " WHERE walId > 0 AND sequencerTxn > " + after;
-  }
-
-  /**
    * Whether a table's log still has each transaction above {@code after}. A server deletes the
    * applied parts of a log, so ask this after reading the transactions.
    */
   public boolean logStillContains(String table, long after)
       throws SqlFailure, InterruptedException {
-    return readAfterReplay(
-            "SELECT sequencerTxn FROM " + call("wal_transactions", table) + " LIMIT 1")
-        .stream()
+    return readAfterReplay(WalMetadata.firstLoggedSql(table)).stream()
         .anyMatch(first -> (Long) first.get(0) <= after + 1);
   }
 
   /** How long ago a writer last committed to a table; 0 if its log does not tell. */
   public long millisSinceLastWrite(String table) throws SqlFailure, InterruptedException {
-    long last =
-        sum(
-            readAfterReplay(
-                "SELECT coalesce(max(cast(timestamp AS long)), 0L) FROM "
-                    + writesAfterSql(table, 0)));
+    long last = sum(readAfterReplay(WalMetadata.lastWriteMicrosSql(table)));
     return last == 0 ? 0 : Math.max(0, TimeUnit.MICROSECONDS.toMillis(nowMicros() - last));
   }
 
   /** The number of transactions in a table's log; -1 if the table has no log. */
   public long transactionCount(String table) throws SqlFailure, InterruptedException {
-    return WalProgress.logged(sql, host, table);
+    return WalMetadata.logged(sql, host, table);
   }
 
   /** Counts rows, once the table's log is applied. */
@@ -515,18 +500,12 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   /** The partitions in a table's directory that no query sees, and that a drop would delete. */
   public List<Object> detached(String table) throws SqlFailure, InterruptedException {
     return readAfterReplay(
-            "SELECT name FROM " + call("table_partitions", table) + " WHERE detached OR attachable")
+            "SELECT name FROM "
+                + Sql.call("table_partitions", table)
+                + " WHERE detached OR attachable")
         .stream()
         .map(row -> row.get(0))
         .toList();
-  }
-
-  /**
-   * The SQL for a call such as {@code table_partitions('trades')}. A random alias keeps the server
-   * from reusing a cached plan, which could still refer to an earlier table of that name.
-   */
-  public static String call(String function, String table) {
-    return "%s(%s) t%x".formatted(function, literal(table), ThreadLocalRandom.current().nextLong());
   }
 
   /** Begins a wait for a change on the server, which may last as long as a statement may. */

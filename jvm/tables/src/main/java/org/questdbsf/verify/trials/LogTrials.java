@@ -13,8 +13,10 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.read.ReadSource;
+import org.questdbsf.read.SourceLookup;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.staged.Removal;
 import org.questdbsf.staged.server.LogFloors;
@@ -149,9 +151,7 @@ final class LogTrials {
     TableDescription suspended = db.require(table);
     Expect.equal("table_suspended in tables()", true, suspended.suspended());
     Expect.equal(
-        "suspended in wal_tables()",
-        List.of(List.of(true)),
-        box.query("SELECT suspended FROM wal_tables() WHERE name = " + Sql.literal(table)));
+        "suspended in wal_tables()", true, !box.query(WalMetadata.suspendedSql(table)).isEmpty());
     long leftMicros = 0;
     for (long micros = DEADLINE_MICROS;
         leftMicros <= 0;
@@ -168,7 +168,7 @@ final class LogTrials {
     ReadSource source = ReadSource.named(table);
     Expect.refused(
         "a read of a suspended table with pending changes",
-        () -> source.current(box.sql(), box.host(), true),
+        () -> SourceLookup.current(source, box.sql(), box.host(), true),
         ErrorCode.TABLE_SUSPENDED);
 
     db.clock().sleep(TimeUnit.MICROSECONDS.toMillis(leftMicros));
@@ -180,7 +180,11 @@ final class LogTrials {
     Expect.equal(
         "the added column in a read",
         "INT",
-        source.current(box.sql(), box.host(), true).state().table().columns().get("added"));
+        SourceLookup.current(source, box.sql(), box.host(), true)
+            .state()
+            .table()
+            .columns()
+            .get("added"));
     box.expect(
         "the rows after a drop that was logged before its deadline, and applied after it",
         table,

@@ -13,6 +13,8 @@ import org.questdbsf.read.RowCensus;
 import org.questdbsf.read.Select;
 import org.questdbsf.read.SelectCursor;
 import org.questdbsf.read.ServerChoice;
+import org.questdbsf.read.SourceCheck;
+import org.questdbsf.read.SourceLookup;
 import org.questdbsf.read.TableFeatures;
 import org.questdbsf.read.TableVersion;
 import org.questdbsf.verify.sandbox.Capability;
@@ -57,8 +59,8 @@ final class ReadTrials {
     List<Tick> rows = Tick.ofDays(0, 0, 1, 2);
     String table = box.tableWith(rows);
     ServerTables primary = new ServerChoice("primary", null).among(TrialReads.servers(box));
-    ReadSource.Current current =
-        primary.run((sql, host) -> ReadSource.named(table).current(sql, host, true));
+    SourceLookup.Current current =
+        primary.run((sql, host) -> SourceLookup.current(ReadSource.named(table), sql, host, true));
     RowCensus stored = TrialReads.stored(box, table);
     Select range = TrialReads.select(table, List.of());
     Expect.equal(
@@ -131,7 +133,7 @@ final class ReadTrials {
     List<Tick> rows = List.of(Tick.at(0, 1), Tick.at(1, 2), Tick.at(5, 4));
     String table = box.tableWith(rows);
     ReadSource all = ReadSource.query("WITH w AS (SELECT * FROM " + table + ") SELECT * FROM w");
-    ReadSource.Current current = all.current(box.sql(), box.host(), true);
+    SourceLookup.Current current = SourceLookup.current(all, box.sql(), box.host(), true);
     Expect.equal(
         "the query's columns",
         "{ts=TIMESTAMP, k=SYMBOL, v=LONG}",
@@ -190,6 +192,6 @@ final class ReadTrials {
         TrialReads.ticks(box, ReadSource.query("WITH w AS (" + query + ") SELECT * FROM w")));
     List<String> plan =
         box.query("EXPLAIN " + query).stream().map(row -> String.valueOf(row.get(0))).toList();
-    Expect.that(ReadSource.mayCoverWrongly(plan), "a plan that names the covering index", plan);
+    Expect.that(SourceCheck.mayCoverWrongly(plan), "a plan that names the covering index", plan);
   }
 }

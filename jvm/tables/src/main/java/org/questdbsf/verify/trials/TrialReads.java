@@ -15,6 +15,7 @@ import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.RowCensus;
 import org.questdbsf.read.Select;
 import org.questdbsf.read.SelectCursor;
+import org.questdbsf.read.SourceCheck;
 import org.questdbsf.read.TableLayout;
 import org.questdbsf.verify.sandbox.Sandbox;
 import org.questdbsf.verify.sandbox.Tick;
@@ -93,7 +94,7 @@ final class TrialReads {
 
   /** Checks and reads a view or a query. */
   static List<Tick> ticks(Sandbox box, ReadSource source) throws SqlFailure, InterruptedException {
-    source.check(box.sql(), box.host());
+    SourceCheck.run(source, box.sql(), box.host());
     return ticks(box, select(source, OF_TICKS.stream().map(PlainColumn::qualified).toList()))
         .stream()
         .sorted()

@@ -8,6 +8,7 @@ import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.read.ReadSource;
+import org.questdbsf.read.SourceLookup;
 import org.questdbsf.staged.Replaced;
 import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.verify.sandbox.BareConnection;
@@ -40,7 +41,7 @@ final class ViewTrials {
     String view = box.name(OwnTables.VIEW);
     box.query("CREATE VIEW %s AS (SELECT * FROM %s WHERE v >= 5)".formatted(view, table));
     ReadSource source = ReadSource.named(view);
-    ReadSource.Current current = source.current(box.sql(), box.host(), true);
+    SourceLookup.Current current = SourceLookup.current(source, box.sql(), box.host(), true);
     Expect.equal("the view's kind", TableDescription.Kind.VIEW, current.state().table().kind());
     Expect.that(
         current.floors().containsKey(table),

@@ -1,0 +1,113 @@
+package org.questdbsf.read;
+
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.WalMetadata;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.swap.SwapNames;
+
+/** The tables behind a {@link ReadSource}, through all its views, as a server has listed them. */
+public final class SourceTables {
+  private static final String BY_NAME =
+      "SELECT view_name, view_sql, 0L applied, 0L logged FROM views() WHERE lower(view_name) IN"
+          + " %1$s UNION ALL "
+          + WalMetadata.positionsSql("%1$s")
+          + " UNION ALL SELECT table_name, null, -1L, -1L FROM tables() WHERE strpos(table_name, '"
+          + SwapNames.STAGING
+          + "') > 0";
+
+  /** The {@link #names}, each with its view's query or an empty text. */
+  private final Map<String, String> queries = new HashMap<>();
+
+  /** How many transactions each table has applied, by the server's spelling. */
+  private final Map<String, Long> applied = new HashMap<>();
+
+  /** How many its log has. */
+  private final Map<String, Long> logged = new HashMap<>();
+
+  /** The lower-case names of all temporary tables of staged writes. */
+  private final Set<String> temporary = new TreeSet<>();
+
+  private SourceTables() {}
+
+  /** Asks by name, once for each level of views, so that other tables add nothing to the answer. */
+  public static SourceTables of(ReadSource source, SqlOverHttp sql, Endpoint host)
+      throws SqlFailure, InterruptedException {
+    SourceTables all = new SourceTables();
+    Set<String> open = new TreeSet<>(source.tables());
+    while (!open.isEmpty()) {
+      String query = BY_NAME.formatted(listOf(open));
+      open.forEach(table -> all.queries.put(table, ""));
+      for (List<Object> row : sql.query(host, query).rows()) {
+        String found = (String) row.get(0);
+        if (row.get(1) instanceof String view) {
+          all.queries.put(Names.fold(found), view);
+          open.addAll(QueryText.of(view).tables());
+        } else if (Long.valueOf(-1).equals(row.get(2))) {
+          all.temporary.add(Names.fold(found));
+        } else {
+          all.applied.put(found, (Long) row.get(2));
+          all.logged.put(found, (Long) row.get(3));
+        }
+      }
+      open.removeAll(all.queries.keySet());
+    }
+    return all;
+  }
+
+  /** The {@link ReadSource#tables}, and those of every view among them. */
+  public Set<String> names() {
+    return queries.keySet();
+  }
+
+  /** The query of each view, and an empty text for each other name. */
+  Collection<String> viewQueries() {
+    return queries.values();
+  }
+
+  /** As floors (see {@link CursorSettings}), the last transaction that each table has shown. */
+  public Map<String, Long> applied() {
+    return applied;
+  }
+
+  /**
+   * Waits until the tables have applied all that was acknowledged when they were listed.
+   *
+   * @return as floors, the last of these transactions
+   * @throws SfException TABLE_SUSPENDED
+   */
+  public Map<String, Long> awaitApplied(SqlOverHttp sql, Endpoint host)
+      throws SqlFailure, InterruptedException {
+    for (Map.Entry<String, Long> last : logged.entrySet()) {
+      if (applied.get(last.getKey()) < last.getValue()) {
+        ServerTables.awaitApplied(sql, host, last.getKey(), ServerTables.TIMEOUT_MILLIS);
+      }
+    }
+    return logged;
+  }
+
+  /** Those that have temporary tables of a staged write, which may be unfinished. */
+  public Set<String> staged() {
+    return logged.keySet().stream().filter(this::hasTemporaryTables).collect(Collectors.toSet());
+  }
+
+  private boolean hasTemporaryTables(String table) {
+    String prefix = Names.fold(SwapNames.prefix(table));
+    return temporary.stream().anyMatch(name -> name.startsWith(prefix));
+  }
+
+  static String listOf(Set<String> names) {
+    return names.stream().map(Sql::literal).collect(Collectors.joining(", ", "(", ")"));
+  }
+}
