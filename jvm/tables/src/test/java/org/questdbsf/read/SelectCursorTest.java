@@ -176,12 +176,17 @@ class SelectCursorTest extends WithTestServer {
               .run((sql, host) -> SourceLookup.current(source, sql, host, true))
               .floors()
               .get(table));
-      assertEquals(2L, tables.run(source::check).floors().get(table));
+      assertEquals(
+          2L, tables.run((sql, host) -> SourceCheck.run(source, sql, host)).applied().get(table));
     }
     server.sql("ALTER TABLE " + table + " SUSPEND WAL");
     server.sql("INSERT INTO " + table + " VALUES (4, 4)");
     assertEquals(
-        2L, tables.run((sql, host) -> plain.current(sql, host, false)).floors().get(table));
+        2L,
+        tables
+            .run((sql, host) -> SourceLookup.current(plain, sql, host, false))
+            .floors()
+            .get(table));
     server.sql("DROP VIEW " + view);
     server.sql("DROP TABLE " + table);
   }
