@@ -300,7 +300,7 @@ public final class WalMetadata {
   /** The question for a {@link ChangeCount}. */
   static String countChanges(TableDescription table, long after) {
     return ("max(sequencerTxn)::string,concat(sum((sequencerTxn>%1$s)::int),'/%1$s'),false FROM"
-                + " %2$s WHERE walId<0")
+            + " %2$s WHERE walId<0")
         .formatted(after, transactions(table));
   }
 

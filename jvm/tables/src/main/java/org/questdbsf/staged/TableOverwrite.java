@@ -239,7 +239,8 @@ public final class TableOverwrite {
       if (showsNewRows && !newRows.isIntact(db.require(names.target()))) {
         return Optional.of(new Changed(new SwapSide(old, now.id()), Obstacle.of(RowChecks.LOST)));
       }
-      if (showsAllChanges && showsNewRows) {
+      // A suspended table hides the rename of this swap, and must hide nothing else.
+      if (showsAllChanges && showsNewRows && db.hiddenChanges(now) <= 1) {
         dropChecked(old);
       } else {
         warnOfUnchecked(old, "the server does not apply a write-ahead log; see wal_tables()");

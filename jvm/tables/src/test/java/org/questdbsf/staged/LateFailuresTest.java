@@ -172,6 +172,26 @@ class LateFailuresTest extends WithDays {
     assertEquals(kept, value("SELECT count() FROM tables() WHERE table_name = '" + old + "'"));
   }
 
+  /** The server's position leaves out a schema change of a suspended table. */
+  @ParameterizedTest
+  @CsvSource({"ADD COLUMN more INT, 1", "RENAME COLUMN note TO remark, 1", ", 0"})
+  void aSuspendedOldTableStaysIfItHasAPendingSchemaChange(String change, long kept)
+      throws Exception {
+    create("");
+    server.sql("ALTER TABLE " + table + " SUSPEND WAL");
+    if (change != null) {
+      server.sql("ALTER TABLE " + table + " " + change);
+    }
+    StagedWrite write = prepared(new Replaced.All());
+    commitSix(write);
+    assertSum(6);
+    if (change != null) {
+      assertWarned("could not be checked");
+    }
+    String old = write.stagingName() + "_old";
+    assertEquals(kept, value("SELECT count() FROM tables() WHERE table_name = '" + old + "'"));
+  }
+
   @Test
   void aLostLockIsNotAskedForTwice() throws Exception {
     create("");

@@ -5,7 +5,9 @@ import static org.questdbsf.metadata.Sql.literal;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TableFloors;
 import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.metadata.WalMetadata.Position;
@@ -48,6 +50,12 @@ public final class LogFloors {
     for (Position log : positions(db, List.of(table)).values()) {
       awaitAndSetFloor(db, table, log, /* wholeLog= */ true);
     }
+  }
+
+  /** How many transactions a table's log has above the floor that {@link #awaitApplied} has set. */
+  long countAbove(StagingSql db, TableDescription table) throws SqlFailure, InterruptedException {
+    long last = WalMetadata.lastLogged(db.sql(), db.host(), table.name(), table.id());
+    return last - Objects.requireNonNullElse(floors.get(table.name()), 0L);
   }
 
   /**

@@ -352,6 +352,16 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   }
 
   /**
+   * Counts the transactions that {@link #awaitApplied} has not waited for, because the server does
+   * not report the schema changes and renames of a suspended table. Asks only about such a table.
+   *
+   * @param table as described after that wait
+   */
+  public long hiddenChanges(TableDescription table) throws SqlFailure, InterruptedException {
+    return table.suspended() ? floors.countAbove(this, table) : 0;
+  }
+
+  /**
    * Whether a table's log still has each transaction above {@code after}. A server deletes the
    * applied parts of a log, so ask this after reading the transactions.
    */
