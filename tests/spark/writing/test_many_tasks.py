@@ -118,7 +118,9 @@ def _rows_of_the_last_tasks(spark, query):
     return [one.recordsRead() for one in read]
 
 
-def test_larger_batches_without_keys_have_two_writers_with_equal_shares(short_job, spark, spark_log):
+def test_larger_batches_without_keys_have_two_writers_with_equal_shares(
+    short_job, spark, spark_log
+):
     short_job.create(keys="")
     query = short_job.run(short_job.frame(32, "id % 3000", 3000))
     assert _rows_of_the_last_tasks(spark, query) == [16 * 3000] * 2
@@ -225,7 +227,9 @@ def test_a_view_follows_shuffled_batches_beside_a_feed(job):
 
 
 @pytest.mark.parametrize(("tasks", "options"), [(TASKS - 1, {}), (TASKS, {"linger_millis": "100"})])
-def test_few_tasks_and_rows_that_must_not_wait_stay_as_they_are(short_job, spark_log, tasks, options):
+def test_few_tasks_and_rows_that_must_not_wait_stay_as_they_are(
+    short_job, spark_log, tasks, options
+):
     short_job.create()
     query = short_job.run(short_job.frame(tasks), **options)
     assert "source_partition" not in query._jsq.explainInternal(False)
@@ -252,7 +256,9 @@ def test_an_error_names_the_partition_that_made_the_row(job):
 
 
 @pytest.mark.oldest_spark
-def test_an_aggregation_keeps_its_partitions_and_its_checkpoint(spark, server, table, tmp_path, spark_log):
+def test_an_aggregation_keeps_its_partitions_and_its_checkpoint(
+    spark, server, table, tmp_path, spark_log
+):
     from pyspark.sql import functions as f
 
     job = Job(spark, server, table, tmp_path, batches=1)
@@ -264,7 +270,7 @@ def test_an_aggregation_keeps_its_partitions_and_its_checkpoint(spark, server, t
     spark.conf.set("spark.sql.shuffle.partitions", TASKS)
     try:
         with time_zone(spark, "Asia/Tokyo"):
-            job.run(frame, "update", update_keys="k", linger_millis="100")
+            job.run(frame, "update", update_keys="k")  # a first micro-batch is never shuffled
             unshuffled = job.transactions()
             for batch in range(1, 1 + BATCHES):
                 job.feed.add([{"batch": batch}])
