@@ -7,7 +7,9 @@ package org.questdbsf.error;
 public enum CauseKind {
   /** Any cause that needs no advice of its own, such as a server that is away. */
   OTHER,
-  /** A server or a proxy has answered HTTP 401 or 403, or the login's secret cannot be used. */
+  /**
+   * A server or a reverse proxy has answered HTTP 401 or 403, or the login's secret cannot be used.
+   */
   LOGIN,
   /** QuestDB refuses a lookup in words that this release does not know. */
   UNKNOWN_REFUSAL;

@@ -12,7 +12,6 @@ import java.net.InetSocketAddress;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.questdbsf.error.CauseKind;
 import org.questdbsf.net.ConnectFailure.Kind;
 
 /**
@@ -69,14 +68,12 @@ public record Tunnel(Endpoint proxy, String authorization) {
             ? text.replaceFirst("^http, \\w+, \\S+ => \\S+, ", "")
             : "it answered HTTP " + answer.group(1);
     boolean lasting = !hasWorked && status.matches("40[0-7]");
-    CauseKind causeKind = status.matches("40[13]") ? CauseKind.LOGIN : CauseKind.OTHER;
     return new ConnectFailure(
             lasting ? Kind.MISCONFIGURED : Kind.TRANSPORT,
             server,
             0,
             "cannot connect to %s through %s: %s; %s".formatted(server, this, why, advice),
             new ConnectException(why))
-        .causedBy(causeKind)
         .ofProxy();
   }
 
