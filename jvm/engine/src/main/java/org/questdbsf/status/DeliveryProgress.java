@@ -132,7 +132,7 @@ public final class DeliveryProgress {
 
   private DeliveryState ok(String host) {
     String cause = state.host() == null ? null : state.cause();
-    return new DeliveryState(Kind.OK, clock.now(), cause, state.causeKind(), host, 0);
+    return new DeliveryState(Kind.OK, clock.now(), cause, CauseKind.OTHER, host, 0);
   }
 
   /** Records the loop's terminal failure. */

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.questdbsf.error.CauseKind;
 import org.questdbsf.fixture.ManualClock;
 import org.questdbsf.status.SenderState.Kind;
@@ -43,5 +45,19 @@ class DeliveryProgressTest {
     assertEquals(Kind.REJECTING, progress.state().kind());
     progress.progressed();
     assertEquals(Kind.OK, progress.state().kind());
+  }
+
+  /** Backpressure is derived from the OK state, and its advice from the kind of the cause. */
+  @ParameterizedTest
+  @EnumSource
+  void theKindOfACauseEndsWithItsTrouble(CauseKind kind) {
+    progress.reconnecting(clock.now(), "rejected", kind, "h:1", 1);
+    progress.connected("h:1");
+    assertEquals(CauseKind.OTHER, progress.detailedState().causeKind());
+    progress.waitsForLookup(1, "rejected", kind, "h:1");
+    progress.connected("h:1");
+    assertEquals(kind, progress.detailedState().causeKind());
+    progress.progressed();
+    assertEquals(CauseKind.OTHER, progress.detailedState().causeKind());
   }
 }
