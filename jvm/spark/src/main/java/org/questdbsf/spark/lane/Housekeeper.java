@@ -91,7 +91,7 @@ final class Housekeeper implements AutoCloseable {
     try {
       work.run();
     } catch (RuntimeException | Error e) { // rethrowing would stop the periodic work
-      LOG.error("Maintenance of the pooled writers failed, and will be retried.", e);
+      LOG.error("Maintenance of the pooled writers failed.", e);
     }
   }
 

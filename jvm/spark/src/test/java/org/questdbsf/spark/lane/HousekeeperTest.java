@@ -1,6 +1,7 @@
 package org.questdbsf.spark.lane;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -12,6 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.questdbsf.fixture.Logs;
 import org.questdbsf.spark.Await;
 
 /** Tests the connector's background work on an executor. */
@@ -78,6 +80,23 @@ class HousekeeperTest {
     housekeeper.runAsync(few, closed::countDown);
     closed.await();
     assertEquals(4, asked.get());
+  }
+
+  @Test
+  void failedWorkThatRunsOnceIsLoggedWithoutPromisingARetry() throws Exception {
+    CountDownLatch logged = new CountDownLatch(1);
+    String log =
+        Logs.of(
+            () -> {
+              housekeeper.soon(
+                  () -> {
+                    throw new IllegalStateException("broken");
+                  });
+              housekeeper.soon(logged::countDown); // the same thread runs both
+              logged.await();
+            });
+    String line = log.lines().filter(one -> one.contains("ERROR Housekeeper")).findFirst().get();
+    assertFalse(line.contains("retr"), line);
   }
 
   private static void awaitQuietly(CountDownLatch latch) {
