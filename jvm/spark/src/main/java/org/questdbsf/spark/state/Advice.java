@@ -310,8 +310,9 @@ public final class Advice {
     if (bySlot.isEmpty()) {
       return Verdict.OK;
     }
+    boolean isDrainingOff = options.is(SfOption.DRAIN_ORPHANS, "off");
     String whoSends =
-        options.is(SfOption.DRAIN_ORPHANS, "off")
+        isDrainingOff
             ? "No executor drains the rows, because drain_orphans=off is set;"
             : "An executor with the same disk will drain the rows; if there is none,";
     return Verdict.of(
@@ -324,7 +325,9 @@ public final class Advice {
                 Escaping.message(bySlot.keySet().iterator().next()),
                 andMore(bySlot.size() - 1),
                 whoSends),
-        "Start another executor on the slot's host, or run questdb-sf slots drain there.");
+        isDrainingOff
+            ? "Run questdb-sf slots drain on the slot's host."
+            : "Start another executor on the slot's host, or run questdb-sf slots drain there.");
   }
 
   /** The log line, after the query's id, for a write that has reached no server at its start. */

@@ -150,6 +150,7 @@ final class DropShare {
    */
   void takeBackDrops(MetricValues increase) {
     unjudged.dropped -= increase.get(SfMetric.ROWS_DROPPED);
+    unjudged.expired -= increase.expiredRows();
   }
 
   /**

@@ -102,6 +102,8 @@ public record WriteSpec(
 
   /**
    * Whether this write's executors send the rows that were left behind in the slot with this path.
+   * The further slots of {@code drain_orphans=all} do not count: they may belong to another target,
+   * which only an executor can tell.
    */
   boolean adoptsSlot(String slot) {
     Path path = Path.of(slot).normalize();

@@ -97,6 +97,11 @@ public final class Reports {
     return this;
   }
 
+  Reports expiredInLanes(long rows) {
+    metrics.addExpiredRows(rows);
+    return with(SfMetric.ROWS_DROPPED, rows);
+  }
+
   public TaskReport build(SfEvent... events) {
     var snapshot =
         new Snapshot(

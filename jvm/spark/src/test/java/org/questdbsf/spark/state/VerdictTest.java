@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.error.CauseKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.spark.Await;
@@ -259,5 +260,29 @@ class VerdictTest {
     write.apply((state, own) -> state.serverTried(own.connectSettings, Health.OK));
     after(new Reports("1").health(reconnecting("connection lost", 0)));
     assertEquals("connection lost (executor 1)", write.verdict().cause());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"off", "own", "all"})
+  void anotherExecutorIsAdvisedOnlyIfItWouldDrainTheOrphans(String drains) {
+    TestDriver other = new TestDriver();
+    TestDriver.Write stream =
+        other.begin(Planned.stream("q", Planned.store(Path.of("/sf"), "drain_orphans", drains)));
+    new Reports("1").wrote(30, new TaskReport.Part("/sf/a", 1, 0, 30)).to(stream);
+    other.executorRemoved("1");
+    assertEquals(State.ORPHANED, stream.verdict().state());
+    String advice = stream.verdict().advice();
+    assertTrue(advice.contains("questdb-sf slots drain"), advice);
+    assertEquals(!drains.equals("off"), advice.contains("another executor"), advice);
+  }
+
+  @Test
+  void theExpiredRowsOfAnOutdatedReportDoNotExcuseLaterBadRows() {
+    driver.executorRemoved("1");
+    new Reports("1").at(0, 1).expiredInLanes(100).to(write);
+    new Reports("2").wrote(100, new TaskReport.Part("/sf/a", 1, 0, 100)).to(write);
+    Reports bad = new Reports("2").at(0, 1).with(SfMetric.ROWS_DROPPED, 100);
+    assertEquals(State.DROPPING, after(bad.lane("/sf/a", 1, 0, 0)));
+    assertTrue(write.verdict().advice().contains("dlq replay"), write.verdict().advice());
   }
 }
