@@ -84,7 +84,7 @@ public final class ConnectFailure extends Exception implements CauseKind.Carrier
 
   ConnectFailure ofHostName() {
     ofHostName = true;
-    return this;
+    return causedBy(CauseKind.OTHER); // this HTTP 403 is not about the credentials
   }
 
   /** Whether the server does not allow the host name in {@code addr}. The message has the cure. */

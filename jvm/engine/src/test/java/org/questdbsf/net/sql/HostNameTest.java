@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.check.CheckReport;
 import org.questdbsf.check.ServerCheck;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.CauseKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.RawServer;
@@ -96,11 +97,13 @@ class HostNameTest {
     for (ConnectFailure upgrade : upgrades()) {
       assertEquals(expected, upgrade.kind());
       assertAdvises(upgrade.getMessage());
+      assertEquals(CauseKind.OTHER, upgrade.causeKind());
     }
     for (String statement : List.of("SELECT 1", LONG_STATEMENT)) {
       SqlFailure e = refused(SqlFailure.class, () -> sql.query(host, statement));
       assertEquals(expected, e.on(host).kind());
       assertAdvises(e.describe());
+      assertEquals(CauseKind.OTHER, e.causeKind());
       assertFalse(e.isNoSql() || e.isDenied() || e.isExpiredLogin() || e.isPermanent());
       assertFalse(e.isUnanswered(), "which would blame the server's connection limit");
     }
