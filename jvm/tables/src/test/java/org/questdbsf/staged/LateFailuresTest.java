@@ -184,7 +184,7 @@ class LateFailuresTest extends WithDays {
     }
     StagedWrite write = prepared(new Replaced.All());
     commitSix(write);
-    assertSum(6);
+    assertEquals(6L, value("SELECT sum(v) FROM {}"));
     if (change != null) {
       assertWarned("could not be checked");
     }
