@@ -56,7 +56,7 @@ public final class SchemaMatch {
   private final Map<String, RecordedCast> casts = new HashMap<>();
   private final List<String> recordFaults = new ArrayList<>();
   private final TableRules table;
-  private final FrameTimes times;
+  private final DiscardedTimes times;
   private final Set<String> keys = new HashSet<>();
   private final Map<String, List<Column>> declared;
   private final String designated;
@@ -67,7 +67,7 @@ public final class SchemaMatch {
     this.state = state;
     this.facts = state.table();
     this.table = new TableRules(state);
-    this.times = new FrameTimes(state);
+    this.times = new DiscardedTimes(state);
     this.declared =
         spec.columns().stream().collect(Collectors.groupingBy(c -> Names.fold(c.name())));
     this.designated = facts == null ? "" : facts.designated().orElse("");
@@ -150,7 +150,7 @@ public final class SchemaMatch {
     return state.readOnly();
   }
 
-  public FrameTimes times() {
+  public DiscardedTimes times() {
     return times;
   }
 
@@ -266,7 +266,7 @@ public final class SchemaMatch {
 
   /**
    * Whether every frame with these column names and types fits as it is, if it {@link
-   * FrameTimes#takesTimes}.
+   * DiscardedTimes#takesTimes}.
    */
   public boolean takesAnyLike(StoredFrame frame) {
     return casts.isEmpty()

@@ -13,7 +13,7 @@
  *       ConnectionTables} implements it without SQL, and a {@code TableInspection} makes its
  *       lookups.
  *   <li>{@link org.questdbsf.admission.SchemaMatch} compares rows with a table, by the {@link
- *       org.questdbsf.admission.TableRules} that all ways of writing share. {@code FrameTimes}
+ *       org.questdbsf.admission.TableRules} that all ways of writing share. {@code DiscardedTimes}
  *       finds the rows that the table would discard, and {@code FaultText} says why a row was
  *       rejected. {@link org.questdbsf.admission.TypeChange} advises another type for a column that
  *       is too narrow, or is a {@link org.questdbsf.admission.TextColumn}.

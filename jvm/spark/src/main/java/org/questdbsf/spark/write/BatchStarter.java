@@ -20,7 +20,7 @@ import org.questdbsf.spark.options.SfOptions;
  * @param loadedAt see {@link SfWrite#loadedAt}
  */
 record BatchStarter(
-    WriteRequest request, WriteChecks checks, Staging staging, @Nullable Long loadedAt) {
+    WriteRequest request, WriteChecks checks, WriteStaging staging, @Nullable Long loadedAt) {
 
   WriteRun start() {
     return SinkException.raised(

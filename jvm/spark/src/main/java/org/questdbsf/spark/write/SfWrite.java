@@ -19,7 +19,7 @@ import org.questdbsf.staged.Replaced;
 public final class SfWrite implements SinkWrite {
   private final WriteRequest request;
   private final WriteChecks checks;
-  private final Staging staging;
+  private final WriteStaging staging;
   private SfBatchWrite batch;
   private Long loadedAt;
   private Arrangement arrangement; // null if the rows may arrive in any way
@@ -29,7 +29,7 @@ public final class SfWrite implements SinkWrite {
       SfTable table, String queryId, StructType schema, WritePlan plan, Replaced replaced) {
     this.request = new WriteRequest(table, queryId, schema, plan, replaced);
     RowIdFallback fallback = new RowIdFallback(request);
-    this.staging = new Staging(request, fallback);
+    this.staging = new WriteStaging(request, fallback);
     this.checks = new WriteChecks(request, fallback, staging);
   }
 

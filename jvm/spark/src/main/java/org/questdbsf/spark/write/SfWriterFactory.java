@@ -194,7 +194,7 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
         settings.options().isSet(SfOption.JSON_COLUMN) && !NullIds.areOfStream(written);
     StructType rows = parses ? new FlatSchema(settings.options(), written).schema() : written;
     if (NullIds.position(rows) < 0) {
-      return TaskIds.NONE;
+      return TaskIds.none();
     }
     NullIds ids =
         new NullIds(settings, rows, withIds != null, highHalfOfIds, taskId, results::countNullId);

@@ -24,7 +24,9 @@ record TaskIds(
     Consumer<InternalRow> onLetter) {
 
   /** For rows without that column. */
-  static final TaskIds NONE = decorating(UnaryOperator.identity());
+  static TaskIds none() {
+    return decorating(UnaryOperator.identity());
+  }
 
   private static TaskIds decorating(UnaryOperator<DataWriter<InternalRow>> decorator) {
     return new TaskIds(decorator, UnaryOperator.identity(), row -> {});

@@ -15,10 +15,10 @@ import org.questdbsf.staged.TargetState;
 
 /**
  * Runs the steps that may reject a write at its start: the {@link StartCheck}, the check of the
- * disk, and the {@link Staging}. Spark aborts no write that fails here, so this class also cleans
- * up and reports the failure.
+ * disk, and the {@link WriteStaging}. Spark aborts no write that fails here, so this class also
+ * cleans up and reports the failure.
  */
-record WriteChecks(WriteRequest request, RowIdFallback fallback, Staging staging) {
+record WriteChecks(WriteRequest request, RowIdFallback fallback, WriteStaging staging) {
 
   Checked ofBatch(StartCheck check, long number) {
     return run(check, number, false, true);

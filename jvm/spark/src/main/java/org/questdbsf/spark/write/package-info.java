@@ -5,7 +5,7 @@
  * and {@code SfWriteBuilder} builds an {@code SfWrite} for a {@code WriteRequest}. That becomes an
  * {@code SfBatchWrite} or an {@code SfStreamingWrite}, whose run comes from a {@code BatchStarter}
  * or a {@code StreamStarter}. Both get their {@code Checked} settings from {@code WriteChecks},
- * which uses {@code RowIdFallback} and {@code Staging}.
+ * which uses {@code RowIdFallback} and {@code WriteStaging}.
  *
  * <p>On an executor, {@code SfWriterFactory} gives each {@code WriteTask} an {@code SfDataWriter},
  * inside a {@code LingeringWriter} if rows are published by age, and a {@code KillableWriter},

@@ -12,12 +12,12 @@ final class Writers {
   static SfDataWriter of(
       LanePools pools, LaneSettings settings, StructType schema, long taskId, long epoch) {
     return SfWriterFactory.innermost(
-        WriteTask.current(pools, settings, schema, 0, taskId, epoch, null, null), TaskIds.NONE);
+        WriteTask.current(pools, settings, schema, 0, taskId, epoch, null, null), TaskIds.none());
   }
 
   static SfDataWriter stamped(
       LanePools pools, LaneSettings settings, StructType schema, long epoch, Stamp stamp) {
     return SfWriterFactory.innermost(
-        WriteTask.current(pools, settings, schema, 0, 0, epoch, null, stamp), TaskIds.NONE);
+        WriteTask.current(pools, settings, schema, 0, 0, epoch, null, stamp), TaskIds.none());
   }
 }

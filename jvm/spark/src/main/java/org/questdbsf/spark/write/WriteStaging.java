@@ -19,12 +19,12 @@ import org.questdbsf.staged.StagedWrite;
 /**
  * Prepares the {@link StagedRun} of a write, and directs the write's tasks to its staging table.
  */
-final class Staging {
+final class WriteStaging {
   private final WriteRequest request;
   private final RowIdFallback fallback;
   private StagedRun staged;
 
-  Staging(WriteRequest request, RowIdFallback fallback) {
+  WriteStaging(WriteRequest request, RowIdFallback fallback) {
     this.request = request;
     this.fallback = fallback;
   }

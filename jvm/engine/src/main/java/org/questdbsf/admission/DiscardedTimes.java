@@ -12,10 +12,10 @@ import org.questdbsf.qwp.frame.StoredFrame;
  * Finds the designated timestamps of a frame whose rows a table would acknowledge and then discard,
  * because of its TTL or a read-only partition. Goes by one description of the table. Immutable.
  */
-public final class FrameTimes {
+public final class DiscardedTimes {
   private final TableState state;
 
-  FrameTimes(TableState state) {
+  DiscardedTimes(TableState state) {
     this.state = state;
   }
 
