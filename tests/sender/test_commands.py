@@ -322,7 +322,6 @@ def test_mistakes_are_named(tmp_path: Path, capsys: pytest.CaptureFixture[str]) 
     assert "--schema needs a table" in capsys.readouterr().err
 
 
-@pytest.mark.usefixtures("one_jvm")
 def test_drain_sends_the_symbols_of_trimmed_frames_once_the_manifest_is_repaired(
     tmp_path: Path, server: ServerProcess
 ) -> None:
