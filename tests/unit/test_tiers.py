@@ -98,9 +98,7 @@ def test_a_file_is_charged_for_the_cpu_time_of_its_child_processes(runner, tmp_p
     monkeypatch.setattr(runner, "RESULTS", tmp_path)
     spin = [sys.executable, "-c", "import time\nwhile time.process_time() < 0.5: pass"]
     (tmp_path / "test_a.py").write_text("def test_idle(): pass")
-    (tmp_path / "test_b.py").write_text(
-        f"import subprocess\ndef test_busy(): subprocess.run({spin})"
-    )
+    (tmp_path / "test_b.py").write_text(f"import subprocess\ndef test_b(): subprocess.run({spin})")
     step = runner.pytest("part", "--noconftest", f"--rootdir={tmp_path}", str(tmp_path))
     assert runner.run_parts({"part": runner.Part([step])})["part"].passed == 2
     busy, idle = (line.split() for line in (tmp_path / "part.cpu").read_text().splitlines())
