@@ -47,6 +47,18 @@ DRIVER_FAULTS = (
         "",
     ),
     fault(
+        "await_visible returns although the feed has become stale",
+        "state/DropRules",
+        "if (isBroken || isStale) {",
+        "if (isBroken) {",
+    ),
+    fault(
+        "await_visible returns although the feed has broken",
+        "state/DropRules",
+        "if (isBroken || isStale) {",
+        "if (isStale) {",
+    ),
+    fault(
         "a commit after its executor's removal leaves no orphan",
         "state/ReportMerger",
         "slots.orphan(group, snapshot.executor().id(), driver.now);",

@@ -25,6 +25,11 @@ class DriverSimulationTest {
   }
 
   @Test
+  void aCatchUpMayEndWithExpiredRows() {
+    SimulateDriver.run(689, 1, 1, Assertions::fail);
+  }
+
+  @Test
   void aSeedFixesTheWholeTrace() {
     for (long seed = 0; seed < 20; seed++) {
       assertEquals(SimulateDriver.trace(seed), SimulateDriver.trace(seed));

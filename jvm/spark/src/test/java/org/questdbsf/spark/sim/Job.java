@@ -152,7 +152,7 @@ final class Job {
     world.post(state -> state.batchBegan(write, checkpoint.nextBatch));
     world.post(state -> state.writeEnded(write, SfEvent.Kind.FAILED, "a task has failed", null));
     route.skippedRows = 20;
-    route.lettersAtEnd = 0;
+    route.forgetDropsAtEnd();
   }
 
   private WriteState writeBegan(DriverState state) {
@@ -234,7 +234,8 @@ final class Job {
     for (Route route : routes) {
       route.droppedLastBatch = false;
       route.skippedRows = 0;
-      route.lettersAtEnd = 0;
+      route.writtenInRun = 0;
+      route.forgetDropsAtEnd();
     }
   }
 
@@ -298,6 +299,7 @@ final class Job {
     world.post(state -> state.tasksCommitted(write, reports, List.of(route.table)));
     messages.forEach(world::received);
     writtenInRun += (long) count * written.size();
+    route.writtenInRun += (long) count * written.size();
     route.droppedLastBatch = unfit;
     raisedSinceBadBatch &= !bad;
     boolean allTablesHaveNewRows = routes.size() == 1 && !stores && !unfit;
@@ -305,14 +307,17 @@ final class Job {
       hasOpenBadBatch = false;
     }
     long dropped = unfit ? (long) count * messages.size() : 0;
-    route.lettersAtEnd = unfit ? route.lettersAtEnd + dropped : 0;
     if (expired) {
       expiredByTasks += dropped;
+      route.expiredAtEnd += dropped;
     } else {
       droppedByTasks += dropped;
+      route.badAtEnd += dropped;
     }
     if (unfit) {
       world.oracle.requireAlarm(this, "a batch was dropped");
+    } else {
+      route.forgetDropsAtEnd();
     }
     return written;
   }

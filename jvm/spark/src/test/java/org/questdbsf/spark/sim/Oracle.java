@@ -243,9 +243,17 @@ final class Oracle {
         "returned with most rows dropped",
         job);
     forbid(
-        job.routes.stream().anyMatch(route -> route.lettersAtEnd >= 200),
+        job.routes.stream().anyMatch(route -> route.badAtEnd >= 200),
         Count.FALSE_GREEN,
         "returned although a table lacks its last hundreds of rows",
+        job);
+    // A catch-up may end with its oldest rows, so only their share shows a stale feed.
+    forbid(
+        job.routes.stream()
+            .anyMatch(
+                route -> route.expiredAtEnd >= 200 && route.expiredAtEnd > route.writtenInRun),
+        Count.FALSE_GREEN,
+        "returned although more rows expired at the end than were written",
         job);
   }
 

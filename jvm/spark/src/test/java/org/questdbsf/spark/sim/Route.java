@@ -55,8 +55,14 @@ final class Route {
   /** The rows of the last write, if the user's function has caught its error. No table has them. */
   int skippedRows;
 
-  /** The dead letters that this run's tasks have made since they last wrote a row. */
-  long lettersAtEnd;
+  /** The rows that this run's tasks have written. */
+  long writtenInRun;
+
+  /** The bad rows that this run's tasks have dropped since they last wrote a row. */
+  long badAtEnd;
+
+  /** The expired rows that this run's tasks have dropped since they last wrote a row. */
+  long expiredAtEnd;
 
   Route(Job job, String table) {
     this.job = job;
@@ -89,6 +95,11 @@ final class Route {
 
   ConnectSettings login() {
     return settings.config().connectSettings();
+  }
+
+  void forgetDropsAtEnd() {
+    badAtEnd = 0;
+    expiredAtEnd = 0;
   }
 
   void apply() {
