@@ -20,7 +20,10 @@ _FLAGS_AT, _DEFER_COMMIT = 5, 0x01
 
 
 class Gateway(Relay):
-    """Is open within its ``with`` block, where a test may change its settings. It has no TLS, and no ``allowance``."""
+    """Is open within its ``with`` block, where a test may change its settings.
+
+    It has no TLS and no ``allowance``, and cannot hold acknowledgements.
+    """
 
     def __init__(
         self, server: QuestDb, round_trip: float = 0, idle_limit: float | None = None

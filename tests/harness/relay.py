@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import socket
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 from tests.harness.database import QuestDb
 from tests.harness.ports import free_port
@@ -27,6 +27,8 @@ class Relay:
         self.before: Callable[[bytes], bytes] = lambda data: data
         """Sees what either side sends before it passes, and returns what passes. An OSError cuts the connection."""
         self._sizes: list[int] = []
+        self._acks_pass = threading.Event()
+        self._acks_pass.set()
 
     @property
     def bytes_passed(self) -> int:
@@ -43,6 +45,15 @@ class Relay:
         """Ends the open connections. New ones are still accepted."""
         for one in self._sockets[1:]:
             hang_up(one)
+
+    @contextlib.contextmanager
+    def holding_acks(self) -> Iterator[None]:
+        """Delays what the server sends on WebSockets until the block ends. SQL still works."""
+        self._acks_pass.clear()
+        try:
+            yield
+        finally:
+            self._acks_pass.set()
 
     def close(self) -> None:
         """Begins an outage: ends the open connections, and refuses new ones."""
@@ -76,8 +87,12 @@ class Relay:
         in_background(self._pump, server, client, None)
 
     def _pump(self, source: socket.socket, sink: socket.socket, left: int | None) -> None:
+        carries_acks = False
         with contextlib.suppress(OSError):
             while data := source.recv(1 << 16):
+                if carries_acks:
+                    self._acks_pass.wait()
+                carries_acks |= data.startswith(b"HTTP/1.1 101")
                 data = self.before(data)
                 self._sizes.append(len(data[:left]))
                 sink.sendall(data[:left])

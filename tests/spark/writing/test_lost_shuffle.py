@@ -1,11 +1,12 @@
 """Spark recomputes the sink's shuffle with other values, after one of two writers has finished."""
 
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 import pytest
 
+from tests.harness.relay import Relay
 from tests.harness.spark import Feed
 from tests.harness.waiting import eventually
 
@@ -62,7 +63,8 @@ def lose_shuffle_of_second_batch(spark, server, table, work, in_foreach, second,
     )
     # The first writer has read its input when so many rows arrive. With an option, it sorts.
     sent = 1 if options else ROWS // 2
-    options = dict(options, addr=server.addr, table=table, timestamp="ts", create_table="on")
+    relay = Relay(server)
+    options = dict(options, addr=relay.addr, table=table, timestamp="ts", create_table="on")
 
     def append(batch, _):
         batch.write.format("questdb-sf").mode("append").save(**options)
@@ -70,20 +72,22 @@ def lose_shuffle_of_second_batch(spark, server, table, work, in_foreach, second,
     stream = rows.writeStream.option("checkpointLocation", str(work / "checkpoint"))
     stream = stream.foreachBatch(append) if in_foreach else stream.format("questdb-sf")
     feed.add([{"batch": 0}])
-    query = stream.start(**({} if in_foreach else options))
-    query.processAllAvailable()
-    with one_core(spark):
-        earlier = shuffle_files(spark)
-        server.script(hold_acks=True)
-        feed.add([{"batch": 1}])
-        count = f"SELECT count() FROM {table}"
-        eventually("the first writer waits", lambda: server.sql(count)[0][0] >= ROWS + sent)
-        lost = shuffle_files(spark) - earlier
-        assert lost
-        for file in lost:
-            file.unlink()
-        server.script(hold_acks=False)
+    with relay, ExitStack() as stack:
+        relay.open()
+        query = stream.start(**({} if in_foreach else options))
+        stack.callback(query.stop)
         query.processAllAvailable()
+        with one_core(spark):
+            earlier = shuffle_files(spark)
+            with relay.holding_acks():
+                feed.add([{"batch": 1}])
+                count = f"SELECT count() FROM {table}"
+                eventually("the first writer waits", lambda: server.sql(count)[0][0] >= ROWS + sent)
+                lost = shuffle_files(spark) - earlier
+                assert lost
+                for file in lost:
+                    file.unlink()
+            query.processAllAvailable()
 
 
 @pytest.mark.parametrize(
