@@ -96,6 +96,7 @@ class Sites:
         self.spark, self.server, self.work = spark, server, work
         self.source, self.checkpoint = work / "env=prod/in", work / "checkpoint"
         self.options: dict[str, Any] = {}
+        self.table = "t"
         self.columns = ["*"]
         self._files = 0
 
@@ -116,15 +117,16 @@ class Sites:
         frame = frame.json(str(self.source)).selectExpr(*self.columns)
         await_visible(write_stream(frame, self.checkpoint, self.options, availableNow=True))
 
-    def stored(self, table: str = "t") -> Counter[tuple[Any, ...]]:
+    def stored(self, table: str | None = None) -> Counter[tuple[Any, ...]]:
+        table = table or self.table
         self.server.settle(table)
         return Counter(map(tuple, self.server.sql(f"SELECT ts, id, v, day, site FROM {table}")))
 
     def keep(self, condition: str) -> None:
         """Loses all other rows."""
-        self.server.sql(f"CREATE TABLE kept AS (SELECT * FROM t WHERE {condition})")
-        self.server.sql("TRUNCATE TABLE t")
-        self.server.sql("INSERT INTO t SELECT * FROM kept")
+        self.server.sql(f"CREATE TABLE kept AS (SELECT * FROM {self.table} WHERE {condition})")
+        self.server.sql(f"TRUNCATE TABLE {self.table}")
+        self.server.sql(f"INSERT INTO {self.table} SELECT * FROM kept")
         self.server.sql("DROP TABLE kept")
 
     def repair(self, batch: int, condition: str = "true") -> None:
@@ -173,17 +175,22 @@ def targets(events: list[SinkEvent]) -> set[str]:
     return {event.write.target.split("'")[1] for event in events if event.write}
 
 
-def test_a_repair_by_ids_neither_loses_nor_doubles_rows_of_the_same_times(sites: Sites) -> None:
+def test_a_repair_by_ids_neither_loses_nor_doubles_rows_of_the_same_times(
+    sites: Sites, table: str
+) -> None:
     server, letters = sites.server, sites.work / "letters"
     sites.options = keyed(server.addr, sites.work / "sf", "store", **ONCE, column_types="v INT")
     sites.options |= {"on_row_error": "dead_letter", "dead_letter_dir": str(letters)}
+    # await_visible selects writes by the table's name, including those to other tests' servers.
+    sites.table = sites.options["table"] = table
     sites.columns = ["*", "uuid() trace"]
     sites.add("oslo", (1, 1, 7), (1, 1, 7))
     sites.add("oslo", (1, 0, 2**40), (1, 1, 7), (1, 2, 7), (1, 2, 7), (2, 1, 7))
     sites.add("rome", (1, 3, 7), (1, 1, 7), (9, 2, 7), (9, 2, 7))
     sites.run()
     for other in ("NULL", "'01234567-0000-0000-0000-000100000000'"):
-        server.sql(f"INSERT INTO t (ts, id, sf_row_id) VALUES ('2026-01-04T19:30', 1, {other})")
+        values = f"'2026-01-04T19:30', 1, {other}"
+        server.sql(f"INSERT INTO {table} (ts, id, sf_row_id) VALUES ({values})")
     before, saved = sites.stored(), set(letters.rglob("*"))
     assert before.total() == 12
     sites.keep("id = 1")
@@ -191,14 +198,14 @@ def test_a_repair_by_ids_neither_loses_nor_doubles_rows_of_the_same_times(sites:
     with on_event(sites.spark, events.append):
         sites.repair(1)
         assert sites.stored() == before
-        everything = server.sql("t")
+        everything = server.sql(table)
         sites.repair(2)  # a second alarm, among the batches of the first repair
         with pytest.raises(QuestDBSfError, match=r"TABLE_MISMATCH.*more rows"):
             sites.repair(1, "id = 3")
         eventually("the last repair's events", lambda: len(targets(events)) == 4)
     for target in targets(events):  # the session also has the open troubles of other tests
         await_visible(sites.spark, table=target)
-    assert server.sql("t") == everything
+    assert server.sql(table) == everything
     assert set(letters.rglob("*")) == saved
     assert server.sql("tables() WHERE table_name LIKE '%repair%'") == []
 
