@@ -60,6 +60,7 @@ simulate: build ## run delivery and the driver against models through 120,000 hi
 	@$(PROVE)
 
 conformance: build ## run the tests that talk to a server; SERVER=real or QUESTDB_IMAGE=… selects a real QuestDB
+	@tools/setup.sh delta dbt
 	@$(PROVE)
 
 integration: build ## test the sink against QuestDB in a container; SERVER=real or QUESTDB_IMAGE=… selects the image

@@ -27,7 +27,8 @@ WORKERS = 3
 OWN_SPARK = ("integration/proofs/container", "integration/suites/samples")
 """These would take the shared session for their own, and stop it."""
 FOLDERS = ("integration", "tests", *(f"--ignore={folder}" for folder in OWN_SPARK))
-TESTS_SECONDS = 2400
+TESTS_SECONDS = 3 * 3600
+"""Only a hang should reach it. Each test has its own limit."""
 DEMO_SECONDS = 400
 COUNTED = ("predicates", "predicates_differing")
 """Properties that tests record, whose sums the last line shows."""
