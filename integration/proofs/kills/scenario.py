@@ -12,7 +12,8 @@ Files are added before each kill, so the stream cannot finish early.
 ``docs/delivery.md`` defines which duplicates the table without keys may have. Before each kill, the run records the
 position of Spark's commit log, then the unacknowledged rows in the slots. After the kill and any network cut, it
 records the position of Spark's offset log. Those unacknowledged rows and the rows of uncommitted micro-batches may
-arrive twice. Any other duplicate is unexpected. A kill loses no rows, so a warning of trouble is a false alarm.
+arrive twice. Any other duplicate is unexpected. A kill loses no rows, so a warning of trouble is a false alarm,
+unless it reports possible duplicates in the table without keys.
 """
 
 from __future__ import annotations
@@ -401,8 +402,10 @@ class _Run:
         self.outcome.unexpected_duplicates = len(keyed.repeated) + len(strange)
         self.outcome.duplicates = len(plain.repeated) - len(strange)
         if not self.outcome.lost:
+            alarms = filter(is_alarm, self.victim.events("heard"))
+            justified = f"so table '{plain.table}' may have up to"
+            warnings = sum(justified not in alarm["message"] for alarm in alarms)
             # A kill may swallow the event of a loss, but not its file.
-            warnings = sum(map(is_alarm, self.victim.events("heard")))
             files = sum(len(loss_files(self.victim.checkpoint(kind))) for kind in self.tables)
             self.outcome.false_alarms = max(warnings, files)
         if not self.outcome.good:
