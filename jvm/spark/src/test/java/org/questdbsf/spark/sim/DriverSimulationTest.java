@@ -27,6 +27,7 @@ class DriverSimulationTest {
   @Test
   void aCatchUpMayEndWithExpiredRows() {
     SimulateDriver.run(689, 1, 1, Assertions::fail);
+    SimulateDriver.run(7_351, 1, 1, Assertions::fail);
   }
 
   @Test

@@ -224,6 +224,8 @@ final class Job {
     runs++;
     stream = null;
     rowsOfRun = rows.stream().filter(old -> !old.reported).mapToLong(old -> old.count).sum();
+    routes.forEach(route -> route.rowsOfRun = 0);
+    rows.forEach(old -> old.route.rowsOfRun += old.reported ? 0 : old.count);
     rows.forEach(old -> old.reported &= old.receiptSaved);
     droppedByTasks = 0;
     expiredByTasks = 0;
@@ -234,7 +236,6 @@ final class Job {
     for (Route route : routes) {
       route.droppedLastBatch = false;
       route.skippedRows = 0;
-      route.writtenInRun = 0;
       route.forgetDropsAtEnd();
     }
   }
@@ -299,7 +300,7 @@ final class Job {
     world.post(state -> state.tasksCommitted(write, reports, List.of(route.table)));
     messages.forEach(world::received);
     writtenInRun += (long) count * written.size();
-    route.writtenInRun += (long) count * written.size();
+    route.rowsOfRun += (long) count * written.size();
     route.droppedLastBatch = unfit;
     raisedSinceBadBatch &= !bad;
     boolean allTablesHaveNewRows = routes.size() == 1 && !stores && !unfit;

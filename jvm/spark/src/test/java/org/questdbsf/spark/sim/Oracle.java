@@ -250,8 +250,7 @@ final class Oracle {
     // A catch-up may end with its oldest rows, so only their share shows a stale feed.
     forbid(
         job.routes.stream()
-            .anyMatch(
-                route -> route.expiredAtEnd >= 200 && route.expiredAtEnd > route.writtenInRun),
+            .anyMatch(route -> route.expiredAtEnd >= 200 && route.expiredAtEnd > route.rowsOfRun),
         Count.FALSE_GREEN,
         "returned although more rows expired at the end than were written",
         job);

@@ -55,8 +55,8 @@ final class Route {
   /** The rows of the last write, if the user's function has caught its error. No table has them. */
   int skippedRows;
 
-  /** The rows that this run's tasks have written. */
-  long writtenInRun;
+  /** The rows that this run's tasks have written, and the backlog of earlier runs. */
+  long rowsOfRun;
 
   /** The bad rows that this run's tasks have dropped since they last wrote a row. */
   long badAtEnd;
