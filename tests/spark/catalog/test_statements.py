@@ -184,6 +184,26 @@ def test_what_questdb_cannot_do_changes_nothing(sql: Any, server: ServerProcess)
     assert types(server, "t") == {"n": "LONG", "f": "FLOAT", "ts": "TIMESTAMP"}
 
 
+def test_exclusions_on_indexed_symbols_keep_other_conditions(
+    sql: Any, server: ServerProcess
+) -> None:
+    """An index lookup would drop ``quote = 'USD'``, which has the excluded value, and fail on a long list."""
+    server.sql(
+        "CREATE TABLE t (ts TIMESTAMP, n INT, base SYMBOL INDEX, quote SYMBOL INDEX)"
+        " TIMESTAMP(ts) PARTITION BY DAY WAL"
+    )
+    server.sql(
+        "INSERT INTO t VALUES (1, 1, 'EUR', 'USD'), (2, 2, 'EUR', 'JPY'), (3, 3, 'USD', 'JPY'),"
+        " (4, 4, 'CHF', 'USD'), (5, 5, NULL, 'USD')"
+    )
+    many = ", ".join(f"'{n}'" for n in range(900))
+    assert sql(f"SELECT n FROM qdb.t WHERE base NOT IN ('EUR', {many}) ORDER BY n") == [(3,), (4,)]
+    euros = "base <> 'USD' AND quote = 'USD' AND base IN ('USD', 'EUR')"
+    assert sql(f"SELECT n FROM qdb.t WHERE {euros}") == [(1,)]
+    sql(f"DELETE FROM qdb.t WHERE {euros}")
+    assert sql("SELECT n FROM qdb.t ORDER BY n") == [(2,), (3,), (4,), (5,)]
+
+
 def test_a_table_without_properties_gets_a_time_that_its_rows_allow(sql: Any) -> None:
     def create(table: str, columns: str) -> None:
         sql(f"CREATE TABLE qdb.{table} AS SELECT id, {columns} FROM range(0, 3, 1, 1)")

@@ -426,7 +426,18 @@ public class Conditions {
 
     @Override
     public Translation notIn(List<Object> values) {
-      return equality(values).map(this::not).orElse(DECLINED);
+      return equality(values).map(this::excluding).orElse(DECLINED);
+    }
+
+    /**
+     * A server merges excluded values into the lookup in a symbol's index. It then drops a
+     * condition on another column that has the same value, and fails on a long list. It does not
+     * look inside an OR, and the nulls that this one adds are left out again.
+     */
+    private Translation excluding(String equality) {
+      return type.type() == QwpType.SYMBOL
+          ? exactly("NOT (" + equality + ")").or(isNull()).and(isNotNull())
+          : not(equality);
     }
 
     @Override

@@ -194,6 +194,15 @@ class PredicateSqlTest {
   }
 
   @Test
+  void excludedSymbolsStayOutOfAnIndexLookup() {
+    assertExact("((NOT (s = 'a') OR s IS NULL) AND s IS NOT NULL)", on("s", "<>", "a"));
+    assertExact(
+        "((NOT (s IN ('a', 'b')) OR s IS NULL) AND s IS NOT NULL)",
+        new Not(on("s", "IN", "a", "b")));
+    assertExact("(NOT (v = 'a') AND v IS NOT NULL)", on("v", "<>", "a"));
+  }
+
+  @Test
   void textThatAServerComparesOtherwiseIsDeclined() {
     byte[] loneSurrogate = {(byte) 0xed, (byte) 0xa0, (byte) 0xbd};
     assertDeclined(on("v", "=", UTF8String.fromBytes(loneSurrogate)));
