@@ -40,19 +40,47 @@ def one_core(spark):
             context.cancelJobGroup("occupant")
 
 
-def shuffle_files(spark):
+def get(spark, owner, owner_type, name, result_type):
+    """Py4J lists all methods of a class, and some of SparkEnv's need missing classes."""
     lang = spark._jvm.java.lang
+    types = [lang.Class.forName(f"org.apache.spark.{one}") for one in (owner_type, result_type)]
+    signature = lang.invoke.MethodType.methodType(types[1])
+    getter = lang.invoke.MethodHandles.publicLookup().findVirtual(types[0], name, signature)
+    return getter.invokeWithArguments([owner])
 
-    def get(owner, owner_type, name, result_type):
-        """Py4J lists all methods of a class, and some of SparkEnv's need missing classes."""
-        types = [lang.Class.forName(f"org.apache.spark.{one}") for one in (owner_type, result_type)]
-        signature = lang.invoke.MethodType.methodType(types[1])
-        getter = lang.invoke.MethodHandles.publicLookup().findVirtual(types[0], name, signature)
-        return getter.invokeWithArguments([owner])
 
-    blocks = get(spark._jsc.sc().env(), "SparkEnv", "blockManager", "storage.BlockManager")
-    disk = get(blocks, "storage.BlockManager", "diskBlockManager", "storage.DiskBlockManager")
-    return {file for root in disk.localDirs() for file in Path(str(root)).glob("*/shuffle_*")}
+def block_manager(spark):
+    return get(spark, spark._jsc.sc().env(), "SparkEnv", "blockManager", "storage.BlockManager")
+
+
+def disk(spark):
+    blocks = block_manager(spark)
+    return get(
+        spark, blocks, "storage.BlockManager", "diskBlockManager", "storage.DiskBlockManager"
+    )
+
+
+def shuffle_files(spark):
+    return {
+        file for root in disk(spark).localDirs() for file in Path(str(root)).glob("*/shuffle_*")
+    }
+
+
+@pytest.fixture(autouse=True)
+def _registered_again(spark):
+    """A failed fetch unregisters the session's block manager.
+
+    Local mode cannot undo that, and the shared JVM would exit after ten minutes of failed heartbeats.
+    """
+    blocks = block_manager(spark)
+    master, name = blocks.master(), blocks.blockManagerId()
+    memory = master.getMemoryStatus().apply(name)._1()
+    yield
+    endpoint = blocks.getClass().getDeclaredField("storageEndpoint")
+    endpoint.setAccessible(True)
+    directories = disk(spark).localDirsString()
+    master.registerBlockManager(name, directories, memory, 0, endpoint.get(blocks), False)
+    assert master.getMemoryStatus().contains(name)
 
 
 def lose_shuffle_of_second_batch(spark, server, table, work, in_foreach, second, options):
