@@ -42,7 +42,7 @@ SUITES = "integration/suites"
 WITH_SPARK = (f"{SUITES}/applications", f"{SUITES}/release", f"{SUITES}/sink")
 """The slow folders that use Spark most. They take longest, so they start first and the workers finish together."""
 SAMPLES = f"{SUITES}/samples"
-"""Runs in a process of its own, because Kafka's source needs a Spark with more jars."""
+"""Its tests install Docker and Kafka, so they must run one at a time."""
 INTEGRATION = (
     *WITH_SPARK,
     *(
@@ -57,6 +57,8 @@ OF_TABLES = ("tests/compat", "tests/spark/catalog", "tests/spark/reading")
 TWO_WORKERS = ("-n2", "--dist=loadfile", "--no-loadscope-reorder")
 QUICK = "quick and not nightly"
 NOT_QUICK = "not quick and not nightly"
+ON_SPARK = "on_spark and not nightly"
+NOT_ON_SPARK = "not on_spark and not nightly"
 JAVA_SOURCES = selection.java_sources()
 SERVER_CLASSES = selection.on_servers(JAVA_SOURCES)
 QUICK_CLASSES = JAVA_SOURCES.keys() - SERVER_CLASSES
@@ -268,16 +270,26 @@ PARTS = {
         [pytest("pytest-3.5", "-m", "oldest_spark", "tests/spark", python=OLDEST_PYTHON)],
         ("package",),
     ),
-    # The other parts start many threads or JVMs, so each takes the place of two chains.
+    # The other parts start many threads or JVMs, so they form only two chains:
+    #   junit-integration, pytest-integration
+    #   samples, pytest-jobs
     "junit-integration": Part(
         [junit("integrationTest")], ("maven",), after=("pytest-tables", "pytest-3.5")
     ),
     "pytest-integration": Part(
-        [pytest("pytest-integration", "-m", "not nightly", *TWO_WORKERS, *INTEGRATION)],
+        [pytest("pytest-integration", "-m", NOT_ON_SPARK, *TWO_WORKERS, *INTEGRATION)],
         ("package",),
-        after=("pytest-tables", "pytest-4.3"),
+        after=("junit-integration",),
     ),
-    "samples": Part([pytest("samples", SAMPLES)], ("package",), after=("junit-integration",)),
+    "samples": Part(
+        [pytest("samples", "-m", NOT_ON_SPARK, SAMPLES)], ("package",), after=("pytest-4.3",)
+    ),
+    # One process has all their tests on the shared session, because each further Spark must start and warm up.
+    "pytest-jobs": Part(
+        [pytest("pytest-jobs", "-m", ON_SPARK, SAMPLES, *INTEGRATION)],
+        ("package",),
+        after=("samples",),
+    ),
     # The nightly tier.
     "venv-delta": Part([command("tools/setup.sh", "gradle", "delta", "dbt")], ("venv",)),
     "junit-nightly": Part([junit("nightlyTest")], ("maven",)),
@@ -308,7 +320,7 @@ TIERS = {
     "fast": ("lint", "junit-quick", "pytest-quick"),
     "slow": (
         *("junit-server", "java-lint", "pytest-4.3", "pytest-python", "pytest-tables"),
-        *("pytest-3.5", "junit-integration", "pytest-integration", "samples"),
+        *("pytest-3.5", "junit-integration", "pytest-integration", "samples", "pytest-jobs"),
     ),
     "nightly": ("junit-nightly", "pytest-nightly", "nightly-3.5", "last-release"),
 }

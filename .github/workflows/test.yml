@@ -41,7 +41,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [junit-server, java-lint, pytest-4.3, pytest-python, pytest-tables, pytest-3.5, junit-integration, pytest-integration, samples]
+        part: [junit-server, java-lint, pytest-4.3, pytest-python, pytest-tables, pytest-3.5, junit-integration, pytest-integration, samples, pytest-jobs]
         java: ["17", "21"]
         exclude:
           - part: pytest-3.5

@@ -58,6 +58,8 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
             item.add_marker(pytest.mark.quick)
         if NEEDS_SERVER.intersection(fixtures):
             item.add_marker(pytest.mark.on_server)
+        if "shared_spark" in fixtures:
+            item.add_marker(pytest.mark.on_spark)
         for name, kinds in APPLICABLE.items():
             if item.get_closest_marker(name) and servers.kind() not in kinds:
                 reason = f"not applicable: {name}, and the server is {servers.kind()}"
@@ -139,13 +141,18 @@ def start_server(new_server: NewServer) -> NewServer:
 
 
 @pytest.fixture(scope="session")
-def shared_spark(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
-    """The process's Spark session. Tests use ``spark``."""
+def shared_spark(
+    tmp_path_factory: pytest.TempPathFactory, request: pytest.FixtureRequest
+) -> Iterator[Any]:
+    """The process's Spark session, with the jars that the selected tests need. Tests use ``spark``."""
     pytest.importorskip("pyspark")
     from tests.harness.spark import session, shared_settings
 
     work = tmp_path_factory.mktemp("spark")
-    running = session("tests", work, settings=shared_settings())
+    marks = (mark for item in request.session.items for mark in item.iter_markers("spark_jars"))
+    jars = [str(jar) for find in {mark.kwargs["jars"] for mark in marks} for jar in find()]
+    more = {"spark.jars": ",".join(jars)} if jars else {}
+    running = session("tests", work, settings=shared_settings() | more)
     running.work = work
     yield running
     running.stop()

@@ -24,9 +24,9 @@ PASSES_ON = True
 RESULTS = REPOSITORY / "build/test-results/conformance"
 WORKERS = 3
 """More workers than a small machine has cores, because most tests spend their time waiting."""
-OWN_SPARK = ("integration/proofs/container", "integration/suites/samples")
-"""These would take the shared session for their own, and stop it."""
-FOLDERS = ("integration", "tests", *(f"--ignore={folder}" for folder in OWN_SPARK))
+LEFT_OUT = ("integration/proofs/container", "integration/suites/samples")
+"""These need Docker or Kafka. The first would also take the shared session for its own, and stop it."""
+FOLDERS = ("integration", "tests", *(f"--ignore={folder}" for folder in LEFT_OUT))
 TESTS_SECONDS = 3 * 3600
 """Only a hang should reach it. Each test has its own limit."""
 DEMO_SECONDS = 400

@@ -17,9 +17,11 @@ from questdb_sf.spark import await_visible
 from tests.harness.pages import block
 from tests.harness.ports import free_port
 from tests.harness.server import REPOSITORY
-from tests.harness.spark import end_writes, keyed, session, shared_settings, write_stream
+from tests.harness.spark import end_writes, keyed, time_zone, write_stream
 from tests.harness.waiting import PATIENCE_SECONDS, eventually
 from tests.harness.whole_job import Job, ride
+
+pytestmark = pytest.mark.spark_jars(jars=software.kafka_source)
 
 
 def test_the_manuals_job_survives_a_kill_of_its_driver(capsys):
@@ -49,13 +51,9 @@ def brokers(tmp_path_factory):
             broker.kill()
 
 
-@pytest.fixture(scope="module")
-def kafka_spark(tmp_path_factory):
-    jars = os.pathsep.join(map(str, software.kafka_source()))
-    settings = {"spark.driver.extraClassPath": jars, "spark.sql.session.timeZone": "Asia/Kolkata"}
-    with session(
-        "repair", tmp_path_factory.mktemp("spark"), settings=shared_settings() | settings
-    ) as spark:
+@pytest.fixture
+def kafka_spark(spark):
+    with time_zone(spark, "Asia/Kolkata"):
         yield spark
 
 
@@ -135,7 +133,6 @@ def test_the_manuals_repair_brings_back_each_message(
                 alarm.unlink()
             run(table)
             assert stored(table) == before[table]
-    end_writes(spark)
 
 
 def test_the_whole_job_is_exact_after_aborts_a_loss_and_expired_offsets(
@@ -159,7 +156,6 @@ def test_the_whole_job_is_exact_after_aborts_a_loss_and_expired_offsets(
     job.edit('"failOnDataLoss": True', '"failOnDataLoss": False')
     job.run()
     job.assert_tables([3, 3, 5, 7], [[3, 3, 2], [5, 7, 2]])
-    end_writes(kafka_spark)
 
 
 def letter(offset, sent):
