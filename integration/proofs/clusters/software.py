@@ -5,6 +5,7 @@ Each function downloads at its first call only, so a run calls them once before 
 
 from __future__ import annotations
 
+import fcntl
 import hashlib
 import os
 import shutil
@@ -37,12 +38,16 @@ def _once(name: str, recipe: object, fill: Callable[[Path], object]) -> Path:
     """Returns a folder that ``fill`` has filled. Another recipe gets another folder."""
     folder = HOME / f"{name}-{hashlib.sha256(repr(recipe).encode()).hexdigest()[:8]}"
     done = folder.with_suffix(".done")
-    if not done.exists():
-        print(f"installing {name} in {folder.relative_to(REPOSITORY)}", flush=True)
-        shutil.rmtree(folder, ignore_errors=True)
-        HOME.mkdir(parents=True, exist_ok=True)
-        fill(folder)
-        done.touch()
+    if done.exists():
+        return folder
+    HOME.mkdir(parents=True, exist_ok=True)
+    with folder.with_suffix(".lock").open("wb") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # Parts of a test run may need the same download.
+        if not done.exists():
+            print(f"installing {name} in {folder.relative_to(REPOSITORY)}", flush=True)
+            shutil.rmtree(folder, ignore_errors=True)
+            fill(folder)
+            done.touch()
     return folder
 
 
