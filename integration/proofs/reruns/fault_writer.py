@@ -24,7 +24,9 @@ _CLASSES = {
     "org.questdbsf.error": "SfException",
     "org.questdbsf.net": "ConnectSettings",
     "org.questdbsf.runtime": "EngineContext Clock",
-    "org.questdbsf.staged": "StagedWrite Replaced Committed Numbering TableCreation",
+    "org.questdbsf.staged": "StagedWrite",
+    "org.questdbsf.staged.request": "StagedRequest Replaced IfNameTaken",
+    "org.questdbsf.staged.rows": "Committed Numbering",
     "org.questdbsf.staged.server": "TimeRanges",
 }
 
@@ -86,17 +88,17 @@ class Writer:
         creates = scenario.kind == "creation" and not self._table.exists()
         write = self._new(scenario, relay, creates)
         try:
-            write.prepare()
+            prepared = write.prepare()
             if scenario.kind == "delete":
-                write.delete(False)
+                prepared.delete(False)
             else:
-                self._stage_and_commit(scenario, write, creates)
+                self._stage_and_commit(scenario, prepared, write.stagingName(), creates)
         except (java.SfException, java.InterruptedException) as thrown:
             error = thrown.toString()
         finally:
             write.close()
             java.Thread.interrupted()
-        state = write.targetState().name() if hasattr(write, "targetState") else None
+        state = write.targetState().name()
         rows, kept = self._table.contents()
         return Ending(rows, error, "\n".join(write.notes()), state, kept)
 
@@ -107,9 +109,10 @@ class Writer:
         ).connectSettings()
         engine = java.EngineContext.shared() if relay else java.hasty
         if creates:
-            rival = java.TableCreation.IfNameTaken.OVERWRITE
-            return java.StagedWrite.forCreation(servers, name, rival, PATIENCE_MILLIS, engine)
-        return java.StagedWrite(servers, name, self._replaced(scenario), PATIENCE_MILLIS, engine)
+            request = java.StagedRequest.creating(name, java.IfNameTaken.OVERWRITE)
+        else:
+            request = java.StagedRequest.replacing(name, self._replaced(scenario))
+        return java.StagedWrite(servers, request, PATIENCE_MILLIS, engine)
 
     def _times(self, scenario: Scenario) -> Any:
         bounds = (self._java.Instant.ofEpochMilli(micros // 1000) for micros in scenario.times)
@@ -131,30 +134,29 @@ class Writer:
             return replaced.Times(self._times(scenario))
         return replaced.All()
 
-    def _stage_and_commit(self, scenario: Scenario, write: Any, creates: bool) -> None:
+    def _stage_and_commit(
+        self, scenario: Scenario, write: Any, staging: str, creates: bool
+    ) -> None:
         java, table = self._java, self._table
-        if creates:
-            write.defineTable(f"CREATE TABLE {scenario.definition(write.stagingName())}")
-        numbering = write.chooseNumbering(java.ArrayList(["k", "v"]), False)
         if scenario.reads:
             write.guardReadRows(self._times(scenario), java.HashMap())
-        write.open()
-        if scenario.kind == "in place":
-            write.ruleOutSwap()
+        if creates:
+            write = write.defineTable(f"CREATE TABLE {scenario.definition(staging)}")
+        planned = write.plan(java.ArrayList(["k", "v"]), False)
+        opened = planned.open()
         rows = scenario.input(table.rows(table.name) if scenario.reads else [])
-        numbers = [numbering.of(task) for task in TASKS]
+        numbers = [planned.numbering().of(task) for task in TASKS]
         table.insert(
-            write.stagingName(),
+            staging,
             [
                 (*row, int(numbers[index * len(TASKS) // len(rows)].getAsLong()))
                 for index, row in enumerate(rows)
             ],
         )
         self.after_tasks()
-        write.commit(self._committed(len(rows)))
+        commit = opened.commitWithoutSwap if scenario.kind == "in place" else opened.commit
+        commit(self._committed(len(rows)))
 
     def _committed(self, rows: int) -> Any:
         tasks = self._java.ArrayList([jpype.JLong(task) for task in TASKS])
-        # Release 0.8.0 has a flag in place of the number of dropped rows.
-        dropped = 0 if hasattr(self._java.Committed, "dropped") else False
-        return self._java.Committed(tasks, rows, 0, dropped, False)
+        return self._java.Committed(tasks, rows, 0, 0, False)

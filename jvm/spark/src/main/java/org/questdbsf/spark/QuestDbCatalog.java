@@ -46,9 +46,9 @@ import org.questdbsf.spark.internals.Redaction;
 import org.questdbsf.spark.internals.ToTable;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.read.ReadTable;
-import org.questdbsf.staged.ReadMark;
-import org.questdbsf.staged.TableCreation;
-import org.questdbsf.staged.TableOverwrite;
+import org.questdbsf.staged.commit.TableCreation;
+import org.questdbsf.staged.recovery.SwapRecovery;
+import org.questdbsf.staged.request.ReadMark;
 
 /**
  * The tables of a QuestDB in Spark SQL: {@code
@@ -191,9 +191,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
     return namespaceExists(table.namespace())
         && raised(
             () ->
-                options
-                    .server()
-                    .run((sql, host) -> TableOverwrite.recover(sql, host, table.name())));
+                options.server().run((sql, host) -> SwapRecovery.recover(sql, host, table.name())));
   }
 
   private CatalogTable load(Identifier spelling, TableDescription table) {

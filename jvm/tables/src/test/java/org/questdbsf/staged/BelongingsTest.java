@@ -12,6 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.SqlGateway;
+import org.questdbsf.staged.request.Replaced;
 
 /**
  * An overwrite keeps the table itself if a swap would lose something. The gateway imitates what.
@@ -48,7 +49,7 @@ class BelongingsTest extends WithDays {
     assertFalse(wasSent("RENAME"));
     assertEquals(what.contains("moving") ? 1 : 0, warnings.size());
 
-    StagedWrite redefining = prepared(new Replaced.All());
+    DrivenWrite redefining = prepared(new Replaced.All());
     redefining.defineTable(null);
     commit(redefining, "2026-01-12", 1, "b", 2);
     assertSum(2);

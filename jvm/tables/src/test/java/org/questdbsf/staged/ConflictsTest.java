@@ -13,6 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.fixture.SqlGateway;
+import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.server.TimeRanges;
 
 /** A write fails for what it may have undone, and for nothing else. */
@@ -28,7 +29,7 @@ class ConflictsTest extends WithDays {
 
   /** Replaces the third day with rows that were computed from it. */
   private void repair(String key) throws InterruptedException {
-    StagedWrite write = prepared(new Replaced.Times(THIRD));
+    DrivenWrite write = prepared(new Replaced.Times(THIRD));
     write.guardReadRows(TimeRanges.all(), Map.of());
     commit(write, "2026-01-12", 24, key, 2);
   }
@@ -147,7 +148,7 @@ class ConflictsTest extends WithDays {
   @Test
   void aReadOfOtherTimesConflictsWithNothing() throws Exception {
     create("");
-    StagedWrite write = prepared(new Replaced.Times(THIRD));
+    DrivenWrite write = prepared(new Replaced.Times(THIRD));
     write.guardReadRows(times(null, "2026-01-12T00:00:00Z"), Map.of());
     sql(OTHERS.get("late row"));
     commit(write, "2026-01-12", 24, "a", 2);
@@ -206,7 +207,7 @@ class ConflictsTest extends WithDays {
     new Thread(first).start();
     stalled.await();
     // It removes nothing of the first write's, whose rows the server could therefore still read.
-    StagedWrite retry = prepared(new Replaced.None(), "127.0.0.1:" + server.port());
+    DrivenWrite retry = prepared(new Replaced.None(), "127.0.0.1:" + server.port());
     retry.close();
     sql("UPDATE {} SET v = 3 WHERE ts IN '2026-01-12'");
     awake.countDown();

@@ -11,23 +11,26 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.staged.request.IfNameTaken;
+import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.staged.rows.Committed;
+import org.questdbsf.staged.rows.KeyCover;
+import org.questdbsf.staged.rows.Numbering;
+import org.questdbsf.staged.rows.RowChecks;
 
 /** A write accounts for each row that its tasks have sent, before it changes the table. */
 class CountingTest extends WithMeters {
   private static final String TTL = "SET TTL 10 DAY";
 
-  private StagedWrite write;
+  private DrivenWrite write;
 
   /** Opens a write of a kind that can take rows of the third day. */
   private void open(String kind, String keys) throws InterruptedException {
     if (kind.equals("creation")) {
       String config = "ws::addr=" + gateway.endpoint() + ";";
       write =
-          StagedWrite.forCreation(
-              SenderConfig.parse(config).connectSettings(),
-              table,
-              TableCreation.IfNameTaken.FAIL,
-              60_000);
+          DrivenWrite.creating(
+              SenderConfig.parse(config).connectSettings(), table, IfNameTaken.FAIL, 60_000);
       write.warnThrough(warnings::add);
       write.prepare();
       write.defineTable(

@@ -10,6 +10,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.fixture.SqlGateway;
+import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.staged.request.StagingTables;
 
 /** A statement counts by its effect, and not by the server's OK. */
 class EffectsTest extends WithDays {

@@ -6,6 +6,7 @@ import org.junit.jupiter.api.Test;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.staged.claim.Heartbeat;
 import org.questdbsf.staged.server.StagingSql;
 
 class HeartbeatTest extends WithDays {

@@ -16,6 +16,11 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.SqlGateway.Answer;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.staged.claim.Claim;
+import org.questdbsf.staged.request.IfNameTaken;
+import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.staged.request.StagingTables;
+import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 
@@ -25,10 +30,9 @@ class LateFailuresTest extends WithDays {
   private static final Answer REFUSAL = Answer.error(400, "Access denied");
   private static final Answer LOST = new Answer(0, "");
 
-  private StagedWrite creation() throws InterruptedException {
+  private DrivenWrite creation() throws InterruptedException {
     var settings = SenderConfig.parse("ws::addr=" + gateway.endpoint() + ";").connectSettings();
-    StagedWrite write =
-        StagedWrite.forCreation(settings, table, TableCreation.IfNameTaken.FAIL, 60_000);
+    DrivenWrite write = DrivenWrite.creating(settings, table, IfNameTaken.FAIL, 60_000);
     write.prepare();
     write.defineTable(
         "CREATE TABLE %s (ts TIMESTAMP, k SYMBOL, v LONG) TIMESTAMP(ts) PARTITION BY DAY WAL"
@@ -36,7 +40,7 @@ class LateFailuresTest extends WithDays {
     return write;
   }
 
-  private void commitSix(StagedWrite write) throws InterruptedException {
+  private void commitSix(DrivenWrite write) throws InterruptedException {
     commit(write, "2026-01-12", 3, "b", 2);
   }
 
@@ -60,7 +64,7 @@ class LateFailuresTest extends WithDays {
 
   @Test
   void aCreationKnowsItsOwnTable() throws Exception {
-    StagedWrite write = creation();
+    DrivenWrite write = creation();
     AtomicInteger renames = new AtomicInteger();
     gateway.rule =
         query -> {
@@ -79,7 +83,7 @@ class LateFailuresTest extends WithDays {
 
   @Test
   void aCreationKnowsARivalAfterALostAnswer() throws Exception {
-    StagedWrite write = creation();
+    DrivenWrite write = creation();
     loseRename("CREATE TABLE " + table + " (v LONG)", 0);
     assertRefused("already exists", () -> commitSix(write));
   }
@@ -87,7 +91,7 @@ class LateFailuresTest extends WithDays {
   @ParameterizedTest
   @CsvSource({"true", "false"})
   void aCreationThatCannotLookHasAnUnknownOutcome(boolean renames) throws Exception {
-    StagedWrite write = creation();
+    DrivenWrite write = creation();
     String effect = renames ? StagingTables.rename(write.stagingName(), table) : "SELECT 1";
     loseRename(effect, Integer.MAX_VALUE);
     SfException error = assertThrows(SfException.class, () -> commitSix(write));
@@ -98,7 +102,7 @@ class LateFailuresTest extends WithDays {
   @Test
   void aNewTableThatHasLostRowsDoesNotReplaceTheOldOne() throws Exception {
     create("");
-    StagedWrite write = prepared(new Replaced.All());
+    DrivenWrite write = prepared(new Replaced.All());
     onceBefore(RENAME, () -> server.sql("TRUNCATE TABLE " + write.stagingName()));
     assertRefused("keeps its rows: the server has lost rows", () -> commitSix(write));
     assertEquals(120L, sumOf(""));
@@ -106,7 +110,7 @@ class LateFailuresTest extends WithDays {
 
   @Test
   void aCreatedTableThatHasLostRowsIsNoSuccess() throws Exception {
-    StagedWrite write = creation();
+    DrivenWrite write = creation();
     onceBefore(RENAME, () -> server.sql("TRUNCATE TABLE " + write.stagingName()));
     assertRefused("was created, but is incomplete", () -> commitSix(write));
   }
@@ -114,7 +118,7 @@ class LateFailuresTest extends WithDays {
   @Test
   void anErrorPromisesNoStagedRowsThatAreLost() throws Exception {
     create("");
-    StagedWrite write = prepared(new Replaced.None());
+    DrivenWrite write = prepared(new Replaced.None());
     onceBefore(
         INSERT,
         () -> {
@@ -144,7 +148,7 @@ class LateFailuresTest extends WithDays {
   @Test
   void anOldTableThatWasNotCheckedIsCalledSo() throws Exception {
     create("");
-    StagedWrite write = prepared(new Replaced.All());
+    DrivenWrite write = prepared(new Replaced.All());
     gateway.answer("table_partitions('" + write.stagingName() + "_old')", REFUSAL);
     commitSix(write);
     assertWarned("could not be checked");
@@ -155,7 +159,7 @@ class LateFailuresTest extends WithDays {
   @CsvSource({"true, 1", "false, 0"})
   void aSuspendedOldTableStaysIfItsLogHidesAChange(boolean alters, long kept) throws Exception {
     create("");
-    StagedWrite write = prepared(new Replaced.All());
+    DrivenWrite write = prepared(new Replaced.All());
     onceBefore(
         RENAME,
         () -> {
@@ -182,7 +186,7 @@ class LateFailuresTest extends WithDays {
     if (change != null) {
       server.sql("ALTER TABLE " + table + " " + change);
     }
-    StagedWrite write = prepared(new Replaced.All());
+    DrivenWrite write = prepared(new Replaced.All());
     commitSix(write);
     assertEquals(6L, value("SELECT sum(v) FROM {}"));
     if (change != null) {
@@ -195,7 +199,7 @@ class LateFailuresTest extends WithDays {
   @Test
   void aLostLockIsNotAskedForTwice() throws Exception {
     create("");
-    StagedWrite write = prepared(new Replaced.Times(THIRD));
+    DrivenWrite write = prepared(new Replaced.Times(THIRD));
     String claim = write.stagingName() + "_ready";
     AtomicBoolean seenLost = new AtomicBoolean();
     gateway.rewrite =
@@ -220,7 +224,7 @@ class LateFailuresTest extends WithDays {
   void aViewIsRefreshedAfterARenameThatWasNotConfirmed() throws Exception {
     create("");
     createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1d");
-    StagedWrite write = prepared(new Replaced.All());
+    DrivenWrite write = prepared(new Replaced.All());
     loseRename(StagingTables.rename(table, write.stagingName() + "_old"), 1);
     assertRefused("keeps its old rows", () -> commitSix(write));
     assertTrue(wasSent("REFRESH MATERIALIZED VIEW"), warnings::toString);
@@ -229,7 +233,7 @@ class LateFailuresTest extends WithDays {
   @Test
   void aSecondTryOfARemovalDoesNotCallTheTableUnchanged() throws Exception {
     create("");
-    StagedWrite write = prepared(new Replaced.Times(THIRD));
+    DrivenWrite write = prepared(new Replaced.Times(THIRD));
     write.guardReadRows(TimeRanges.all(), Map.of());
     // The removal works, but it seems late, and another writer's row hides its effect.
     gateway.restate =

@@ -26,6 +26,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.staged.commit.Rewrite;
+import org.questdbsf.staged.ending.StagedFailure;
+import org.questdbsf.staged.ending.TargetState;
+import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.server.RowFilter;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
@@ -80,7 +84,7 @@ class RewriteTest extends WithMeters {
     createMeters("");
     sql("INSERT INTO {} SELECT ts, 'c', NULL, NULL FROM {} WHERE k = 'a'");
     List<Long> staged = new CopyOnWriteArrayList<>();
-    StagedWrite write =
+    DrivenWrite write =
         prepared(
             new Replaced.Matching(TimeRanges.all(), new RowFilter("v > 5", "v > 5", Set.of("v"))));
     gateway.rule =
@@ -242,9 +246,9 @@ class RewriteTest extends WithMeters {
   @Test
   void aJobFailsIfItsReadMayHaveMissedSurvivors() throws Exception {
     createMeters("");
-    StagedWrite near =
+    DrivenWrite near =
         prepared(new Replaced.Times(times("2026-01-10T23:00:00Z", "2026-01-11T23:00:00Z")));
-    StagedWrite far =
+    DrivenWrite far =
         prepared(new Replaced.Times(times("2026-01-14T00:00:00Z", "2026-01-15T00:00:00Z")));
     near.guardReadRows(TimeRanges.all(), Map.of());
     far.guardReadRows(TimeRanges.all(), Map.of());

@@ -18,6 +18,8 @@ import org.questdbsf.fixture.SqlGateway;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.staged.rows.Committed;
 import org.questdbsf.staged.server.TimeRanges;
 
 /** Staged writes whose rows SQL puts into the staging table, in place of tasks. */
@@ -41,8 +43,8 @@ class StagedWriteTest extends WithTestServer {
   }
 
   /** Stages 30 rows of the value 1, seven for each time. */
-  private StagedWrite staged(Replaced replaced) throws InterruptedException {
-    StagedWrite write = new StagedWrite(settings, table, replaced, 60_000);
+  private DrivenWrite staged(Replaced replaced) throws InterruptedException {
+    DrivenWrite write = new DrivenWrite(settings, table, replaced, 60_000);
     write.prepare();
     write.chooseNumbering(List.of("v"), false);
     write.open();
@@ -53,7 +55,7 @@ class StagedWriteTest extends WithTestServer {
     return write;
   }
 
-  private static Void commit(StagedWrite write, long rows, long bytes) throws InterruptedException {
+  private static Void commit(DrivenWrite write, long rows, long bytes) throws InterruptedException {
     try {
       write.commit(new Committed(List.of(0L), rows, bytes, 0, false));
       return null;
@@ -79,7 +81,7 @@ class StagedWriteTest extends WithTestServer {
 
   @Test
   void aMissingRowReplacesNothing() throws Exception {
-    StagedWrite write = staged(new Replaced.All());
+    DrivenWrite write = staged(new Replaced.All());
     assertEquals(
         ErrorCode.TABLE_MISMATCH,
         assertThrows(SfException.class, () -> commit(write, 31, 0)).code());
@@ -88,8 +90,8 @@ class StagedWriteTest extends WithTestServer {
 
   @Test
   void twoWritesOfOneRangeTakeTurns() throws Exception {
-    StagedWrite one = staged(new Replaced.Times(FIRST_DAY));
-    StagedWrite other = staged(new Replaced.Times(FIRST_DAY));
+    DrivenWrite one = staged(new Replaced.Times(FIRST_DAY));
+    DrivenWrite other = staged(new Replaced.Times(FIRST_DAY));
     FutureTask<Void> beside = new FutureTask<>(() -> commit(other, 30, 0));
     new Thread(beside).start();
     commit(one, 30, 0);
@@ -100,7 +102,7 @@ class StagedWriteTest extends WithTestServer {
   @Test
   @Tag("nightly")
   void onlyOneOfTwoRerunsFinishesADeadWrite() throws Exception {
-    StagedWrite dead = staged(new Replaced.Times(FIRST_DAY));
+    DrivenWrite dead = staged(new Replaced.Times(FIRST_DAY));
     gateway.answer("INSERT ATOMIC", SqlGateway.Answer.error(400, "No space left"));
     assertThrows(SfException.class, () -> commit(dead, 30, 0));
     gateway.rule = statement -> null;

@@ -13,6 +13,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.fixture.SqlGateway.Answer;
+import org.questdbsf.staged.ending.StagedFailure;
+import org.questdbsf.staged.ending.TargetState;
+import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.server.TimeRanges;
 
 /** A rewrite that fails after its drop loses no survivor. */
@@ -96,7 +99,7 @@ class SurvivorRecoveryTest extends WithMeters {
   @Test
   void aJobThatHasReadItsRowsIsToldHowToFinishWithoutARerun() throws Exception {
     createMeters("");
-    StagedWrite write = prepared(new Replaced.Times(LOCAL_DAY));
+    DrivenWrite write = prepared(new Replaced.Times(LOCAL_DAY));
     write.guardReadRows(LOCAL_DAY, Map.of());
     gateway.answer(insert(), REFUSAL);
     assertRefused(
@@ -110,7 +113,7 @@ class SurvivorRecoveryTest extends WithMeters {
   @Test
   void theMarkOfADeadWriteIsDroppedWithItsTables() throws Exception {
     createMeters("");
-    StagedWrite write = prepared(new Replaced.Times(LOCAL_DAY));
+    DrivenWrite write = prepared(new Replaced.Times(LOCAL_DAY));
     write.guardReadRows(LOCAL_DAY, Map.of());
     gateway.rule = sent -> sent.contains(insert()) || sent.contains("DROP TABLE") ? REFUSAL : null;
     assertRefused("may lack rows", () -> commit(write, "2026-01-11T23:00", 24, "a", 2));

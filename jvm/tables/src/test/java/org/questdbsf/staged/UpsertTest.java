@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.time.ZoneId;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.fixture.SqlGateway;
+import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.server.TimeRanges;
 
 /** Nothing is removed unless it must be, and no row outside the named times ever is. */

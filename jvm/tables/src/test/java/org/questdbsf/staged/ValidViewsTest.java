@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.fixture.SqlGateway;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.staged.server.Views;

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.questdbsf.fixture.SqlGateway;
+import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.server.TimeRanges;
 
 /** A materialized view follows its table, unless that would erase its history. */

@@ -18,6 +18,8 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.SqlGateway;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.staged.rows.Committed;
 import org.questdbsf.staged.server.TimeRanges;
 
 /**
@@ -74,18 +76,18 @@ abstract class WithDays extends WithTestServer {
     return value("SELECT sum(v) FROM {}" + suffix);
   }
 
-  StagedWrite prepared(Replaced replaced) throws InterruptedException {
+  DrivenWrite prepared(Replaced replaced) throws InterruptedException {
     return prepared(replaced, gateway.endpoint().toString());
   }
 
-  StagedWrite prepared(Replaced replaced, String addr) throws InterruptedException {
+  DrivenWrite prepared(Replaced replaced, String addr) throws InterruptedException {
     return prepared(replaced, addr, 60_000, EngineContext.shared());
   }
 
-  StagedWrite prepared(Replaced replaced, String addr, long timeoutMillis, EngineContext engine)
+  DrivenWrite prepared(Replaced replaced, String addr, long timeoutMillis, EngineContext engine)
       throws InterruptedException {
-    StagedWrite write =
-        new StagedWrite(
+    DrivenWrite write =
+        new DrivenWrite(
             SenderConfig.parse("ws::addr=" + addr + ";").connectSettings(),
             table,
             replaced,
@@ -97,7 +99,7 @@ abstract class WithDays extends WithTestServer {
   }
 
   /** Commits a row with this key and value, and without a note, for each of some hours. */
-  void commit(StagedWrite write, String first, int hours, String key, int value)
+  void commit(DrivenWrite write, String first, int hours, String key, int value)
       throws InterruptedException {
     try {
       write.chooseNumbering(List.of("k", "v"), false);

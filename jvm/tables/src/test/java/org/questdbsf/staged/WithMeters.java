@@ -7,6 +7,8 @@ import org.questdbsf.fixture.HurriedClock;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.io.DiskIo;
+import org.questdbsf.staged.recovery.UnfinishedRewrite;
+import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.server.RowFilter;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
@@ -30,7 +32,7 @@ abstract class WithMeters extends WithDays {
   }
 
   @Override
-  StagedWrite prepared(Replaced replaced) throws InterruptedException {
+  DrivenWrite prepared(Replaced replaced) throws InterruptedException {
     return needsRealTime
         ? super.prepared(replaced)
         : prepared(replaced, gateway.endpoint().toString(), /* timeoutMillis= */ 0, hurried);

@@ -47,7 +47,7 @@ import org.questdbsf.spark.write.SfWrite;
 import org.questdbsf.spark.write.ShuffledWrite;
 import org.questdbsf.spark.write.SinkWrite;
 import org.questdbsf.spark.write.VersionOrder;
-import org.questdbsf.staged.Replaced;
+import org.questdbsf.staged.request.Replaced;
 
 /** A table of the catalog, as it was when a statement looked it up. */
 public final class CatalogTable

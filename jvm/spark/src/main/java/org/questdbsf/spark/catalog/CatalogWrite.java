@@ -21,7 +21,7 @@ import org.questdbsf.spark.report.SfCustomMetrics;
 import org.questdbsf.spark.write.Arrangement;
 import org.questdbsf.spark.write.SfWrite;
 import org.questdbsf.spark.write.SinkWrite;
-import org.questdbsf.staged.Replaced;
+import org.questdbsf.staged.request.Replaced;
 
 /**
  * A write to a table of the catalog, and its builder. It becomes a write of the sink only when it

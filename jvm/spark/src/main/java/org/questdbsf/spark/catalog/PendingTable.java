@@ -40,10 +40,9 @@ import org.questdbsf.spark.write.SfTable;
 import org.questdbsf.spark.write.SfWrite;
 import org.questdbsf.spark.write.SinkWrite;
 import org.questdbsf.spark.write.VersionOrder;
-import org.questdbsf.staged.Committed;
-import org.questdbsf.staged.Replaced;
-import org.questdbsf.staged.Rollback;
-import org.questdbsf.staged.TableCreation.IfNameTaken;
+import org.questdbsf.staged.ending.Rollback;
+import org.questdbsf.staged.request.IfNameTaken;
+import org.questdbsf.staged.request.Replaced;
 import org.slf4j.Logger;
 
 /**
@@ -59,8 +58,6 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
    * The option by which a statement that is run again says that its {@link TimeTrial} has failed.
    */
   private static final String TRIED = "__time_was_tried";
-
-  private static final Committed NO_ROWS = new Committed(List.of(), 0, 0, 0, false);
 
   private final SparkSession session = SparkSession.active();
   private final boolean ifAbsent = PlanLookup.ignoresExisting();
@@ -235,7 +232,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
           } catch (SfException e) {
             throw replacement.write().forUser(e);
           }
-          replacement.commit(NO_ROWS);
+          replacement.commitWithoutRows();
         });
     usesSlots = true;
     var table =
@@ -337,9 +334,9 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
           () -> {
             replacement = Replacement.replacing(options, replaced, given);
             if (plan != null) {
-              new OwnReads(plan, name, options::connection).guard(replacement.write());
+              replacement.guard(new OwnReads(plan, name, options::connection));
             }
-            Replacement.create(replacement.write(), server, replaced, definition);
+            Replacement.create(replacement, server, replaced, definition);
           });
       return CatalogTable.require(server, replacement.write().stagingName());
     }
@@ -349,9 +346,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
           name,
           () -> {
             replacement = Replacement.creating(options, name, given, rival);
-            replacement
-                .write()
-                .defineTable(definition.statement(replacement.write().stagingName()));
+            replacement.defineTable(definition.statement(replacement.write().stagingName()));
           });
     } else {
       server.execute(definition.statement(name));
@@ -387,7 +382,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
         definition.logChoice();
       }
       if (write == null && replacement != null) {
-        Replacement.run(options, name, () -> replacement.commit(NO_ROWS));
+        Replacement.run(options, name, replacement::commitWithoutRows);
       }
     } catch (SfException e) {
       throw SinkException.of(e);

@@ -11,6 +11,7 @@ import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.StagedRun;
@@ -18,10 +19,11 @@ import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.state.WriteFailure;
 import org.questdbsf.spark.ui.QuestDbTab;
-import org.questdbsf.staged.Replaced;
-import org.questdbsf.staged.StagedFailure;
 import org.questdbsf.staged.StagedWrite;
-import org.questdbsf.staged.TableCreation;
+import org.questdbsf.staged.ending.StagedFailure;
+import org.questdbsf.staged.request.IfNameTaken;
+import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.staged.request.StagedRequest;
 
 /**
  * The staged writes that the catalog begins itself: a DELETE, a CREATE TABLE AS SELECT, and a
@@ -91,7 +93,7 @@ final class Replacement {
     return new StagedWrite(catalog.connection(), table.name(), rows, catalog.patienceMillis(given));
   }
 
-  /** Runs a DELETE; see {@link StagedWrite#delete}. */
+  /** Runs a DELETE; see {@code PreparedWrite.delete}. */
   static void delete(
       CatalogOptions catalog, TableDescription table, Replaced rows, boolean savesHistory) {
     run(
@@ -114,25 +116,26 @@ final class Replacement {
 
   /** Prepares the write of a CREATE TABLE AS SELECT. */
   static StagedRun creating(
-      CatalogOptions catalog,
-      String table,
-      Map<String, String> given,
-      TableCreation.IfNameTaken rival)
+      CatalogOptions catalog, String table, Map<String, String> given, IfNameTaken rival)
       throws InterruptedException {
     return StagedRun.prepare(
         shownRegistry(),
-        StagedWrite.forCreation(catalog.connection(), table, rival, catalog.patienceMillis(given)));
+        new StagedWrite(
+            catalog.connection(),
+            StagedRequest.creating(table, rival),
+            catalog.patienceMillis(given),
+            EngineContext.shared()));
   }
 
   /**
    * Creates the staging table with a new definition, and with the indexes that it still can have.
    */
   static void create(
-      StagedWrite write, ServerTables server, TableDescription replaced, TableDefinition definition)
+      StagedRun run, ServerTables server, TableDescription replaced, TableDefinition definition)
       throws InterruptedException {
-    String staging = write.stagingName();
+    String staging = run.write().stagingName();
     boolean alike = definition.hasTimeOf(replaced) && definition.hasColumnsOf(replaced);
-    write.defineTable(alike ? null : definition.statement(staging));
+    run.defineTable(alike ? null : definition.statement(staging));
     TableDescription created = CatalogTable.require(server, staging);
     for (String column : alike ? List.<String>of() : TableDefinition.indexed(server, replaced)) {
       if ("SYMBOL".equals(Insertion.typeOf(created, column))) {

@@ -25,9 +25,9 @@ import org.questdbsf.spark.report.WriteSummary;
 import org.questdbsf.spark.state.QuerySnapshot;
 import org.questdbsf.spark.state.WriteFailure;
 import org.questdbsf.spark.state.WriteSpec;
-import org.questdbsf.staged.Committed;
-import org.questdbsf.staged.StagedFailure;
-import org.questdbsf.staged.TargetState;
+import org.questdbsf.staged.ending.StagedFailure;
+import org.questdbsf.staged.ending.TargetState;
+import org.questdbsf.staged.rows.Committed;
 import org.slf4j.Logger;
 
 /**
@@ -288,7 +288,9 @@ public final class BatchJob {
     if (staged.write().targetState() != TargetState.UNCHANGED) {
       return "The table may have the new rows.";
     }
-    return staged.write().isCreation() ? "The table was not created." : "The table is unchanged.";
+    return staged.write().request().isCreation()
+        ? "The table was not created."
+        : "The table is unchanged.";
   }
 
   /** The warnings of a staged write, after a separator; empty if there are none. */

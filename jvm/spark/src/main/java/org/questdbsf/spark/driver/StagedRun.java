@@ -1,12 +1,18 @@
 package org.questdbsf.spark.driver;
 
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.questdbsf.runtime.Threads;
 import org.questdbsf.spark.internals.PlanLookup;
+import org.questdbsf.spark.read.OwnReads;
 import org.questdbsf.spark.report.StagedStep;
-import org.questdbsf.staged.Committed;
-import org.questdbsf.staged.Replaced;
+import org.questdbsf.staged.DefinedWrite;
+import org.questdbsf.staged.OpenWrite;
+import org.questdbsf.staged.PlannedWrite;
+import org.questdbsf.staged.PreparedWrite;
 import org.questdbsf.staged.StagedWrite;
+import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.staged.rows.Committed;
 
 /**
  * A {@link StagedWrite} within its Spark statement. It shows the write's steps, and closes the
@@ -20,6 +26,12 @@ public final class StagedRun {
   private final QueryRegistry registry;
   private final StagedWrite write;
   private final StepLog steps;
+
+  // The write's phases, because Spark makes one call for each. Null until the phase is reached.
+  private PreparedWrite prepared;
+  private DefinedWrite defined;
+  private PlannedWrite planned;
+  private OpenWrite open;
 
   private boolean hasSucceeded; // guarded by this
   private volatile boolean isClosed;
@@ -35,13 +47,13 @@ public final class StagedRun {
   public static StagedRun prepare(QueryRegistry registry, StagedWrite write)
       throws InterruptedException {
     String operation =
-        write.isCreation()
+        write.request().isCreation()
             ? "creation"
-            : write.replaced() instanceof Replaced.None ? "atomic append" : "overwrite";
+            : write.request().replaced() instanceof Replaced.None ? "atomic append" : "overwrite";
     StagedRun run = new StagedRun(registry, write, operation);
     PlanLookup.whileRunning().ifPresent(run::watch);
     try {
-      write.prepare();
+      run.prepared = write.prepare();
     } catch (InterruptedException | RuntimeException e) {
       run.close();
       throw e;
@@ -50,14 +62,13 @@ public final class StagedRun {
     return run;
   }
 
-  /** Runs a whole DELETE; see {@link StagedWrite#delete}. */
+  /** Runs a whole DELETE; see {@link PreparedWrite#delete}. */
   public static void delete(QueryRegistry registry, StagedWrite write, boolean savesHistory)
       throws InterruptedException {
     StagedRun run = new StagedRun(registry, write, "deletion");
     run.watch(() -> true);
     try {
-      write.prepare();
-      write.delete(savesHistory);
+      write.prepare().delete(savesHistory);
       run.succeeded();
     } finally {
       run.close();
@@ -97,9 +108,38 @@ public final class StagedRun {
     }
   }
 
-  /** The write itself. Open, commit and close it only through this class. */
+  /** The write itself. Close it only through this class. */
   public StagedWrite write() {
     return write;
+  }
+
+  /** Makes the write fail if these reads of its table become stale. */
+  public void guard(OwnReads reads) throws InterruptedException {
+    reads.guard(prepared);
+  }
+
+  /** See {@link PreparedWrite#defineTable}. */
+  public void defineTable(String statement) throws InterruptedException {
+    defined = prepared.defineTable(statement);
+  }
+
+  /** See {@link PreparedWrite#plan}. */
+  public PlannedWrite plan(List<String> columns, boolean timedByServer) {
+    planned =
+        defined == null
+            ? prepared.plan(columns, timedByServer)
+            : defined.plan(columns, timedByServer);
+    return planned;
+  }
+
+  /** The deduplication keys that the planned rows will have. */
+  public List<String> keys() {
+    return planned.keys();
+  }
+
+  /** See {@link OpenWrite#expectFreshIds}. */
+  public long expectFreshIds(String column) {
+    return open.expectFreshIds(column);
   }
 
   StagedStep step() {
@@ -109,12 +149,19 @@ public final class StagedRun {
   /** From here on Spark commits or aborts the write, even if its statement cannot be watched. */
   void open() throws InterruptedException {
     watch(() -> true);
-    write.open();
+    open = planned.open();
   }
 
   /** Commits the write, and closes it if that succeeds. */
   public synchronized void commit(Committed sent) throws InterruptedException {
-    write.commit(sent);
+    open.commit(sent);
+    succeeded();
+    close();
+  }
+
+  /** As {@link #commit}, for a table that was defined, and gets no rows. */
+  public synchronized void commitWithoutRows() throws InterruptedException {
+    defined.commitWithoutRows();
     succeeded();
     close();
   }

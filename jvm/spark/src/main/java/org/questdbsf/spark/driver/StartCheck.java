@@ -65,7 +65,7 @@ import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.QueryLabel;
-import org.questdbsf.staged.TableOverwrite;
+import org.questdbsf.staged.recovery.SwapRecovery;
 import org.questdbsf.status.SenderState;
 import org.slf4j.Logger;
 
@@ -303,7 +303,7 @@ public final class StartCheck {
   /** Comes first, or the checks would create a table whose name an earlier overwrite left free. */
   private void recoverOverwrite(String table) throws InterruptedException {
     try {
-      TableOverwrite.recover(new SqlOverHttp(probe.bounded()), server, table);
+      SwapRecovery.recover(new SqlOverHttp(probe.bounded()), server, table);
     } catch (SqlFailure e) {
       LOG.debug("Cannot look for earlier overwrites; this one looks again when it begins.", e);
     }

@@ -21,9 +21,10 @@ import org.questdbsf.reject.SenderError;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.staged.Numbering;
-import org.questdbsf.staged.Replaced;
-import org.questdbsf.staged.StagedWrite;
+import org.questdbsf.staged.PlannedWrite;
+import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.staged.request.StagedRequest;
+import org.questdbsf.staged.rows.Numbering;
 
 /**
  * The settings that a task needs to borrow a lane. Sent to the executors.
@@ -148,16 +149,18 @@ public record LaneSettings(
   }
 
   /** Returns these settings for a staging table, which lanes must never create. */
-  public LaneSettings forStaging(StagedWrite write, Numbering numbering) {
-    boolean empty = times != null && write.replaced() instanceof Replaced.All;
+  public LaneSettings forStaging(PlannedWrite write) {
+    StagedRequest request = write.request();
+    Numbering numbering = write.numbering();
+    boolean empty = times != null && request.replaced() instanceof Replaced.All;
     long maxBytes =
-        write.replaced() instanceof Replaced.None
+        request.replaced() instanceof Replaced.None
             ? options.number(SfOption.ATOMIC_MAX_BYTES).orElseThrow()
             : Long.MAX_VALUE;
     return new LaneSettings(
-        options.with(SfOption.TABLE, write.table()),
+        options.with(SfOption.TABLE, request.table()),
         config,
-        plan.staged(write.stagingName(), numbering),
+        plan.staged(request.names().staging(), numbering),
         streaming,
         queryId,
         run,

@@ -20,7 +20,7 @@ import org.questdbsf.convert.ValueKind;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
-import org.questdbsf.staged.Numbering;
+import org.questdbsf.staged.rows.Numbering;
 
 /**
  * How the rows of one query are written: built once by {@link SchemaCheck} on the driver, used by

@@ -23,7 +23,7 @@ import org.questdbsf.spark.internals.PlanLookup;
 import org.questdbsf.spark.internals.QuestDbRead;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.WritePlan;
-import org.questdbsf.staged.StagedWrite;
+import org.questdbsf.staged.PreparedWrite;
 import org.questdbsf.staged.server.TimeRanges;
 
 /**
@@ -113,7 +113,7 @@ public final class OwnReads {
   }
 
   /** Makes a write that replaces rows fail if those that it reads have changed since. */
-  public void guard(StagedWrite write) throws InterruptedException {
+  public void guard(PreparedWrite write) throws InterruptedException {
     if (mayExist()) {
       write.guardReadRows(
           times(write.table()),

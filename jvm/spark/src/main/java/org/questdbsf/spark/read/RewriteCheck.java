@@ -11,7 +11,7 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.spark.report.ReadWarning;
-import org.questdbsf.staged.UnfinishedRewrite;
+import org.questdbsf.staged.recovery.UnfinishedRewrite;
 import org.slf4j.Logger;
 
 /** Warns a read of a table that lacks rows until a staged write has restored them. */

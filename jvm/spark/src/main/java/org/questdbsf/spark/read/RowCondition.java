@@ -25,7 +25,7 @@ import org.questdbsf.spark.internals.ParsedCondition;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.options.Cures;
 import org.questdbsf.spark.options.OptionRules;
-import org.questdbsf.staged.Replaced;
+import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.server.RowFilter;
 import org.questdbsf.staged.server.TimeRanges;
 

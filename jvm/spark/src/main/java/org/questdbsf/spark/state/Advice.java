@@ -25,7 +25,7 @@ import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.ReadWait;
 import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.spark.report.Verdict.State;
-import org.questdbsf.staged.TargetState;
+import org.questdbsf.staged.ending.TargetState;
 import org.questdbsf.status.SenderState;
 
 /**

@@ -1,8 +1,8 @@
 package org.questdbsf.spark.state;
 
 import javax.annotation.Nullable;
-import org.questdbsf.staged.StagedFailure;
-import org.questdbsf.staged.TargetState;
+import org.questdbsf.staged.ending.StagedFailure;
+import org.questdbsf.staged.ending.TargetState;
 
 /**
  * Why a write has failed, and what that has done to its table.

@@ -11,7 +11,7 @@ import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SparkType;
 import org.questdbsf.spark.read.ReadTable;
 import org.questdbsf.spark.read.RowCondition;
-import org.questdbsf.staged.Replaced;
+import org.questdbsf.staged.request.Replaced;
 
 /** Chooses the rows that an overwrite replaces by its options: all, some days, or a condition. */
 public final class OverwriteMode {

@@ -77,7 +77,7 @@ final class SfBatchWrite implements BatchWrite {
                 run.settings(), schema, budget, results, run.digests(budget), run.place(), waited)
             .expecting(arrangement, info.numPartitions());
     if (withIds != null) {
-      factory.fillingIds(withIds, staged.write().expectFreshIds(TableSpec.ROW_ID));
+      factory.fillingIds(withIds, staged.expectFreshIds(TableSpec.ROW_ID));
     }
     job.starts(results.watchJob(session.sparkContext()));
     return factory;

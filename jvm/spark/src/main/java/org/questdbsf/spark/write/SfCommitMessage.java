@@ -29,7 +29,7 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.IdDigest;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
-import org.questdbsf.staged.Committed;
+import org.questdbsf.staged.rows.Committed;
 import org.slf4j.Logger;
 
 /**

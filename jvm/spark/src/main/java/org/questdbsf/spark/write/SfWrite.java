@@ -10,7 +10,7 @@ import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.report.SfCustomMetrics;
-import org.questdbsf.staged.Replaced;
+import org.questdbsf.staged.request.Replaced;
 
 /**
  * One write: a batch write, or one micro-batch of a stream. Spark says which only by calling {@link

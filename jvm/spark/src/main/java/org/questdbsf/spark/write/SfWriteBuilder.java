@@ -8,7 +8,7 @@ import org.apache.spark.sql.internal.connector.SupportsStreamingUpdateAsAppend;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.options.SfOption;
-import org.questdbsf.staged.Replaced;
+import org.questdbsf.staged.request.Replaced;
 
 /**
  * Builds an append, an update by key, or an overwrite. Spark also treats a stream in complete mode

@@ -11,7 +11,7 @@ import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.state.WriteFailure;
 import org.questdbsf.spark.ui.QuestDbTab;
-import org.questdbsf.staged.TargetState;
+import org.questdbsf.staged.ending.TargetState;
 
 /**
  * Runs the steps that may reject a write at its start: the {@link StartCheck}, the check of the

@@ -6,7 +6,7 @@ import org.apache.spark.sql.types.StructType;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.staged.Replaced;
+import org.questdbsf.staged.request.Replaced;
 
 /**
  * What Spark asks of one {@link SfWrite}.

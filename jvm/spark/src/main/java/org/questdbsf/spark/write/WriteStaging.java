@@ -13,8 +13,9 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.rowid.NullIds;
 import org.questdbsf.spark.ui.QuestDbTab;
-import org.questdbsf.staged.Replaced;
+import org.questdbsf.staged.PlannedWrite;
 import org.questdbsf.staged.StagedWrite;
+import org.questdbsf.staged.request.Replaced;
 
 /**
  * Prepares the {@link StagedRun} of a write, and directs the write's tasks to its staging table.
@@ -51,12 +52,8 @@ final class WriteStaging {
     }
     RowPlan rows = checked.settings().plan();
     List<String> columns = rows.columns().stream().map(RowPlan.ColumnPlan::name).toList();
-    StagedWrite write = staged.write();
-    return new Checked(
-        checked
-            .settings()
-            .forStaging(write, write.chooseNumbering(columns, rows.designated() == null)),
-        checked.warnings());
+    PlannedWrite write = staged.plan(columns, /* timedByServer= */ rows.designated() == null);
+    return new Checked(checked.settings().forStaging(write), checked.warnings());
   }
 
   /** Waits for the server, and repeats the checks. */
@@ -76,7 +73,7 @@ final class WriteStaging {
     QuestDbTab.show(request.context(), registry);
     staged = StagedRun.prepare(registry, stagedWrite(settings, rows));
     if (request.overwrites()) {
-      request.table().readsIn(request.plan()).guard(staged.write());
+      staged.guard(request.table().readsIn(request.plan()));
     }
   }
 
@@ -91,7 +88,7 @@ final class WriteStaging {
   /** After the checks: the schema with {@code sf_row_id} if rows without an id get one, or null. */
   @Nullable
   StructType schemaToFillIds() {
-    boolean fillsIds = request.overwrites() && NullIds.isAmong(staged.write().keys());
+    boolean fillsIds = request.overwrites() && NullIds.isAmong(staged.keys());
     return fillsIds ? fallback.written() : null;
   }
 

@@ -14,7 +14,7 @@ import org.questdbsf.spark.report.RunId;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.spark.report.Verdict.State;
-import org.questdbsf.staged.TargetState;
+import org.questdbsf.staged.ending.TargetState;
 
 /** The health and the advice after a staged write has failed. */
 class StagedFailuresTest {

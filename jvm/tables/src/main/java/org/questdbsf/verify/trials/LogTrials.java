@@ -18,7 +18,7 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.SourceLookup;
 import org.questdbsf.sender.Sender;
-import org.questdbsf.staged.Removal;
+import org.questdbsf.staged.commit.Removal;
 import org.questdbsf.staged.server.LogFloors;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.verify.sandbox.Capability;

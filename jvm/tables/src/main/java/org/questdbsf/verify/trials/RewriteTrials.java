@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.staged.Replaced;
+import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.server.RowFilter;
 import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.verify.sandbox.Expect;
@@ -56,7 +56,7 @@ final class RewriteTrials {
     String sql = PlainColumn.VALUE.conditions().above(0L, false).sql();
     RowFilter filter = new RowFilter(sql, sql, Set.of(PlainColumn.VALUE.name()));
     StagedJob.replacing(box, table, new Replaced.Matching(TimeRanges.all(), filter))
-        .write()
+        .prepared()
         .delete(false);
     box.expect("the table after the delete", table, survivors);
 

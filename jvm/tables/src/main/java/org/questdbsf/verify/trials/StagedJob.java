@@ -5,57 +5,60 @@ import java.util.function.LongSupplier;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.sender.Sender;
-import org.questdbsf.staged.Committed;
-import org.questdbsf.staged.Numbering;
-import org.questdbsf.staged.Replaced;
+import org.questdbsf.staged.OpenWrite;
+import org.questdbsf.staged.PlannedWrite;
+import org.questdbsf.staged.PreparedWrite;
 import org.questdbsf.staged.StagedWrite;
-import org.questdbsf.staged.TableCreation;
+import org.questdbsf.staged.request.IfNameTaken;
+import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.staged.request.StagedRequest;
+import org.questdbsf.staged.rows.Committed;
+import org.questdbsf.staged.rows.Numbering;
 import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.verify.sandbox.Sandbox;
 import org.questdbsf.verify.sandbox.Tick;
 
 /** Does for a staged write what Spark's driver and tasks do. */
-record StagedJob(Sandbox box, StagedWrite write) implements AutoCloseable {
+record StagedJob(Sandbox box, StagedWrite write, PreparedWrite prepared) implements AutoCloseable {
   private static final long FAILED_TASK = 1;
   private static final long TASK = 2;
+  private static final List<String> COLUMNS = List.of("k", "v");
+
+  /** A write whose tasks have ended. */
+  record Filled(OpenWrite write, Committed sent) {
+    void commit() throws InterruptedException {
+      write.commit(sent);
+    }
+  }
 
   static StagedJob replacing(Sandbox box, String table, Replaced replaced)
       throws InterruptedException {
-    var write =
-        new StagedWrite(
-            box.config().connectSettings(),
-            table,
-            replaced,
-            Sandbox.PATIENCE_MILLIS,
-            box.context());
-    write.prepare();
-    return new StagedJob(box, write);
+    return of(box, StagedRequest.replacing(table, replaced));
   }
 
   static StagedJob creating(Sandbox box, String table) throws InterruptedException {
+    return of(box, StagedRequest.creating(table, IfNameTaken.FAIL));
+  }
+
+  private static StagedJob of(Sandbox box, StagedRequest request) throws InterruptedException {
     var write =
-        StagedWrite.forCreation(
-            box.config().connectSettings(),
-            table,
-            TableCreation.IfNameTaken.FAIL,
-            Sandbox.PATIENCE_MILLIS,
-            box.context());
-    write.prepare();
-    return new StagedJob(box, write);
+        new StagedWrite(
+            box.config().connectSettings(), request, Sandbox.PATIENCE_MILLIS, box.context());
+    return new StagedJob(box, write, write.prepare());
   }
 
   /** Runs a whole write, and returns its warnings. */
   static List<String> run(Sandbox box, String table, Replaced replaced, List<Tick> rows)
       throws InterruptedException {
     try (StagedJob job = replacing(box, table, replaced)) {
-      job.write.commit(job.stage(rows, true));
+      job.stage(rows, true).commit();
       return job.write.notes();
     }
   }
 
   /** Removes the rows of some times, and saves what views lose by that. */
   static void delete(Sandbox box, String table, TimeRanges times) throws InterruptedException {
-    replacing(box, table, new Replaced.Times(times)).write.delete(true);
+    replacing(box, table, new Replaced.Times(times)).prepared.delete(true);
   }
 
   /**
@@ -63,9 +66,19 @@ record StagedJob(Sandbox box, StagedWrite write) implements AutoCloseable {
    *
    * @param troubled whether a task fails after its first row, and a frame is sent twice
    */
-  Committed stage(List<Tick> rows, boolean troubled) throws InterruptedException {
-    Numbering numbering = write.chooseNumbering(List.of("k", "v"), false);
-    write.open();
+  Filled stage(List<Tick> rows, boolean troubled) throws InterruptedException {
+    return fill(prepared.plan(COLUMNS, false), rows, troubled);
+  }
+
+  /** Fills a staging table that this statement creates. */
+  Filled stageAs(String createStatement, List<Tick> rows) throws InterruptedException {
+    return fill(prepared.defineTable(createStatement).plan(COLUMNS, false), rows, false);
+  }
+
+  private Filled fill(PlannedWrite planned, List<Tick> rows, boolean troubled)
+      throws InterruptedException {
+    Numbering numbering = planned.numbering();
+    OpenWrite open = planned.open();
     Sender sender = box.sender();
     if (troubled) {
       publish(
@@ -75,7 +88,7 @@ record StagedJob(Sandbox box, StagedWrite write) implements AutoCloseable {
     publish(sender, rows, numbering.of(TASK));
     box.drain(sender);
     sender.close();
-    return new Committed(List.of(TASK), rows.size(), 0, 0, false);
+    return new Filled(open, new Committed(List.of(TASK), rows.size(), 0, 0, false));
   }
 
   private void publish(Sender sender, List<Tick> rows, LongSupplier numbers)

@@ -2,14 +2,12 @@ package org.questdbsf.verify.trials;
 
 import java.time.ZoneOffset;
 import java.util.List;
-import java.util.Map;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.metadata.PartitionUnit;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.QwpType;
-import org.questdbsf.staged.Committed;
-import org.questdbsf.staged.Replaced;
+import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.server.Checksums;
 import org.questdbsf.staged.server.LogWindow;
 import org.questdbsf.staged.server.RowSet;
@@ -85,17 +83,16 @@ final class StagedTrials {
   private static void create(Sandbox box) throws SqlFailure, InterruptedException {
     String table = box.name("t");
     try (StagedJob job = StagedJob.creating(box, table)) {
-      job.write().defineTable(Tick.table(job.write().stagingName()).createStatement());
-      job.write().commit(job.stage(Tick.ofDays(OLD, 0, 1), false));
+      String definition = Tick.table(job.write().stagingName()).createStatement();
+      job.stageAs(definition, Tick.ofDays(OLD, 0, 1)).commit();
     }
     expectOnly(box, table, Tick.ofDays(OLD, 0, 1));
     Expect.equal(
         "the new table's deduplication keys", List.of(), box.db().require(table).dedupKeys());
     try (StagedJob job = StagedJob.replacing(box, table, new Replaced.All())) {
-      job.write()
-          .defineTable(
-              Tick.table(job.write().stagingName()).partitionBy("MONTH").createStatement());
-      job.write().commit(job.stage(Tick.ofDays(NEW, 2), false));
+      String definition =
+          Tick.table(job.write().stagingName()).partitionBy("MONTH").createStatement();
+      job.stageAs(definition, Tick.ofDays(NEW, 2)).commit();
     }
     expectOnly(box, table, Tick.ofDays(NEW, 2));
     Expect.equal("the new partitioning", "MONTH", box.db().require(table).partitionBy());
@@ -118,11 +115,12 @@ final class StagedTrials {
     expectDefinition(box, "CREATE TABLE (LIKE)", before, like);
     box.db().drop(like);
     try (StagedJob job = StagedJob.replacing(box, table, new Replaced.All())) {
-      Committed sent = job.stage(Tick.ofDays(NEW, 1, 2), true);
+      StagedJob.Filled filled = job.stage(Tick.ofDays(NEW, 1, 2), true);
       if (inPlace) {
-        job.write().ruleOutSwap();
+        filled.write().commitWithoutSwap(filled.sent());
+      } else {
+        filled.commit();
       }
-      job.write().commit(sent);
     }
     expectOnly(box, table, Tick.ofDays(NEW, 1, 2));
     expectDefinition(box, "the overwrite", before, table);
@@ -180,13 +178,12 @@ final class StagedTrials {
     LogWindow window = new LogWindow(db, described, null);
     List<Tick> ofOther = Tick.ofDays(300, 0);
     try (StagedJob job = StagedJob.replacing(box, table, new Replaced.Times(Tick.day(0)))) {
-      job.write().nameMarkAfterTable();
-      job.write().guardReadRows(Tick.day(0), Map.of());
-      Committed sent = job.stage(Tick.ofDays(NEW, 0), false);
+      job.prepared().guardWithMarkNamedAfterTable(Tick.day(0));
+      StagedJob.Filled filled = job.stage(Tick.ofDays(NEW, 0), false);
       box.write(table, ofOther);
       Expect.refused(
           "a write whose input another writer has changed",
-          () -> job.write().commit(sent),
+          filled::commit,
           ErrorCode.TABLE_MISMATCH);
     }
     expectOnly(box, table, Tick.both(ofOther, Tick.ofDays(OLD, 1)));

@@ -9,7 +9,7 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.SourceLookup;
-import org.questdbsf.staged.Replaced;
+import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.verify.sandbox.BareConnection;
 import org.questdbsf.verify.sandbox.Expect;

@@ -1,0 +1,145 @@
+package org.questdbsf.staged;
+
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.staged.commit.CommitContext;
+import org.questdbsf.staged.ending.Cleanup;
+import org.questdbsf.staged.ending.Ending;
+import org.questdbsf.staged.ending.Outcome;
+import org.questdbsf.staged.ending.TargetState;
+import org.questdbsf.staged.request.ReadMark;
+import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.staged.request.StagedRequest;
+import org.questdbsf.staged.request.StagingTables;
+import org.questdbsf.staged.rows.Staging;
+import org.questdbsf.staged.server.TimeRanges;
+import org.slf4j.Logger;
+
+/**
+ * What the phases of a prepared {@link StagedWrite} share: the write's temporary tables, from their
+ * creation to their cleanup, and its {@link Outcome}.
+ */
+final class WriteScope {
+  private static final Logger LOG = EscapingLogger.of(StagedWrite.class);
+
+  private final StagedRequest request;
+
+  /** Changes only if a creation goes on as a write to another writer's table. */
+  private volatile CommitContext context;
+
+  private boolean mayHaveTables; // temporary ones
+  private boolean hasStaging;
+  private boolean lateRowsMayArrive; // killed tasks or lost connections may still deliver rows
+  private Outcome outcome; // null until the commit or the DELETE begins
+  private boolean isClosed;
+
+  WriteScope(StagedRequest request, CommitContext context) {
+    this.request = request;
+    this.context = context;
+  }
+
+  StagedRequest request() {
+    return request;
+  }
+
+  CommitContext context() {
+    return context;
+  }
+
+  void retarget(CommitContext ofRival) {
+    context = ofRival;
+  }
+
+  TargetState targetState() {
+    return outcome == null ? TargetState.UNCHANGED : outcome.state();
+  }
+
+  boolean hasStaging() {
+    return hasStaging;
+  }
+
+  void expectTables(boolean mayExist) {
+    mayHaveTables = mayExist;
+  }
+
+  void expectLateRows(boolean mayArrive) {
+    lateRowsMayArrive = mayArrive;
+  }
+
+  /**
+   * Creates the staging table, and starts its heartbeat.
+   *
+   * @param statement its CREATE TABLE; null to copy the target's definition
+   */
+  Staging createStaging(String statement) throws InterruptedException {
+    StagingTables names = context.names();
+    mayHaveTables = true;
+    try {
+      Staging staging = new Staging(context.db(), context.target(), names, statement);
+      hasStaging = true;
+      context.startHeartbeat();
+      LOG.info(
+          "New rows of table '{}' go to staging table '{}' on {}",
+          names.target(),
+          names.staging(),
+          context.db().host());
+      return staging;
+    } catch (SqlFailure e) {
+      throw request.withoutStaging(e);
+    }
+  }
+
+  /**
+   * Runs the steps that change the target, and throws if they have failed.
+   *
+   * @param wholeTimes after a success, gives the times of which every old row was replaced
+   */
+  void finish(SqlOverHttp.Statements<Outcome> change, Supplier<TimeRanges> wholeTimes)
+      throws InterruptedException {
+    if (Thread.interrupted()) {
+      throw new InterruptedException();
+    }
+    outcome = Outcome.abandoned(new IllegalStateException("the commit has not ended"));
+    Ending ending = context.hold().run(() -> ending(outcomeOf(change)));
+    outcome = ending.outcome();
+    ending.raise();
+    context.otherWrites().sweepAfterSuccess(wholeTimes.get()).ifPresent(context.notes());
+  }
+
+  private Outcome outcomeOf(SqlOverHttp.Statements<Outcome> change) {
+    try {
+      return change.run();
+    } catch (SqlFailure | InterruptedException | RuntimeException e) {
+      return context.hold().hasBegun() ? Outcome.abandoned(e) : Outcome.stopped(e);
+    }
+  }
+
+  /** Throws the error of a write that has failed before its commit. */
+  void stop(Exception failure) throws InterruptedException {
+    ending(Outcome.stopped(failure)).raise();
+  }
+
+  private Ending ending(Outcome result) {
+    return Ending.of(result, request, context.db().host(), context.lock());
+  }
+
+  synchronized void close() {
+    context.heartbeat().stop();
+    if (isClosed) {
+      return;
+    }
+    isClosed = true;
+    if (mayHaveTables) {
+      Outcome last = outcome == null ? Outcome.NOTHING : outcome;
+      boolean replacesAll = request.replaced() instanceof Replaced.All;
+      new Cleanup(context.db(), context.names(), replacesAll, lateRowsMayArrive)
+          .run(
+              Ending.withoutLookup(last, request, context.db().host()),
+              /* hasSucceeded= */ outcome != null && !outcome.hasFailed());
+    }
+    Optional.ofNullable(context.lostUpdateCheck().mark()).ifPresent(ReadMark::drop);
+  }
+}

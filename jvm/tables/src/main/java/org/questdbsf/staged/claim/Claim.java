@@ -1,0 +1,261 @@
+package org.questdbsf.staged.claim;
+
+import static org.questdbsf.metadata.Sql.identifier;
+import static org.questdbsf.metadata.Sql.literal;
+import static org.questdbsf.staged.server.StagingSql.statement;
+
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.rows.NewRows;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.staged.server.Views;
+
+/**
+ * A lock record that says which time ranges of a target table a staged write is about to change,
+ * and how. A staged write collects its rows in a staging table, and then moves them to the target.
+ *
+ * <p>The claim is stored on the server as a small table, whose last row is the current version.
+ * Other writes read it, and wait if it {@link #excludes} their own. If the write dies, the next
+ * write takes the claim over by renaming that table, and learns from it how to finish the work.
+ *
+ * <p>The table has a text with most fields, and the columns {@code alone}, {@code begun} and {@code
+ * rewritten}. Earlier releases store and read only the first columns, so the layout of the text
+ * must not change.
+ *
+ * @param identity tells the target from other tables that have had its name
+ * @param removesRows whether the write removes old rows; false for an append
+ * @param times the claimed ranges of the designated timestamp
+ * @param rowCountBefore how many rows the target had in these times; for a replacement, 0 until
+ *     {@link #asBegun}
+ * @param rows which rows of the staging table are to be inserted
+ * @param views the materialized views that may get a full refresh after the change
+ * @param alone whether the claim also keeps out writes that replace other times
+ * @param begun whether the replacement may have started, so that the target may lack rows
+ * @param rewritten the partitions that are dropped although the staged rows must restore some of
+ *     their rows; see {@code Survivors}
+ */
+public record Claim(
+    String identity,
+    boolean removesRows,
+    TimeRanges times,
+    long rowCountBefore,
+    NewRows rows,
+    List<String> views,
+    boolean alone,
+    boolean begun,
+    TimeRanges rewritten) {
+  private static final String FORMAT = "1";
+  private static final int FIELD_COUNT = 10;
+  private static final int LOAD_ATTEMPTS = 10;
+
+  public static Claim toReplace(
+      TableDescription table, TimeRanges times, NewRows rows, boolean alone) {
+    return new Claim(
+        table.identity(),
+        /* removesRows= */ true,
+        times,
+        /* rowCountBefore= */ 0,
+        rows,
+        /* views= */ List.of(),
+        alone,
+        /* begun= */ false,
+        /* rewritten= */ TimeRanges.none());
+  }
+
+  public static Claim toAppend(
+      TableDescription table, TimeRanges times, long rowCountBefore, NewRows rows) {
+    return new Claim(
+        table.identity(),
+        /* removesRows= */ false,
+        times,
+        rowCountBefore,
+        rows,
+        /* views= */ List.of(),
+        /* alone= */ false,
+        /* begun= */ false,
+        /* rewritten= */ TimeRanges.none());
+  }
+
+  /** Returns the version to store just before the write removes the old rows. */
+  public Claim asBegun(long oldRowCount, List<String> viewsToRefresh) {
+    return new Claim(
+        identity,
+        removesRows,
+        times,
+        oldRowCount,
+        rows,
+        viewsToRefresh,
+        alone,
+        /* begun= */ true,
+        rewritten);
+  }
+
+  /** Returns the version to store just before the write drops partitions that it rewrites. */
+  public Claim asRewrite(
+      TimeRanges changed,
+      long oldRowCount,
+      NewRows staged,
+      List<String> viewsToRefresh,
+      TimeRanges dropped) {
+    return new Claim(
+        identity,
+        removesRows,
+        changed,
+        oldRowCount,
+        staged,
+        viewsToRefresh,
+        alone,
+        /* begun= */ true,
+        dropped);
+  }
+
+  public boolean isRewrite() {
+    return !rewritten.isEmpty();
+  }
+
+  /**
+   * Returns the version to store just before a change that leaves nothing to restore, such as
+   * renaming the staging table to replace the target. Only the views may need a refresh.
+   */
+  public Claim withViewsToRebuild(List<String> viewsToRefresh) {
+    return new Claim(
+        identity,
+        removesRows,
+        times,
+        rowCountBefore,
+        rows,
+        viewsToRefresh,
+        alone,
+        begun,
+        rewritten);
+  }
+
+  /** Creates the claim's table under this name. */
+  public void store(StagingSql db, String name) throws SqlFailure, InterruptedException {
+    db.create(name, "CREATE TABLE %s AS (%s)".formatted(identifier(name), row()));
+  }
+
+  /** Appends this version to the claim's table. Fails if another write has renamed that table. */
+  public void update(StagingSql db, String name) throws SqlFailure, InterruptedException {
+    db.runRepeatable("INSERT INTO %s %s".formatted(identifier(name), row()));
+  }
+
+  /**
+   * The query that yields the claim's row. No table's name has a slash or a comma, so those
+   * separate the fields.
+   */
+  private String row() {
+    String text =
+        Stream.<Object>of(
+                FORMAT,
+                identity,
+                removesRows,
+                times.edges(),
+                rowCountBefore,
+                rows.attempts(),
+                rows.restamped(),
+                rows.count(),
+                rows.cuts(),
+                views)
+            .map(Claim::fieldText)
+            .collect(Collectors.joining("/"));
+    return "SELECT %s claim, %s alone, %s begun, %s rewritten FROM long_sequence(1)"
+        .formatted(literal(text), alone, begun, literal("[" + fieldText(rewritten.edges()) + "]"));
+  }
+
+  private static String fieldText(Object field) {
+    if (field instanceof List<?> list) {
+      return list.stream().map(String::valueOf).collect(Collectors.joining(","));
+    }
+    return field.toString();
+  }
+
+  /**
+   * Reads a stored claim. Empty if its table is gone, or if the server died while storing the
+   * claim.
+   */
+  public static Optional<Claim> load(StagingSql db, String name, String staging)
+      throws SqlFailure, InterruptedException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return db.rows(statement("SELECT * FROM %s LIMIT -1", name)).stream()
+            .findAny()
+            .map(row -> parse(row, staging));
+      } catch (SqlFailure e) {
+        if (db.find(name).isEmpty()) {
+          return Optional.empty();
+        }
+        // A waiting write drops its claim, and creates it again under the same name.
+        if (attempt == LOAD_ATTEMPTS || e.isDenied()) {
+          throw e;
+        }
+        db.clock().sleep(StagingSql.POLL_MILLIS);
+      } catch (IllegalArgumentException | DateTimeException e) {
+        throw new SfException(
+            ErrorCode.TABLE_MISMATCH,
+            "table '%s' describes an unfinished write in a form that this release cannot read. Run that write again with its own release, or drop the table."
+                .formatted(name),
+            e);
+      }
+    }
+  }
+
+  /** The reverse of {@link #row}, which gives the order of the fields. */
+  private static Claim parse(List<Object> row, String staging) {
+    String[] fields = String.valueOf(row.get(0)).split("/", -1);
+    if (fields.length != FIELD_COUNT || !fields[0].equals(FORMAT)) {
+      throw new IllegalArgumentException("not format " + FORMAT);
+    }
+    String identity = fields[1];
+    boolean removesRows = Boolean.parseBoolean(fields[2]);
+    TimeRanges times = new TimeRanges(list(fields[3], Instant::parse));
+    long rowCountBefore = Long.parseLong(fields[4]);
+    List<Long> attempts = list(fields[5], Long::valueOf);
+    boolean restamped = Boolean.parseBoolean(fields[6]);
+    long count = Long.parseLong(fields[7]);
+    List<Instant> cuts = list(fields[8], Instant::parse);
+    NewRows rows = new NewRows(staging, attempts, restamped, count, cuts);
+    List<String> views = list(fields[9], view -> view);
+    // A claim of 0.4.0 lacks the last two columns, so its removal must be assumed to have begun.
+    boolean alone = false;
+    boolean begun = removesRows;
+    if (row.size() > 1) {
+      alone = (Boolean) row.get(1);
+      begun = (Boolean) row.get(2);
+    }
+    String edges = row.size() > 3 ? ((String) row.get(3)).replaceAll("^\\[|]$", "") : "";
+    TimeRanges rewritten = new TimeRanges(list(edges, Instant::parse));
+    return new Claim(
+        identity, removesRows, times, rowCountBefore, rows, views, alone, begun, rewritten);
+  }
+
+  private static <T> List<T> list(String field, Function<String, T> parse) {
+    return field.isEmpty() ? List.of() : Stream.of(field.split(",")).map(parse).toList();
+  }
+
+  /** What the write does to the times, if they have rows. */
+  public Views.Change change() {
+    return rows.count() == 0 ? Views.Change.DELETES : Views.Change.REPLACES;
+  }
+
+  /** Whether the two writes must not run at once. */
+  public boolean excludes(Claim other) {
+    boolean bothRemove = removesRows && other.removesRows;
+    boolean eitherRunsAlone = alone || other.alone;
+    if (bothRemove && eitherRunsAlone) {
+      return true;
+    }
+    boolean eitherRemoves = removesRows || other.removesRows;
+    return eitherRemoves && times.overlaps(other.times);
+  }
+}

@@ -1,0 +1,188 @@
+package org.questdbsf.staged.commit;
+
+import static org.questdbsf.staged.server.StagingSql.statement;
+
+import java.util.Collections;
+import java.util.List;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.claim.Claim;
+import org.questdbsf.staged.ending.Outcome;
+import org.questdbsf.staged.ending.Outcome.Change;
+import org.questdbsf.staged.ending.TargetState;
+import org.questdbsf.staged.request.LostUpdateCheck;
+import org.questdbsf.staged.request.Obstacle;
+import org.questdbsf.staged.rows.RowCopy;
+import org.questdbsf.staged.server.LogWindow;
+import org.questdbsf.staged.server.LogWindow.Interference;
+import org.questdbsf.staged.server.RowSet;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+
+/**
+ * The step that changes a table in place: drops partitions, and then inserts the staged rows in
+ * separate transactions. In between, the table lacks rows. The claim, the lock's record on the
+ * server, tells the next write how to finish if this one cannot.
+ *
+ * <p>The caller holds the lock, but ordinary writers ignore it. So some times are "watched" for
+ * their rows; see {@link WriterWatch}. An instance serves one call.
+ */
+final class DropAndInsert {
+  /** Throws if the partitions have a row that must not be lost. Runs before each try to drop. */
+  interface Guard {
+    void check() throws SqlFailure, InterruptedException;
+  }
+
+  /**
+   * The partitions to drop.
+   *
+   * @param rows how many rows they have; 0 if nothing is dropped
+   * @param watched the times in which another writer's row must not be lost
+   */
+  record Drop(TimeRanges partitions, long rows, TimeRanges watched, Guard guard) {}
+
+  private final CommitContext context;
+  private final StagingSql db;
+  private final TableDescription table;
+  private final WriterWatch watch;
+  private final Claim claim;
+  private final Drop drop;
+  private final Removal removal;
+
+  /** How many rows the partitions had at the last check; 0 if no time is watched. */
+  private long rowsAtLastCheck;
+
+  private boolean mayHaveInserted;
+
+  /**
+   * Touches no server yet.
+   *
+   * @param table the target with any columns that the new rows have added
+   * @param claim the version to store just before the change
+   */
+  DropAndInsert(
+      CommitContext context, TableDescription table, WriterWatch watch, Claim claim, Drop drop) {
+    this.context = context;
+    this.db = context.db();
+    this.table = table;
+    this.watch = watch;
+    this.claim = claim;
+    this.drop = drop;
+    this.removal = new Removal(db, table, drop.partitions());
+  }
+
+  /**
+   * Makes the change.
+   *
+   * @param region selects no row after the drop, and all staged rows after the insert
+   */
+  Outcome run(RowSet region, Change.InPlace change) {
+    try {
+      if (claim.rows().count() > 0 && drop.rows() > 0 && db.mayBeEnterprise()) {
+        requireInsertPermission();
+      }
+      Interference byDrop = drop.rows() > 0 ? dropPartitions() : prepareFill();
+      Interference byInsert = insertAndVerify(region);
+      return watch.outcome(change, Collections.max(List.of(byDrop, byInsert)), drop.watched());
+    } catch (SqlFailure | InterruptedException | RuntimeException e) {
+      boolean mayHaveBegun = removal.mayHaveRun() || mayHaveInserted;
+      return new Outcome(mayHaveBegun ? TargetState.INCOMPLETE : TargetState.UNCHANGED, change, e);
+    }
+  }
+
+  /** A user who may not insert must fail before the old rows are gone. */
+  private void requireInsertPermission() throws SqlFailure, InterruptedException {
+    db.runAfterReplay(statement("INSERT INTO %1$s SELECT * FROM %1$s WHERE false", table.name()));
+  }
+
+  private Interference prepareFill() throws SqlFailure, InterruptedException {
+    requireAllStillStaged();
+    watch.start(TimeRanges.none()); // nothing is dropped, so no row of others is at risk
+    context.hold().begin();
+    context.lock().saveClaim(claim);
+    return Interference.HARMLESS;
+  }
+
+  private void requireAllStillStaged() throws SqlFailure, InterruptedException {
+    if (claim.rows().count() > 0) {
+      claim.rows().requireAllStillStaged(db, table);
+    }
+  }
+
+  /** Returns whether rows of other writers may have gone with the partitions. */
+  private Interference dropPartitions() throws SqlFailure, InterruptedException {
+    context.steps().accept("dropping partitions");
+    removal.run(this::checkBeforeDrop);
+    Interference interference = watch.afterRemoval(drop.watched(), rowsAtLastCheck);
+    removal.confirm(watch.transactionsBefore(), drop.rows());
+    return interference;
+  }
+
+  /**
+   * Runs before each try to drop the partitions, and throws if another writer has changed the
+   * watched times. Returns the deadline: the server's time until which the lock surely holds. DROP
+   * PARTITION tests that deadline, so a late drop has no effect.
+   */
+  private long checkBeforeDrop(boolean previousDropMissedDeadline)
+      throws SqlFailure, InterruptedException {
+    TimeRanges watched = drop.watched();
+    watch.start(watched);
+    long watchedRows = db.count(table, watched);
+    drop.guard().check();
+    requireAllStillStaged();
+    rowsAtLastCheck = watched.isEmpty() ? 0 : db.count(table, drop.partitions());
+    if (!removal.mayHaveRun()) {
+      context.hold().begin();
+    }
+    long deadline = context.lock().saveClaimBeforeDrop(claim, previousDropMissedDeadline);
+    // This count does not wait for the log to be applied, which could use up the deadline.
+    if (!watched.isEmpty() && db.countVisibleNow(table, watched) != watchedRows) {
+      boolean wasRead = context.lostUpdateCheck().within(watched).equals(watched);
+      throw wasRead ? Obstacle.conflict(LostUpdateCheck.CHANGED_SINCE_READ) : addedRows(watched);
+    }
+    return deadline;
+  }
+
+  static Obstacle addedRows(TimeRanges times) {
+    return Obstacle.conflict(
+        "another writer has just added rows %s, which would be removed too".formatted(times));
+  }
+
+  private Interference insertAndVerify(RowSet region) throws SqlFailure, InterruptedException {
+    RowCopy copy = new RowCopy(db, claim.rows(), table, context.names().claimTable());
+    List<TimeRanges> parts = claim.rows().parts(region.times());
+    Interference worst = Interference.HARMLESS;
+    for (TimeRanges part : parts) {
+      context.steps().accept("inserting rows");
+      mayHaveInserted = true;
+      if (claim.isRewrite() && !table.dedupKeys().isEmpty()) {
+        worst = Collections.max(List.of(worst, insertWithoutUndoing(copy, region.within(part))));
+      } else {
+        copy.copyIntoEmptyRange(region.within(part));
+      }
+    }
+    int removals = drop.rows() > 0 ? 1 : 0;
+    watch.verify(copy, region, /* ownTransactions= */ parts.size() + removals);
+    return worst;
+  }
+
+  /**
+   * Another writer may correct a survivor after the drop, and inserting the old version would undo
+   * that. So keys that have arrived are left out, and the log is searched for later ones.
+   */
+  private Interference insertWithoutUndoing(RowCopy copy, RowSet part)
+      throws SqlFailure, InterruptedException {
+    TimeRanges dropped = part.times().and(drop.partitions());
+    TimeRanges times = part.times().and(claim.times());
+    LogWindow window = watch.newWindow();
+    long oldRows = db.count(table, times);
+    boolean isEmpty = db.count(table, dropped) == 0;
+    long sent = copy.countExceptKeysIn(part.times(), isEmpty ? TimeRanges.none() : dropped);
+    if (isEmpty) {
+      copy.copyIntoEmptyRange(part);
+    } else {
+      copy.sendExceptKeysIn(part.times(), dropped);
+    }
+    return window.afterUpsert(times, oldRows, sent, /* coveredRows= */ 0);
+  }
+}

@@ -1,0 +1,66 @@
+package org.questdbsf.staged.commit;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.server.LogWindow;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+
+/**
+ * Makes sure that no other writer is adding rows to the partitions that a write is about to
+ * rewrite. A row that arrives just before the drop cannot be saved, so the write must not race with
+ * a live feed. The partitions must keep their row counts for {@link #MILLIS}. Any time since the
+ * table's last transaction counts towards that, so an idle table causes no wait.
+ */
+final class QuietPeriod {
+  static final long MILLIS = 2_000;
+
+  private final StagingSql db;
+  private final TableDescription table;
+  private final Map<TimeRanges, Long> rowCounts = new LinkedHashMap<>();
+  private final LogWindow.Counts counts;
+  private final long began;
+  private final long idleMillis;
+
+  /** Begins to watch these groups of partitions. */
+  QuietPeriod(StagingSql db, TableDescription table, List<TimeRanges> partitions)
+      throws SqlFailure, InterruptedException {
+    this.db = db;
+    this.table = table;
+    this.counts = LogWindow.Counts.of(db, table);
+    for (TimeRanges some : partitions) {
+      rowCounts.put(some, db.count(table, some));
+    }
+    this.idleMillis = db.millisSinceLastWrite(table.name());
+    this.began = db.nowMillis();
+  }
+
+  /** The table's counts at the start. */
+  LogWindow.Counts counts() {
+    return counts;
+  }
+
+  /** Waits for the rest of the period, and throws if the partitions have got rows. */
+  void await() throws SqlFailure, InterruptedException {
+    sleepUntil(began + MILLIS - idleMillis);
+    if (db.transactionCount(table.name()) == counts.minTransaction()) {
+      return;
+    }
+    sleepUntil(began + MILLIS);
+    for (Map.Entry<TimeRanges, Long> before : rowCounts.entrySet()) {
+      if (db.count(table, before.getKey()) != before.getValue()) {
+        throw Survivors.otherWriter(before.getKey());
+      }
+    }
+  }
+
+  private void sleepUntil(long millis) throws InterruptedException {
+    long left = millis - db.nowMillis();
+    if (left > 0) {
+      db.clock().sleep(left);
+    }
+  }
+}

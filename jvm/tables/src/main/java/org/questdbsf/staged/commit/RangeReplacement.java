@@ -1,0 +1,102 @@
+package org.questdbsf.staged.commit;
+
+import java.util.List;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.claim.Claim;
+import org.questdbsf.staged.ending.Outcome;
+import org.questdbsf.staged.ending.Outcome.Change;
+import org.questdbsf.staged.ending.Outcome.Staged;
+import org.questdbsf.staged.ending.TargetState;
+import org.questdbsf.staged.rows.RowChecks;
+import org.questdbsf.staged.rows.Staging;
+import org.questdbsf.staged.server.RowSet;
+import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.staged.server.Views;
+
+/**
+ * Replaces or deletes rows in place where no other row is in the way: drops the partitions that
+ * hold them, inserts any new rows, and lets the table's materialized views follow. {@link
+ * PartitionRewrite} serves the other cases. The caller holds the lock.
+ */
+record RangeReplacement(CommitContext context, LockedTimes locked) {
+  /**
+   * Puts the staged rows in place of the locked ones.
+   *
+   * @param hasBackup whether the old rows were copied to {@code StagingTables.backup}
+   */
+  Outcome replace(Staging staging, boolean hasBackup) throws SqlFailure, InterruptedException {
+    TimeRanges partitions = partitionsToDrop();
+    RowChecks checks = staging.checks(locked.claim().rows());
+    checks.requireWithinTtl(locked.rows().wholeTimes());
+    checks.requireNoReadOnlyPartition(partitions);
+    context.target().requireNotSuspended();
+    List<String> rebuildable =
+        hasOldRows()
+            ? findRebuildable()
+            : context.views().findRebuildable(Views.Change.ADDS, staging.span());
+    return change(staging.addMissingColumnsToTarget(), partitions, rebuildable, hasBackup);
+  }
+
+  /**
+   * Removes the locked rows.
+   *
+   * @param savesHistory whether to copy the rows that materialized views lose to a table first
+   */
+  Outcome delete(boolean savesHistory) throws SqlFailure, InterruptedException {
+    TimeRanges partitions = partitionsToDrop();
+    context.target().requireNotSuspended();
+    List<String> rebuildable = findRebuildable();
+    if (savesHistory) {
+      rebuildable = context.views().saveDeletedRows(rebuildable);
+    }
+    return change(context.target().table(), partitions, rebuildable, /* hasBackup= */ false);
+  }
+
+  private boolean hasOldRows() {
+    return locked.oldRowCount() > 0;
+  }
+
+  private TimeRanges partitionsToDrop() throws SqlFailure, InterruptedException {
+    return hasOldRows()
+        ? context.target().partitions().partitionsToRemove(locked.rows().times())
+        : TimeRanges.none();
+  }
+
+  private List<String> findRebuildable() throws SqlFailure, InterruptedException {
+    return context.views().findRebuildable(locked.claim().change(), locked.rows().times());
+  }
+
+  private Outcome change(
+      TableDescription table, TimeRanges partitions, List<String> rebuildable, boolean hasBackup) {
+    RowSet rows = locked.rows();
+    // Whole partitions are dropped, which may reach beyond the locked times. Those parts are empty
+    // now, and must stay so.
+    TimeRanges outside = partitions.minus(rows.times());
+    TimeRanges watched = context.lostUpdateCheck().within(rows.times()).or(outside);
+    DropAndInsert.Guard staysEmpty =
+        () -> {
+          if (context.db().count(table, outside) > 0) {
+            throw DropAndInsert.addedRows(outside);
+          }
+        };
+    // With a filter, no row was found to remove, so a later write has nothing to restore.
+    Claim claim =
+        rows.isFiltered()
+            ? locked.claim().withViewsToRebuild(rebuildable)
+            : locked.claim().asBegun(locked.oldRowCount(), rebuildable);
+    Staged staged = claim.rows().count() == 0 ? Staged.NOTHING : Staged.NEW_ROWS;
+    Outcome outcome =
+        new DropAndInsert(
+                context,
+                table,
+                new WriterWatch(context, rows, /* earlier= */ null),
+                claim,
+                new DropAndInsert.Drop(partitions, locked.oldRowCount(), watched, staysEmpty))
+            .run(rows, new Change.InPlace(rows, staged, hasBackup, context.hasRead(rows)));
+    if (outcome.state() == TargetState.REPLACED) {
+      context.refreshViews(rebuildable, /* removedRows= */ hasOldRows());
+    }
+    return outcome;
+  }
+}

@@ -1,0 +1,227 @@
+package org.questdbsf.staged.commit;
+
+import static org.questdbsf.metadata.Sql.identifier;
+import static org.questdbsf.staged.server.StagingSql.statement;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.PartitionUnit;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.request.Obstacle;
+import org.questdbsf.staged.request.TargetTable;
+import org.questdbsf.staged.rows.KeyCover;
+import org.questdbsf.staged.rows.NewRows;
+import org.questdbsf.staged.rows.Numbering;
+import org.questdbsf.staged.rows.Slices;
+import org.questdbsf.staged.server.Checksums;
+import org.questdbsf.staged.server.RowSet;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+
+/**
+ * The copy, in the staging table, of the rows that must stay although their partitions are dropped.
+ * The server makes the copy between columns of equal types, so no value passes through Spark.
+ *
+ * <p>In {@link Numbering#COLUMN} the survivors have the attempt {@link Numbering#SURVIVORS}, which
+ * no task has, and ascending numbers. So they are inserted again in the same transaction as the new
+ * rows, and rows with equal timestamps keep their order.
+ */
+final class Survivors {
+  /** Dividing a row's number by 2^32 rounds towards zero, so these numbers give the attempt -1. */
+  private static final long FIRST_NUMBER = -(2L << Integer.SIZE) + 1;
+
+  private static final long MAX_ROWS = (1L << Integer.SIZE) - 1;
+
+  /** Bounds a transaction to about 512 MiB, at 16 bytes for each value. */
+  private static final long TRANSACTION_VALUES = 32L << 20;
+
+  /** The values of about so many rows are compared even if nobody else has written. */
+  private static final long SAMPLE_ROWS = 10_000;
+
+  private final StagingSql db;
+  private final TableDescription table;
+  private final TableDescription staging;
+  private final TimeRanges partitions;
+  private final RowSet inTarget;
+
+  private final long transactionsBefore;
+  private final long rowsInPartitions;
+  private final long count;
+  private final List<TimeRanges> slices;
+
+  /** Counts the rows of these partitions that are not among the removed ones. */
+  Survivors(CommitContext context, TableDescription staging, RowSet removed, TimeRanges partitions)
+      throws SqlFailure, InterruptedException {
+    this.db = context.db();
+    this.table = context.target().table();
+    this.staging = staging;
+    this.partitions = partitions;
+    this.inTarget = removed.othersIn(partitions, table);
+    this.transactionsBefore = db.transactionCount(table.name());
+    this.rowsInPartitions = db.count(table, partitions);
+    // Not counted by the condition that selects the copy, so that each checks the other.
+    this.count = rowsInPartitions - db.count(table, removed.within(partitions));
+    long step = TRANSACTION_VALUES / table.columns().size();
+    this.slices = db.slices(table, inTarget.times(), db.count(table, inTarget.times()), step);
+  }
+
+  long count() {
+    return count;
+  }
+
+  /** Copies the rows, and verifies the copy. */
+  void copy() throws SqlFailure, InterruptedException {
+    if (count > MAX_ROWS) {
+      throw Obstacle.of(
+          ErrorCode.LIMIT_EXCEEDED,
+          "it would have to copy %s rows that must stay. Split the condition by time"
+              .formatted(count));
+    }
+    // Each piece has numbers of its own, so the pieces can be copied in any order.
+    Map<TimeRanges, Long> firstNumbers = new HashMap<>();
+    List<TimeRanges> pieces = pieces();
+    long next = FIRST_NUMBER;
+    for (TimeRanges piece : pieces) {
+      firstNumbers.put(piece, next);
+      next += pieces.size() == 1 ? count : db.count(table, inTarget.within(piece));
+    }
+    Slices.allMatch(
+        pieces,
+        piece -> {
+          send(inTarget.within(piece), firstNumbers.get(piece));
+          return true;
+        });
+    long copied = db.count(staging, Numbering.survivorsIn(partitions));
+    Instant sampleEnd = db.timeOfRow(table, inTarget.times(), SAMPLE_ROWS).orElse(null);
+    if (copied != count || !copyEquals(table, TimeRanges.of(null, sampleEnd))) {
+      throw db.count(table, partitions) != rowsInPartitions || (copied == count && wasWritten())
+          ? otherWriter(partitions)
+          : Obstacle.of(
+              "the copy of the rows that must stay in its partitions %s differs from them (%s of %s rows were copied)"
+                  .formatted(partitions, copied, count));
+    }
+    requireUniqueKeys();
+  }
+
+  /** The slices, with each large one cut in half, so that the server copies on two cores. */
+  private List<TimeRanges> pieces() throws SqlFailure, InterruptedException {
+    if (count <= KeyCover.SLICE_ROWS) {
+      return slices;
+    }
+    List<TimeRanges> pieces = new ArrayList<>();
+    for (TimeRanges slice : slices) {
+      long rows = db.count(table, slice);
+      pieces.addAll(db.slices(table, slice, rows, rows / 2 + 1));
+    }
+    return pieces;
+  }
+
+  private void send(RowSet rows, long firstNumber) throws SqlFailure, InterruptedException {
+    Set<String> columns = table.columns().keySet();
+    String insert =
+        ("INSERT ATOMIC INTO %1$s (%2$s,%3$s) SELECT %4$s, s.%3$s - %5$s FROM (SELECT %4$s,"
+                + " row_number() OVER () %3$s FROM %6$s s WHERE %7$s) s")
+            .formatted(
+                identifier(staging.name()),
+                columns.stream().map(Sql::identifier).collect(Collectors.joining(",")),
+                Numbering.COLUMN,
+                columns.stream().map(NewRows::columnSql).collect(Collectors.joining(",")),
+                1 - firstNumber,
+                identifier(table.name()),
+                rows.sql(table));
+    try {
+      db.runAfterReplay(insert);
+    } catch (SqlFailure e) {
+      if (!e.mayHaveRun()) {
+        throw e;
+      }
+      db.awaitInsertsFrom(staging.name()); // the count then shows whether it has run
+    }
+  }
+
+  private boolean copyEquals(TableDescription columns, TimeRanges times)
+      throws SqlFailure, InterruptedException {
+    RowSet original = inTarget.within(times);
+    RowSet copy = Numbering.survivorsIn(original.times());
+    return Checksums.of(db, columns, original, PartitionUnit.DAY)
+        .sums()
+        .equals(Checksums.of(db, columns.named(staging.name()), copy, PartitionUnit.DAY).sums());
+  }
+
+  /** A table that got its keys after its rows may have duplicates, which an insert would merge. */
+  private void requireUniqueKeys() throws SqlFailure, InterruptedException {
+    if (table.dedupKeys().isEmpty() || count == 0) {
+      return;
+    }
+    KeyCover keys = new KeyCover(db, table, staging, NewRows.survivors(staging.name(), count));
+    long distinct = keys.countAllKeysExactly(inTarget.times());
+    if (distinct < count) {
+      throw new SfException(
+          ErrorCode.TABLE_MISMATCH,
+          ("cannot rewrite the partitions %s of table '%s': %s rows that must stay have the"
+                  + " deduplication keys of another such row, so the server would discard them. The"
+                  + " table is unchanged. Those rows are older than the keys. To keep one row for"
+                  + " each key, first overwrite these whole partitions with their own rows.")
+              .formatted(partitions, table.name(), count - distinct));
+    }
+  }
+
+  /** The rows to insert after the drop: the new rows and these. */
+  NewRows addTo(NewRows rows) {
+    return rows.plus(
+        Numbering.SURVIVORS,
+        count,
+        partitions,
+        slices.stream().skip(1).map(TimeRanges::start).toList());
+  }
+
+  private boolean wasWritten() throws SqlFailure, InterruptedException {
+    return db.transactionCount(table.name()) != transactionsBefore;
+  }
+
+  /**
+   * Throws unless the target still has exactly the rows that were copied.
+   *
+   * @param expected the target with any columns that this write has added
+   */
+  void requireUnchanged(TableDescription expected) throws SqlFailure, InterruptedException {
+    // The definition may have changed before the copy, which then lacks a column.
+    boolean wasWritten = wasWritten();
+    db.requireApplied(table.name());
+    TableDescription now = db.require(table.name());
+    if (!now.identity().equals(expected.identity()) || !now.isDefinedAs(expected)) {
+      throw Obstacle.conflict(TargetTable.ALTERED);
+    }
+    if (wasWritten
+        && (db.count(table, partitions) != rowsInPartitions
+            || !copyEquals(expected, TimeRanges.all()))) {
+      throw otherWriter(partitions);
+    }
+  }
+
+  /** Drops the copy. A delayed statement does no harm, because each batch has other times. */
+  void discard() throws SqlFailure, InterruptedException {
+    if (count > 0) {
+      db.runRepeatable(
+          statement("ALTER TABLE %s DROP PARTITION WHERE ", staging.name())
+              + partitions.sql(table));
+    }
+  }
+
+  static Obstacle otherWriter(TimeRanges partitions) {
+    return Obstacle.conflict(
+        ("another writer is writing to its partitions %s. QuestDB removes only whole partitions, so"
+                + " this statement must rewrite them, which could lose that writer's rows. Pause"
+                + " that writer, or leave those times out of the condition")
+            .formatted(partitions));
+  }
+}

@@ -1,0 +1,18 @@
+/**
+ * The ways in which a staged write changes its target. Read {@link
+ * org.questdbsf.staged.commit.StagingCommit} first, or {@code RangeDelete} for a DELETE. All work
+ * with a {@code CommitContext}, under a {@code RangeLock}.
+ *
+ * <ul>
+ *   <li>{@code Plan} chooses the way, and {@code OverwriteCommit} finds the facts for an overwrite.
+ *   <li>By name: {@code TableCreation} gives the staging table a free name, and {@code
+ *       TableOverwrite} replaces the whole table by a {@code TableSwap}.
+ *   <li>In place: {@code RangeAppend} adds rows. {@code RangeUpsert} and {@code RangeReplacement}
+ *       change {@code LockedTimes}, the latter by {@code DropAndInsert} with its {@code Removal}. A
+ *       {@code WriterWatch} notices other writers.
+ *   <li>Rows that share a partition: {@code Rewrite} finds such partitions, and {@code
+ *       PartitionRewrite} inserts their {@code Survivors} again after a {@code QuietPeriod}.
+ * </ul>
+ */
+@org.questdbsf.Internal
+package org.questdbsf.staged.commit;

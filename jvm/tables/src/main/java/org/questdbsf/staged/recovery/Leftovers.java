@@ -1,0 +1,340 @@
+package org.questdbsf.staged.recovery;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.claim.Claim;
+import org.questdbsf.staged.claim.HeartbeatWatch;
+import org.questdbsf.staged.request.Obstacle;
+import org.questdbsf.staged.request.ReadMark;
+import org.questdbsf.staged.request.StagingTables;
+import org.questdbsf.staged.request.TargetTable;
+import org.questdbsf.staged.rows.Numbering;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+import org.slf4j.Logger;
+
+/**
+ * Recovers and cleans up after other staged writes to the same target table. A staged write
+ * collects its rows in a temporary staging table and then moves them to the target, so a crash
+ * leaves tables behind, and perhaps a target that lacks rows.
+ *
+ * <ul>
+ *   <li>A write's <i>claim</i> is a small table that locks the time ranges which the write changes,
+ *       and describes the change.
+ *   <li>A live write has a <i>heartbeat</i>: it regularly logs an empty transaction in its staging
+ *       table. A write is <i>dead</i> once that log has not grown for {@link
+ *       Heartbeat#SILENCE_MILLIS}.
+ *   <li>To <i>take over</i> is to rename a dead write's claim, which locks that write out, and then
+ *       to finish its work.
+ *   <li>A claim is <i>kept</i> after a takeover if the user may still need the staged rows. A kept
+ *       claim locks nothing.
+ * </ul>
+ *
+ * <p>The tables of a dead write are dropped only when their rows are in the target, have been
+ * replaced, or were never complete. Each write is identified by its {@link StagingTables}, the
+ * names of its tables. One thread at a time.
+ */
+public final class Leftovers {
+  private static final Logger LOG = EscapingLogger.of(Leftovers.class);
+
+  private final StagingSql db;
+  private final StagingTables own;
+
+  private final HeartbeatWatch heartbeats;
+
+  /** The claims of dead writes whose rows are kept. */
+  private final Map<StagingTables, Claim> keptClaims = new LinkedHashMap<>();
+
+  /** The writes whose claims were taken over and dropped. */
+  private final Set<StagingTables> dead = new HashSet<>();
+
+  /** The writes that have shown a heartbeat while they held a claim. */
+  private final Set<StagingTables> alive = new HashSet<>();
+
+  /** Whether any pass has found a table of another write. If not, there is nothing to sweep. */
+  private boolean foundAny;
+
+  public Leftovers(StagingSql db, StagingTables own) {
+    this.db = db;
+    this.own = own;
+    this.heartbeats = new HeartbeatWatch(db);
+  }
+
+  /**
+   * Finishes what dead writes have begun to do to the table, and returns the claims of live writes.
+   */
+  public List<Claim> recoverAndListLiveClaims() throws SqlFailure, InterruptedException {
+    while (true) {
+      Optional<List<Claim>> live = recoveryPass();
+      if (live.isPresent()) {
+        return live.get();
+      }
+    }
+  }
+
+  /**
+   * Looks once at each other write, and returns the live claims. Blocks until each claim's holder
+   * shows a heartbeat or is found dead. An empty result asks for another pass: the tables have
+   * changed meanwhile, or another write is finishing a dead write.
+   */
+  private Optional<List<Claim>> recoveryPass() throws SqlFailure, InterruptedException {
+    Set<String> tables = listOthersTables();
+    foundAny |= !tables.isEmpty();
+    List<Claim> live = new ArrayList<>();
+    for (StagingTables other : StagingTables.groupByWrite(own.target(), tables)) {
+      if (!heartbeats.observed().contains(other)) {
+        heartbeats.observe(other);
+      }
+      String currentClaimName = other.claimIn(tables).orElse(null);
+      if (currentClaimName == null) {
+        if (tables.contains(other.keptClaimTable()) && !keptClaims.containsKey(other)) {
+          loadKept(other);
+        }
+        continue;
+      }
+      if (heartbeats.waitAndSeeIfDead(other, currentClaimName)) {
+        takeOver(other, currentClaimName);
+        return Optional.empty();
+      }
+      alive.add(other);
+      heartbeats.observe(other); // so that the next pass waits for a new beat
+      String originalClaimName = other.claimTable();
+      Optional<Claim> claim = Claim.load(db, originalClaimName, other.staging());
+      if (claim.isEmpty()) { // released, not yet filled, or renamed by a takeover
+        return Optional.empty();
+      }
+      live.add(claim.get());
+    }
+    return Optional.of(live);
+  }
+
+  private Set<String> listOthersTables() throws SqlFailure, InterruptedException {
+    Set<String> tables =
+        StagingTables.listTargetAndTemporaryTables(db.sql(), db.host(), own.target()).keySet();
+    tables.removeIf(name -> name.equalsIgnoreCase(own.target()) || name.startsWith(own.staging()));
+    return tables;
+  }
+
+  private void takeOver(StagingTables other, String currentClaimName)
+      throws SqlFailure, InterruptedException {
+    alive.remove(other);
+    if (new Takeover(db, heartbeats, other).run(currentClaimName) == Takeover.Result.DROPPED) {
+      dead.add(other);
+    }
+    ReadMark.dropOf(db, other);
+  }
+
+  /** Remembers a kept claim, unless the user has given up the kept rows by dropping their table. */
+  private void loadKept(StagingTables other) throws SqlFailure, InterruptedException {
+    Optional<Claim> claim = Claim.load(db, other.keptClaimTable(), other.staging());
+    if (claim.isPresent() && db.find(other.staging()).isPresent()) {
+      keptClaims.put(other, claim.get());
+    } else {
+      dropKeptTables(other);
+    }
+  }
+
+  /** Refuses to let a write read times that a dead write has left with a part of their rows. */
+  public void requireNoHalfFinishedWrite(TargetTable target, TimeRanges read)
+      throws SqlFailure, InterruptedException {
+    for (Claim claim : keptClaims.values()) {
+      boolean removesReadRows = claim.removesRows() && claim.times().overlaps(read);
+      if (!removesReadRows) {
+        continue;
+      }
+      long present = db.count(target.table(), claim.times());
+      boolean isAllOldOrAllNew =
+          !claim.isRewrite()
+              && (present == claim.rowCountBefore() || present == claim.rows().count());
+      if (!isAllOldOrAllNew) {
+        throw Obstacle.of(
+            ("this write reads the table, whose rows %s may be incomplete, because an earlier write"
+                 + " stopped while it replaced them. Its new rows are in table '%s'. Copy what is"
+                 + " missing, and drop that table")
+                .formatted(claim.times(), claim.rows().staging()));
+      }
+    }
+  }
+
+  /**
+   * Refuses an append that may be the rerun of a dead append, if that one may have been committed
+   * and the rows would be doubled. If the rerun is harmless, drops the dead append's tables.
+   *
+   * @param serverTime whether the server assigns the timestamps, which then differ in a rerun
+   */
+  public void requireNotRepeated(Claim append, TableDescription table, boolean serverTime)
+      throws SqlFailure, InterruptedException {
+    for (StagingTables other : List.copyOf(keptClaims.keySet())) {
+      Claim claim = keptClaims.get(other);
+      if (!mayBeRerunOf(claim, append, serverTime)) {
+        continue;
+      }
+      long present = db.count(table, claim.times());
+      boolean mayBeCommitted = present != claim.rowCountBefore();
+      boolean wouldDoubleRows = serverTime || table.dedupKeys().isEmpty();
+      if (mayBeCommitted && wouldDoubleRows) {
+        throw new SfException(
+            ErrorCode.OUTCOME_UNKNOWN,
+            ("an earlier atomic append of %s rows %s to table '%s' has an unknown outcome, and this"
+                    + " one may repeat it, so nothing was written. The table had %s rows in these"
+                    + " times, and has %s now. Compare them with table '%s', and drop that table.")
+                .formatted(
+                    claim.rows().count(),
+                    claim.times(),
+                    table.name(),
+                    claim.rowCountBefore(),
+                    present,
+                    other.staging()));
+      }
+      dropKeptTables(other);
+    }
+  }
+
+  private static boolean mayBeRerunOf(Claim earlier, Claim append, boolean serverTime) {
+    boolean hasSameCount = earlier.rows().count() == append.rows().count();
+    boolean timesMayMatch = serverTime || earlier.times().equals(append.times());
+    return !earlier.removesRows() && hasSameCount && timesMayMatch;
+  }
+
+  /**
+   * After a write has replaced every row of these times, drops the tables that nobody needs.
+   * Returns a warning about those that remain. Never throws, because the write has succeeded.
+   */
+  public Optional<String> sweepAfterSuccess(TimeRanges replaced) {
+    try {
+      Set<String> left = sweep(replaced);
+      if (!left.isEmpty()) {
+        return Optional.of(
+            "Other writes to table '%s' may have left the tables %s. Unless one is still running, drop them when you no longer need their rows."
+                .formatted(own.target(), left));
+      }
+    } catch (SqlFailure | InterruptedException | SfException e) {
+      StagingSql.keepInterrupt(e);
+      LOG.info(
+          "The next write to table '{}' looks for staging tables again ({}).",
+          own.target(),
+          e.toString());
+    }
+    return Optional.empty();
+  }
+
+  /** Returns the tables that remain, except those of writes that were seen running. */
+  private Set<String> sweep(TimeRanges replaced) throws SqlFailure, InterruptedException {
+    if (!foundAny) {
+      return Set.of();
+    }
+    Set<String> tables = listOthersTables();
+    Set<String> running = new HashSet<>();
+    for (StagingTables other : heartbeats.observed()) {
+      if (keptClaims.containsKey(other)) {
+        if (replaced.covers(keptClaims.get(other).times())) {
+          dropKeptTables(other);
+        }
+        continue;
+      }
+      boolean hasClaim =
+          other.claimIn(tables).isPresent() || tables.contains(other.keptClaimTable());
+      if (hasClaim) {
+        continue;
+      }
+      running.addAll(sweepUnclaimed(other, tables, replaced));
+    }
+    Set<String> left = listOthersTables();
+    left.removeAll(running);
+    for (StagingTables other : StagingTables.groupByWrite(own.target(), Set.copyOf(left))) {
+      if (wasActive(other, left)) {
+        left.removeIf(name -> name.startsWith(other.staging()));
+      }
+    }
+    return left;
+  }
+
+  /** Whether another write has begun, taken a lock or shown a heartbeat since this one looked. */
+  private boolean wasActive(StagingTables other, Set<String> tables)
+      throws SqlFailure, InterruptedException {
+    if (dead.contains(other) || tables.contains(other.keptClaimTable())) {
+      return false;
+    }
+    return !heartbeats.observed().contains(other)
+        || alive.contains(other)
+        || other.claimIn(tables).isPresent()
+        || (tables.contains(other.staging()) && heartbeats.hasBeaten(other));
+  }
+
+  /**
+   * Drops the obsolete tables of a write that has no claim, if it is dead. Returns the tables that
+   * were spared because it is running.
+   */
+  private Set<String> sweepUnclaimed(StagingTables other, Set<String> tables, TimeRanges replaced)
+      throws SqlFailure, InterruptedException {
+    Set<String> running = new HashSet<>();
+    for (String name : other.dataTables()) {
+      if (!tables.contains(name) || !isObsolete(name, replaced)) {
+        continue;
+      }
+      boolean isDead = dead.contains(other) || heartbeats.waitAndSeeIfDead(other, name);
+      if (isDead) {
+        LOG.warn(
+            "Dropping table '{}', which a dead write to table '{}' has left.", name, own.target());
+        db.dropWithRecordedTypes(name);
+        ReadMark.dropOf(db, other);
+      } else {
+        running.add(name);
+      }
+    }
+    return running;
+  }
+
+  /** Whether nobody needs the rows of a leftover table. */
+  private boolean isObsolete(String name, TimeRanges replaced)
+      throws SqlFailure, InterruptedException {
+    // A log that is not applied may hide rows, and the removal of a column.
+    if (!db.awaitApplied(name)) {
+      return false;
+    }
+    TableDescription table = db.findAfterReplay(name).orElse(null);
+    if (table == null) {
+      return false;
+    }
+    // A staging table loses its column of row numbers before it is renamed to become the target.
+    boolean wasNeverTheTarget = table.columns().containsKey(Numbering.COLUMN);
+    if (wasNeverTheTarget) {
+      return replaced.equals(TimeRanges.all()) || !mayHoldOnlyCopy(table);
+    }
+    // A former target may hold rows of other writers, also in detached partitions.
+    boolean isReplacedOrEmpty =
+        replaced.equals(TimeRanges.all()) || db.count(table, TimeRanges.all()) == 0;
+    return isReplacedOrEmpty && db.detached(name).isEmpty();
+  }
+
+  /** A server's crash can lose the claim that says so, and keep the drop of the partitions. */
+  private boolean mayHoldOnlyCopy(TableDescription staging)
+      throws SqlFailure, InterruptedException {
+    return SurvivorRecovery.mayHoldOnlyCopy(db, own.target(), staging);
+  }
+
+  private void dropKeptTables(StagingTables other) throws SqlFailure, InterruptedException {
+    // The backup holds the target's old rows. Without a loaded claim, nothing shows that those
+    // were replaced, so the backup stays.
+    boolean hasClaim = keptClaims.containsKey(other);
+    if (hasClaim) {
+      db.dropWithRecordedTypes(other.backup());
+    }
+    TableDescription staging = db.find(other.staging()).orElse(null);
+    if (staging != null && (hasClaim || !mayHoldOnlyCopy(staging))) {
+      db.dropWithRecordedTypes(other.staging());
+    }
+    db.drop(other.keptClaimTable());
+    keptClaims.remove(other);
+  }
+}

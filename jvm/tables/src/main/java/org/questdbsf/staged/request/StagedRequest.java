@@ -1,0 +1,58 @@
+package org.questdbsf.staged.request;
+
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.net.sql.SqlFailure;
+
+/**
+ * What a statement asks of a staged write.
+ *
+ * @param names has the target in the user's spelling
+ * @param replaced which old rows go; None for an append
+ * @param ifTableExists null unless the write creates its table
+ */
+public record StagedRequest(StagingTables names, Replaced replaced, IfNameTaken ifTableExists) {
+  /** An overwrite, a DELETE or an atomic append. */
+  public static StagedRequest replacing(String table, Replaced replaced) {
+    return new StagedRequest(StagingTables.fresh(table), replaced, /* ifTableExists= */ null);
+  }
+
+  /** A write that creates its table. */
+  public static StagedRequest creating(String table, IfNameTaken ifTableExists) {
+    return new StagedRequest(StagingTables.fresh(table), new Replaced.All(), ifTableExists);
+  }
+
+  public String table() {
+    return names.target();
+  }
+
+  public boolean isCreation() {
+    return ifTableExists != null;
+  }
+
+  /** The request as it applies to a table. Without a visible time column, there are no days. */
+  public StagedRequest fittedTo(TargetTable target) {
+    boolean hasNoDays =
+        replaced instanceof Replaced.Touched && DynamicMode.isTimeless(target.table());
+    return new StagedRequest(
+        new StagingTables(target.name(), names.staging()),
+        hasNoDays ? new Replaced.All() : replaced,
+        ifTableExists);
+  }
+
+  /** The error of a write that has failed before it had a staging table. */
+  public SfException withoutStaging(boolean wasAnswered, String why) {
+    String change = replaced instanceof Replaced.None ? "append to" : "overwrite";
+    return new SfException(
+        wasAnswered ? ErrorCode.TABLE_MISMATCH : ErrorCode.CONNECT_FAILED,
+        ("cannot %s table '%s', because no staging table could be created: %s. The table is"
+             + " unchanged. This write needs a server that lets this user create, alter, rename and"
+             + " drop tables; or use a plain mode(\"append\").")
+            .formatted(isCreation() ? "create" : change, table(), why));
+  }
+
+  /** As the above, for a statement that has failed. */
+  public SfException withoutStaging(SqlFailure failure) {
+    return withoutStaging(failure.httpStatus() != 0, failure.getMessage());
+  }
+}

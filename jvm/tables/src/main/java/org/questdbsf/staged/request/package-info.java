@@ -1,0 +1,13 @@
+/**
+ * What a staged write is asked to do. Read {@link org.questdbsf.staged.request.StagedRequest}
+ * first.
+ *
+ * <ul>
+ *   <li>{@code TargetTable} is the target, and {@code StagingTables} names the temporary tables.
+ *   <li>{@code Replaced} with {@code DynamicMode} says which old rows go.
+ *   <li>{@code LostUpdateCheck} guards rows that the write has read, with a {@code ReadMark}.
+ *   <li>An {@code Obstacle} is a reason why the write cannot go on.
+ * </ul>
+ */
+@org.questdbsf.Internal
+package org.questdbsf.staged.request;

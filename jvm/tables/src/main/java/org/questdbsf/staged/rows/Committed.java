@@ -1,0 +1,18 @@
+package org.questdbsf.staged.rows;
+
+import java.util.List;
+
+/**
+ * What the successful Spark tasks of a write have sent to its staging table, where the rows wait
+ * until they are moved to the user's table. The driver checks the staging table against these
+ * totals.
+ *
+ * @param tasks Spark's ids of the task attempts that were committed
+ * @param dropped how many of the {@code rows} their senders have dropped, as into dead letters
+ * @param hadRetries whether a task was retried or a batch of rows was resent, so that duplicates
+ *     may be staged or still arrive
+ */
+public record Committed(List<Long> tasks, long rows, long bytes, long dropped, boolean hadRetries) {
+  /** No task has run. */
+  public static final Committed NONE = new Committed(List.of(), 0, 0, 0, false);
+}

@@ -1,0 +1,134 @@
+package org.questdbsf.staged.rows;
+
+import static org.questdbsf.metadata.Sql.identifier;
+import static org.questdbsf.staged.server.StagingSql.statement;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.request.Obstacle;
+import org.questdbsf.staged.server.RowSet;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+
+/**
+ * Selects the rows that a write must copy from its temporary staging table to the user's table:
+ * each row of a committed Spark task, once. The staging table may also hold rows of failed task
+ * attempts, and rows that were resent. The column {@link Numbering#COLUMN}, which holds each row's
+ * attempt and number, tells them apart.
+ *
+ * @param staging the name of the staging table
+ * @param attempts the task attempts whose rows are selected; empty to select those of all attempts
+ * @param restamped whether a resent row may be staged twice, because the server gave each copy its
+ *     own timestamp
+ * @param count the number of selected rows, before deduplication merges rows of different tasks
+ * @param cuts the timestamps at which a large copy is split into transactions; empty for one
+ *     transaction
+ * @param keysMayRepeat false if no two of the rows have the same deduplication keys
+ * @param expired the times whose rows the write has removed from the staging table for their age
+ */
+public record NewRows(
+    String staging,
+    List<Long> attempts,
+    boolean restamped,
+    long count,
+    List<Instant> cuts,
+    boolean keysMayRepeat,
+    TimeRanges expired) {
+  /** Rows of which no more is known than a {@code Claim} stores. */
+  public NewRows(
+      String staging, List<Long> attempts, boolean restamped, long count, List<Instant> cuts) {
+    this(staging, attempts, restamped, count, cuts, /* keysMayRepeat= */ true, TimeRanges.none());
+  }
+
+  public static NewRows none(String staging) {
+    return new NewRows(staging, List.of(), /* restamped= */ false, /* count= */ 0, List.of())
+        .withUniqueKeys();
+  }
+
+  /** Selects only the {@code Survivors}. */
+  public static NewRows survivors(String staging, long count) {
+    return new NewRows(
+        staging, List.of(Numbering.SURVIVORS), /* restamped= */ false, count, List.of());
+  }
+
+  /** Also selects the rows of another attempt, which are in these times and need these cuts. */
+  public NewRows plus(long attempt, long rows, TimeRanges times, List<Instant> moreCuts) {
+    List<Long> all =
+        attempts.isEmpty()
+            ? attempts
+            : Stream.concat(attempts.stream(), Stream.of(attempt)).toList();
+    // A cut between the two times of a restamped row would let both copies through.
+    List<Instant> allCuts =
+        restamped ? cuts : Stream.concat(cuts.stream(), moreCuts.stream()).sorted().toList();
+    return new NewRows(
+        staging, all, restamped, count + rows, allCuts, keysMayRepeat, expired.minus(times));
+  }
+
+  NewRows withCount(long newCount, List<Instant> newCuts) {
+    return new NewRows(staging, attempts, restamped, newCount, newCuts, keysMayRepeat, expired);
+  }
+
+  NewRows withUniqueKeys() {
+    return new NewRows(
+        staging, attempts, restamped, count, cuts, /* keysMayRepeat= */ false, expired);
+  }
+
+  /** The rows that are left once those of some times are removed. */
+  NewRows without(TimeRanges removed, long left) {
+    return new NewRows(staging, attempts, restamped, left, cuts, keysMayRepeat, removed);
+  }
+
+  /**
+   * Returns the SQL after FROM that selects these rows within some times. The alias of the staging
+   * table is {@code s}.
+   */
+  public String stagingFromClause(TableDescription table, TimeRanges times) {
+    return stagingFromClause(table, RowSet.of(times));
+  }
+
+  /** As the above, for those of these rows that belong to a set. */
+  public String stagingFromClause(TableDescription table, RowSet within) {
+    String committed = "";
+    if (!attempts.isEmpty()) {
+      String list = attempts.stream().map(String::valueOf).collect(Collectors.joining(","));
+      committed = " AND %s IN (%s)".formatted(Numbering.ATTEMPT, list);
+    }
+    String latestCopyOnly = "";
+    if (restamped) {
+      String time = table.designated().orElseThrow();
+      latestCopyOnly = statement(" LATEST ON %s PARTITION BY %s", time, Numbering.COLUMN);
+    }
+    return statement("%s s WHERE ", staging) + within.sql(table) + committed + latestCopyOnly;
+  }
+
+  /** A column of {@link #stagingFromClause}, in SQL. */
+  public static String columnSql(String column) {
+    return "s." + identifier(column);
+  }
+
+  /** Splits these times at the cuts, into one part for each transaction. */
+  public List<TimeRanges> parts(TimeRanges times) {
+    return count == 0 ? List.of() : times.cutAt(cuts);
+  }
+
+  /**
+   * Whether the staging table still has all these rows. A crash can bring expired rows back, which
+   * must not count in place of lost ones.
+   */
+  public boolean areAllStillStaged(StagingSql db, TableDescription table)
+      throws SqlFailure, InterruptedException {
+    return db.countFrom(stagingFromClause(table, expired.not())) >= count;
+  }
+
+  /** Throws unless {@link #areAllStillStaged}. */
+  public void requireAllStillStaged(StagingSql db, TableDescription table)
+      throws SqlFailure, InterruptedException {
+    if (!areAllStillStaged(db, table)) {
+      throw Obstacle.of(RowChecks.LOST);
+    }
+  }
+}

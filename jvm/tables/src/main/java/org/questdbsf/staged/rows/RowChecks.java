@@ -1,0 +1,127 @@
+package org.questdbsf.staged.rows;
+
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.staged.request.TargetTable;
+import org.questdbsf.staged.server.RowSet;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+
+/**
+ * Checks a write's new rows before they are moved from its temporary staging table to the user's
+ * table, the target. Each check only reads, and throws an {@link SfException}. "Times" are ranges
+ * of the designated timestamp.
+ *
+ * @param span the times from the first new row to the last
+ */
+public record RowChecks(
+    StagingSql db, TargetTable target, TableDescription staging, NewRows rows, TimeRanges span) {
+  public static final String LOST = "the server has lost rows of the staging table";
+
+  /** Refuses to go on if rows have left the staging table's log, as in a power cut. */
+  public void requireAllStillStaged() throws SqlFailure, InterruptedException {
+    rows.requireAllStillStaged(db, staging);
+  }
+
+  /** Refuses rows that are not among those which the write replaces. */
+  public void requireWithin(RowSet replaced) throws SqlFailure, InterruptedException {
+    TimeRanges times = replaced.times();
+    long outside = countIn(times.not());
+    if (outside > 0) {
+      throw new SfException(
+          ErrorCode.VALUE_INVALID,
+          ("%s new rows are outside the range that this write replaces, which is %s; the rows run"
+                  + " %s. Table '%s' is unchanged. Filter the rows, or widen the condition.")
+              .formatted(outside, times, span, target.name()));
+    }
+    if (!replaced.isFiltered() || span.isEmpty()) {
+      return;
+    }
+    long unmatched =
+        db.countFrom(rows.stagingFromClause(staging, replaced.othersIn(span, staging)));
+    if (unmatched > 0) {
+      throw new SfException(
+          ErrorCode.VALUE_INVALID,
+          ("%s new rows do not match the condition of this write, %s, so a rerun would not replace"
+                  + " them. Table '%s' is unchanged. Filter the new rows by that condition.")
+              .formatted(unmatched, replaced.filter().shown(), target.name()));
+    }
+  }
+
+  /** Rejects rows that have the deduplication keys of old rows which the write does not replace. */
+  public void requireOtherRowsKeepKeys(RowSet replaced) throws SqlFailure, InterruptedException {
+    TableDescription table = target.table();
+    List<String> keys = table.dedupKeys().stream().map(Names::fold).toList();
+    // If the keys decide the condition, rows with equal keys are on the same side of it.
+    if (keys.isEmpty()
+        || span.isEmpty()
+        || !replaced.isFiltered()
+        || replaced.filter().columns().stream().map(Names::fold).allMatch(keys::contains)) {
+      return;
+    }
+    long shared =
+        new KeyCover(db, table, staging, rows).countSharedKeys(replaced.othersIn(span, table));
+    if (shared > 0) {
+      throw new SfException(
+          ErrorCode.VALUE_INVALID,
+          ("%s new rows have the deduplication keys %s of rows that do not match the condition %s,"
+                  + " and the table keeps only one row for each key. Table '%s' is unchanged. Leave"
+                  + " those new rows out, or name the old ones in the condition if they should be"
+                  + " replaced.")
+              .formatted(shared, table.dedupKeys(), replaced.filter().shown(), target.name()));
+    }
+  }
+
+  /** Refuses rows for read-only partitions, except those that the write will have removed. */
+  public void requireNoReadOnlyPartition(TimeRanges removed)
+      throws SqlFailure, InterruptedException {
+    if (removed.covers(span)) {
+      return;
+    }
+    TimeRanges readOnly = target.partitions().readOnly().minus(removed).and(span);
+    long refused = countIn(readOnly);
+    if (refused > 0) {
+      throw new SfException(
+          ErrorCode.VALUE_INVALID,
+          ("%s new rows are in read-only partitions, %s: the server would acknowledge and discard"
+                  + " them. Table '%s' is unchanged. Filter such rows, or make the partitions"
+                  + " writable.")
+              .formatted(refused, readOnly, target.name()));
+    }
+  }
+
+  /**
+   * Refuses rows whose partitions the target's TTL would remove at once. A task cannot check this,
+   * since it sees only its own rows. The TTL counts back from the newest row that the target will
+   * have, so old rows in the replaced times are left out.
+   */
+  public void requireWithinTtl(TimeRanges replaced) throws SqlFailure, InterruptedException {
+    TableDescription into = target.table();
+    if (into.ttl().isEmpty() || span.isEmpty()) {
+      return;
+    }
+    Instant newest = db.newest(into, replaced.not()).orElse(Instant.EPOCH);
+    Instant spanEndExclusive = span.end();
+    Instant newestStaged = spanEndExclusive.minusNanos(1);
+    TimeRanges expired =
+        target.partitions().expired(Collections.max(List.of(newest, newestStaged)));
+    long refused = countIn(expired);
+    if (refused > 0) {
+      throw new SfException(
+          ErrorCode.VALUE_INVALID,
+          ("%s new rows are older than the table's TTL allows, %s: the server would acknowledge and"
+                  + " discard them. Table '%s' is unchanged. Filter such rows, or raise the TTL.")
+              .formatted(refused, expired, target.name()));
+    }
+  }
+
+  private long countIn(TimeRanges times) throws SqlFailure, InterruptedException {
+    return times.overlaps(span) ? db.countFrom(rows.stagingFromClause(staging, times)) : 0;
+  }
+}
