@@ -58,6 +58,7 @@ public record Claim(
   private static final int FIELD_COUNT = 10;
   private static final int LOAD_ATTEMPTS = 10;
 
+  /** The first version of the claim of an overwrite or a DELETE. */
   public static Claim toReplace(
       TableDescription table, TimeRanges times, NewRows rows, boolean alone) {
     return new Claim(
@@ -72,6 +73,7 @@ public record Claim(
         /* rewritten= */ TimeRanges.none());
   }
 
+  /** The claim of an atomic append. */
   public static Claim toAppend(
       TableDescription table, TimeRanges times, long rowCountBefore, NewRows rows) {
     return new Claim(

@@ -43,6 +43,7 @@ public final class TargetTable {
     this.ddl = table == null ? "" : ddl(name);
   }
 
+  /** Looks a table up, or throws TABLE_MISSING. */
   public static TargetTable existing(StagingSql db, String given)
       throws SqlFailure, InterruptedException {
     String name = db.require(given).name();
