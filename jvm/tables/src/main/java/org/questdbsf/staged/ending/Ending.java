@@ -1,5 +1,6 @@
 package org.questdbsf.staged.ending;
 
+import java.util.Optional;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
@@ -152,6 +153,11 @@ public record Ending(
     return text.replaceFirst("\\.$", "");
   }
 
+  /** The fix for an obstacle that a rerun alone does not remove. */
+  private Optional<String> ownAdvice() {
+    return outcome.failure() instanceof Obstacle obstacle ? obstacle.advice() : Optional.empty();
+  }
+
   private String message() {
     if (lostLock) {
       return "this write to table '%s' was silent for more than %s seconds, so another has taken over, and the server has refused what this one sent afterwards. Unless that other write was its retry, run it again."
@@ -197,6 +203,11 @@ public record Ending(
           ". The new rows, and any that others wrote just now, are in table '%s'"
               .formatted(swap.newTable());
     }
+    if (ownAdvice().isPresent()) {
+      String state = createsTarget ? "was not created" : "is unchanged";
+      return "%s%s. Table '%s' %s. %s"
+          .formatted(reason(), kept, names.target(), state, ownAdvice().get());
+    }
     String state = createsTarget ? "was not created" : "was not changed and keeps its rows";
     return "table '%s' %s: %s%s. Run the write again."
         .formatted(names.target(), state, reason(), kept);
@@ -224,15 +235,21 @@ public record Ending(
     }
     if (!(outcome.change() instanceof Change.InPlace change)
         || (change.staged() == Staged.NOTHING && !change.hasBackup())) {
-      return "table '%s' may still have rows %s: %s. Run the statement again."
-          .formatted(names.target(), changedRows(), reason());
+      return "table '%s' may still have rows %s: %s. %s"
+          .formatted(
+              names.target(),
+              changedRows(),
+              reason(),
+              ownAdvice().orElse("Run the statement again."));
     }
     String where =
         change.staged() == Staged.SURVIVORS
             ? "That includes rows that the statement does not name. Table '%s' keeps them, so do not drop it: the next overwrite or DELETE on the table restores them."
                 .formatted(names.staging())
             : "The new rows are kept in table '%s'%s.".formatted(names.staging(), backup());
-    where += " " + (wouldRerunReadNewRows() ? RERUN_READS_NEW_ROWS : "Run the write again.");
+    String rerun = ownAdvice().isPresent() ? "Then run the write again." : "Run the write again.";
+    where += ownAdvice().map(advice -> " " + advice).orElse("");
+    where += " " + (wouldRerunReadNewRows() ? RERUN_READS_NEW_ROWS : rerun);
     return "table '%s' may lack rows %s, because replacing them failed: %s. %s"
         .formatted(names.target(), change.rows(), reason(), where);
   }
