@@ -7,6 +7,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.filter.Hints;
 import org.questdbsf.qwp.Names;
 
 /**
@@ -66,7 +67,7 @@ record QueryText(String subquery, List<String> tables) {
       if (text.substring(at, end).equalsIgnoreCase("select")
           && tokens.contains("with")
           && endOf(OWN_HINT, text, end) == end) {
-        sql.append(' ').append(Select.NO_COVERING);
+        sql.append(' ').append(Hints.FOR_FILTERS);
       }
     }
     if (depth > 0) {

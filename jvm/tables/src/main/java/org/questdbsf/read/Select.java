@@ -3,6 +3,7 @@ package org.questdbsf.read;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.List;
+import org.questdbsf.filter.Hints;
 import org.questdbsf.metadata.Sql;
 
 /**
@@ -31,8 +32,6 @@ public record Select(
     long limit,
     String grouping)
     implements Serializable {
-  static final String NO_COVERING = "/*+ no_covering */";
-
   /** Takes the newest row from {@link #times}. */
   static final String LAST = "ORDER BY 1 DESC LIMIT 1";
 
@@ -107,7 +106,7 @@ public record Select(
    * Disables covering indexes where a filter may apply: they can lose rows or give wrong values.
    */
   private String verb() {
-    return where != null || table == null ? "SELECT " + NO_COVERING + " " : "SELECT ";
+    return where != null || table == null ? "SELECT " + Hints.FOR_FILTERS + " " : "SELECT ";
   }
 
   /** The same rows, reduced to aggregates. */

@@ -7,6 +7,7 @@ import java.util.stream.IntStream;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
+import org.questdbsf.filter.Hints;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -76,14 +77,14 @@ public final class SourceCheck {
    */
   private static void checkPlan(ReadSource source, SqlOverHttp sql, Endpoint host)
       throws SqlFailure, InterruptedException {
-    String explain = "EXPLAIN SELECT " + Select.NO_COVERING + " * FROM " + source.from();
+    String explain = "EXPLAIN SELECT " + Hints.FOR_FILTERS + " * FROM " + source.from();
     List<List<Object>> plan = sql.queryAside(host, explain).rows();
     if (mayCoverWrongly(plan.stream().map(row -> String.valueOf(row.get(0))).toList())) {
       throw new SfException(
           ErrorCode.QUERY_FAILED,
           ("the %s uses a covering index in a way for which QuestDB can give wrong"
                   + " rows. Begin the queries in its WITH clause with SELECT %s.")
-              .formatted(source, Select.NO_COVERING));
+              .formatted(source, Hints.FOR_FILTERS));
     }
   }
 

@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.filter.Hints;
 import org.questdbsf.metadata.PartitionUnit;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerRelease;
@@ -158,9 +159,13 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     return floors.guard(table);
   }
 
-  /** Sends a statement that may be slow, on a separate connection, without waits or retries. */
+  /**
+   * Sends a statement that may be slow, on a separate connection, without waits or retries. Every
+   * statement that reads a table's rows passes here, and gets the hints that a read has.
+   */
   public List<List<Object>> sendOnce(String statement) throws SqlFailure, InterruptedException {
-    return sql.with(Retry.NEVER).answeredWithin(SLOW_MILLIS).queryAside(host, statement).rows();
+    String hinted = Hints.addTo(statement);
+    return sql.with(Retry.NEVER).answeredWithin(SLOW_MILLIS).queryAside(host, hinted).rows();
   }
 
   /**

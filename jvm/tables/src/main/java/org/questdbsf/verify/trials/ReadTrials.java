@@ -5,6 +5,7 @@ import java.util.Set;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.Sql;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.result.ResultBatch;
 import org.questdbsf.read.ReadPlan;
@@ -17,6 +18,9 @@ import org.questdbsf.read.SourceCheck;
 import org.questdbsf.read.SourceLookup;
 import org.questdbsf.read.TableFeatures;
 import org.questdbsf.read.TableVersion;
+import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.staged.server.RowFilter;
+import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.verify.sandbox.Capability;
 import org.questdbsf.verify.sandbox.Expect;
 import org.questdbsf.verify.sandbox.Sandbox;
@@ -50,8 +54,8 @@ final class ReadTrials {
             ReadTrials::parquet),
         new Trial(
             "covering-indexes",
-            "a read of a table with a covering index returns the correct rows",
-            "reads of tables with a covering index",
+            "a read or a delete finds the correct rows in a table with a covering index",
+            "reads, deletes and selective overwrites of tables with a covering index",
             ReadTrials::covering));
   }
 
@@ -193,5 +197,33 @@ final class ReadTrials {
     List<String> plan =
         box.query("EXPLAIN " + query).stream().map(row -> String.valueOf(row.get(0))).toList();
     Expect.that(SourceCheck.mayCoverWrongly(plan), "a plan that names the covering index", plan);
+    coveredDelete(box);
+  }
+
+  /** Rows that are older than the column are missing from its covering index. */
+  private static void coveredDelete(Sandbox box) throws SqlFailure, InterruptedException {
+    String table = box.name("older");
+    box.query(
+        "CREATE TABLE %s (ts TIMESTAMP, v LONG) TIMESTAMP(ts) PARTITION BY DAY WAL"
+            .formatted(table));
+    Tick kept = new Tick(Tick.at(0, 0).time(), null, 0L);
+    box.query(
+        "INSERT INTO %1$s VALUES (%2$s, 0), (%2$s, 1)"
+            .formatted(table, Sql.literal(kept.time().toString())));
+    box.query("ALTER TABLE %s ADD COLUMN k SYMBOL".formatted(table));
+    box.query("ALTER TABLE %s ALTER COLUMN k ADD INDEX TYPE POSTING INCLUDE (v)".formatted(table));
+    List<Tick> newer = Tick.series(1, 3);
+    box.write(table, newer);
+    String sql =
+        PlainColumn.KEY
+            .conditions()
+            .isNull()
+            .and(PlainColumn.VALUE.conditions().above(0L, false))
+            .sql();
+    RowFilter filter = new RowFilter(sql, sql, Set.of("k", "v"));
+    StagedJob.replacing(box, table, new Replaced.Matching(TimeRanges.all(), filter))
+        .prepared()
+        .delete(false);
+    box.expect("the table after the delete", table, Tick.both(List.of(kept), newer));
   }
 }
