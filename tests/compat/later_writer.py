@@ -27,6 +27,13 @@ MESSAGE = {
 }
 """Two of its rows do not fit a BYTE."""
 DAILY = "(ts TIMESTAMP, v LONG) TIMESTAMP(ts) PARTITION BY DAY WAL"
+REWRITES = {
+    "plain_staged": "DROP PARTITION",
+    "plain_dropped": 'INSERT ATOMIC INTO "plain_dropped"',
+    "plain_inserted": "DROP TABLE .*_ready",
+    "keyed_dropped": 'INSERT ATOMIC INTO "keyed_dropped"',
+}
+"""The tables of dead rewrites, each with the statement before which its write died."""
 
 
 def create_trades(server: QuestDb, quantity: str) -> None:
@@ -60,6 +67,15 @@ def create_days(server: QuestDb, table: str) -> None:
         f"INSERT INTO {table} SELECT timestamp_sequence('2026-01-01T08', 86400000000L), 1"
         " FROM long_sequence(3)"
     )
+    server.await_applied(table)
+
+
+def _create_pairs(server: QuestDb, table: str) -> None:
+    """Three days, each with rows of the value 1 for the keys a and b."""
+    keys = "DEDUP UPSERT KEYS(ts, k)" if table.startswith("keyed") else ""
+    server.sql(f"CREATE TABLE {table} {DAILY.replace('v LONG', 'k SYMBOL, v LONG')} {keys}")
+    rows = (f"('2026-01-0{number}T08', '{key}', 1)" for number in (1, 2, 3) for key in "ab")
+    server.sql(f"INSERT INTO {table} VALUES {', '.join(rows)}")
     server.await_applied(table)
 
 
@@ -146,6 +162,16 @@ def _write_leftovers(spark: Any, server: QuestDb, directory: Path) -> None:
         for _ in range(3):
             overwrite = f"INSERT OVERWRITE {db}.taken {day(2, 5)}"
             stop("taken", "INSERT ATOMIC", lambda text=overwrite: spark.sql(text))
+
+        # Since 0.9.0, a rewrite keeps surviving rows in its staging table.
+        rows = "k = 'b' AND ts >= '2026-01-02 00:00:00Z' AND ts < '2026-01-03 00:00:00Z'"
+        new = "SELECT TIMESTAMP '2026-01-02 09:00:00Z' ts, 'b' k, 5L v"
+        for table, before in REWRITES.items():
+            text = f"DELETE FROM {db}.{table} WHERE {rows}"
+            if table.startswith("keyed"):
+                text = f"INSERT INTO {db}.{table} REPLACE WHERE {rows} {new}"
+            _create_pairs(server, table)
+            stop(table, before, lambda text=text: spark.sql(text))
 
 
 def main(addr: str, release: str, directory: Path) -> None:

@@ -20,6 +20,10 @@ NAMES_BY_RELEASE = {
     """,
     "0.7.0": "checklist exactly-once glossary installation job",
     "0.8.0": "sources verifying internals/specification",
+    "0.9.0": """
+        aggregating batch-writes invalid-records java-api job-changes migration overwriting
+        quickstart schema-evolution security store-and-forward streaming-writes tutorial
+    """,
 }
 
 

@@ -46,6 +46,7 @@ RESULTS = {
     "b277bf13": ["rows=3", "visible=3"],
     "7b56669b": ["rows=3"],
     "c5e95dcc": ["adopted=true 0 0 0", "rows=3"],
+    "f8596ca6": ["altered=0", "counted=[3]", "duplicates=0 0"],
 }
 
 

@@ -77,6 +77,7 @@ PYTHON_RESULTS = {
     "b277bf13": {"drained": True, "ids": 3, "verdict": ["ok", 0]},
     "7b56669b": {"bad": ["oops"]},
     "c5e95dcc": {"own error": None, "touched file": "ROWS_NOT_VISIBLE"},
+    "f8596ca6": {"deleted": [0, 1, 2, 13], "outside": "VALUE_INVALID", "bad SQL": "QUERY_FAILED"},
 }
 SHELL_RESULTS = {
     "82070a7": ['"clean"', "null", "20", "true", "0", "8"],
@@ -88,6 +89,7 @@ SHELL_RESULTS = {
     "b277bf13": ["0", "[]"],
     "7b56669b": ["0", "[]"],
     "c5e95dcc": ["0", "[]"],
+    "f8596ca6": ["0", "[[3]]", "status 1"],
 }
 
 
