@@ -40,7 +40,7 @@ class Ending:
     error: str = ""
     warnings: str = ""
     state: str | None = None
-    """``StagedWrite.targetState()``, in releases that have it."""
+    """``StagedWrite.targetState()``, if a staged write has ended."""
     kept: dict[str, list[Row]] = field(default_factory=dict)
     """The temporary tables that are left."""
 

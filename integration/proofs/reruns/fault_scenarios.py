@@ -58,7 +58,7 @@ class Scenario:
     reads: bool = False
     """Whether the job computes its rows from those that it replaces."""
     rewrites: bool = False
-    """Whether the partitions have rows that must survive. Release 0.8.0 rejects such a write."""
+    """Whether the partitions have rows that must survive."""
     keys: bool = False
     ttl: bool = False
     view: bool = False

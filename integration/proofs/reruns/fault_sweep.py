@@ -246,7 +246,7 @@ class Sweep:
 
     def run(self) -> Counter[str]:
         selection, began = self._selection, time.monotonic()
-        chosen = [one for one in selection.chosen() if self._java.can_rewrite or not one.rewrites]
+        chosen = selection.chosen()
         points = [point for scenario in chosen for point in self._dry_run(scenario)]
         points = [point for point in points if re.search(selection.points, str(point))]
         # Mixed, so that the points which wait for a takeover do not all come at once.

@@ -26,6 +26,8 @@ class FaultTable(QuestDb):
 
     def __init__(self, port: int, name: str, scenario: Scenario) -> None:
         self.port, self.name, self.view = port, name, f"{name}_view"
+        self.columns = ["k", "v"]
+        """What a job writes, beside the designated timestamp."""
         self._scenario = scenario
         self._prefixes = [name]
         self._connection = HTTPConnection(self.host, port, timeout=60)

@@ -25,10 +25,13 @@ _CLASSES = {
     "org.questdbsf.net": "ConnectSettings",
     "org.questdbsf.runtime": "EngineContext Clock",
     "org.questdbsf.staged": "StagedWrite",
+    "org.questdbsf.staged.server": "TimeRanges RowFilter",
+}
+_OF_TODAY = {
     "org.questdbsf.staged.request": "StagedRequest Replaced IfNameTaken",
     "org.questdbsf.staged.rows": "Committed Numbering",
-    "org.questdbsf.staged.server": "TimeRanges",
 }
+_OF_0_9 = {"org.questdbsf.staged": "Replaced Committed Numbering TableCreation"}
 
 
 class Java:
@@ -43,15 +46,16 @@ class Java:
             classpath=[str(jar)],
             convertStrings=True,
         )
+        self.is_0_9 = jar.name.endswith("-0.9.0.jar")
+        packages = [*_CLASSES.items(), *(_OF_0_9 if self.is_0_9 else _OF_TODAY).items()]
         # JPype can crash if one thread wraps a class while another matches an argument against it.
         self._classes = {
             name: jpype.JClass(f"{package}.{name}")
-            for package, names in _CLASSES.items()
+            for package, names in packages
             for name in names.split()
         }
         self.hasty = self._hasty_engine()
         """Its pauses are shorter, so that a takeover does not wait ten seconds for a write that has ended."""
-        self.can_rewrite = hasattr(self.Replaced, "Matching")
 
     def _hasty_engine(self) -> Any:
         clock = {
@@ -71,6 +75,35 @@ class Java:
         return self._log.read_text(errors="replace") if self._log.exists() else ""
 
 
+class _Phases09:
+    """Gives the ``StagedWrite`` of 0.9.0, which is one object throughout, the calls of today's phases."""
+
+    def __init__(self, write: Any) -> None:
+        self._write, self._numbering = write, None
+        self.delete, self.commit = write.delete, write.commit
+        self.guardReadRows = write.guardReadRows
+        write.prepare()
+
+    def defineTable(self, statement: str) -> _Phases09:  # noqa: N802
+        self._write.defineTable(statement)
+        return self
+
+    def plan(self, *arguments: object) -> _Phases09:
+        self._numbering = self._write.chooseNumbering(*arguments)
+        return self
+
+    def numbering(self) -> Any:
+        return self._numbering
+
+    def open(self) -> _Phases09:
+        self._write.open()
+        return self
+
+    def commitWithoutSwap(self, committed: Any) -> None:  # noqa: N802
+        self._write.ruleOutSwap()
+        self.commit(committed)
+
+
 class Writer:
     """Runs writes to one table on the thread that has created it."""
 
@@ -88,7 +121,7 @@ class Writer:
         creates = scenario.kind == "creation" and not self._table.exists()
         write = self._new(scenario, relay, creates)
         try:
-            prepared = write.prepare()
+            prepared = _Phases09(write) if java.is_0_9 else write.prepare()
             if scenario.kind == "delete":
                 prepared.delete(False)
             else:
@@ -108,6 +141,13 @@ class Writer:
             f"ws::addr={relay or self._table.addr};"
         ).connectSettings()
         engine = java.EngineContext.shared() if relay else java.hasty
+        if java.is_0_9 and creates:
+            rival = java.TableCreation.IfNameTaken.OVERWRITE
+            return java.StagedWrite.forCreation(servers, name, rival, PATIENCE_MILLIS, engine)
+        if java.is_0_9:
+            return java.StagedWrite(
+                servers, name, self._replaced(scenario), PATIENCE_MILLIS, engine
+            )
         if creates:
             request = java.StagedRequest.creating(name, java.IfNameTaken.OVERWRITE)
         else:
@@ -126,9 +166,7 @@ class Writer:
             return replaced.Touched(java.ZoneId.of(scenario.zone), replaced.Column.NAMED)
         if scenario.key:
             condition = f"k = '{scenario.key}'"
-            rows = jpype.JClass("org.questdbsf.staged.server.RowFilter")(
-                condition, condition, java.HashSet(["k"])
-            )
+            rows = java.RowFilter(condition, condition, java.HashSet(["k"]))
             return replaced.Matching(self._times(scenario), rows)
         if scenario.kind in ("range", "delete"):
             return replaced.Times(self._times(scenario))
@@ -142,7 +180,7 @@ class Writer:
             write.guardReadRows(self._times(scenario), java.HashMap())
         if creates:
             write = write.defineTable(f"CREATE TABLE {scenario.definition(staging)}")
-        planned = write.plan(java.ArrayList(["k", "v"]), False)
+        planned = write.plan(java.ArrayList(table.columns), False)
         opened = planned.open()
         rows = scenario.input(table.rows(table.name) if scenario.reads else [])
         numbers = [planned.numbering().of(task) for task in TASKS]
