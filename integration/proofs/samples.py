@@ -78,7 +78,8 @@ SAMPLES = {
     "reruns": Sample(
         "--sequences 4 --server-kills 1 --driver-kills 1 --scenarios 2 --stalls 2 --replays 2"
         " --compared 5"
-        " --polled-rows 10000 --seed 1 --fault-scenarios upsert,.keys,.logs --fault-points ATOMIC",
+        " --polled-rows 10000 --seed 1 --fault-scenarios upsert,.keys,.logs --fault-points ATOMIC"
+        " --operator-runs one.batch:.after.the.drop:.reload.one",
         "interrupted",
     ),
     "clusters": Sample("--scenario kafka-real-time", "scenarios"),

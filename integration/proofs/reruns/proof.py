@@ -19,6 +19,11 @@ Each change of a commit meets every fault, and the other statements are sampled.
 the reads, and ``all`` nothing, which takes hours. The scenarios are dealt to two servers, one for each WAL format.
 ``fault_points_missed`` counts the points whose statement did not come, which ``fault_points`` leaves out.
 
+The operator cuts rewrites off before their drop, after it and after the insert. It then reloads rows, alters the table,
+appends or starts a stream, and runs the write again. Each of the ``operator_runs`` must end with exact rows, if need be
+after it has followed an error's advice. ``operator_gaps`` counts those whose table lacked surviving rows. The
+``operator_signals`` go to real drivers just after a drop.
+
 For ``compared_statements``, seeded overwrites and deletes with any condition must give the same table as the same
 operation on a DataFrame.
 
@@ -42,6 +47,7 @@ from integration.proofs.reruns.application import Application
 from integration.proofs.reruns.fault_sweep import DEPTHS, LOGS_TIMES, Selection, sweep
 from integration.proofs.reruns.generator import Generator
 from integration.proofs.reruns.live import Live
+from integration.proofs.reruns.operator_runs import operate, selected
 from integration.proofs.reruns.replays import AT_ONCE, replays
 from integration.proofs.reruns.sequence import Sequence
 from integration.proofs.reruns.stalls import VOLUME, stalls
@@ -201,13 +207,23 @@ def swept(work: Path, options: argparse.Namespace) -> Counter[str]:
             options.fault_scenarios,
             options.fault_points,
             options.fault_depth,
-            str(options.fault_jar.resolve()) if options.fault_jar else "",
+            _jar(options),
         )
         if selection.chosen():
             environment = SHORT_LIVED_SERVER | LOGS_ONLY_ERRORS | (LOGS_TIMES if logs_times else {})
             with servers.new_server(folder / "root", environment=environment) as server:
                 counts.update(sweep(server, folder, selection))
     return counts
+
+
+def operated(work: Path, options: argparse.Namespace) -> dict[str, int]:
+    environment = SHORT_LIVED_SERVER | LOGS_ONLY_ERRORS
+    with servers.new_server(work / "root", environment=environment) as server:
+        return operate(server, work, options.operator_runs, _jar(options))
+
+
+def _jar(options: argparse.Namespace) -> str:
+    return str(options.fault_jar.resolve()) if options.fault_jar else ""
 
 
 def polled(work: Path, rows: int) -> dict[str, float]:
@@ -245,9 +261,15 @@ def arguments(parser: argparse.ArgumentParser) -> None:
     )
     parser.add_argument("--fault-depth", choices=DEPTHS, default="default")
     parser.add_argument(
-        "--fault-jar", type=Path, help="the standalone jar of another release, to sweep"
+        "--fault-jar",
+        type=Path,
+        help="another standalone jar, of 0.9.0 or later, for the writes without Spark",
     )
     parser.add_argument("--only-faults", action="store_true", help="run only the fault sweep")
+    parser.add_argument(
+        "--operator-runs", default="", help="a pattern, such as 'keys: after the drop|SIGINT'"
+    )
+    parser.add_argument("--only-operator", action="store_true", help="run only the operator")
     parser.add_argument("--compared", type=int, default=200, help="statements with any condition")
     parser.add_argument("--polled-rows", type=int, default=10_000_000, help="of the timed day")
 
@@ -255,8 +277,12 @@ def arguments(parser: argparse.ArgumentParser) -> None:
 def obstacle(options: argparse.Namespace) -> str | None:
     if options.fault_jar and not options.fault_jar.is_file():
         return f"{options.fault_jar} is not a file"
-    if options.only_faults:
-        return "choose --only-faults or --only-replays" if options.only_replays else None
+    if options.only_faults + options.only_operator + options.only_replays > 1:
+        return "choose one of --only-faults, --only-operator and --only-replays"
+    if not any(selected(options.operator_runs)):
+        return f"no run of the operator matches '{options.operator_runs}'"
+    if options.only_faults or options.only_operator:
+        return None
     if options.only_replays:
         if options.replays and any(re.search(options.steps, str(step)) for step in REPLAYS):
             return None
@@ -270,8 +296,12 @@ def prove(run: Run) -> None:
     options, verdict = run.options, run.verdict
     class_archives.use_in_children()
     verdict.add(dict.fromkeys(("sequences", "kills", "stalls", "replays", "views_like_10_4"), 0))
-    verdict.add({"fault_points": 0})
-    verdict.none_of(*WRONG, "fault_points_wrong")
+    verdict.add({"fault_points": 0, "operator_runs": 0})
+    verdict.none_of(*WRONG, "fault_points_wrong", "operator_runs_wrong")
+    if not (options.only_replays or options.only_faults):
+        verdict.add(operated(run.work / "operator", options))
+    if options.only_operator:
+        return
     if not options.only_replays:
         verdict.add(swept(run.work / "faults", options))
         is_whole = not (options.fault_scenarios or options.fault_points)
