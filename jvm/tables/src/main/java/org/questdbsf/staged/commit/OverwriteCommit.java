@@ -2,6 +2,7 @@ package org.questdbsf.staged.commit;
 
 import static org.questdbsf.staged.commit.Plan.addIf;
 
+import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -12,6 +13,7 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.request.DynamicMode;
+import org.questdbsf.staged.request.KeptDays;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.request.TargetTable;
 import org.questdbsf.staged.rows.FreshIds;
@@ -108,12 +110,14 @@ final class OverwriteCommit {
       throws SqlFailure, InterruptedException {
     DynamicMode dynamic = new DynamicMode(db, target.table(), touched);
     String newRowsSql = rows.stagingFromClause(target.table(), staging.span());
-    TimeRanges times = dynamic.times(newRowsSql);
+    List<Instant> outline = dynamic.outline(newRowsSql);
+    TimeRanges times = dynamic.times(outline);
     Decision decision = lockAndPlan(RowSet.of(times), freshIds, isLikeTarget);
     Outcome outcome = carryOut(decision);
     if (!outcome.hasFailed()) {
       long removedRows = decision.locked() == null ? 0 : decision.locked().oldRowCount();
       warnOfUnchosenTimestamp(dynamic, times, removedRows);
+      warnOfKeptDays(new KeptDays(db, target.table(), touched.zone()), outline);
     }
     return outcome;
   }
@@ -186,6 +190,15 @@ final class OverwriteCommit {
                   .formatted(target.name(), String.join(" and ", lostWithOldTable)));
     }
     return outcome;
+  }
+
+  private void warnOfKeptDays(KeptDays kept, List<Instant> outline) {
+    try {
+      kept.warning(outline).ifPresent(context.notes());
+    } catch (SqlFailure | InterruptedException | SfException e) { // the write has succeeded
+      StagingSql.keepInterrupt(e);
+      LOG.warn("Cannot tell which days table '{}' has kept: {}", target.name(), e.getMessage());
+    }
   }
 
   /** Warns if a dynamic overwrite took its days from a column that the user never chose. */

@@ -3,6 +3,7 @@ package org.questdbsf.staged.request;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -39,13 +40,27 @@ public record DynamicMode(StagingSql db, TableDescription table, Replaced.Touche
   }
 
   /**
+   * Returns the first and the last new row of each day, hour or shorter partition in UTC, in
+   * ascending order. Such a unit may straddle two local periods, so both of its ends matter.
+   *
+   * @param from the new rows, as a FROM clause
+   */
+  public List<Instant> outline(String from) throws SqlFailure, InterruptedException {
+    return ends(db.spans(table, from, new Partitions(db, table).grain()));
+  }
+
+  static List<Instant> ends(List<StagingSql.Span> spans) {
+    return spans.stream().flatMap(span -> Stream.of(span.first(), span.last())).sorted().toList();
+  }
+
+  /**
    * Returns the times to replace: the local days that have new rows. In a table that is partitioned
    * by hour these are local hours, and with other partitions below a day, the partitions
    * themselves.
    *
-   * @param from the new rows, as a FROM clause
+   * @param newRows from {@link #outline}
    */
-  public TimeRanges times(String from) throws SqlFailure, InterruptedException {
+  public TimeRanges times(List<Instant> newRows) {
     Partitions partitions = new Partitions(db, table);
     PartitionUnit grain = partitions.grain();
     Function<Instant, TimeRanges> periodOf =
@@ -54,14 +69,7 @@ public record DynamicMode(StagingSql db, TableDescription table, Replaced.Touche
           case HOUR -> this::hourOf;
           default -> partitions::partitionAt;
         };
-    // A span has the first and the last new row of one day, hour or shorter partition in UTC. It
-    // may straddle two local periods, so both of its ends are mapped.
-    return TimeRanges.union(
-        db.spans(table, from, grain).stream()
-            .flatMap(span -> Stream.of(span.first(), span.last()))
-            .map(periodOf)
-            .distinct()
-            .toList());
+    return TimeRanges.union(newRows.stream().map(periodOf).distinct().toList());
   }
 
   private TimeRanges hourOf(Instant time) {
