@@ -63,6 +63,9 @@ public final class WalMetadata {
   public static final String JOINED_POSITION =
       "coalesce(writerTxn, -1), ' ', coalesce(sequencerTxn, -1)";
 
+  /** The same as two columns. */
+  public static final String JOINED_NUMBERS = "coalesce(writerTxn, -1), coalesce(sequencerTxn, -1)";
+
   /** The column with a table's name, for conditions on {@link #POSITIONS} and {@link #isBehind}. */
   static final String NAME = "name";
 

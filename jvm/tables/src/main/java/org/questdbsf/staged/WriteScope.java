@@ -114,6 +114,8 @@ final class WriteScope {
       return change.run();
     } catch (SqlFailure | InterruptedException | RuntimeException e) {
       return context.hold().hasBegun() ? Outcome.abandoned(e) : Outcome.stopped(e);
+    } finally {
+      context.otherWriters().warning(context.target().name()).ifPresent(context.notes());
     }
   }
 

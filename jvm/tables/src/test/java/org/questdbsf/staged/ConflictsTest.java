@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.fixture.SqlGateway;
 import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.staged.server.RowFilter;
 import org.questdbsf.staged.server.TimeRanges;
 
 /** A write fails for what it may have undone, and for nothing else. */
@@ -41,6 +43,8 @@ class ConflictsTest extends WithDays {
     "update, b, SELECT _staged_row, keeps its rows, 120",
     "late row, b, false begun, keeps its rows, 1120",
     "late row, b, true begun, keeps its rows, 1120",
+    "late upsert, b, true begun, keeps its rows, 120",
+    "update, b, true begun, keeps its rows, 120",
     "late row, b, DROP PARTITION WHERE, may have been removed, 144",
     "late upsert, b, DROP PARTITION WHERE, may have been removed, 144",
     "late upsert, a, INSERT ATOMIC, may have been removed, 144",
@@ -57,6 +61,7 @@ class ConflictsTest extends WithDays {
   @ParameterizedTest
   @CsvSource({
     "feed, b, SELECT _staged_row, false",
+    "feed, b, true begun, false",
     "feed, b, DROP PARTITION WHERE, true",
     "feed, a, INSERT ATOMIC, false",
     "late row, a, INSERT ATOMIC, false",
@@ -69,6 +74,83 @@ class ConflictsTest extends WithDays {
     repair(key);
     assertSum(1144);
     assertEquals(unproven ? 1 : 0, warnings.size(), warnings::toString);
+  }
+
+  /** Commits a current row before each statement with these words, and maybe a late one too. */
+  private void feedBefore(String words, String lateRow) {
+    AtomicInteger fed = new AtomicInteger();
+    gateway.rule =
+        statement -> {
+          if (statement.contains(words)) {
+            sql(
+                "INSERT INTO {} VALUES ('2026-02-01', 'f%s', 0, '')%s"
+                    .formatted(fed.incrementAndGet(), lateRow));
+          }
+          return null;
+        };
+  }
+
+  private void deleteInThreeBatches() throws InterruptedException {
+    RowFilter old = new RowFilter("v = 1", "v = 1", Set.of("v"));
+    prepared(new Replaced.Matching(TimeRanges.all(), old)).delete(true);
+  }
+
+  @Test
+  void aFeedDuringTheChecksOfEachBatchIsProvenHarmless() throws Exception {
+    create(KEYS);
+    feedBefore("true begun", "");
+    deleteInThreeBatches();
+    assertSum(0);
+    assertEquals(List.of(), warnings);
+  }
+
+  @Test
+  void oneWarningCoversAllBatchesThatMayHaveLostARow() throws Exception {
+    create("");
+    feedBefore(table + "\" " + DROP, "");
+    deleteInThreeBatches();
+    assertEquals(1, warnings.size(), warnings::toString);
+    assertWarned("from 2026-01-10T00:00:00Z to before 2026-01-15T00:00:00Z");
+  }
+
+  @Test
+  void aLateRowThatACurrentOneConcealsIsNotLostInSilence() throws Exception {
+    create("");
+    feedBefore(DROP, ", ('2026-01-12T12:34', 'z', 1000, '')");
+    repair("b");
+    assertSum(144);
+    assertWarned("from 2026-01-12T00:00:00Z to before 2026-01-13T00:00:00Z");
+  }
+
+  @Test
+  void aTransactionJustAfterTheDropIsHarmless() throws Exception {
+    create("");
+    AtomicInteger afterDrop = new AtomicInteger();
+    gateway.rule =
+        statement -> {
+          if (statement.contains("SELECT cast(now()")
+              && wasSent(DROP)
+              && afterDrop.getAndIncrement() == 0) {
+            sql(OTHERS.get("feed"));
+          }
+          return null;
+        };
+    repair("b");
+    assertSum(1144);
+    assertEquals(List.of(), warnings);
+  }
+
+  @Test
+  void twoTransactionsBesideAnUpsertAreNoUpdate() throws Exception {
+    create(KEYS);
+    onceBefore(
+        INSERT,
+        () -> {
+          sql(OTHERS.get("feed"));
+          sql(OTHERS.get("late row"));
+        });
+    repair("a");
+    assertEquals(List.of(), warnings);
   }
 
   /** The server deletes the part of the log that has the other transaction. */
@@ -88,7 +170,7 @@ class ConflictsTest extends WithDays {
         });
     if (error == null) {
       repair("b");
-      assertWarned("only a log that keeps");
+      assertWarned("Others wrote");
     } else {
       assertRefused(error, () -> repair("b"));
     }
@@ -119,7 +201,7 @@ class ConflictsTest extends WithDays {
             List.of(
                 Map.entry("SELECT _staged_row", List.of("feed")),
                 Map.entry(DROP, List.of("feed", "feed", before)),
-                Map.entry("SELECT DISTINCT", List.of(after, "feed", "feed"))));
+                Map.entry("DISTINCT", List.of(after, "feed", "feed"))));
     gateway.rule =
         statement -> {
           if (!steps.isEmpty() && statement.contains(steps.get(0).getKey())) {
@@ -129,7 +211,7 @@ class ConflictsTest extends WithDays {
         };
     if (error == null) {
       repair("b");
-      assertWarned("only a log that keeps");
+      assertWarned("Others wrote");
     } else {
       assertRefused(error, () -> repair("b"));
     }

@@ -177,7 +177,9 @@ class RewriteTest extends WithMeters {
     gateway.rule =
         statement -> {
           // The second count of merged rows opens the window of the insert.
-          if (wasSent(DROP) && statement.contains("wal_dedup_row") && !done.getAndSet(true)) {
+          if (wasSent(DROP)
+              && statement.contains("SELECT wal_dedup_row")
+              && !done.getAndSet(true)) {
             sql("INSERT INTO {} VALUES ('2026-01-11T05:00', 'a', 6, '')");
           }
           return null;

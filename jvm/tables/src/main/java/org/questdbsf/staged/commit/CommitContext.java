@@ -22,6 +22,7 @@ import org.questdbsf.staged.server.Views;
  * @param otherWrites finds the claims of other writes, and finishes dead ones
  * @param heartbeat writes to the staging table, so a rename must stop it
  * @param lostUpdateCheck guards what the job has read from the target itself
+ * @param otherWriters collects what the statement learns about writers that take no lock
  * @param views the target's materialized views
  * @param hold must begin just before the target is changed
  * @param notes takes warnings for the user
@@ -35,6 +36,7 @@ public record CommitContext(
     Leftovers otherWrites,
     Heartbeat heartbeat,
     LostUpdateCheck lostUpdateCheck,
+    OtherWriters otherWriters,
     Views views,
     InterruptHold hold,
     Consumer<String> notes,
@@ -57,6 +59,7 @@ public record CommitContext(
         otherWrites,
         new Heartbeat(),
         new LostUpdateCheck(db, target),
+        new OtherWriters(),
         new Views(db, target.name(), notes),
         hold,
         notes,

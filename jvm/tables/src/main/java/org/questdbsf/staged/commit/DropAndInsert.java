@@ -4,6 +4,7 @@ import static org.questdbsf.staged.server.StagingSql.statement;
 
 import java.util.Collections;
 import java.util.List;
+import java.util.function.LongConsumer;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.claim.Claim;
@@ -48,9 +49,6 @@ final class DropAndInsert {
   private final Claim claim;
   private final Drop drop;
   private final Removal removal;
-
-  /** How many rows the partitions had at the last check; 0 if no time is watched. */
-  private long rowsAtLastCheck;
 
   private boolean mayHaveInserted;
 
@@ -113,7 +111,7 @@ final class DropAndInsert {
   private Interference dropPartitions() throws SqlFailure, InterruptedException {
     context.steps().accept("dropping partitions");
     removal.run(this::checkBeforeDrop);
-    Interference interference = watch.afterRemoval(drop.watched(), rowsAtLastCheck);
+    Interference interference = watch.afterRemoval(drop.watched());
     removal.confirm(watch.transactionsBefore(), drop.rows());
     return interference;
   }
@@ -125,22 +123,31 @@ final class DropAndInsert {
    */
   private long checkBeforeDrop(boolean previousDropMissedDeadline)
       throws SqlFailure, InterruptedException {
-    TimeRanges watched = drop.watched();
-    watch.start(watched);
-    long watchedRows = db.count(table, watched);
-    drop.guard().check();
-    requireAllStillStaged();
-    rowsAtLastCheck = watched.isEmpty() ? 0 : db.count(table, drop.partitions());
-    if (!removal.mayHaveRun()) {
-      context.hold().begin();
+    for (boolean isFirstRound = true; ; isFirstRound = false) {
+      long watchedRows = watch.start(drop.watched());
+      drop.guard().check();
+      requireAllStillStaged();
+      watch.expectDropOf(drop.partitions());
+      if (!removal.mayHaveRun()) {
+        context.hold().begin();
+      }
+      long deadline = context.lock().saveClaimBeforeDrop(claim, previousDropMissedDeadline);
+      LongConsumer requireSame = rows -> requireSameCount(watchedRows, rows);
+      boolean isClear =
+          watch.lookLast(drop.watched(), drop.partitions(), requireSame, isFirstRound);
+      // A count misses an upsert or an UPDATE, which a second round finds before the row is lost.
+      if (isClear || !isFirstRound) {
+        return deadline;
+      }
     }
-    long deadline = context.lock().saveClaimBeforeDrop(claim, previousDropMissedDeadline);
-    // This count does not wait for the log to be applied, which could use up the deadline.
-    if (!watched.isEmpty() && db.countVisibleNow(table, watched) != watchedRows) {
+  }
+
+  private void requireSameCount(long before, long now) {
+    if (now != before) {
+      TimeRanges watched = drop.watched();
       boolean wasRead = context.lostUpdateCheck().within(watched).equals(watched);
       throw wasRead ? Obstacle.conflict(LostUpdateCheck.CHANGED_SINCE_READ) : addedRows(watched);
     }
-    return deadline;
   }
 
   static Obstacle addedRows(TimeRanges times) {

@@ -1,6 +1,6 @@
 package org.questdbsf.staged.commit;
 
-import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.ending.Outcome;
@@ -42,7 +42,7 @@ final class WriterWatch {
   private final StagingSql db;
   private final TargetTable target;
   private final LostUpdateCheck lostUpdateCheck;
-  private final Consumer<String> notes; // takes warnings for the user
+  private final OtherWriters others;
   private final RowSet replaced;
 
   /**
@@ -62,7 +62,7 @@ final class WriterWatch {
     this.db = context.db();
     this.target = context.target();
     this.lostUpdateCheck = context.lostUpdateCheck();
-    this.notes = context.notes();
+    this.others = context.otherWriters();
     this.replaced = replaced;
     LogWindow.Counts beforeRead = lostUpdateCheck.countsBeforeRead();
     this.countsAtJobStart = beforeRead == null ? earlier : beforeRead;
@@ -71,17 +71,47 @@ final class WriterWatch {
   /**
    * Notes the position of the log. If any time is watched, also throws if rows that the job has
    * read have changed since.
+   *
+   * @return how many rows the watched times had before that check
    */
-  void start(TimeRanges watched) throws SqlFailure, InterruptedException {
+  long start(TimeRanges watched) throws SqlFailure, InterruptedException {
     if (watched.isEmpty()) {
       transactionsBefore = db.transactionCount(target.name());
-      return;
+      return 0;
     }
     window = newWindow();
     transactionsBefore = window.lastTransactionAtCheck(); // the log's length as the window opened
+    long watchedRows = db.count(target.table(), watched);
     // The window covers the time from now on. This check covers the time since the job's read, for
     // the part of the replaced ranges that was read.
     lostUpdateCheck.requireUnchanged(replaced.times());
+    return watchedRows;
+  }
+
+  /** Notes the rows of the partitions to drop. Call this after the checks. */
+  void expectDropOf(TimeRanges partitions) throws SqlFailure, InterruptedException {
+    if (window != null) {
+      window.expectDropOf(db.count(target.table(), partitions));
+    }
+  }
+
+  /**
+   * Takes a {@link LastLook}. Returns false if others have committed transactions since {@link
+   * #start} that only a repetition of the checks can prove harmless.
+   *
+   * @param mayWait whether to wait for a good moment for the drop
+   */
+  boolean lookLast(
+      TimeRanges watched, TimeRanges partitions, LongConsumer requireSame, boolean mayWait)
+      throws SqlFailure, InterruptedException {
+    if (window == null) {
+      return true;
+    }
+    LastLook look = new LastLook(db, target.table(), window, watched, partitions, requireSame);
+    if (mayWait) {
+      look.awaitFeed(others, others.expectsFeed(window.followsTransactions()));
+    }
+    return look.clears(mayWait);
   }
 
   /** Opens a window at the end of the log. */
@@ -110,9 +140,12 @@ final class WriterWatch {
   }
 
   /** Judges whether rows of other writers have gone with the dropped partitions. */
-  Interference afterRemoval(TimeRanges watched, long droppedRows)
-      throws SqlFailure, InterruptedException {
-    return window == null ? Interference.HARMLESS : window.afterRemoval(watched, droppedRows);
+  Interference afterRemoval(TimeRanges watched) throws SqlFailure, InterruptedException {
+    Interference found = window == null ? Interference.HARMLESS : window.afterRemoval(watched);
+    if (found != Interference.HARMLESS) { // noted now, because the insert may still fail
+      others.doubt(watched, db.clock().now());
+    }
+    return found;
   }
 
   /**
@@ -152,13 +185,10 @@ final class WriterWatch {
                   + " wrote %s may have been removed with the old rows. Let that writer send those"
                   + " rows again")
               .formatted(watched);
+      others.reportedAsConflict(watched);
       return new Outcome(TargetState.REPLACED, change, Obstacle.conflict(reason));
     } else if (interference == Interference.UNPROVEN) {
-      notes.accept(
-          ("Others wrote to table '%s' in the moment before its rows %s were replaced. Its counts"
-                  + " show no row of theirs in these times, but only a log that keeps each"
-                  + " transaction's times can prove that; see `questdb-sf manual overwriting`.")
-              .formatted(target.name(), watched));
+      others.doubt(watched, db.clock().now());
     }
     return Outcome.done(change);
   }

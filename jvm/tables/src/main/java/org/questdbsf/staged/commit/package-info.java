@@ -9,7 +9,8 @@
  *       TableOverwrite} replaces the whole table by a {@code TableSwap}.
  *   <li>In place: {@code RangeAppend} adds rows. {@code RangeUpsert} and {@code RangeReplacement}
  *       change {@code LockedTimes}, the latter by {@code DropAndInsert} with its {@code Removal}. A
- *       {@code WriterWatch} notices other writers.
+ *       {@code WriterWatch} notices other writers, takes a {@code LastLook} before a drop, and
+ *       tells {@code OtherWriters}, which words the statement's warning.
  *   <li>Rows that share a partition: {@code Rewrite} finds such partitions, and {@code
  *       PartitionRewrite} inserts their {@code Survivors} again after a {@code QuietPeriod}.
  * </ul>

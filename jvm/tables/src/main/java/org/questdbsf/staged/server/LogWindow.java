@@ -21,6 +21,9 @@ import org.questdbsf.staged.server.WindowEvidence.Entry;
  * job's start ... check [ others' transactions, our statement ] window's end ... counts read again
  * </pre>
  *
+ * <p>The checks are slow, so {@link #advanceTo} moves the start past transactions that are proven
+ * harmless.
+ *
  * <p>This class reads the {@link WindowEvidence}, and {@link WindowVerdict} judges it. The window
  * must have exactly one transaction of this write.
  */
@@ -70,7 +73,12 @@ public final class LogWindow {
   private final StagingSql db;
   private final TableDescription table;
   private final Counts atJobStart; // the same as atCheck if unknown
-  private final Counts atCheck; // where the window begins
+  private final long lastBeforeChecks;
+  private final WalMark opened; // the caller's checks cover all transactions up to this mark
+  private Counts atCheck; // where the window begins
+
+  /** How many rows the partitions to drop had at the start of the window. */
+  private long droppedRows;
 
   /**
    * Opens the window.
@@ -83,21 +91,56 @@ public final class LogWindow {
     this.table = table;
     this.atCheck = Counts.of(db, table);
     this.atJobStart = atJobStart == null ? atCheck : atJobStart;
+    this.lastBeforeChecks = atCheck.maxTransaction;
+    this.opened = WalMark.of(db, table.name());
   }
 
   public long lastTransactionAtCheck() {
     return atCheck.maxTransaction;
   }
 
+  public WalMark opened() {
+    return opened;
+  }
+
+  /** Whether the table had any transaction between the job's start and the check. */
+  public boolean followsTransactions() {
+    return lastBeforeChecks > atJobStart.maxTransaction;
+  }
+
+  /** Notes how many rows the partitions to drop had at the check. */
+  public void expectDropOf(long rows) {
+    droppedRows = rows;
+  }
+
+  /**
+   * Lets the window begin at a later mark, at which the watched times had as many rows as before
+   * the checks. Returns false, and changes nothing, if that count could conceal an upsert or an
+   * UPDATE.
+   *
+   * @param rowsToDrop how many rows the partitions to drop had at the mark
+   * @param rows how many rows the table had at the mark
+   */
+  public boolean advanceTo(WalMark mark, long rowsToDrop, long rows) {
+    if (!mark.onlyAddedSince(opened)) {
+      return false;
+    }
+    long merged = table.dedupKeys().isEmpty() ? 0 : mark.merged();
+    atCheck = new Counts(mark.logged(), mark.logged(), rows, merged);
+    droppedRows = rowsToDrop;
+    return true;
+  }
+
   /**
    * Judges the window. Call this right after partitions were dropped.
    *
    * @param watched the time ranges that no other writer should have written to
-   * @param droppedRows how many rows the partitions had at the check
    */
-  public Interference afterRemoval(TimeRanges watched, long droppedRows)
-      throws SqlFailure, InterruptedException {
-    return judge(new WindowVerdict.Drop(watched, droppedRows));
+  public Interference afterRemoval(TimeRanges watched) throws SqlFailure, InterruptedException {
+    WalMark mark = WalMark.of(db, table.name());
+    // The drop has no rows, so a last transaction with rows has followed it.
+    long end = mark.endsWithRows() ? mark.logged() - 1 : mark.logged();
+    return judge(new WindowVerdict.Drop(watched, droppedRows), end);
   }
 
   /** Judges the window. Call this right after an upsert that has the key of each old row. */
@@ -116,16 +159,18 @@ public final class LogWindow {
    */
   public Interference afterUpsert(TimeRanges times, long oldRows, long sentRows, long coveredRows)
       throws SqlFailure, InterruptedException {
-    return judge(new WindowVerdict.Upsert(times, oldRows, sentRows, coveredRows));
+    long end = db.transactionCount(table.name());
+    return judge(new WindowVerdict.Upsert(times, oldRows, sentRows, coveredRows), end);
   }
 
-  private Interference judge(WindowVerdict.Statement ours) throws SqlFailure, InterruptedException {
+  private Interference judge(WindowVerdict.Statement ours, long end)
+      throws SqlFailure, InterruptedException {
     long start = atCheck.maxTransaction;
-    long end = db.transactionCount(table.name());
     if (end - start <= 1) { // nobody else has written, so there is nothing to read
       return Interference.HARMLESS;
     }
     Counts now = Counts.of(db, table);
+    boolean allHadRows = ours instanceof WindowVerdict.Upsert && allHadRows();
     Set<Long> knownWriters = readKnownWriters();
     List<Long> readings = new ArrayList<>();
     for (Wait wait = Wait.every(db.clock(), 50).atMost(ID_CHANGE_MILLIS); ; wait.pause()) {
@@ -146,17 +191,29 @@ public final class LogWindow {
                   knownWriters,
                   log,
                   readings,
-                  logIsWhole));
+                  logIsWhole,
+                  allHadRows));
       if (!verdict.awaitsLaterEntries() || wait.isOver()) {
         return verdict.interference();
       }
     }
   }
 
+  /** Tries again if a transaction may have arrived between the two queries. */
+  private boolean allHadRows() throws SqlFailure, InterruptedException {
+    for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
+      WalMark mark = WalMark.of(db, table.name());
+      if (mark.hadRowsSince(opened, db.transactionCount(table.name()))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   private Set<Long> readKnownWriters() throws SqlFailure, InterruptedException {
     return db
         .readAfterReplay(
-            WalMetadata.writersSql(table.name(), atJobStart.maxTransaction, atCheck.maxTransaction))
+            WalMetadata.writersSql(table.name(), atJobStart.maxTransaction, lastBeforeChecks))
         .stream()
         .map(row -> (Long) row.get(0))
         .collect(Collectors.toSet());

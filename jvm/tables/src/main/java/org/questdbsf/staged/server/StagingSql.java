@@ -413,6 +413,16 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     return countFrom(statement("%s WHERE ", table.name()) + times.sql(table));
   }
 
+  /** As {@link #countVisibleNow}, for several sets of times in one statement. */
+  public List<Long> countEachVisibleNow(TableDescription table, List<TimeRanges> sets)
+      throws SqlFailure, InterruptedException {
+    List<TimeRanges> distinct = sets.stream().distinct().toList();
+    String select = statement("SELECT count() FROM %s WHERE ", table.name());
+    List<String> parts = distinct.stream().map(times -> select + times.sql(table)).toList();
+    List<List<Object>> counts = readAfterReplay(String.join(" UNION ALL ", parts));
+    return sets.stream().map(times -> (Long) counts.get(distinct.indexOf(times)).get(0)).toList();
+  }
+
   /**
    * Groups rows by a unit of time, and returns the span of each group.
    *

@@ -16,6 +16,7 @@ import org.questdbsf.staged.server.LogWindow.Counts;
  * @param log the writers' transactions from the start of the window, as far as they were read
  * @param readings the last transaction of the WAL at each time that it was read
  * @param logIsWhole false if the server has deleted the part in which the window begins
+ * @param allHadRows true if the server's counters rule out an UPDATE in the window
  */
 record WindowEvidence(
     Counts atJobStart,
@@ -26,7 +27,8 @@ record WindowEvidence(
     Set<Long> knownWriters,
     List<Entry> log,
     List<Long> readings,
-    boolean logIsWhole) {
+    boolean logIsWhole,
+    boolean allHadRows) {
 
   /**
    * One transaction. If it has no rows, like an UPDATE or a DROP PARTITION, or if the WAL has the

@@ -151,7 +151,7 @@ record WindowVerdict(Statement ours, WindowEvidence seen) {
   private boolean mayConcealUpdate(Upsert upsert) {
     long beforeWindow = seen.atCheck().maxTransaction() - seen.atCheck().minTransaction();
     long others = beforeWindow + seen.upTo(seen.now().maxTransaction()).size() - 1;
-    return upsert.oldRows > 0 && others > 1;
+    return upsert.oldRows > 0 && others > 1 && !seen.allHadRows();
   }
 
   /**

@@ -8,7 +8,8 @@
  *       {@code RowSet} narrows it by a {@code RowFilter}.
  *   <li>{@code Checksums}, {@code RowSample} and {@code LogWindow} tell what has happened to rows
  *       while other writers, such as a live feed, go on. {@code LogWindow} reads the {@code
- *       WindowEvidence}, and {@code WindowVerdict} judges it without any SQL.
+ *       WindowEvidence}, and {@code WindowVerdict} judges it without any SQL. A {@code WalMark}
+ *       shows what kind of transactions a table has had.
  *   <li>{@code Views} lets each {@code MaterializedView} follow a write, in a {@code RefreshPass}.
  *       That gives it the {@code ViewRefresh} which the {@code RefreshRules} allow, and checks the
  *       result for {@code RangeErrors} and {@code KeptRows}. {@code ViewHistory} with {@code

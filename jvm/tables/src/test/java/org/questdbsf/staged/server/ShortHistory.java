@@ -171,7 +171,8 @@ final class ShortHistory {
             Set.of(KNOWN),
             shown,
             List.of(lastTransaction()),
-            !trimmed);
+            !trimmed,
+            log.stream().allMatch(entry -> entry.rows() > 0));
     int old = ours.old.length;
     return new WindowVerdict(
         ours == Ours.DROP
