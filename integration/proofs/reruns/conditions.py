@@ -18,6 +18,11 @@ TIME_TYPES = ("TIMESTAMP", "TIMESTAMP_NTZ", "TIMESTAMP", "TIMESTAMP_NS", "TIMEST
 _ORDER, _EQUALITY, _TEXT = "order", "equality", "text"
 _STAMPS = "TIMESTAMP '2026-10-25 02:30:00.001' | TIMESTAMP '1969-12-31 23:59:59' | NULL"
 _UUID = "01234567-89ab-cdef-fedc-ba987654321"
+_FLOATS = "0.1F | float('-0.0') | 0F | 1E-11F | 3.4E38F | NULL"
+_DOUBLES = "0.3D | 0.30000000000000004D | double('-0.0') | 4.9E-324D | 1E-11D | -1E-11D | NULL"
+_FLOAT_BOUNDS = ("0", "0.1", "1E-11", "-1E308", "double('inf')", "double('-inf')", "double('nan')")
+_FILLERS = {"i": "{}", "l": "-{}L", "x": "{}.5D", "device": f"'{_UUID[:-3]}{{:04}}'"}
+"""The patterns of the values that no row has in a long list, except for those of texts."""
 
 
 class Column(NamedTuple):
@@ -25,7 +30,7 @@ class Column(NamedTuple):
     type: str
     literals: str
     conditions: str = ""
-    """What a read pushes down exactly; empty for nothing."""
+    """What QuestDB evaluates exactly; empty for nothing."""
     stored_as: str = ""
 
     @property
@@ -40,8 +45,8 @@ COLUMNS = (
     Column("small", "SMALLINT", "-32766S | 0S | 7S", _ORDER, "SHORT"),
     Column("i", "INT", "-2147483647 | 0 | 16777217 | NULL", _ORDER),
     Column("l", "BIGINT", "-1L | 9007199254740992L | 9007199254740993L | NULL", _ORDER),
-    Column("f", "FLOAT", "0.1F | float('-0.0') | 3.4E38F | NULL"),
-    Column("x", "DOUBLE", "0.30000000000000004D | double('-0.0') | 4.9E-324D | NULL"),
+    Column("f", "FLOAT", _FLOATS, _ORDER),
+    Column("x", "DOUBLE", _DOUBLES, _ORDER),
     Column("price", "DECIMAL(9,2)", "-0.01 | 0.00 | 9999999.99 | NULL", _ORDER),
     Column("wide", "DECIMAL(30,4)", "-1.0001 | 12345678901234567890123456.7891 | NULL", _ORDER),
     Column("huge", "STRING", f"'{'9' * 50}.25' | '-0.01' | NULL", "", "DECIMAL(60,2)"),
@@ -153,6 +158,19 @@ class Shape:
             f"to_date(ts) = '{day}'",
             f"to_date(ts) {operator} DATE '{day}'",
         ]
+        year, month = day[:4], day[5:7]
+        unit = draw.choice(["year", "quarter", "month", "week", "day", "hour"])
+        days = ", ".join(f"'{time:%F}'" for time in draw.sample(self._times, 12))
+        forms += [
+            f"year(TS) {operator} {year}",
+            f"year(ts) = {year} AND month(ts) {operator} {month}",
+            f"year(ts) = {year} AND quarter(ts) > 1 AND day(ts) IN (1, {day[8:]})",
+            f"date_trunc('{unit}', ts) {operator} date_trunc('{unit}', '{first}')",
+            f"date_trunc('day', ts) IN ({days})",
+            f"trunc(ts, 'month') {operator} '{year}-{month}-01'",
+            f"date_format(ts, 'yyyy-MM-dd') BETWEEN '{day}' AND '{last[:10]}'",
+            f"date_format(ts, 'yyyyMM') {operator} '{year}{month}'",
+        ]
         if self.time_type != "DATE":  # The clock skips or repeats 02:30 or 01:30.
             change = draw.choice(CHANGES[self.zone])[:10]
             forms.append(f"ts {operator} '{change} 0{draw.choice('12')}:30:00'")
@@ -162,9 +180,12 @@ class Shape:
 
     def _on_column(self) -> str:
         draw = self.draw
-        column = draw.choice([KEY] * 3 + [one for one in COLUMNS if one.conditions])
+        floats = [one for one in COLUMNS if one.type in ("FLOAT", "DOUBLE")]
+        column = draw.choice([KEY, *floats] * 3 + [one for one in COLUMNS if one.conditions])
         name = draw.choice([column.name, column.name.upper()])
         value = draw.choice([one for one in column.values if one != "NULL"])
+        if column in floats and draw.random() < 0.4:
+            value = draw.choice(_FLOAT_BOUNDS)
         forms = [f"{name} {operator} {value}" for operator in ("=", "<>", "<=>")]
         forms += [f"{name} IS NULL", f"{name} IS NOT NULL"]
         if column.type != "BOOLEAN":
@@ -173,4 +194,10 @@ class Shape:
             forms += [f"{name} {operator} {value}" for operator in ("<", "<=", ">", ">=")]
         if column.conditions == _TEXT:
             forms += [f"{name} LIKE 'a%'", f"endswith({name}, 'b')", f"contains({name}, '_')"]
+            forms += [f"{name} > 'a'", f"{name} BETWEEN 'A' AND 'ab'"]
+        filler = "'no{}'" if column.conditions == _TEXT else _FILLERS.get(column.name)
+        if filler and draw.random() < 0.3:
+            listed = [filler.format(n) for n in range(2, 100 if column in floats else 1200)]
+            listed += draw.sample(column.values, 2)
+            return f"{name} {draw.choice(['IN', 'NOT IN'])} ({', '.join(listed)})"
         return draw.choice(forms)

@@ -158,7 +158,7 @@ class Generator:
         if made.mistake == "untranslatable":
             made.condition = f"({made.condition}) AND note RLIKE 'x'"
         elif made.mistake == "inexact":
-            made.condition = f"({made.condition}) AND x > 5"
+            made.condition = f"({made.condition}) AND note > 'é'"
         elif made.mistake == "outside":
             made.rows[-1] = self._row(max(made.ranges)[1], "a")
         elif made.mistake == "null time":

@@ -216,12 +216,15 @@ def test_what_would_touch_other_rows_is_refused(spark, days):
         days.replace(days.row(1).union(days.row(1, day=4)))
     with pytest.raises(Exception, match=r"VALUE_INVALID.*do not match .* v = 1"):
         days.replace(days.row(2), "v = 1")
-    days.server.sql(f"ALTER TABLE {days.table} ADD COLUMN x DOUBLE")
+    days.server.sql(f"ALTER TABLE {days.table} ADD COLUMN x BINARY")
+    nested = " OR (".join(f"v = {n}" for n in range(66)) + ")" * 65
     for condition, words in (
         ("v = 1 AND x IS NULL", "SPARK_UNSUPPORTED.*where x IS NULL: .*designated"),
         ("v = 1 OR hour(ts) = 3", "SPARK_UNSUPPORTED.*HOUR"),
         ("v = 1 AND string(v) RLIKE '2'", "cannot translate .*RLIKE.* Combine these"),
         ("v IN (SELECT id FROM range(2))", "(?i)subquery"),
+        ("month(ts) = 1", "SPARK_UNSUPPORTED.*at most 100 years.*Add the year"),
+        (nested, "SPARK_UNSUPPORTED.*65 levels.*limit is 64"),
     ):
         with pytest.raises(Exception, match=words):
             spark.sql(f"DELETE FROM {days.name} WHERE {condition}")
@@ -244,6 +247,28 @@ def test_a_local_day_and_any_exact_condition(spark, days):
     lists = (f"v IN {(100, *range(n * 10**18, n * 10**18 + 720))}" for n in (1, 2))
     spark.sql(f"DELETE FROM {days.name} WHERE {' OR '.join(lists)}")
     assert (days.sums()[-1], days.server.count(days.table), days.left()) == (19, 20, [])
+
+
+@pytest.mark.oldest_spark
+def test_a_cached_table_loses_the_rows_of_the_usual_conditions(spark, days):
+    """``ExactConditionsTest`` and ``TimeConditionTest`` have the rules; Spark must pass them on."""
+    days.create()
+    days.server.sql(f"ALTER TABLE {days.table} ADD COLUMN f FLOAT")
+    days.server.sql(
+        f"INSERT INTO {days.table} VALUES ('2026-01-01', 1, 1e-11), ('2026-01-01', 1, 0)"
+    )
+    condition = (
+        f"(f > 0 AND NOT f = 0.1 AND v IN {tuple(range(5000))}) OR (year(TS) = 2026 AND day(ts) = 2)"
+        " OR date_format(ts, 'yyyy-MM-dd') >= '2026-01-05' OR date_trunc('day', ts) <=> '2026-01-03'"
+    )
+    try:
+        spark.sql(f"CACHE TABLE {days.name}")
+        kept = spark.table(days.name).where(f"({condition}) IS NOT TRUE").count()
+        spark.sql(f"DELETE FROM {days.name} WHERE {condition}")
+        assert spark.catalog.isCached(days.name)
+        assert (kept, spark.table(days.name).count(), days.left()) == (49, 49, [])
+    finally:
+        spark.catalog.clearCache()
 
 
 @pytest.mark.oldest_spark

@@ -171,7 +171,7 @@ def test_what_questdb_cannot_do_changes_nothing(sql: Any, server: ServerProcess)
         ),
         ("SPARK_UNSUPPORTED", "ALTER TABLE qdb.t REPLACE COLUMNS (a INT)"),
         ("SPARK_UNSUPPORTED", "ALTER TABLE qdb.t RENAME TO other.t"),
-        ("SPARK_UNSUPPORTED", "DELETE FROM qdb.t WHERE f > 1"),
+        ("SPARK_UNSUPPORTED", "DELETE FROM qdb.t WHERE hour(ts) > 1"),
         ("SPARK_UNSUPPORTED", "TRUNCATE TABLE qdb.v"),
         ("SPARK_UNSUPPORTED", "CREATE NAMESPACE qdb.other"),
         ("SPARK_UNSUPPORTED", "INSERT OVERWRITE qdb.v SELECT * FROM qdb.t"),

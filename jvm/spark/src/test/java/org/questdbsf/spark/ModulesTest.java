@@ -38,10 +38,11 @@ class ModulesTest {
 
   private static final String ENGINE_FOR_TABLES = COMMON + "net.query";
   private static final String TABLES_FOR_SPARK =
-      "audit read statement staged staged.request staged.server.RowFilter staged.server.TimeRanges "
-          + "staged.rows.Committed staged.rows.Numbering staged.commit.TableCreation "
-          + "staged.recovery.SwapRecovery staged.recovery.UnfinishedRewrite "
-          + "staged.ending.Rollback staged.ending.StagedFailure staged.ending.TargetState";
+      "audit filter.ValueLists read statement staged staged.request staged.server.RowFilter"
+          + " staged.server.TimeRanges staged.rows.Committed staged.rows.Numbering"
+          + " staged.commit.TableCreation staged.recovery.SwapRecovery"
+          + " staged.recovery.UnfinishedRewrite staged.ending.Rollback staged.ending.StagedFailure"
+          + " staged.ending.TargetState";
 
   private static final JavaClasses ENGINE = ProductClasses.ofModules(Sender.class);
   private static final JavaClasses TABLES = ProductClasses.ofModules(ReadPlan.class);

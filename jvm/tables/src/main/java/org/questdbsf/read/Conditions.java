@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.questdbsf.convert.ColumnType;
@@ -43,7 +44,7 @@ public class Conditions {
   final ColumnType type;
   final ServerColumn column;
 
-  private Conditions(ServerColumn column) {
+  Conditions(ServerColumn column) {
     this.name = Sql.identifier(column.name());
     this.type = column.type().orElseThrow();
     this.column = column;
@@ -100,6 +101,14 @@ public class Conditions {
   /** The rows that match a text between wildcards, or with {@code truth} false those that don't. */
   public Translation like(String before, Object text, String after, boolean truth) {
     return DECLINED;
+  }
+
+  /**
+   * Those of some distinct values that a row can have, as a server casts them to text. Empty if
+   * equality of these texts is not that of Spark's values.
+   */
+  Optional<List<String>> asTexts(List<Object> values) {
+    return Optional.empty();
   }
 
   final Translation compared(String operator, String literal) {
@@ -261,6 +270,11 @@ public class Conditions {
     public Translation notIn(List<Object> values) {
       List<Span> spans = spans(values);
       return canList(spans) ? not(list(literals(spans))) : noneOf(spans, this::outside);
+    }
+
+    @Override
+    Optional<List<String>> asTexts(List<Object> values) {
+      return type.isTime() || isDecimal() ? Optional.empty() : Optional.of(literals(spans(values)));
     }
 
     private Span span(Object value) {
@@ -442,7 +456,7 @@ public class Conditions {
 
     @Override
     public Translation like(String before, Object text, String after, boolean truth) {
-      String plain = safe(text);
+      String plain = safe(text, unsafe);
       if (plain == null) {
         return DECLINED;
       }
@@ -454,10 +468,19 @@ public class Conditions {
       return truth ? matches : not(matches.sql());
     }
 
+    /** No index takes part in a lookup, so a symbol may have a quote. */
+    @Override
+    Optional<List<String>> asTexts(List<Object> values) {
+      String rejected = unsafe.replace("'", "");
+      return values.stream().allMatch(value -> safe(value, rejected) != null)
+          ? Optional.of(values.stream().map(Object::toString).toList())
+          : Optional.empty();
+    }
+
     private Optional<String> equality(List<Object> values) {
       List<String> literals = new ArrayList<>();
       for (Object value : values) {
-        String text = safe(value);
+        String text = safe(value, unsafe);
         if (text == null || literals.size() == MAX_LISTED) {
           return Optional.empty();
         }
@@ -468,10 +491,10 @@ public class Conditions {
     }
 
     /** The text, or null if a server might not compare it as Spark does. */
-    private String safe(Object value) {
+    private String safe(Object value, String rejected) {
       String text = value.toString();
       boolean valid = column.isValidText(value);
-      return valid && text.chars().noneMatch(c -> unsafe.indexOf(c) >= 0) ? text : null;
+      return valid && text.chars().noneMatch(c -> rejected.indexOf(c) >= 0) ? text : null;
     }
   }
 
@@ -512,10 +535,21 @@ public class Conditions {
       return noneOf(values, value -> compared("!=", value, ALL));
     }
 
+    @Override
+    Optional<List<String>> asTexts(List<Object> values) {
+      return type.type() == QwpType.UUID
+          ? Optional.of(values.stream().map(Object::toString).filter(this::isInForm).toList())
+          : Optional.empty();
+    }
+
+    private boolean isInForm(String text) {
+      Pattern form = type.type() == QwpType.CHAR ? CHAR : type.type() == QwpType.UUID ? UUID : IPV4;
+      return form.matcher(text).matches() && !NULLS.contains(text);
+    }
+
     private Translation compared(String operator, Object value, Translation ifNoRowHasIt) {
       String text = value.toString();
-      Pattern form = type.type() == QwpType.CHAR ? CHAR : type.type() == QwpType.UUID ? UUID : IPV4;
-      if (form.matcher(text).matches() && !NULLS.contains(text)) {
+      if (isInForm(text)) {
         return compared(operator, Sql.literal(text));
       }
       // The server's JIT compares some other CHAR values wrongly, so Spark evaluates those.

@@ -14,7 +14,8 @@
  * fail.
  *
  * <p>Pushdown: for a {@link org.questdbsf.read.ServerColumn}, {@link org.questdbsf.read.Conditions}
- * writes the {@code Translation} of a filter, and {@code AggregateSql} a function.
+ * writes the {@code Translation} of a filter, and {@code AggregateSql} a function. {@link
+ * org.questdbsf.read.ExactConditions} and {@code ExactFloats} add the forms for removing rows.
  *
  * <p>Must not depend on: anything that only writes use.
  */

@@ -18,6 +18,7 @@ import org.questdbsf.staged.recovery.SwapRecovery;
 import org.questdbsf.staged.request.Obstacle;
 import org.questdbsf.staged.request.StagedRequest;
 import org.questdbsf.staged.request.TargetTable;
+import org.questdbsf.staged.request.ValueTable;
 import org.questdbsf.staged.rows.Numbering;
 import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.StagingSql;
@@ -84,6 +85,7 @@ final class Preparation {
       CommitContext context =
           CommitContext.of(
               db, target, fitted.names(), otherWrites, hold, listeners::warn, listeners::step);
+      new ValueTable(db, fitted).store();
       return new PreparedWrite(new WriteScope(fitted, context));
     } catch (SqlFailure e) {
       anyHostRefused |= e.httpStatus() != 0;

@@ -14,6 +14,7 @@ import org.questdbsf.staged.request.ReadMark;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.request.StagedRequest;
 import org.questdbsf.staged.request.StagingTables;
+import org.questdbsf.staged.request.ValueTable;
 import org.questdbsf.staged.rows.Staging;
 import org.questdbsf.staged.server.TimeRanges;
 import org.slf4j.Logger;
@@ -142,6 +143,7 @@ final class WriteScope {
               Ending.withoutLookup(last, request, context.db().host()),
               /* hasSucceeded= */ outcome != null && !outcome.hasFailed());
     }
+    new ValueTable(context.db(), request).drop();
     Optional.ofNullable(context.lostUpdateCheck().mark()).ifPresent(ReadMark::drop);
   }
 }

@@ -362,7 +362,13 @@ public final class CatalogTable
           boolean saves =
               savesHistory
                   && options.forWrite(table.name(), Map.of(), false).on(SfOption.SAVE_VIEW_HISTORY);
-          Replacement.delete(options, table, where(conditions), saves);
+          Replaced rows = where(conditions);
+          try {
+            Replacement.delete(options, table, rows, saves);
+          } catch (RuntimeException e) { // some rows may be gone, and Spark refreshes nothing
+            StagedRun.afterCommit(() -> cached.refresh(session, table.name(), /* except= */ null));
+            throw e;
+          }
           return null;
         });
     StagedRun.afterCommit(() -> committed(false));

@@ -3,8 +3,12 @@ package org.questdbsf.spark.internals;
 import java.math.BigInteger;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
 import java.time.zone.ZoneOffsetTransition;
 import java.time.zone.ZoneRules;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
@@ -38,6 +42,11 @@ public record DateTrunc(int level, ZoneId zone) implements ScalarFunction<Long> 
   /** Empty if the unit is unknown or shorter than a second. */
   public static Optional<DateTrunc> of(String unit, ZoneId zone) {
     return Optional.of(new DateTrunc(level(unit), zone)).filter(f -> f.level >= level("SECOND"));
+  }
+
+  /** Spark's {@code trunc}, for dates as their midnights in UTC. Empty if it gives null. */
+  public static Optional<DateTrunc> ofDates(String unit) {
+    return of(unit, ZoneOffset.UTC).filter(f -> f.level >= level("WEEK"));
   }
 
   /** The function that an expression calls, if it is one of these. */
@@ -89,6 +98,16 @@ public record DateTrunc(int level, ZoneId zone) implements ScalarFunction<Long> 
     if (micros < -LONGEST_UNIT || micros > Long.MAX_VALUE / 2) {
       return OptionalLong.empty();
     }
+    List<Long> edges = edgesOfReaching(micros);
+    return edges.size() == 1 ? OptionalLong.of(edges.get(0)) : OptionalLong.empty();
+  }
+
+  /**
+   * The times at which the result comes to be at least {@code bound}, ceases to be, and so on, in
+   * ascending order. Holds for the times since 1970.
+   */
+  public List<Long> edgesOfReaching(long bound) {
+    long micros = Math.max(-LONGEST_UNIT, Math.min(bound, Long.MAX_VALUE / 2));
     long before = micros - REACH;
     long first = micros + LONGEST_UNIT + REACH;
     while (first - before > 1) {
@@ -99,13 +118,22 @@ public record DateTrunc(int level, ZoneId zone) implements ScalarFunction<Long> 
         before = middle;
       }
     }
+    ZoneOffsetTransition change = zone.getRules().nextTransition(instant(first - 2 * REACH));
+    if (change == null || change.getInstant().isAfter(instant(first + 2 * REACH))) {
+      return List.of(first);
+    }
+    List<Long> edges = new ArrayList<>();
     long bucket = TimeUnit.SECONDS.toMicros(bucketSeconds());
     for (long time = first - REACH; time <= first + REACH; time += bucket) {
-      if ((apply(time) >= micros) != (time >= first)) {
-        return OptionalLong.empty();
+      if ((apply(time) >= micros) == (edges.size() % 2 == 0)) {
+        edges.add(time);
       }
     }
-    return OptionalLong.of(first);
+    return edges;
+  }
+
+  private static Instant instant(long micros) {
+    return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
   }
 
   @Override

@@ -89,7 +89,7 @@ public record ParsedCondition(
     }
     LogicalPlan plain = Trees.mapExpressions(analyzed, PlanRule::inlined);
     Expression value = valueOf(session.sessionState().optimizer().execute(plain), text);
-    return Trees.mapUp(value, new DateTruncs(column -> column.name().equals(designated))::asRange);
+    return new TimeOperands(column -> column.name().equals(designated)).passable(value);
   }
 
   /** Rejects an aggregate, a window function and the like, whose plans have more nodes. */

@@ -27,7 +27,7 @@ final class PlanRule {
     }
     if (node instanceof DeleteFromTable delete
         && Trees.nodes(delete.table()).stream().anyMatch(part -> tableOf(part).isPresent())) {
-      return Trees.mapExpressions(Removals.unpadded(node), PlanRule::inlined);
+      return CachedDeletes.hide(Trees.mapExpressions(Removals.unpadded(node), PlanRule::inlined));
     }
     if (node instanceof WriteToMicroBatchDataSource batch) {
       return planned(

@@ -86,15 +86,15 @@ public final class PushdownRule {
     return node;
   }
 
-  /** Lets the condition of a statement that removes rows use {@code date_trunc}. */
+  /** Lets the condition of a statement that removes rows use functions of the timestamp. */
   private static LogicalPlan removing(LogicalPlan statement, Object target) {
     if (!(target instanceof DataSourceV2Relation relation
         && PlannedTable.unwrap(relation.table()) instanceof QuestDbRead.OfTable table)) {
       return statement;
     }
+    TimeOperands times = new TimeOperands(column -> table.isDesignated(column.name()));
     LogicalPlan ranged =
-        Trees.mapExpressions(
-            statement, new DateTruncs(column -> table.isDesignated(column.name()))::asRange);
+        statement.mapExpressions(whole -> Removals.withoutNulls(times.passable(whole), true));
     Trees.expressions(ranged)
         .forEach(condition -> Removals.requireTranslatable(condition, relation.table().name()));
     return ranged;

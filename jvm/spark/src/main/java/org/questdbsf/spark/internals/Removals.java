@@ -5,12 +5,14 @@ import org.apache.spark.sql.catalyst.expressions.And;
 import org.apache.spark.sql.catalyst.expressions.Attribute;
 import org.apache.spark.sql.catalyst.expressions.AttributeReference;
 import org.apache.spark.sql.catalyst.expressions.Expression;
+import org.apache.spark.sql.catalyst.expressions.Literal;
 import org.apache.spark.sql.catalyst.expressions.Not;
 import org.apache.spark.sql.catalyst.expressions.Or;
 import org.apache.spark.sql.catalyst.expressions.SubqueryExpression;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.plans.logical.Project;
 import org.apache.spark.sql.catalyst.util.V2ExpressionBuilder;
+import org.apache.spark.sql.types.DataTypes;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.spark.options.Cures;
 
@@ -56,6 +58,21 @@ final class Removals {
   private static boolean isStoredOrPadded(Expression column) {
     return column instanceof AttributeReference
         || Scala.arguments(Trees.children(column).get(0)).anyMatch("readSidePadding"::equals);
+  }
+
+  /**
+   * Replaces each null among the ANDs, ORs and NOTs by the constant that removes the same rows.
+   * Spark makes such a null of {@code f = 0.1} for a FLOAT, and then cannot pass it on.
+   *
+   * @param truth the value of this part that can make the whole condition true
+   */
+  static Expression withoutNulls(Expression part, boolean truth) {
+    if (part instanceof And || part instanceof Or || part instanceof Not) {
+      return Trees.mapChildren(part, child -> withoutNulls(child, truth != (part instanceof Not)));
+    }
+    return part instanceof Literal constant && constant.value() == null
+        ? new Literal(!truth, DataTypes.BooleanType)
+        : part;
   }
 
   /** Fails where Spark is about to, with Spark's exception and our advice. */

@@ -36,6 +36,8 @@ final class SessionRules {
       extensions.injectPlanNormalizationRule(
           session -> new Guarded(Hook.PLAN, plan -> PlanRule.apply(session, plan)));
       extensions.injectPreCBORule(
+          session -> new Guarded(Hook.PLAN, plan -> CachedDeletes.reveal(plan)));
+      extensions.injectPreCBORule(
           session -> new Guarded(Hook.PUSHDOWN, plan -> PushdownRule.rewrite(plan)));
     }
   }

@@ -10,7 +10,8 @@
  * on it. {@code GatherRule} adds a shuffle to a stream of small tasks. {@code OwnShuffle} lets the
  * sink's shuffles survive a lost executor, with the help of {@code StableKeys}. {@code
  * ParsedCondition} turns the text of {@code replaceWhere} into a predicate, and {@code Removals}
- * prepares the plans of statements with such a condition.
+ * prepares the plans of statements with such a condition, with {@code TimeOperands} and {@code
+ * CachedDeletes}.
  *
  * <p>Must not depend on: the packages that read and write, which implement its interfaces.
  */

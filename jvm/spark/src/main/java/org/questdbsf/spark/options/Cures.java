@@ -23,8 +23,8 @@ public final class Cures {
   /** The conditions by which rows can be replaced or deleted. */
   public static final String EXACT_CONDITIONS =
       "Combine these with AND, OR and NOT: comparisons of the designated timestamp or its to_date,"
-          + " and of integer, decimal, boolean, date and timestamp columns, with constants; =, IN"
-          + " and prefix, suffix or substring matches on strings; IS NULL. FLOAT, DOUBLE, CHAR(n)"
+          + " year or date_trunc, and of numeric, boolean, date and timestamp columns, with"
+          + " constants; =, IN and prefix, suffix or substring matches on strings; IS NULL. CHAR(n)"
           + " and collated columns are not supported. For any other condition, read a time range,"
           + " filter it in Spark, and overwrite that range with the rows to keep; see `questdb-sf"
           + " manual overwriting`.";

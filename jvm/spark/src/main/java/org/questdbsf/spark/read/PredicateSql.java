@@ -9,11 +9,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.apache.spark.sql.connector.expressions.Expression;
 import org.apache.spark.sql.connector.expressions.Literal;
 import org.apache.spark.sql.connector.expressions.NamedReference;
 import org.apache.spark.sql.connector.expressions.filter.Predicate;
+import org.questdbsf.filter.ValueLists;
 import org.questdbsf.read.Conditions;
+import org.questdbsf.read.ExactConditions;
 import org.questdbsf.read.Translation;
 
 /**
@@ -34,11 +37,18 @@ public final class PredicateSql {
       Map.of("<", ">", "<=", ">=", ">", "<", ">=", "<=", "=", "=", "<>", "<>", "<=>", "<=>");
 
   private final Map<String, ReadColumn> columns;
-  private final String designated;
+  private final Function<ReadColumn, Optional<Conditions>> conditions;
 
-  private PredicateSql(Map<String, ReadColumn> columns, String designated) {
+  /** A method such as {@link PredicateSql#translate}. */
+  interface Translator {
+    Optional<Translation> apply(
+        Predicate predicate, Map<String, ReadColumn> columns, String designated);
+  }
+
+  private PredicateSql(
+      Map<String, ReadColumn> columns, Function<ReadColumn, Optional<Conditions>> conditions) {
     this.columns = columns;
-    this.designated = designated;
+    this.conditions = conditions;
   }
 
   /**
@@ -50,8 +60,21 @@ public final class PredicateSql {
    */
   public static Optional<Translation> translate(
       Predicate predicate, Map<String, ReadColumn> columns, String designated) {
-    return Optional.of(new PredicateSql(columns, designated).rows(predicate, true, 0))
-        .filter(made -> !made.equals(DECLINED) && made.sql().length() <= MAX_CHARACTERS);
+    return new PredicateSql(columns, one -> Conditions.of(one, one.name().equals(designated)))
+        .rows(predicate)
+        .filter(made -> made.sql().length() <= MAX_CHARACTERS);
+  }
+
+  /** Translates for a statement that removes rows, which must check the length itself. */
+  static Translator exact(ValueLists lists) {
+    return (predicate, columns, designated) ->
+        new PredicateSql(
+                columns, one -> ExactConditions.of(one, one.name().equals(designated), lists))
+            .rows(predicate);
+  }
+
+  private Optional<Translation> rows(Predicate predicate) {
+    return Optional.of(rows(predicate, true, 0)).filter(made -> !made.equals(DECLINED));
   }
 
   /** The rows for which an expression has the value {@code truth}, and so is not null. */
@@ -99,8 +122,9 @@ public final class PredicateSql {
       }
       values.add(literal.value());
     }
-    return Conditions.of(column, column.name().equals(designated))
-        .map(conditions -> apply(conditions, operator, values, truth))
+    return conditions
+        .apply(column)
+        .map(ofColumn -> apply(ofColumn, operator, values, truth))
         .orElse(DECLINED);
   }
 

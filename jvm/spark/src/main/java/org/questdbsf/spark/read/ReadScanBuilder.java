@@ -126,21 +126,25 @@ final class ReadScanBuilder
   }
 
   /** What a predicate would become on a table without any feature. */
-  Optional<Translation> atBest(Predicate predicate) {
+  Optional<Translation> atBest(Predicate predicate, PredicateSql.Translator translator) {
     return pushesToTable()
-        ? PredicateSql.translate(predicate, comparable(false), designated)
+        ? translator.apply(predicate, comparable(false), designated)
         : Optional.empty();
   }
 
+  private Optional<Translation> translate(Predicate predicate) {
+    return translate(predicate, PredicateSql::translate);
+  }
+
   /** What a predicate becomes on this table; empty if it is left to Spark. */
-  Optional<Translation> translate(Predicate predicate) {
-    Optional<Translation> best = atBest(predicate);
+  Optional<Translation> translate(Predicate predicate, PredicateSql.Translator translator) {
+    Optional<Translation> best = atBest(predicate, translator);
     if (best.isEmpty()) {
       return best;
     }
     TableFeatures features = features(best.get().keepsAll() ? Stream.of() : Stream.of(predicate));
     Optional<Translation> whole =
-        PredicateSql.translate(predicate, comparable(features.parquet()), designated);
+        translator.apply(predicate, comparable(features.parquet()), designated);
     return features.unknown() ? whole.flatMap(made -> made.timeRange(designated)) : whole;
   }
 
@@ -155,7 +159,10 @@ final class ReadScanBuilder
   public Predicate[] pushPredicates(Predicate[] predicates) {
     times =
         Translation.allOf(
-            Stream.of(predicates).map(this::atBest).flatMap(Optional::stream).toList());
+            Stream.of(predicates)
+                .map(one -> atBest(one, PredicateSql::translate))
+                .flatMap(Optional::stream)
+                .toList());
     List<Predicate> left = new ArrayList<>();
     for (Predicate predicate : predicates) {
       Optional<Translation> translation = translate(predicate);

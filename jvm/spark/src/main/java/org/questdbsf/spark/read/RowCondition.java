@@ -1,6 +1,7 @@
 package org.questdbsf.spark.read;
 
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -19,6 +20,7 @@ import org.apache.spark.sql.types.CharType;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.error.SfException;
+import org.questdbsf.filter.ValueLists;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.read.Translation;
 import org.questdbsf.spark.internals.ParsedCondition;
@@ -32,17 +34,21 @@ import org.questdbsf.staged.server.TimeRanges;
 /**
  * Finds exactly the rows that the condition of an overwrite or a DELETE removes, or rejects it.
  *
- * <p>Comparisons of the designated timestamp become time ranges. Any other comparison must be one
- * that a read of the table would leave to the server alone, because Spark never sees the removed
- * rows. As in {@link PredicateSql}, NOT moves down to the comparisons, so a row for which the
- * condition is null stays. An instance serves one condition.
+ * <p>Comparisons of the designated timestamp become time ranges. Any other comparison must have an
+ * exact form in QuestDB's SQL, on a column that a read of the table would filter there, because
+ * Spark never sees the removed rows. As in {@link PredicateSql}, NOT moves down to the comparisons,
+ * so a row for which the condition is null stays. An instance serves one condition.
  */
 public final class RowCondition {
   private static final String INEXACT = "QuestDB cannot evaluate that exactly as Spark does";
 
+  /** The longest list in the statement, once the lists together have proved too long for it. */
+  private static final int SHORT_LIST_CHARACTERS = 500;
+
   private final ReadTable table;
   private final Predicate whole;
   private final Optional<TimeCondition> time;
+  private ValueLists lists = new ValueLists(PredicateSql.MAX_CHARACTERS);
   private ReadScanBuilder scan; // null while the condition needs only times
 
   /**
@@ -55,6 +61,14 @@ public final class RowCondition {
       return new Rows(all ? TimeRanges.all() : TimeRanges.none(), null);
     }
 
+    boolean isFiltered() {
+      return sql != null && !times.isEmpty();
+    }
+
+    boolean isTooLong() {
+      return isFiltered() && sql.length() > PredicateSql.MAX_CHARACTERS;
+    }
+
     boolean hasAllOf(Rows other) {
       return other.times.isEmpty() || (sql == null && times.covers(other.times));
     }
@@ -62,12 +76,12 @@ public final class RowCondition {
 
   private RowCondition(ReadTable table, Predicate[] conditions) {
     this.table = table;
-    this.time = table.designated().map(column -> new TimeCondition(column, Sessions.zone()));
     this.whole =
         Stream.of(conditions)
             .map(condition -> (Predicate) respelled(condition))
             .reduce(And::new)
             .orElseGet(AlwaysTrue::new);
+    this.time = table.designated().map(this::timeCondition);
   }
 
   /**
@@ -91,15 +105,38 @@ public final class RowCondition {
 
   private Replaced replaced() {
     Rows rows = rows(whole, true, 0);
-    if (rows.sql == null || rows.times.isEmpty()) {
-      return new Replaced.Times(rows.times);
+    if (rows.isTooLong()) {
+      lists = new ValueLists(SHORT_LIST_CHARACTERS);
+      rows = rows(whole, true, 0);
     }
-    if (rows.sql.length() > PredicateSql.MAX_CHARACTERS) {
-      throw tooLarge();
+    if (rows.isTooLong()) {
+      throw pastLimit(
+          whole,
+          "the condition is too long: its SQL for QuestDB has %s characters, and the limit is %s",
+          rows.sql.length(),
+          PredicateSql.MAX_CHARACTERS,
+          "Split it into several statements. Only IN lists of integers, strings and UUIDs do not"
+              + " count.");
+    }
+    if (!rows.isFiltered()) {
+      return new Replaced.Times(rows.times);
     }
     Set<String> names = columnsOf(whole).map(ReadColumn::name).collect(Collectors.toSet());
     return new Replaced.Matching(
-        rows.times, new RowFilter(rows.sql, ConditionText.of(whole), names));
+        rows.times, new RowFilter(rows.sql, ConditionText.of(whole), names, lists.all()));
+  }
+
+  private TimeCondition timeCondition(ReadColumn designated) {
+    TimeRanges listed = FieldReach.of(whole, new TimeCondition(designated, Sessions.zone()));
+    if (!DateField.canList(listed)) {
+      throw rejection(
+          table,
+          ConditionText.of(whole),
+          "quarter, month and day need a time range of at most %s years"
+              .formatted(DateField.MAX_YEARS),
+          "Add the year with AND, or a lower and an upper bound of the designated timestamp.");
+    }
+    return new TimeCondition(designated, Sessions.zone(), listed);
   }
 
   /** The rows for which an expression has the value {@code truth}, and so is not null. */
@@ -155,9 +192,7 @@ public final class RowCondition {
   }
 
   private Rows filtered(Predicate comparison, boolean truth, int depth) {
-    if (depth > PredicateSql.MAX_DEPTH) {
-      throw tooLarge();
-    }
+    requireWithinLimits(comparison, depth);
     // Spark pads the stored texts of a CHAR(n) before it compares them.
     if (comparison.children().length > 1 && columnsOf(comparison).anyMatch(this::isPadded)) {
       throw inexact(comparison);
@@ -168,10 +203,44 @@ public final class RowCondition {
     }
     Predicate asked = truth ? comparison : new Not(comparison);
     Translation made =
-        scan.translate(asked).filter(Translation::exact).orElseThrow(() -> declined(asked));
+        scan.translate(asked, PredicateSql.exact(lists))
+            .filter(Translation::exact)
+            .orElseThrow(() -> declined(asked));
     return made.keepsAll() || made.keepsNone()
         ? Rows.of(made.keepsAll())
         : new Rows(TimeRanges.all(), made.sql());
+  }
+
+  private void requireWithinLimits(Predicate comparison, int depth) {
+    if (depth > PredicateSql.MAX_DEPTH) {
+      throw pastLimit(
+          whole,
+          "the condition is too deeply nested: it has %s levels of AND, OR and NOT, and the limit"
+              + " is %s",
+          depth,
+          PredicateSql.MAX_DEPTH,
+          "Use IN instead of many ORs, or split it into several statements.");
+    }
+    Expression[] operands = comparison.children();
+    if (operands.length - 1 > ValueLists.MAX_VALUES) {
+      throw pastLimit(
+          comparison,
+          "the list is too long: it has %s values, and the limit is %s",
+          operands.length - 1,
+          ValueLists.MAX_VALUES,
+          "Split it into shorter lists, joined by OR for IN, and by AND for NOT IN.");
+    }
+    for (Expression operand : operands) {
+      int length = operand instanceof Literal<?> text ? String.valueOf(text.value()).length() : 0;
+      if (length > PredicateSql.MAX_CHARACTERS) {
+        throw pastLimit(
+            comparison,
+            "a value is too long: it has %s characters, and the limit is %s",
+            length,
+            PredicateSql.MAX_CHARACTERS,
+            "Compare a prefix of it, or another column.");
+      }
+    }
   }
 
   @SuppressWarnings("deprecation")
@@ -226,7 +295,7 @@ public final class RowCondition {
           "pushdown=off keeps QuestDB from evaluating it",
           "Remove that option, or use only the designated timestamp in the condition.");
     }
-    if (scan.atBest(part).filter(Translation::exact).isPresent()) {
+    if (scan.atBest(part, PredicateSql.exact(lists)).filter(Translation::exact).isPresent()) {
       return rejection(
           table,
           ConditionText.of(part),
@@ -241,12 +310,14 @@ public final class RowCondition {
     return rejection(table, ConditionText.of(part), INEXACT, Cures.EXACT_CONDITIONS);
   }
 
-  private SfException tooLarge() {
+  /** The reason is a format for the size and the limit. */
+  private SfException pastLimit(Expression part, String why, int size, int limit, String fix) {
     return rejection(
-        table,
-        ConditionText.of(whole),
-        "the condition is too long or too deeply nested for QuestDB",
-        "Use IN instead of many ORs, or split it into several statements.");
+        table, ConditionText.of(part), why.formatted(grouped(size), grouped(limit)), fix);
+  }
+
+  private static String grouped(int number) {
+    return String.format(Locale.ROOT, "%,d", number);
   }
 
   private static SfException rejection(ReadTable table, String part, String why, String fix) {

@@ -5,24 +5,31 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
 import java.time.zone.ZoneOffsetTransition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.apache.spark.sql.connector.expressions.Cast;
 import org.apache.spark.sql.connector.expressions.Expression;
+import org.apache.spark.sql.connector.expressions.Extract;
+import org.apache.spark.sql.connector.expressions.GeneralScalarExpression;
 import org.apache.spark.sql.connector.expressions.Literal;
 import org.apache.spark.sql.connector.expressions.NamedReference;
 import org.apache.spark.sql.connector.expressions.filter.Predicate;
 import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.DataTypes;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.read.ServerColumn;
+import org.questdbsf.spark.internals.DateTrunc;
 import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Finds exactly the stored timestamps that pass a comparison of the designated timestamp with
- * constants. The column may be cast to other types for times, as by {@code to_date}.
+ * constants. The column may be cast to other types for times, as by {@code to_date}, and truncated,
+ * and a {@link DateField} such as its year may be compared.
  *
  * <p>All values are nanoseconds since 1970. Those of a date or a timestamp without a zone are
  * local: they count on a wall clock, which a clock change can set back. So one bound can give two
@@ -30,8 +37,9 @@ import org.questdbsf.staged.server.TimeRanges;
  *
  * @param column the designated timestamp
  * @param session the time zone of casts
+ * @param within the times for which the result must hold if a field repeats, as the month does
  */
-record TimeCondition(ReadColumn column, ZoneId session) {
+record TimeCondition(ReadColumn column, ZoneId session, TimeRanges within) {
   private static final long SECOND_NANOS = 1_000_000_000;
 
   /** Seconds beyond all designated timestamps, yet within the range of {@code java.time}. */
@@ -39,6 +47,16 @@ record TimeCondition(ReadColumn column, ZoneId session) {
 
   /** More than any offset of a zone. */
   private static final Duration REACH = Duration.ofDays(1);
+
+  TimeCondition(ReadColumn column, ZoneId session) {
+    this(column, session, TimeRanges.none());
+  }
+
+  /** Whether a comparison is of a field that repeats, so that it needs {@link #within}. */
+  boolean repeats(Predicate comparison) {
+    return Stream.of(comparison.children())
+        .anyMatch(part -> fieldOf(part).filter(DateField::repeats).isPresent());
+  }
 
   /**
    * The times at which a comparison has the value {@code truth}; empty if it is of another kind.
@@ -56,7 +74,7 @@ record TimeCondition(ReadColumn column, ZoneId session) {
 
   private Optional<TimeRanges> times(
       String operator, Expression operand, List<Expression> constants, boolean truth) {
-    if (!isTime(operand)) {
+    if (!isTime(operand) && fieldOf(operand).isEmpty()) {
       return Optional.empty();
     }
     List<TimeRanges> matches = new ArrayList<>();
@@ -90,12 +108,19 @@ record TimeCondition(ReadColumn column, ZoneId session) {
     if (!type.equals(literal.dataType())) {
       return null;
     }
-    BigInteger value =
-        TimeType.step(type) > 0
-            ? TimeType.nanosOf(literal.value(), type)
-            : BigInteger.valueOf((Long) literal.value()).multiply(BigInteger.valueOf(unit()));
-    TimeRanges from = atLeast(operand, instant(value));
-    TimeRanges after = atLeast(operand, instant(value).plusNanos(1));
+    TimeRanges from;
+    TimeRanges after;
+    if (operand instanceof Extract field) {
+      from = fieldAtLeast(field, (Integer) literal.value());
+      after = fieldAtLeast(field, (Integer) literal.value() + 1L);
+    } else {
+      BigInteger value =
+          TimeType.step(type) > 0
+              ? TimeType.nanosOf(literal.value(), type)
+              : BigInteger.valueOf((Long) literal.value()).multiply(BigInteger.valueOf(unit()));
+      from = atLeast(operand, instant(value));
+      after = atLeast(operand, instant(value).plusNanos(1));
+    }
     return switch (operator) {
       case "<" -> from.not();
       case "<=" -> after.not();
@@ -113,12 +138,54 @@ record TimeCondition(ReadColumn column, ZoneId session) {
           && TimeType.step(cast.dataType()) > 0
           && TimeType.step(typeOf(cast.expression())) > 0;
     }
+    if (truncation(part).isPresent()) {
+      return isTime(part.children()[0]) && TimeType.step(typeOf(part)) > 0;
+    }
     return part instanceof NamedReference name
-        && List.of(name.fieldNames()).equals(List.of(column.label()));
+        && name.fieldNames().length == 1
+        && Names.fold(name.fieldNames()[0]).equals(Names.fold(column.label()));
+  }
+
+  /** The function of a call of {@code date_trunc} or {@code trunc}. */
+  private static Optional<DateTrunc> truncation(Expression part) {
+    return part instanceof GeneralScalarExpression call
+            && call.name().equals("TRUNC")
+            && call.children()[1] instanceof Literal<?> unit
+        ? DateTrunc.ofDates(String.valueOf(unit.value()))
+        : DateTrunc.calledBy(part);
+  }
+
+  private Optional<DateField> fieldOf(Expression part) {
+    return part instanceof Extract field
+            && isTime(field.source())
+            && typeOf(field.source()).equals(DataTypes.DateType)
+        ? DateField.named(field.field())
+        : Optional.empty();
   }
 
   private DataType typeOf(Expression time) {
-    return time instanceof Cast cast ? cast.dataType() : column.dataType();
+    if (time instanceof Cast cast) {
+      return cast.dataType();
+    }
+    if (time instanceof Extract) {
+      return DataTypes.IntegerType;
+    }
+    return time instanceof NamedReference ? column.dataType() : typeOf(time.children()[0]);
+  }
+
+  private TimeRanges fieldAtLeast(Extract field, long bound) {
+    List<Instant> edges = fieldOf(field).orElseThrow().edgesOfReaching(bound, within);
+    return between(edges, field.source());
+  }
+
+  /** The stored times at which an expression is from the first edge to the second, and so on. */
+  private TimeRanges between(List<Instant> edges, Expression time) {
+    List<TimeRanges> parts = new ArrayList<>();
+    for (int i = 0; i < edges.size(); i += 2) {
+      TimeRanges from = atLeast(time, edges.get(i));
+      parts.add(i + 1 < edges.size() ? from.minus(atLeast(time, edges.get(i + 1))) : from);
+    }
+    return TimeRanges.union(parts);
   }
 
   private static boolean isLocal(DataType type) {
@@ -129,6 +196,15 @@ record TimeCondition(ReadColumn column, ZoneId session) {
   private TimeRanges atLeast(Expression time, Instant bound) {
     DataType type = typeOf(time);
     Instant first = roundedUp(bound, Math.max(1, TimeType.step(type)));
+    Optional<DateTrunc> truncation = truncation(time);
+    if (truncation.isPresent()) {
+      long micros = first.getEpochSecond() * 1_000_000 + first.getNano() / TimeType.MICRO;
+      List<Instant> edges =
+          truncation.get().edgesOfReaching(micros).stream()
+              .map(edge -> Instant.EPOCH.plus(edge, ChronoUnit.MICROS))
+              .toList();
+      return between(edges, time.children()[0]);
+    }
     if (!(time instanceof Cast cast)) {
       return showingAtLeast(
           first, column.zone(), stored -> TimeRanges.of(roundedUp(stored, unit()), null));

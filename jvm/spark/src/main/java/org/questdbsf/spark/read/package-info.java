@@ -10,7 +10,7 @@
  * org.questdbsf.spark.read.OwnReads} tells a write whether it reads its own table, and {@code
  * RewriteCheck} warns a read of a write that has not finished. {@link
  * org.questdbsf.spark.read.RowCondition} finds the rows that an overwrite or a DELETE removes, with
- * {@code TimeCondition} and {@code ConditionText}.
+ * {@code TimeCondition}, {@code DateField}, {@code FieldReach} and {@code ConditionText}.
  *
  * <p>Must not depend on: anything that only writes use.
  */

@@ -132,6 +132,7 @@ public final class Leftovers {
       dead.add(other);
     }
     ReadMark.dropOf(db, other);
+    db.dropWithRecordedTypes(other.values());
   }
 
   /** Remembers a kept claim, unless the user has given up the kept rows by dropping their table. */
@@ -288,6 +289,7 @@ public final class Leftovers {
             "Dropping table '{}', which a dead write to table '{}' has left.", name, own.target());
         db.dropWithRecordedTypes(name);
         ReadMark.dropOf(db, other);
+        db.dropWithRecordedTypes(other.values());
       } else {
         running.add(name);
       }

@@ -34,10 +34,12 @@ public record StagedRequest(StagingTables names, Replaced replaced, IfNameTaken 
   public StagedRequest fittedTo(TargetTable target) {
     boolean hasNoDays =
         replaced instanceof Replaced.Touched && DynamicMode.isTimeless(target.table());
+    Replaced fitted = hasNoDays ? new Replaced.All() : replaced;
+    if (replaced instanceof Replaced.Matching rows) {
+      fitted = new Replaced.Matching(rows.ranges(), rows.filter().withListsIn(names.values()));
+    }
     return new StagedRequest(
-        new StagingTables(target.name(), names.staging()),
-        hasNoDays ? new Replaced.All() : replaced,
-        ifTableExists);
+        new StagingTables(target.name(), names.staging()), fitted, ifTableExists);
   }
 
   /** The error of a write that has failed before it had a staging table. */

@@ -45,6 +45,7 @@ public record StagingTables(String target, String staging) {
           "_old", // the target during a swap
           "_copy", // the valid new rows
           "_backup", // the old rows during a replacement in place
+          "_values", // the long lists of the condition
           "_ready", // the claim
           "_taken(_[0-9]+)?", // the claim during a takeover
           "_kept", // the claim after a takeover
@@ -144,6 +145,11 @@ public record StagingTables(String target, String staging) {
   /** The old rows, while an overwrite replaces them in place. */
   public String backup() {
     return staging + "_backup";
+  }
+
+  /** The name of the {@link ValueTable}. */
+  public String values() {
+    return staging + "_values";
   }
 
   /** The tables that may hold old or new rows. */

@@ -1,0 +1,74 @@
+package org.questdbsf.staged.request;
+
+import static org.questdbsf.staged.server.StagingSql.statement;
+
+import java.util.List;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.filter.ValueLists;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.server.StagingSql;
+import org.slf4j.Logger;
+
+/**
+ * The temporary table with the long lists of a write's condition; see {@link ValueLists}. It exists
+ * from the write's preparation to its end, and no recovery needs it.
+ */
+public record ValueTable(StagingSql db, StagedRequest request) {
+  private static final Logger LOG = EscapingLogger.of(ValueTable.class);
+
+  private String name() {
+    return request.names().values();
+  }
+
+  private List<List<String>> lists() {
+    return request.replaced() instanceof Replaced.Matching matching
+        ? matching.filter().lists()
+        : List.of();
+  }
+
+  /** Creates and fills the table, if the condition needs one. A failure leaves none. */
+  public void store() throws SqlFailure, InterruptedException {
+    if (lists().isEmpty()) {
+      return;
+    }
+    try {
+      db.create(name(), ValueLists.createSql(name()));
+      for (String insert : ValueLists.insertSql(name(), lists())) {
+        db.runRepeatable(insert);
+      }
+      db.requireApplied(name());
+      // NOT IN would match the rows of a lost value.
+      long stored = db.countFrom(statement("(SELECT DISTINCT list, v FROM %s)", name()));
+      long listed = lists().stream().mapToLong(List::size).sum();
+      if (stored != listed) {
+        throw Obstacle.of(
+            "the server has stored %s of the %s listed values of the condition"
+                .formatted(stored, listed));
+      }
+    } catch (SqlFailure | InterruptedException | RuntimeException e) {
+      drop();
+      throw e;
+    }
+  }
+
+  /** Drops the table. Works on an interrupted thread too, and only logs a failure. */
+  public void drop() {
+    if (lists().isEmpty()) {
+      return;
+    }
+    boolean interrupted = Thread.interrupted();
+    try {
+      db.withShortRetries().drop(name());
+    } catch (SqlFailure | InterruptedException e) {
+      interrupted |= e instanceof InterruptedException;
+      LOG.warn(
+          "A temporary table may be left on {} ({}). Run: {}",
+          db.host(),
+          e.toString(),
+          statement("DROP TABLE IF EXISTS %s", name()));
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}
