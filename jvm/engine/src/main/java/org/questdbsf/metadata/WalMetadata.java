@@ -220,6 +220,18 @@ public final class WalMetadata {
   }
 
   /**
+   * The text after FROM for no rows, which fails its statement while a table has transactions to
+   * apply. Put it first in a union, for the reason that {@link #isBehind} gives.
+   */
+  public static String failsWhileBehindSql(String table) {
+    return ("long_sequence(1) WHERE cast(x AS timestamp) <= (SELECT cast(count() AS timestamp) FROM"
+            + " wal_tables() WHERE name = %1$s AND cast(0 AS timestamp) > CASE WHEN name = %1$s AND"
+            + " writerTxn < sequencerTxn THEN 'the table has pending transactions, so try again'"
+            + " ELSE '1970-01-01T00:00:00.000000Z' END)")
+        .formatted(literal(table));
+  }
+
+  /**
    * A subquery with one row, which fails its statement unless a table has applied a transaction.
    * QuestDB's SQL cannot raise an error, so it compares a timestamp with text that cannot be
    * parsed.

@@ -75,7 +75,7 @@ final class Preparation {
       if (hosts.size() > 1) {
         requireWritableHost(db);
       }
-      Leftovers otherWrites = new Leftovers(db, request.names());
+      Leftovers otherWrites = new Leftovers(db, request, listeners::warn);
       // The result is ignored: live writes are checked when the lock is taken.
       otherWrites.recoverAndListLiveClaims();
       TargetTable target =

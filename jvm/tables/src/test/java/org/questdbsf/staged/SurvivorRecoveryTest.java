@@ -1,18 +1,23 @@
 package org.questdbsf.staged;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.questdbsf.fixture.Database.assertTrueEventually;
 
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.SqlGateway.Answer;
+import org.questdbsf.staged.ending.InterruptHoldTest;
 import org.questdbsf.staged.ending.StagedFailure;
 import org.questdbsf.staged.ending.TargetState;
 import org.questdbsf.staged.request.Replaced;
@@ -22,6 +27,7 @@ import org.questdbsf.staged.server.TimeRanges;
 class SurvivorRecoveryTest extends WithMeters {
   private static final Answer REFUSAL = Answer.error(400, "Access denied");
   private static final long AFTER = ALL - 24 * 101 + 24 * 2;
+  private static final TimeRanges TWO_DAYS = times("2026-01-10T00:00:00Z", "2026-01-12T00:00:00Z");
 
   private String insert() {
     return INSERT + " INTO \"" + table + '"';
@@ -52,22 +58,124 @@ class SurvivorRecoveryTest extends WithMeters {
     createMeters(hasKeys ? KEYS : "");
     fail(afterInsert, this::replaceLocalDay);
     sql("ALTER TABLE {} ADD COLUMN later INT");
-    sql("INSERT INTO {} (ts, k, v) VALUES ('2026-01-11T05:00', 'a', 6)");
+    String late = hasKeys ? "2026-01-11T05:00" : "2026-01-11T05:30";
+    sql("INSERT INTO {} (ts, k, v) VALUES ('%s', 'a', 6)".formatted(late));
     writeElsewhere();
     assertSum(AFTER + (hasKeys ? 5 : 6));
     assertEquals(List.of(), unfinished());
   }
 
-  @Test
-  void theyAreRestoredAlthoughOtherRowsHaveTheirTimestamps() throws Exception {
-    createMeters("");
-    fail(false, () -> delete(meter("a", THIRD)));
+  /** Fails a DELETE of meter 'a' after it has dropped the first two days. */
+  private void failDelete() throws Exception {
+    fail(false, this::deleteMeter);
+  }
+
+  private void deleteMeter() throws InterruptedException {
+    delete(meter("a", TWO_DAYS));
+  }
+
+  /** Appends a row for each hour of a day in January. */
+  private void reload(int day, String values) {
     sql(
-        "INSERT INTO {} SELECT timestamp_sequence('2026-01-12', 3600000000L), 'a', 2, '' FROM"
-            + " long_sequence(24)");
-    sql("INSERT INTO {} VALUES ('2026-01-12T05:00', 'c', 7, '')");
+        "INSERT INTO {} SELECT timestamp_sequence('2026-01-%s', 3600000000L), %s FROM long_sequence(24)"
+            .formatted(day, values));
+  }
+
+  /** Runs the statement with which a message ends. */
+  private void paste(String message) {
+    Matcher statement = Pattern.compile(": ((INSERT|ALTER) .*);").matcher(message);
+    assertTrue(statement.find(), message);
+    sql(statement.group(1));
+  }
+
+  private String failedRerun() {
+    return assertThrows(SfException.class, this::deleteMeter).getMessage();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", KEYS})
+  void onlyTheRowsThatTheTableLacksAreRestored(String keys) throws Exception {
+    createMeters(keys);
+    sql("INSERT INTO {} SELECT * FROM {} WHERE k = 'b' AND ts < '2026-01-12'");
+    failDelete();
+    reload(10, "'b', 100, NULL"); // without keys, one of two identical rows
+    reload(11, "'a', 1, 'reloaded'"); // rows that the rerun removes
+    deleteMeter();
+    assertSum(ALL - 48 + (keys.isEmpty() ? 4800 : 0));
+    assertWarned("they were restored");
+  }
+
+  @Test
+  void aPartitionWithOtherValuesStopsOnlyTheWritesThatOverlapIt() throws Exception {
+    createMeters("");
+    failDelete();
+    reload(10, "'b', 100, 'reloaded'");
+    assertTrue(failedRerun().contains("partitions from 2026-01-10T00:00:00Z to before 2026-01-11"));
+    paste(unfinished().get(0));
+    assertEquals(ALL - 48, sumOf(""));
+    assertRefused(
+        "has not finished", () -> commit(prepared(new Replaced.None()), "2026-01-10", 1, "c", 1));
+
+    delete(meter("b", times("2026-01-11T00:00:00Z", "2026-01-12T00:00:00Z")));
+    assertWarned("other rows with their timestamps");
     writeElsewhere();
-    assertSum(ALL + 24 + 7);
+    assertEquals(ALL - 48 - 2400, sumOf(""), "the restored day is not restored again");
+    assertFalse(warnings.toString().contains("may have left"), warnings::toString);
+
+    delete(new Replaced.Times(times("2026-01-10T00:00:00Z", "2026-01-11T00:00:00Z")));
+    assertSum(ALL - 48 - 4800);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", KEYS})
+  void theStatementOfTheWarningRestoresEachRowOnce(String keys) throws Exception {
+    createMeters(keys);
+    sql("INSERT INTO {} SELECT ts, 'c', 1000, NULL FROM {} WHERE k = 'b' AND ts < '2026-01-11'");
+    failDelete();
+    reload(10, "'b', 100, NULL");
+    String warning = unfinished().get(0);
+    paste(warning);
+    paste(warning);
+    assertEquals(ALL - 48 + 24_000, sumOf(""));
+    writeElsewhere();
+    assertSum(ALL - 48 + 24_000);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "ALTER COLUMN v TYPE DOUBLE",
+        "DROP COLUMN note",
+        "RENAME COLUMN v TO w",
+        "DEDUP ENABLE UPSERT KEYS(ts, k)"
+      })
+  void theyAreRestoredIntoAnAlteredTable(String change) throws Exception {
+    createMeters("");
+    failDelete();
+    sql("ALTER TABLE {} " + change);
+    deleteMeter();
+    String sum = "SELECT cast(sum(%s) AS long) FROM {}".formatted(change.endsWith("w") ? "w" : "v");
+    assertEquals(ALL - 48, value(sum));
+    assertEquals(List.of(), unfinished());
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "ALTER COLUMN note TYPE INT",
+        "RENAME COLUMN note TO remark",
+        "DEDUP ENABLE UPSERT KEYS(ts)"
+      })
+  void theRerunFailsUntilItsAdviceIsFollowed(String change) throws Exception {
+    createMeters("");
+    sql("INSERT INTO {} VALUES ('2026-01-10', 'c', 7, '5')");
+    failDelete();
+    sql("ALTER TABLE {} " + change);
+    String message = failedRerun();
+    assertEquals(ALL - 48 * 101, sumOf(""));
+    paste(message);
+    deleteMeter();
+    assertSum(ALL - 48 + 7);
   }
 
   @Test
@@ -76,7 +184,7 @@ class SurvivorRecoveryTest extends WithMeters {
     fail(false, this::replaceLocalDay);
     sql("INSERT INTO {} VALUES ('2026-01-11T05:00', 'a', 1, 'old')");
     writeElsewhere();
-    assertSum(AFTER + 1);
+    assertSum(AFTER);
   }
 
   @ParameterizedTest
@@ -136,7 +244,7 @@ class SurvivorRecoveryTest extends WithMeters {
                 "SELECT min(table_name) FROM tables() WHERE starts_with(table_name, '{}_staging')");
     server.sql("DROP TABLE " + staging + "_ready");
     writeElsewhere();
-    assertWarned(staging);
+    assertWarned("The rows are in table '" + staging);
     assertEquals(24L * 101 + 24 * 2, value("SELECT sum(v) FROM " + staging));
   }
 

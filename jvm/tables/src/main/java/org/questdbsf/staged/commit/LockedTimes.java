@@ -25,6 +25,7 @@ record LockedTimes(Claim claim, RowSet rows, long oldRowCount) {
     TableDescription table = context.target().table();
     boolean alone = removed.isFiltered() || mustRunAlone(context, times);
     Claim claim = context.lock().take(() -> Claim.toReplace(table, times, rows, alone));
+    context.otherWrites().requireNoGapIn(times, removed.wholeTimes());
     return new LockedTimes(claim, removed, context.db().count(table, removed));
   }
 

@@ -54,6 +54,7 @@ final class RangeAppend {
     context.steps().accept("waiting for the lock");
     Claim claim =
         lock.take(() -> Claim.toAppend(targetBefore, times, db.count(targetBefore, times), rows));
+    context.otherWrites().requireNoGapIn(times, /* whole= */ TimeRanges.none());
     context.otherWrites().requireNotRepeated(claim, targetBefore, serverTime);
     requireTargetAccepts(staging, rows);
 

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
@@ -16,9 +17,11 @@ import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.claim.HeartbeatWatch;
 import org.questdbsf.staged.request.Obstacle;
 import org.questdbsf.staged.request.ReadMark;
+import org.questdbsf.staged.request.StagedRequest;
 import org.questdbsf.staged.request.StagingTables;
 import org.questdbsf.staged.request.TargetTable;
 import org.questdbsf.staged.rows.Numbering;
+import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 import org.slf4j.Logger;
@@ -37,7 +40,8 @@ import org.slf4j.Logger;
  *   <li>To <i>take over</i> is to rename a dead write's claim, which locks that write out, and then
  *       to finish its work.
  *   <li>A claim is <i>kept</i> after a takeover if the user may still need the staged rows. A kept
- *       claim locks nothing.
+ *       claim locks nothing. If it is that of a rewrite, each later write compares the tables
+ *       again.
  * </ul>
  *
  * <p>The tables of a dead write are dropped only when their rows are in the target, have been
@@ -49,8 +53,14 @@ public final class Leftovers {
 
   private final StagingSql db;
   private final StagingTables own;
+  private final RowSet removed; // null unless the write has a condition
+  private final Consumer<String> warnings;
 
   private final HeartbeatWatch heartbeats;
+  private final Gaps gaps;
+
+  /** The dead writes whose survivors this write has compared with the target. */
+  private final Set<StagingTables> compared = new HashSet<>();
 
   /** The claims of dead writes whose rows are kept. */
   private final Map<StagingTables, Claim> keptClaims = new LinkedHashMap<>();
@@ -64,22 +74,100 @@ public final class Leftovers {
   /** Whether any pass has found a table of another write. If not, there is nothing to sweep. */
   private boolean foundAny;
 
-  public Leftovers(StagingSql db, StagingTables own) {
+  public Leftovers(StagingSql db, StagedRequest request, Consumer<String> warnings) {
     this.db = db;
-    this.own = own;
+    this.own = request.names();
+    this.removed = request.replaced().condition().orElse(null);
+    this.warnings = warnings;
+    this.gaps = new Gaps(db, warnings);
     this.heartbeats = new HeartbeatWatch(db);
   }
 
   /**
    * Finishes what dead writes have begun to do to the table, and returns the claims of live writes.
+   * Throws if this write's condition overlaps survivors that could not be restored.
    */
   public List<Claim> recoverAndListLiveClaims() throws SqlFailure, InterruptedException {
     while (true) {
       Optional<List<Claim>> live = recoveryPass();
-      if (live.isPresent()) {
+      if (live.isPresent() && !reopenAny(live.get())) {
+        if (removed != null) {
+          requireNoGapIn(removed.times(), removed.wholeTimes());
+        }
         return live.get();
       }
     }
+  }
+
+  /**
+   * Throws if a write would change a partition whose survivors could not be restored, and warns of
+   * those in other partitions.
+   *
+   * @param changed the times whose rows the write may change
+   * @param whole the times of which it replaces every row
+   */
+  public void requireNoGapIn(TimeRanges changed, TimeRanges whole)
+      throws SqlFailure, InterruptedException {
+    gaps.requireNoneIn(changed, whole);
+    gaps.warnOutside(whole);
+  }
+
+  /**
+   * Compares the kept rewrites with the target, because the user may have followed the advice.
+   * Returns whether it has taken one over, which asks for another pass.
+   */
+  private boolean reopenAny(List<Claim> live) throws SqlFailure, InterruptedException {
+    for (StagingTables other : List.copyOf(keptClaims.keySet())) {
+      Claim claim = keptClaims.get(other);
+      if (!claim.isRewrite() || compared.contains(other)) {
+        continue;
+      }
+      db.awaitApplied(own.target());
+      TableDescription table = db.find(own.target()).orElse(null);
+      if (table == null || !claim.identity().equals(table.identity())) {
+        continue;
+      }
+      db.awaitApplied(other.staging());
+      SurvivorRecovery recovery = SurvivorRecovery.of(db, table, claim, removed).orElse(null);
+      if (recovery == null) {
+        continue;
+      }
+      // The partitions of a running write may be empty for a moment.
+      if (live.stream().anyMatch(running -> running.times().overlaps(claim.times()))) {
+        gaps.put(other, recovery.unchanged(Gap.Cause.kept(/* hasSurvivors= */ true)).gap());
+        continue;
+      }
+      SurvivorRecovery.Verdict verdict = recovery.inspect();
+      if (verdict.canInsert() || !verdict.remainder().equals(claim)) {
+        if (takeover(other).reopen(() -> hasNoRival(other, claim))) {
+          compared.add(other);
+        }
+        return true;
+      }
+      gaps.put(other, verdict.gap());
+      compared.add(other);
+    }
+    return false;
+  }
+
+  /** Whether no third write holds a claim on these times. Waits for none. */
+  private boolean hasNoRival(StagingTables deadWrite, Claim kept)
+      throws SqlFailure, InterruptedException {
+    Set<String> tables = listOthersTables();
+    for (StagingTables other : StagingTables.groupByWrite(own.target(), tables)) {
+      String name = other.equals(deadWrite) ? null : other.claimIn(tables).orElse(null);
+      if (name != null
+          && Claim.load(db, name, other.staging())
+              .filter(claim -> claim.times().overlaps(kept.times()))
+              .isPresent()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private Takeover takeover(StagingTables other) {
+    return new Takeover(db, heartbeats, other, removed, gaps, warnings);
   }
 
   /**
@@ -90,6 +178,7 @@ public final class Leftovers {
   private Optional<List<Claim>> recoveryPass() throws SqlFailure, InterruptedException {
     Set<String> tables = listOthersTables();
     foundAny |= !tables.isEmpty();
+    keptClaims.clear(); // another write may have narrowed or dropped them
     List<Claim> live = new ArrayList<>();
     for (StagingTables other : StagingTables.groupByWrite(own.target(), tables)) {
       if (!heartbeats.observed().contains(other)) {
@@ -97,7 +186,7 @@ public final class Leftovers {
       }
       String currentClaimName = other.claimIn(tables).orElse(null);
       if (currentClaimName == null) {
-        if (tables.contains(other.keptClaimTable()) && !keptClaims.containsKey(other)) {
+        if (tables.contains(other.keptClaimTable())) {
           loadKept(other);
         }
         continue;
@@ -115,6 +204,7 @@ public final class Leftovers {
       }
       live.add(claim.get());
     }
+    gaps.retain(keptClaims.keySet());
     return Optional.of(live);
   }
 
@@ -128,8 +218,11 @@ public final class Leftovers {
   private void takeOver(StagingTables other, String currentClaimName)
       throws SqlFailure, InterruptedException {
     alive.remove(other);
-    if (new Takeover(db, heartbeats, other).run(currentClaimName) == Takeover.Result.DROPPED) {
+    Takeover.Result result = takeover(other).run(currentClaimName);
+    if (result == Takeover.Result.DROPPED) {
       dead.add(other);
+    } else if (result == Takeover.Result.KEPT) {
+      compared.add(other);
     }
     ReadMark.dropOf(db, other);
     db.dropWithRecordedTypes(other.values());
@@ -148,6 +241,7 @@ public final class Leftovers {
   /** Refuses to let a write read times that a dead write has left with a part of their rows. */
   public void requireNoHalfFinishedWrite(TargetTable target, TimeRanges read)
       throws SqlFailure, InterruptedException {
+    gaps.requireNoneIn(read, /* replaced= */ TimeRanges.none());
     for (Claim claim : keptClaims.values()) {
       boolean removesReadRows = claim.removesRows() && claim.times().overlaps(read);
       if (!removesReadRows) {
@@ -214,6 +308,7 @@ public final class Leftovers {
   public Optional<String> sweepAfterSuccess(TimeRanges replaced) {
     try {
       Set<String> left = sweep(replaced);
+      gaps.warnOutside(replaced);
       if (!left.isEmpty()) {
         return Optional.of(
             "Other writes to table '%s' may have left the tables %s. Unless one is still running, drop them when you no longer need their rows."
@@ -238,9 +333,7 @@ public final class Leftovers {
     Set<String> running = new HashSet<>();
     for (StagingTables other : heartbeats.observed()) {
       if (keptClaims.containsKey(other)) {
-        if (replaced.covers(keptClaims.get(other).times())) {
-          dropKeptTables(other);
-        }
+        sweepKept(other, replaced);
         continue;
       }
       boolean hasClaim =
@@ -253,11 +346,31 @@ public final class Leftovers {
     Set<String> left = listOthersTables();
     left.removeAll(running);
     for (StagingTables other : StagingTables.groupByWrite(own.target(), Set.copyOf(left))) {
-      if (wasActive(other, left)) {
+      if (wasActive(other, left) || gaps.of(other).isPresent()) {
         left.removeIf(name -> name.startsWith(other.staging()));
       }
     }
     return left;
+  }
+
+  /** Gives up the kept rows of the replaced times, so that no later write restores them. */
+  private void sweepKept(StagingTables other, TimeRanges replaced)
+      throws SqlFailure, InterruptedException {
+    Claim claim = keptClaims.get(other);
+    TimeRanges left = claim.times().minus(replaced);
+    if (left.isEmpty()) {
+      dropKeptTables(other);
+    } else if (claim.isRewrite() && claim.times().overlaps(replaced)) {
+      TableDescription staging = db.require(other.staging());
+      if (db.countFrom(claim.rows().stagingFromClause(staging, left)) == 0) {
+        dropKeptTables(other);
+        return;
+      }
+      TimeRanges rewritten = claim.rewritten().minus(replaced);
+      claim
+          .asRewrite(left, claim.rowCountBefore(), claim.rows(), claim.views(), rewritten)
+          .update(db, other.keptClaimTable());
+    }
   }
 
   /** Whether another write has begun, taken a lock or shown a heartbeat since this one looked. */
@@ -280,7 +393,7 @@ public final class Leftovers {
       throws SqlFailure, InterruptedException {
     Set<String> running = new HashSet<>();
     for (String name : other.dataTables()) {
-      if (!tables.contains(name) || !isObsolete(name, replaced)) {
+      if (!tables.contains(name) || !isObsolete(other, name, replaced)) {
         continue;
       }
       boolean isDead = dead.contains(other) || heartbeats.waitAndSeeIfDead(other, name);
@@ -298,7 +411,7 @@ public final class Leftovers {
   }
 
   /** Whether nobody needs the rows of a leftover table. */
-  private boolean isObsolete(String name, TimeRanges replaced)
+  private boolean isObsolete(StagingTables other, String name, TimeRanges replaced)
       throws SqlFailure, InterruptedException {
     // A log that is not applied may hide rows, and the removal of a column.
     if (!db.awaitApplied(name)) {
@@ -311,7 +424,7 @@ public final class Leftovers {
     // A staging table loses its column of row numbers before it is renamed to become the target.
     boolean wasNeverTheTarget = table.columns().containsKey(Numbering.COLUMN);
     if (wasNeverTheTarget) {
-      return replaced.equals(TimeRanges.all()) || !mayHoldOnlyCopy(table);
+      return replaced.equals(TimeRanges.all()) || !mayHoldOnlyCopy(other, table);
     }
     // A former target may hold rows of other writers, also in detached partitions.
     boolean isReplacedOrEmpty =
@@ -320,20 +433,28 @@ public final class Leftovers {
   }
 
   /** A server's crash can lose the claim that says so, and keep the drop of the partitions. */
-  private boolean mayHoldOnlyCopy(TableDescription staging)
+  private boolean mayHoldOnlyCopy(StagingTables other, TableDescription staging)
       throws SqlFailure, InterruptedException {
-    return SurvivorRecovery.mayHoldOnlyCopy(db, own.target(), staging);
+    TableDescription table = db.find(own.target()).orElse(null);
+    if (table == null || table.designated().isEmpty()) {
+      return staging.columns().containsKey(Numbering.COLUMN)
+          && db.count(staging, Numbering.survivorsIn(TimeRanges.all())) > 0;
+    }
+    Optional<Gap> gap = SurvivorRecovery.findUnclaimed(db, table, staging);
+    gaps.put(other, gap.orElse(null));
+    return gap.isPresent();
   }
 
   private void dropKeptTables(StagingTables other) throws SqlFailure, InterruptedException {
     // The backup holds the target's old rows. Without a loaded claim, nothing shows that those
     // were replaced, so the backup stays.
     boolean hasClaim = keptClaims.containsKey(other);
+    gaps.put(other, null);
     if (hasClaim) {
       db.dropWithRecordedTypes(other.backup());
     }
     TableDescription staging = db.find(other.staging()).orElse(null);
-    if (staging != null && (hasClaim || !mayHoldOnlyCopy(staging))) {
+    if (staging != null && (hasClaim || !mayHoldOnlyCopy(other, staging))) {
       db.dropWithRecordedTypes(other.staging());
     }
     db.drop(other.keptClaimTable());

@@ -1,8 +1,9 @@
 package org.questdbsf.staged.recovery;
 
-import org.questdbsf.error.EscapingLogger;
+import java.util.function.Consumer;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.claim.Heartbeat;
 import org.questdbsf.staged.claim.HeartbeatWatch;
@@ -14,7 +15,6 @@ import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.staged.server.Views;
-import org.slf4j.Logger;
 
 /**
  * Finishes the work of a staged write that has died. Such a write changes the user's table, the
@@ -34,11 +34,16 @@ import org.slf4j.Logger;
  *
  * @param heartbeats the watch that found the write dead
  * @param deadWrite the names of the dead write's tables, and of the target
+ * @param removed the rows that the recovering write is about to remove; null if unknown
+ * @param gaps takes the survivors that could not be restored
  */
-record Takeover(StagingSql db, HeartbeatWatch heartbeats, StagingTables deadWrite) {
-  // All recovery logs under one name.
-  private static final Logger LOG = EscapingLogger.of(Leftovers.class);
-
+record Takeover(
+    StagingSql db,
+    HeartbeatWatch heartbeats,
+    StagingTables deadWrite,
+    RowSet removed,
+    Gaps gaps,
+    Consumer<String> warnings) {
   /** What has become of the claim. */
   enum Result {
     /** Someone else renamed or dropped the claim first, or our rename was not confirmed. */
@@ -70,6 +75,34 @@ record Takeover(StagingSql db, HeartbeatWatch heartbeats, StagingTables deadWrit
       // The other write may have begun another insert just before the rename.
       db.awaitInsertsFrom(deadWrite.staging());
       return settleClaim(renamedClaim);
+    } finally {
+      heartbeat.stop();
+    }
+  }
+
+  /**
+   * Takes a kept claim of a rewrite again, and restores what has become restorable.
+   *
+   * @param isUndisturbed asked once the claim is held, from when other writes wait for this one
+   * @return false if another write was first, or is in the way
+   */
+  boolean reopen(SqlOverHttp.Statements<Boolean> isUndisturbed)
+      throws SqlFailure, InterruptedException {
+    String renamedClaim = deadWrite.reopenedClaimName(db.nowMicros());
+    if (!tryRename(deadWrite.keptClaimTable(), renamedClaim)) {
+      return false;
+    }
+    Heartbeat heartbeat = new Heartbeat();
+    heartbeat.start(db, deadWrite.staging());
+    try {
+      Claim claim = Claim.load(db, renamedClaim, deadWrite.staging()).orElse(null);
+      boolean mayRestore = claim != null && isUndisturbed.run();
+      if (mayRestore && claim.isRewrite()) {
+        db.awaitInsertsFrom(deadWrite.staging()); // the user may be restoring the rows
+        restoreSurvivors(claim, db.require(deadWrite.target()), renamedClaim);
+      }
+      keepClaim(renamedClaim);
+      return mayRestore;
     } finally {
       heartbeat.stop();
     }
@@ -133,19 +166,21 @@ record Takeover(StagingSql db, HeartbeatWatch heartbeats, StagingTables deadWrit
 
   private void refreshViews(Claim claim, TableDescription table, TimeRanges removedTimes)
       throws SqlFailure, InterruptedException {
-    new Views(db, table.name(), text -> LOG.warn("{}", text))
+    new Views(db, table.name(), warnings)
         .refreshAfterCrash(claim.views(), removedTimes, claim.change());
   }
 
   private void restoreSurvivors(Claim claim, TableDescription table, String renamedClaim)
       throws SqlFailure, InterruptedException {
-    SurvivorRecovery recovery = SurvivorRecovery.of(db, table, deadWrite.staging()).orElse(null);
-    boolean isRestored = recovery != null && recovery.run(claim, renamedClaim);
+    SurvivorRecovery recovery = SurvivorRecovery.of(db, table, claim, removed).orElse(null);
+    SurvivorRecovery.Verdict verdict =
+        recovery == null ? null : recovery.run(renamedClaim, warnings);
     ReadMark.revoke(db, table, claim.rewritten(), /* own= */ null);
-    if (isRestored) {
+    gaps.put(deadWrite, verdict == null ? null : verdict.gap());
+    if (verdict == null || verdict.remainder().times().isEmpty()) {
       db.dropWithRecordedTypes(deadWrite.staging());
-    } else if (db.find(deadWrite.staging()).isPresent()) {
-      LOG.warn("{}", UnfinishedRewrite.warning(deadWrite, claim, /* isKept= */ true));
+    } else if (!verdict.remainder().equals(claim)) {
+      verdict.remainder().update(db, renamedClaim);
     }
   }
 
@@ -191,10 +226,9 @@ record Takeover(StagingSql db, HeartbeatWatch heartbeats, StagingTables deadWrit
     TableDescription table = copy.destination();
     for (TimeRanges part : copy.rows().parts(times)) {
       if (db.count(table, part) == 0) {
-        LOG.warn(
-            "An earlier write left table '{}' without rows {}; its new rows are inserted now.",
-            table.name(),
-            part);
+        warnings.accept(
+            "An earlier write left table '%s' without rows %s; its new rows are inserted now."
+                .formatted(table.name(), part));
         copy.copyIntoEmptyRange(RowSet.of(part));
       }
     }

@@ -12,7 +12,10 @@ import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.request.StagingTables;
 import org.questdbsf.staged.server.StagingSql;
 
-/** Finds out for a read whether a table may lack rows that a staged write has yet to restore. */
+/**
+ * Finds out for a read, a stream or an append whether a table may lack rows that a staged write has
+ * yet to restore.
+ */
 public final class UnfinishedRewrite {
   private UnfinishedRewrite() {}
 
@@ -33,27 +36,19 @@ public final class UnfinishedRewrite {
       if (claimTable == null || !tables.contains(write.staging())) {
         continue;
       }
-      Claim.load(db, claimTable, write.staging())
-          .filter(claim -> claim.isRewrite() && claim.identity().equals(table.identity()))
-          .ifPresent(claim -> warnings.add(warning(write, claim, isKept)));
+      Claim claim = Claim.load(db, claimTable, write.staging()).orElse(null);
+      if (claim == null || !claim.isRewrite() || !claim.identity().equals(table.identity())) {
+        continue;
+      }
+      TableDescription staging = db.find(write.staging()).orElse(null);
+      if (staging != null) {
+        StagedColumns columns = new StagedColumns(table, staging);
+        boolean hasSurvivors = columns.hasSurvivors(db, claim.rewritten().hull());
+        Gap.Cause cause =
+            isKept ? Gap.Cause.kept(hasSurvivors) : Gap.Cause.unfinished(hasSurvivors);
+        warnings.add(new Gap(columns, claim.rewritten(), cause).warning());
+      }
     }
     return warnings;
-  }
-
-  /**
-   * Words the warning.
-   *
-   * @param isKept whether a later write could not restore the rows
-   */
-  static String warning(StagingTables write, Claim claim, boolean isKept) {
-    String cure =
-        isKept
-            ? "They could not be restored automatically. Compare the tables, copy what is missing,"
-                + " and then drop '%s'".formatted(write.staging())
-            : "If that write has failed, run it again: the next overwrite or DELETE on the table"
-                + " restores them";
-    return ("Table '%s' may lack rows %s, because an overwrite or a DELETE has not finished"
-            + " rewriting these partitions. The rows are in table '%s'. %s.")
-        .formatted(write.target(), claim.rewritten(), write.staging(), cure);
   }
 }

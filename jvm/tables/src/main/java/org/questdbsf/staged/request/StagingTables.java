@@ -142,6 +142,14 @@ public record StagingTables(String target, String staging) {
     return taken + "_" + (takeovers + 1);
   }
 
+  /**
+   * The name under which a write takes a kept claim again. That claim has lost its count of
+   * takeovers, so the server's time keeps the name apart from earlier ones.
+   */
+  public String reopenedClaimName(long nowMicros) {
+    return staging + "_taken_" + nowMicros;
+  }
+
   /** The old rows, while an overwrite replaces them in place. */
   public String backup() {
     return staging + "_backup";

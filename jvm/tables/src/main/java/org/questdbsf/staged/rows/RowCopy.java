@@ -55,6 +55,15 @@ public record RowCopy(
     insert(exceptKeysIn(times, occupied, order()), NewRows::columnSql);
   }
 
+  /**
+   * Copies some of the rows in one transaction.
+   *
+   * @param selected the SQL after FROM, with the alias {@code s} and the destination's columns
+   */
+  public void sendFrom(String selected) throws SqlFailure, InterruptedException {
+    insert(selected, NewRows::columnSql);
+  }
+
   /** How many rows {@link #sendExceptKeysIn} would copy. */
   public long countExceptKeysIn(TimeRanges times, TimeRanges occupied)
       throws SqlFailure, InterruptedException {

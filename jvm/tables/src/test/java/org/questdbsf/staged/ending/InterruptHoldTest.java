@@ -10,11 +10,11 @@ import org.junit.jupiter.api.Test;
 /**
  * An interrupt stops the work at once before a change, and only after a grace period during one.
  */
-class InterruptHoldTest {
+public class InterruptHoldTest {
   private static final long HOUR_MILLIS = 3_600_000;
 
   /** Only then does the caller wait for a future. */
-  static boolean isInGracePeriod(Thread caller) {
+  public static boolean isInGracePeriod(Thread caller) {
     return LockSupport.getBlocker(caller) != null;
   }
 

@@ -1,0 +1,139 @@
+package org.questdbsf.staged.recovery;
+
+import static org.questdbsf.staged.server.StagingSql.statement;
+
+import java.util.Map;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.request.Obstacle;
+import org.questdbsf.staged.server.TimeRanges;
+
+/**
+ * Partitions of a table that may lack surviving rows, and all that is said about them. Reads,
+ * appends and staged writes use the same words.
+ */
+record Gap(StagedColumns columns, TimeRanges times, Cause cause) {
+  /**
+   * Why the rows are not back.
+   *
+   * @param text whole sentences, in which {@link #STAGING} stands for the staging table
+   * @param allowsInsert false if an insert would lose values or rows
+   */
+  record Cause(String text, boolean allowsInsert) {
+    private static final String STAGING = "\0";
+
+    private static final String CHOOSE =
+        "Compare the two tables, in which the surviving rows have a negative _staged_row. Copy"
+            + " those that are still missing, if any, and only then drop table '\0'.";
+
+    private static Cause because(String reason, boolean allowsInsert) {
+      return new Cause("They could not be restored automatically, because " + reason, allowsInsert);
+    }
+
+    /** The write is running, or no later one has looked at it. */
+    static Cause unfinished(boolean hasSurvivors) {
+      return new Cause(
+          "If that write has failed, run it again: the next overwrite or DELETE on the table"
+              + " restores them, or says why it cannot. Run no other statement for them while that"
+              + " write is running.",
+          hasSurvivors);
+    }
+
+    /** A later write has tried, for a reason that only a comparison of the tables would show. */
+    static Cause kept(boolean hasSurvivors) {
+      return new Cause(
+          "They could not be restored automatically. The next overwrite or DELETE on the table"
+              + " tries again, and gives the reason.",
+          hasSurvivors);
+    }
+
+    static Cause otherValues() {
+      return because(
+          "the table has other rows with their timestamps, which may be reloaded or updated"
+              + " versions of them. "
+              + CHOOSE,
+          true);
+    }
+
+    static Cause droppedLater() {
+      return because(
+          "the other rows of that write have arrived, so these partitions may have been dropped on"
+              + " purpose. In that case, delete these whole partitions with DELETE.",
+          true);
+    }
+
+    static Cause lostRows() {
+      return because("the server has lost rows of that table. " + CHOOSE, true);
+    }
+
+    static Cause lostClaim() {
+      return because("the record of that write is gone.", true);
+    }
+
+    static Cause notStored() {
+      return because("they were inserted, and the table does not show them.", true);
+    }
+
+    static Cause rejected(SqlFailure failure) {
+      return because("the server rejected a statement (%s).".formatted(failure.describe()), true);
+    }
+
+    static Cause converted(String column) {
+      return because(
+          "column '%s' has another type now, which may change their values.".formatted(column),
+          true);
+    }
+
+    static Cause repeatedKeys(TableDescription table) {
+      return because(
+          "the table's deduplication keys would merge some of them. To let the next overwrite or"
+              + " DELETE restore them, run in QuestDB: "
+              + statement("ALTER TABLE %s DEDUP DISABLE;", table.name()),
+          false);
+    }
+
+    static Cause possibleRename(StagedColumns columns) {
+      Map.Entry<String, String> names = columns.possibleRename().orElseThrow();
+      return because(
+          ("column '%1$s' is gone, and may have been renamed to '%2$s'. If it was dropped, drop it"
+                      + " from table '\0' too. If it was renamed, rename it there too, and the next"
+                      + " overwrite or DELETE restores the rows: ")
+                  .formatted(names.getKey(), names.getValue())
+              + statement(
+                  "ALTER TABLE %s RENAME COLUMN %s TO %s;",
+                  columns.staging().name(), names.getKey(), names.getValue()),
+          false);
+    }
+  }
+
+  Gap without(TimeRanges replaced) {
+    return new Gap(columns, times.minus(replaced), cause);
+  }
+
+  String warning() {
+    return "Table '%s' may lack rows %s, because an overwrite or a DELETE has not finished rewriting these partitions. The rows are in table '%s'. %s"
+        .formatted(columns.target().name(), times, columns.staging().name(), advice());
+  }
+
+  /** Stops a write that would change these partitions without their survivors. */
+  Obstacle obstacle() {
+    return Obstacle.of(
+            "an earlier overwrite or DELETE has not finished rewriting its partitions %s, whose surviving rows are in table '%s'"
+                .formatted(times, columns.staging().name()))
+        .advising(advice());
+  }
+
+  private String advice() {
+    boolean isInDoubt = cause.allowsInsert() && columns.possibleRename().isPresent();
+    Cause shown = isInDoubt ? Cause.possibleRename(columns) : cause;
+    String text = shown.text().replace(Cause.STAGING, columns.staging().name());
+    if (!shown.allowsInsert()) {
+      return text;
+    }
+    return "%s This QuestDB statement is safe to repeat, and restores the rows that the table lacks%s: %s;"
+        .formatted(
+            text,
+            columns.hasKeys() ? "" : ", unless it has other rows with the same timestamp",
+            RestoreStatement.of(columns, times));
+  }
+}

@@ -1,0 +1,55 @@
+package org.questdbsf.staged.recovery;
+
+import static org.questdbsf.metadata.Sql.identifier;
+
+import java.util.stream.Collectors;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.WalMetadata;
+import org.questdbsf.staged.rows.NewRows;
+import org.questdbsf.staged.server.TimeRanges;
+
+/**
+ * The statement with which a user restores surviving rows. It may be run late, twice, or after a
+ * reload, so it leaves out the rows that are present or doubtful in the sense of {@link
+ * RowComparison}. Only the target's rows of these times are held in memory, and a gap has few.
+ */
+final class RestoreStatement {
+  private static final String MISSING =
+      "SELECT r.* FROM _staged r LEFT JOIN _stored t ON r._hash = t._hash WHERE t._hash IS NULL";
+
+  private static final String MISSING_WITHOUT_DOUBT =
+      "SELECT r.* FROM _staged r LEFT JOIN _stored t ON r._hash = t._hash LEFT JOIN (SELECT"
+          + " DISTINCT _time FROM (SELECT _time, _hash FROM _stored EXCEPT SELECT t._time, t._hash"
+          + " FROM _staged r JOIN _stored t ON r._hash = t._hash)) f ON r._time = f._time WHERE"
+          + " t._hash IS NULL AND f._time IS NULL";
+
+  private RestoreStatement() {}
+
+  static String of(StagedColumns columns, TimeRanges times) {
+    TableDescription table = columns.target();
+    String identity =
+        "cast(%s AS long) _staged_time, %s _staged_hash"
+            .formatted(NewRows.columnSql(table.designated().orElseThrow()), columns.hash());
+    String stored =
+        "SELECT %s FROM %s s WHERE %s"
+            .formatted(identity, identifier(table.name()), times.sql(table));
+    if (!columns.hasKeys()) { // rows that an earlier run has inserted may not be visible yet
+      stored =
+          "SELECT 0L _staged_time, cast('' AS varchar) _staged_hash FROM %s UNION ALL %s"
+              .formatted(WalMetadata.failsWhileBehindSql(table.name()), stored);
+    }
+    String names =
+        table.columns().keySet().stream().map(Sql::identifier).collect(Collectors.joining(","));
+    return ("INSERT ATOMIC INTO %1$s (%2$s) SELECT %2$s FROM (WITH _stored AS (%3$s), _staged AS"
+            + " (SELECT s.*, %4$s FROM (%5$s) s) %6$s)")
+        .formatted(
+            identifier(table.name()),
+            names,
+            stored,
+            identity,
+            columns.selectSurvivors(times),
+            (columns.hasKeys() ? MISSING : MISSING_WITHOUT_DOUBT)
+                .replaceAll("\\b_(hash|time)\\b", "_staged_$1"));
+  }
+}
