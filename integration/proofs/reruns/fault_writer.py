@@ -54,15 +54,30 @@ class Java:
             for package, names in packages
             for name in names.split()
         }
-        self.hasty = self._hasty_engine()
+        self.hasty = self._engine(
+            time.monotonic_ns, lambda millis: time.sleep(millis / 1000 / HASTE)
+        )
         """Its pauses are shorter, so that a takeover does not wait ten seconds for a write that has ended."""
 
-    def _hasty_engine(self) -> Any:
+    def impatient(self, is_cut_off: Callable[[], bool]) -> Any:
+        """Returns an engine whose time flies once it is cut off, so that its write soon gives up."""
+        skipped = 0
+
+        def sleep(millis: int) -> None:
+            nonlocal skipped
+            if is_cut_off():
+                skipped += PATIENCE_MILLIS * 1_000_000
+                millis //= HASTE
+            self.Clock.SYSTEM.sleep(millis)
+
+        return self._engine(lambda: time.monotonic_ns() + skipped, sleep)
+
+    def _engine(self, nanos: Callable[[], int], sleep: Callable[[int], None]) -> Any:
         clock = {
-            "nanoTime": time.monotonic_ns,
+            "nanoTime": nanos,
             "epochMillis": self.Clock.SYSTEM.epochMillis,
             "now": self.Clock.SYSTEM.now,
-            "sleep": lambda millis: time.sleep(millis / 1000 / HASTE),
+            "sleep": sleep,
         }
         disk = self.EngineContext.shared().disk()
         return self.EngineContext(jpype.JProxy(self.Clock, dict=clock), disk)
@@ -115,11 +130,12 @@ class Writer:
     def interrupt(self) -> None:
         self._thread.interrupt()
 
-    def run(self, scenario: Scenario, relay: str | None) -> Ending:
+    def run(self, scenario: Scenario, relay: str | None, engine: Any = None) -> Ending:
         """A write without a relay follows the one that has met the fault, and has shorter pauses."""
         java, error = self._java, ""
         creates = scenario.kind == "creation" and not self._table.exists()
-        write = self._new(scenario, relay, creates)
+        engine = engine or (java.EngineContext.shared() if relay else java.hasty)
+        write = self._new(scenario, relay, creates, engine)
         try:
             prepared = _Phases09(write) if java.is_0_9 else write.prepare()
             if scenario.kind == "delete":
@@ -135,12 +151,11 @@ class Writer:
         rows, kept = self._table.contents()
         return Ending(rows, error, "\n".join(write.notes()), state, kept)
 
-    def _new(self, scenario: Scenario, relay: str | None, creates: bool) -> Any:
+    def _new(self, scenario: Scenario, relay: str | None, creates: bool, engine: Any) -> Any:
         java, name = self._java, self._table.name
         servers = java.SenderConfig.parse(
             f"ws::addr={relay or self._table.addr};"
         ).connectSettings()
-        engine = java.EngineContext.shared() if relay else java.hasty
         if java.is_0_9 and creates:
             rival = java.TableCreation.IfNameTaken.OVERWRITE
             return java.StagedWrite.forCreation(servers, name, rival, PATIENCE_MILLIS, engine)

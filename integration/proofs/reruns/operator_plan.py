@@ -169,11 +169,12 @@ class Run(NamedTuple):
         return self.checksum % 3 == 0
 
 
-def runs() -> list[Run]:
-    """Spark is slow, so it meets a table without a gap only after one kind of rewrite."""
-    every = (Run(*one) for one in itertools.product(REWRITES, MOMENTS, ACTS))
-    return [
-        run
-        for run in every
-        if not run.act.spark or run.moment == AFTER_DROP or run.rewrite.name == ONE_BATCH.name
-    ]
+def runs(every: bool) -> list[Run]:
+    """By default, the kinds of rewrite take turns at the moments that leave no gap."""
+    kinds, found = len(REWRITES) // 2, []
+    for places in itertools.product(*map(enumerate, (REWRITES, MOMENTS, ACTS))):
+        (rewrite, moment, act), values = zip(*places, strict=True)
+        run = Run(*values)
+        if every or run.moment == AFTER_DROP or (rewrite // 2 + moment + act) % kinds == 0:
+            found.append(run)
+    return found

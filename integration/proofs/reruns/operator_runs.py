@@ -60,11 +60,14 @@ class Operator:
 
     def after_cut(self, run: Run, spark: RemoteDriver | None) -> None:
         table, act = self._table, run.act
-        with Watch(table, run.rewrite.batch, run.moment, lambda: 400) as watch:
-            first = self._writer.run(run.rewrite, watch.addr)
+        with (
+            Watch(table, run.rewrite.batch, run.moment, lambda: 400) as watch,
+            self._java.impatient(lambda: watch.has_struck) as engine,
+        ):
+            first = self._writer.run(run.rewrite, watch.addr, engine)
         self._check("the cut", first, self._judge.any_step(first))
         has_gap = bool(self._judge.missing(first))
-        assert watch.reached and has_gap == (run.moment == AFTER_DROP), "the cut has missed"
+        assert watch.has_struck and has_gap == (run.moment == AFTER_DROP), "the cut has missed"
         self.counts["operator_gaps"] += has_gap
 
         table.undergo(act)
@@ -169,7 +172,7 @@ def _count(
 
 
 def selected(pattern: str) -> tuple[list[Run], list[Stop]]:
-    cuts = sorted(runs(), key=lambda run: run.checksum)
+    cuts = sorted(runs(every=bool(pattern)), key=lambda run: run.checksum)
     return (
         [run for run in cuts if re.search(pattern, str(run))],
         [stop for stop in STOPS if re.search(pattern, str(stop))],

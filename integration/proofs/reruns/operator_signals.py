@@ -55,8 +55,10 @@ def stopped(stop: Stop, table: OperatorTable, home: Path) -> tuple[Ending, int]:
             return driver.leader.poll() is not None and not driver.signal(0)
 
         try:
-            eventually("the drop", lambda: watch.reached or is_over(), 2 * PATIENCE_SECONDS, 0.02)
-            assert watch.reached, f"the driver has dropped nothing; see {home}"
+            eventually(
+                "the drop", lambda: watch.has_struck or is_over(), 2 * PATIENCE_SECONDS, 0.02
+            )
+            assert watch.has_struck, f"the driver has dropped nothing; see {home}"
             eventually("the gap", lambda: len(table.rows(table.name)) < len(stop.rewrite.old))
             if stop.whom == "both":
                 driver.signal(stop.number)
@@ -91,7 +93,7 @@ def _drive(home: Path, addr: str, table: str, kind: str) -> None:
     else:
         values = ", ".join(map(repr, REPLACE_WHERE.new))
         rows = spark.sql(
-            f"SELECT timestamp_micros(col1) ts, col2 k, long(col3) v, long(col4) loaded FROM VALUES {values}"
+            f"SELECT timestamp_micros(col1) ts, col2 k, bigint(col3) v, bigint(col4) loaded FROM VALUES {values}"
         )
         where = f"k = 'b' AND ts < timestamp_micros({REPLACE_WHERE.times[1]})"
         sink = rows.write.format("questdb-sf").options(addr=addr, allow_truncate="on")

@@ -55,7 +55,8 @@ class Watch(Gateway):
         self.sql_error = "cut off"
         self.status = self._see
         self.drops = 0
-        self.reached = False
+        self.has_struck = False
+        self._has_passed = False
         self._name, self._batch, self._moment, self._then = table.name, batch, moment, then
 
     def _see(self, request: str) -> int | None:
@@ -65,6 +66,6 @@ class Watch(Gateway):
         is_due = self.drops == self._batch and (
             is_insert if self._moment == AFTER_INSERT else is_drop
         )
-        passes = not self.reached and self._moment != BEFORE_DROP
-        self.reached |= is_due
-        return self._then() if self.reached and not passes else None
+        self.has_struck |= self._has_passed or (is_due and self._moment == BEFORE_DROP)
+        self._has_passed |= is_due
+        return self._then() if self.has_struck else None

@@ -267,7 +267,9 @@ def arguments(parser: argparse.ArgumentParser) -> None:
     )
     parser.add_argument("--only-faults", action="store_true", help="run only the fault sweep")
     parser.add_argument(
-        "--operator-runs", default="", help="a pattern, such as 'keys: after the drop|SIGINT'"
+        "--operator-runs",
+        default="",
+        help="a pattern, such as 'keys: after the drop|SIGINT'; '.' also has the runs that are left out by default",
     )
     parser.add_argument("--only-operator", action="store_true", help="run only the operator")
     parser.add_argument("--compared", type=int, default=200, help="statements with any condition")
