@@ -8,6 +8,7 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.Retry;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.staged.ending.Ending;
 import org.questdbsf.staged.ending.InterruptHold;
 import org.questdbsf.staged.ending.TargetState;
 import org.questdbsf.staged.request.Replaced;
@@ -31,8 +32,8 @@ import org.questdbsf.staged.request.StagedRequest;
  * Blocking, and interruptible within the limits of {@code InterruptHold}; one thread at a time.
  */
 public final class StagedWrite {
-  /** How long a change may go on after an interrupt. */
-  private static final long GRACE_MILLIS = 20_000;
+  /** How long a change may go on after a stop. */
+  public static final long GRACE_MILLIS = 20_000;
 
   private final SqlOverHttp sql;
   private final List<Endpoint> hosts;
@@ -117,6 +118,21 @@ public final class StagedWrite {
         new Preparation(sql, hosts, timeoutMillis, request, hold, listeners).run();
     scope = prepared.scope();
     return prepared;
+  }
+
+  /**
+   * Stops the commit or the DELETE as an interrupt does, also one that has yet to begin. Works on
+   * any thread, and does not wait.
+   *
+   * @return the longest that a change may go on, in milliseconds; 0 if none has begun
+   */
+  public long stop() {
+    return hold.stop();
+  }
+
+  /** The error for a write that {@link #stop} has ended with an InterruptedException. */
+  public SfException cancelled() {
+    return Ending.cancelled(request, hosts.get(0));
   }
 
   /**

@@ -34,7 +34,7 @@ final class WriteScope {
   private boolean mayHaveTables; // temporary ones
   private boolean hasStaging;
   private boolean lateRowsMayArrive; // killed tasks or lost connections may still deliver rows
-  private Outcome outcome; // null until the commit or the DELETE begins
+  private volatile Outcome outcome; // null until the commit or the DELETE begins
   private boolean isClosed;
 
   WriteScope(StagedRequest request, CommitContext context) {
@@ -100,14 +100,16 @@ final class WriteScope {
    */
   void finish(SqlOverHttp.Statements<Outcome> change, Supplier<TimeRanges> wholeTimes)
       throws InterruptedException {
-    if (Thread.interrupted()) {
+    if (Thread.interrupted() || context.hold().isStopped()) {
       throw new InterruptedException();
     }
     outcome = Outcome.abandoned(new IllegalStateException("the commit has not ended"));
     Ending ending = context.hold().run(() -> ending(outcomeOf(change)));
     outcome = ending.outcome();
     ending.raise();
-    context.otherWrites().sweepAfterSuccess(wholeTimes.get()).ifPresent(context.notes());
+    if (!context.hold().isStopped()) {
+      context.otherWrites().sweepAfterSuccess(wholeTimes.get()).ifPresent(context.notes());
+    }
   }
 
   private Outcome outcomeOf(SqlOverHttp.Statements<Outcome> change) {
@@ -141,7 +143,9 @@ final class WriteScope {
       new Cleanup(context.db(), context.names(), replacesAll, lateRowsMayArrive)
           .run(
               Ending.withoutLookup(last, request, context.db().host()),
-              /* hasSucceeded= */ outcome != null && !outcome.hasFailed());
+              /* isPatient= */ outcome != null
+                  && !outcome.hasFailed()
+                  && !context.hold().isStopped());
     }
     new ValueTable(context.db(), request).drop();
     Optional.ofNullable(context.lostUpdateCheck().mark()).ifPresent(ReadMark::drop);

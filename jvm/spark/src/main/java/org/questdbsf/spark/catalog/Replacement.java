@@ -101,7 +101,7 @@ final class Replacement {
         table.name(),
         () -> {
           StagedWrite write = removing(catalog, table, Map.of(), rows);
-          StagedRun.delete(shownRegistry(), write, savesHistory);
+          StagedRun.delete(shownRegistry(), write, savesHistory, error -> {});
           StagedRun.afterCommit(() -> ended(catalog, table.name(), /* failure= */ null));
         });
   }

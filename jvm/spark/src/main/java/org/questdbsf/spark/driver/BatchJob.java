@@ -58,7 +58,7 @@ public final class BatchJob {
   private final long batch;
   private final long began;
   @Nullable private final StagedRun staged;
-  @Nullable private Exception stagedError; // of the staged write itself, and not of a task
+  @Nullable private Throwable stagedError; // of the staged write itself, and not of a task
   private JobWatch watch; // null until the tasks are about to start
 
   private BatchJob(SparkContext context, QueryRegistry registry, WriteRun run, StagedRun staged) {
@@ -159,7 +159,10 @@ public final class BatchJob {
   public void committed(List<TaskReport> reports) {
     run.commit(context, reports);
     ended(false);
-    WriteSummary summary = summary();
+    succeeded(summary());
+  }
+
+  private void succeeded(WriteSummary summary) {
     LOG.info("{} wrote {}.", this, summary.describe());
     String message = "committed: " + summary.describe();
     String text = message + notes(". ");
@@ -171,6 +174,9 @@ public final class BatchJob {
     run.commit(context, reports);
     ended(true);
     if (staged != null) {
+      if (staged.whenEndedLate(this::endedLate)) {
+        return;
+      }
       awaitTasks();
     }
     watch.cause.completeOnTimeout(
@@ -195,6 +201,17 @@ public final class BatchJob {
     } else {
       // The listener bus must not wait for the driver's state.
       watch.cause.thenAcceptAsync(cause -> failed(cause, summary));
+    }
+  }
+
+  /** Reports a commit that has outlasted its statement. */
+  private void endedLate(@Nullable Throwable error) {
+    DuplicateCheck.aborted(run, watch, watch.cause);
+    stagedError = error;
+    if (error == null) {
+      succeeded(summary());
+    } else {
+      failed(causeOf(error), summary());
     }
   }
 
@@ -261,7 +278,7 @@ public final class BatchJob {
     return error;
   }
 
-  private String causeOf(Exception error) {
+  private String causeOf(Throwable error) {
     return error instanceof InterruptedException
         ? "The write was interrupted. " + tableState()
         : FailureCause.of(error.toString());

@@ -363,6 +363,8 @@ public final class QueryRegistry implements AutoCloseable {
     /** Spark does not announce the end of the streams that still run. */
     @Override
     public void onApplicationEnd(SparkListenerApplicationEnd end) {
+      stagedRuns.forEach(run -> run.write().stop());
+      stagedRuns.forEach(StagedRun::awaitStop); // a cluster manager may end the process next
       try {
         LastRows.beforeStop(watches, TaskSlots.isLocal(), clock);
       } catch (InterruptedException e) {

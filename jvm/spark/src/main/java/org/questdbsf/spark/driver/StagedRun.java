@@ -2,6 +2,7 @@ package org.questdbsf.spark.driver;
 
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.questdbsf.runtime.Threads;
 import org.questdbsf.spark.internals.PlanLookup;
 import org.questdbsf.spark.read.OwnReads;
@@ -33,7 +34,10 @@ public final class StagedRun {
   private PlannedWrite planned;
   private OpenWrite open;
 
-  private boolean hasSucceeded; // guarded by this
+  /** Null until the commit or the DELETE begins. From then on, only it closes the write. */
+  private volatile StoppableCommit commit;
+
+  private volatile boolean hasSucceeded;
   private volatile boolean isClosed;
 
   private StagedRun(QueryRegistry registry, StagedWrite write, String operation) {
@@ -62,16 +66,25 @@ public final class StagedRun {
     return run;
   }
 
-  /** Runs a whole DELETE; see {@link PreparedWrite#delete}. */
-  public static void delete(QueryRegistry registry, StagedWrite write, boolean savesHistory)
+  /**
+   * Runs a whole DELETE; see {@link PreparedWrite#delete}.
+   *
+   * @param onLateEnd see {@link #whenEndedLate}
+   */
+  public static void delete(
+      QueryRegistry registry,
+      StagedWrite write,
+      boolean savesHistory,
+      Consumer<Throwable> onLateEnd)
       throws InterruptedException {
     StagedRun run = new StagedRun(registry, write, "deletion");
     run.watch(() -> true);
-    try {
-      write.prepare().delete(savesHistory);
-      run.succeeded();
+    try (RunningStatement statement = run.watchStatement()) {
+      PreparedWrite prepared = write.prepare();
+      run.finish(statement, () -> prepared.delete(savesHistory));
     } finally {
       run.close();
+      run.whenEndedLate(onLateEnd);
     }
   }
 
@@ -98,7 +111,7 @@ public final class StagedRun {
 
   private void follow(BooleanSupplier statementRuns) {
     try {
-      while (!isClosed && statementRuns.getAsBoolean()) {
+      while (!isClosed && (commit != null || statementRuns.getAsBoolean())) {
         steps.showIfDue();
         registry.clock().sleep(POLL_MILLIS);
       }
@@ -152,26 +165,71 @@ public final class StagedRun {
     open = planned.open();
   }
 
-  /** Commits the write, and closes it if that succeeds. */
-  public synchronized void commit(Committed sent) throws InterruptedException {
-    open.commit(sent);
-    succeeded();
-    close();
+  /** Commits the write, and closes it. */
+  public void commit(Committed sent) throws InterruptedException {
+    try (RunningStatement statement = watchStatement()) {
+      finish(statement, () -> open.commit(sent));
+    }
   }
 
   /** As {@link #commit}, for a table that was defined, and gets no rows. */
-  public synchronized void commitWithoutRows() throws InterruptedException {
-    defined.commitWithoutRows();
-    succeeded();
-    close();
+  public void commitWithoutRows() throws InterruptedException {
+    try (RunningStatement statement = watchStatement()) {
+      finish(statement, defined::commitWithoutRows);
+    }
   }
 
-  private synchronized void succeeded() {
-    hasSucceeded = true;
+  private RunningStatement watchStatement() {
+    return new RunningStatement(registry, step().title(), write::stop);
   }
 
-  /** Waits for a running commit. Works on any thread, and a second call does nothing. */
-  public synchronized void close() {
+  private void finish(RunningStatement statement, StoppableCommit.Change change)
+      throws InterruptedException {
+    synchronized (this) {
+      commit = new StoppableCommit(write, registry.clock());
+    }
+    commit.run(
+        statement,
+        () -> {
+          change.run();
+          hasSucceeded = true;
+        },
+        this::cleanUp);
+  }
+
+  /**
+   * If a stop has ended the statement before its change, passes on the later error of the change,
+   * or null after a success. Returns whether that is so.
+   */
+  public boolean whenEndedLate(Consumer<Throwable> listener) {
+    boolean isLate = commit != null && commit.isLate();
+    if (isLate) {
+      commit.whenEnded(listener);
+    }
+    return isLate;
+  }
+
+  /** Waits, for a bounded time, until a running commit has stopped. */
+  void awaitStop() {
+    if (commit != null) {
+      commit.stopAndAwait();
+    }
+  }
+
+  /** Closes the write, unless its commit does. Works on any thread, and more than once. */
+  public void close() {
+    if (commit == null) { // a commit may hold the lock for its whole cleanup
+      closeUnlessCommitting();
+    }
+  }
+
+  private synchronized void closeUnlessCommitting() {
+    if (commit == null) {
+      cleanUp();
+    }
+  }
+
+  private synchronized void cleanUp() {
     if (isClosed) {
       return;
     }

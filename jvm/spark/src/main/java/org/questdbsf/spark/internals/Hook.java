@@ -54,7 +54,9 @@ public enum Hook {
   LINEAGE("A write from an RDD or the cache is treated as if it read its own table."),
   ROWS("The catalog chooses a new table's timestamp without a look at its rows."),
   CACHE("A change of a table may discard more of Spark's cache than it needs to."),
-  WAIT("In an outage, a batch write waits in its tasks, or cannot be cancelled as a job."),
+  WAIT(
+      "In an outage, a batch write waits in its tasks, or cannot be cancelled as a job. Nor can a"
+          + " DELETE or the commit of an overwrite."),
   DISPLAY("Spark's UI, its metrics or a stream's status may lack some figures and messages."),
   EXECUTORS(
       DISPLAY,

@@ -36,12 +36,13 @@ public final class IdleJob {
 
   private final SparkContext context;
   private final int id;
-  private final Thread waiter = Thread.currentThread();
+  private final Runnable onCancel;
   private final CompletableFuture<Exception> outcome = new CompletableFuture<>();
   private boolean waiting = true; // guarded by this
   private boolean interrupted; // guarded by this
 
-  private IdleJob(SparkContext context, int id) {
+  private IdleJob(SparkContext context, int id, Runnable onCancel) {
+    this.onCancel = onCancel;
     this.context = context;
     this.id = id;
   }
@@ -52,13 +53,28 @@ public final class IdleJob {
    * @return empty if this Spark cannot run such a job
    */
   public static Optional<IdleJob> start(SparkContext context, String description) {
+    return watch(context, description, Thread.currentThread()::interrupt);
+  }
+
+  /**
+   * Starts a job whose cancellation runs an action on the scheduler's thread, until {@link
+   * #release}.
+   *
+   * @return empty if this Spark cannot run such a job
+   */
+  public static Optional<IdleJob> watch(
+      SparkContext context, String description, Runnable onCancel) {
     return Hook.WAIT.attempt(
         () -> {
           var unread = context.range(0, 2, 1, 2);
           Properties properties = (Properties) context.getLocalProperties().clone();
           properties.setProperty("spark.job.description", description);
+          // Spark's UI would list the statement as failed, because this job ends by cancellation.
+          properties.remove("spark.sql.execution.id");
+          // Nor is it the job of a write.
+          properties.keySet().removeIf(key -> key.toString().startsWith("questdb-sf."));
           DAGScheduler scheduler = context.dagScheduler();
-          IdleJob job = new IdleJob(context, scheduler.nextJobId().getAndIncrement());
+          IdleJob job = new IdleJob(context, scheduler.nextJobId().getAndIncrement(), onCancel);
           scheduler
               .eventProcessLoop()
               .post(
@@ -75,16 +91,23 @@ public final class IdleJob {
         });
   }
 
-  /** Ends the job, and throws Spark's error if somebody else has cancelled the job first. */
-  public void end() {
+  /** Ends the job without waiting. */
+  public void release() {
     synchronized (this) {
       waiting = false;
-      if (interrupted) {
-        Thread.interrupted();
-      }
     }
     if (!outcome.isDone() && !context.isStopped()) {
       context.cancelJob(id, WAIT_IS_OVER);
+    }
+  }
+
+  /** Ends the job, and throws Spark's error if somebody else has cancelled the job first. */
+  public void end() {
+    release();
+    synchronized (this) {
+      if (interrupted) {
+        Thread.interrupted();
+      }
     }
     // The scheduler takes requests in order, so the outcome shows any earlier cancellation.
     throwIfCancellation(
@@ -137,7 +160,7 @@ public final class IdleJob {
       synchronized (IdleJob.this) {
         if (waiting && isCancellation(error)) {
           interrupted = true;
-          waiter.interrupt();
+          onCancel.run();
         }
       }
     }

@@ -27,16 +27,16 @@ public record Cleanup(
    * Drops the tables that the ending does not keep. Works on an interrupted thread too, and only
    * logs a failed statement.
    *
-   * @param hasSucceeded whether the write has committed
+   * @param isPatient whether the write has committed, and nobody has stopped it
    */
-  public void run(Ending ending, boolean hasSucceeded) {
+  public void run(Ending ending, boolean isPatient) {
     if (ending.keepsClaim()) {
       return;
     }
     boolean interrupted = Thread.interrupted();
     // A claim that stays makes the next write believe that this one died. So after a success the
     // cleanup waits out a restart of the server, and otherwise it gives up soon.
-    StagingSql sql = hasSucceeded && !interrupted ? db : db.withShortRetries();
+    StagingSql sql = isPatient && !interrupted ? db : db.withShortRetries();
     try {
       if (!ending.createsTarget()) {
         sql.drop(names.claimTable());

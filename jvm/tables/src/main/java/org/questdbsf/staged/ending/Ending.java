@@ -80,6 +80,14 @@ public record Ending(
         /* lostRows= */ canAsk && promisesRows && lock.hasLostStagedRows());
   }
 
+  /**
+   * The error of a write that was stopped before its change, but whose caller is not interrupted.
+   */
+  public static StagedFailure cancelled(StagedRequest request, Endpoint host) {
+    Obstacle stop = Obstacle.of(ErrorCode.CONNECT_FAILED, "the statement was cancelled");
+    return withoutLookup(Outcome.stopped(stop), request, host).error();
+  }
+
   /** Whether the temporary tables may hold the only copy of some rows. */
   boolean keepsTables() {
     return switch (outcome.state()) {
@@ -120,8 +128,12 @@ public record Ending(
     if (failure instanceof RuntimeException complete && isUnchanged && !isFromStep && !lostLock) {
       throw complete;
     }
-    Throwable cause = failure instanceof Obstacle ? null : failure;
-    throw new StagedFailure(code(), message(), cause, outcome.state(), advice());
+    throw error();
+  }
+
+  private StagedFailure error() {
+    Throwable cause = outcome.failure() instanceof Obstacle ? null : outcome.failure();
+    return new StagedFailure(code(), message(), cause, outcome.state(), advice());
   }
 
   private ErrorCode code() {
