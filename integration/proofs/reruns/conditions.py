@@ -160,13 +160,14 @@ class Shape:
         ]
         year, month = day[:4], day[5:7]
         unit = draw.choice(["year", "quarter", "month", "week", "day", "hour"])
-        days = ", ".join(f"'{time:%F}'" for time in draw.sample(self._times, 12))
+        days = [f"'{time:%F}'" for time in draw.sample(self._times, 12)]
         forms += [
             f"year(TS) {operator} {year}",
             f"year(ts) = {year} AND month(ts) {operator} {month}",
             f"year(ts) = {year} AND quarter(ts) > 1 AND day(ts) IN (1, {day[8:]})",
             f"date_trunc('{unit}', ts) {operator} date_trunc('{unit}', '{first}')",
-            f"date_trunc('day', ts) IN ({days})",
+            f"date_trunc('day', ts) IN (TIMESTAMP {', TIMESTAMP '.join(days)})",
+            f"to_date(ts) IN ({', '.join(days[:3])})",
             f"trunc(ts, 'month') {operator} '{year}-{month}-01'",
             f"date_format(ts, 'yyyy-MM-dd') BETWEEN '{day}' AND '{last[:10]}'",
             f"date_format(ts, 'yyyyMM') {operator} '{year}{month}'",

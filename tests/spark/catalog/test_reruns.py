@@ -260,6 +260,7 @@ def test_a_cached_table_loses_the_rows_of_the_usual_conditions(spark, days):
     condition = (
         f"(f > 0 AND NOT f = 0.1 AND v IN {tuple(range(5000))}) OR (year(TS) = 2026 AND day(ts) = 2)"
         " OR date_format(ts, 'yyyy-MM-dd') >= '2026-01-05' OR date_trunc('day', ts) <=> '2026-01-03'"
+        " OR to_date(ts) IN ('2026-01-06', '2026-01-07')"
     )
     try:
         spark.sql(f"CACHE TABLE {days.name}")

@@ -16,14 +16,17 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.filter.Hints;
 import org.questdbsf.filter.ValueLists;
 import org.questdbsf.read.Conditions;
 import org.questdbsf.read.ExactConditions;
 import org.questdbsf.read.ServerColumn;
 import org.questdbsf.read.Translation;
 import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.staged.request.StagingTables;
 import org.questdbsf.staged.server.RowFilter;
 import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.swap.SwapNames;
 
 /** Runs the conditions that only overwrites and deletes have on a server. */
 class ExactConditionsTest extends WithMeters {
@@ -137,6 +140,25 @@ class ExactConditionsTest extends WithMeters {
     assertSum(ALL);
     commit(prepared(even), "2026-01-12", 1, "b", 4);
     assertSum(120 + 4);
+  }
+
+  @Test
+  void aDeleteHintsItsFiltersAndSweepsTheListsOfADeadWrite() throws InterruptedException {
+    createMeters("");
+    var dead = new StagingTables(table, SwapNames.withChecksum(SwapNames.prefix(table) + "abcdef"));
+    server.sql(
+        "CREATE TABLE %s (ts TIMESTAMP, _staged_row LONG) TIMESTAMP(ts) PARTITION BY DAY WAL"
+            .formatted(dead.staging()));
+    server.sql(ValueLists.createSql(dead.values()));
+    delete(meter("b", TimeRanges.all()));
+    assertSum(120);
+    assertEquals(
+        List.of(true),
+        gateway.statements.stream()
+            .filter(statement -> statement.contains("k = 'b'"))
+            .map(statement -> statement.contains(Hints.FOR_FILTERS))
+            .distinct()
+            .toList());
   }
 
   private static List<Object> multiples(int factor, IntFunction<Object> value) {

@@ -60,8 +60,8 @@ record TimeOperands(Predicate<AttributeReference> designated) {
     if (operands.size() != 1) {
       return part;
     }
-    if (operands.get(0) instanceof DateFormatClass call) {
-      return asDates(part, call).orElse(part);
+    if (operands.get(0).dataType().equals(DataTypes.StringType)) {
+      return ofDateText(part, operands.get(0)).orElse(part);
     }
     return passed(operands.get(0))
         .map(operand -> Trees.mapChildren(part, one -> one instanceof Literal ? one : operand))
@@ -100,15 +100,25 @@ record TimeOperands(Predicate<AttributeReference> designated) {
     return zone.isEmpty() ? cast : (Expression) cast.withTimeZone(zone.get());
   }
 
-  /** Compares dates in place of texts. Empty unless each text is a date in the call's pattern. */
-  private Optional<Expression> asDates(Expression comparison, DateFormatClass call) {
-    String pattern = call.right() instanceof Literal given ? String.valueOf(given.value()) : "";
+  private Optional<Expression> ofDateText(Expression comparison, Expression text) {
+    if (text instanceof DateFormatClass call && call.right() instanceof Literal pattern) {
+      return passed(call.left())
+          .map(time -> cast(time, DataTypes.DateType, call.timeZoneId()))
+          .flatMap(day -> asDates(comparison, day, String.valueOf(pattern.value())));
+    }
+    // Without ANSI mode, Spark makes this cast for a date that is IN a list of strings.
+    return text instanceof Cast cast && cast.child().dataType().equals(DataTypes.DateType)
+        ? passed(cast.child()).flatMap(day -> asDates(comparison, day, "yyyy-MM-dd"))
+        : Optional.empty();
+  }
+
+  /** Compares dates in place of texts. Empty unless each text is a date in the pattern. */
+  private static Optional<Expression> asDates(
+      Expression comparison, Expression day, String pattern) {
     String unit = UNITS.get(pattern);
-    Optional<Expression> time = passed(call.left());
-    if (unit == null || time.isEmpty() || !call.dataType().equals(DataTypes.StringType)) {
+    if (unit == null) {
       return Optional.empty();
     }
-    Expression day = cast(time.get(), DataTypes.DateType, call.timeZoneId());
     Literal unitName = new Literal(UTF8String.fromString(unit), DataTypes.StringType);
     Expression first = unit.equals("DAY") ? day : new TruncDate(day, unitName);
     try {
