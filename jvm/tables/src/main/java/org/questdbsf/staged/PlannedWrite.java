@@ -69,7 +69,7 @@ public final class PlannedWrite {
       scope.expectLateRows(true);
       staging.addHiddenColumn(numbering, timedByServer);
     } catch (SqlFailure e) {
-      throw request.withoutStaging(e);
+      scope.stop(request.withoutStaging(e));
     } catch (Obstacle e) {
       scope.stop(e);
     }

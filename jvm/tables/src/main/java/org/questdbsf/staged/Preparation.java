@@ -12,7 +12,6 @@ import org.questdbsf.staged.commit.Rewrite;
 import org.questdbsf.staged.commit.TableOverwrite;
 import org.questdbsf.staged.ending.Ending;
 import org.questdbsf.staged.ending.InterruptHold;
-import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.recovery.Leftovers;
 import org.questdbsf.staged.recovery.SwapRecovery;
 import org.questdbsf.staged.request.Obstacle;
@@ -57,10 +56,10 @@ final class Preparation {
     try {
       return Retry.within(timeoutMillis).first(sql.server(), hosts, this::prepareOn);
     } catch (ConnectFailure e) {
-      throw request.withoutStaging(anyHostRefused, e.getMessage());
+      throw Ending.before(
+          request.withoutStaging(anyHostRefused, e.getMessage()), request, lastHost);
     } catch (Obstacle e) { // there is no lock or staged row yet to ask about
-      Ending.withoutLookup(Outcome.stopped(e), request, lastHost).raise();
-      throw e;
+      throw Ending.before(e, request, lastHost);
     }
   }
 

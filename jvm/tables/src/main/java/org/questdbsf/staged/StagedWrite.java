@@ -2,6 +2,7 @@ package org.questdbsf.staged;
 
 import java.util.List;
 import java.util.function.Consumer;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
@@ -11,6 +12,7 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.staged.ending.Ending;
 import org.questdbsf.staged.ending.InterruptHold;
 import org.questdbsf.staged.ending.TargetState;
+import org.questdbsf.staged.request.Obstacle;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.request.StagedRequest;
 
@@ -132,7 +134,8 @@ public final class StagedWrite {
 
   /** The error for a write that {@link #stop} has ended with an InterruptedException. */
   public SfException cancelled() {
-    return Ending.cancelled(request, hosts.get(0));
+    Obstacle stop = Obstacle.of(ErrorCode.CONNECT_FAILED, "the statement was cancelled");
+    return Ending.before(stop, request, hosts.get(0));
   }
 
   /**

@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 final class WriteListeners {
   private static final Logger LOG = EscapingLogger.of(StagedWrite.class);
 
-  private final List<String> notes = new CopyOnWriteArrayList<>();
+  private final CopyOnWriteArrayList<String> notes = new CopyOnWriteArrayList<>();
   private volatile Consumer<String> warnings = text -> LOG.warn("{}", text);
   private volatile Consumer<String> steps = step -> {};
 
@@ -22,9 +22,11 @@ final class WriteListeners {
     steps = listener;
   }
 
+  /** Gives each warning once, although the recovery may run several times. */
   void warn(String text) {
-    warnings.accept(text);
-    notes.add(text);
+    if (notes.addIfAbsent(text)) {
+      warnings.accept(text);
+    }
   }
 
   void step(String name) {

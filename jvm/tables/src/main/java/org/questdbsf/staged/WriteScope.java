@@ -89,7 +89,7 @@ final class WriteScope {
           context.db().host());
       return staging;
     } catch (SqlFailure e) {
-      throw request.withoutStaging(e);
+      throw Ending.before(request.withoutStaging(e), request, context.db().host());
     }
   }
 

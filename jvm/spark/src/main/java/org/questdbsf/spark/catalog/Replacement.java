@@ -3,7 +3,7 @@ package org.questdbsf.spark.catalog;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import javax.annotation.Nullable;
+import java.util.function.Consumer;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -63,19 +63,25 @@ final class Replacement {
           try {
             steps.run();
           } catch (StagedFailure e) {
-            ended(catalog, table, WriteFailure.ofStaged(e.getMessage(), e, e.state()));
+            endOf(catalog, table, newId())
+                .accept(WriteFailure.ofStaged(e.getMessage(), e, e.state()));
             throw e;
           }
         });
   }
 
-  private static void ended(CatalogOptions catalog, String table, @Nullable WriteFailure failure) {
-    QueryRegistry.shared()
-        .endedWithoutTasks(
-            UUID.randomUUID().toString(),
-            /* isStream= */ false,
-            catalog.forWrite(table, Map.of(), false),
-            failure);
+  private static String newId() {
+    return UUID.randomUUID().toString();
+  }
+
+  private static Consumer<WriteFailure> endOf(CatalogOptions catalog, String table, String id) {
+    return QueryRegistry.shared()
+        .endWithoutTasks(id, /* isStream= */ false, catalog.forWrite(table, Map.of(), false));
+  }
+
+  private static StagedWrite warning(StagedWrite write, String id) {
+    write.warnThrough(QueryRegistry.shared().warningsOf(id));
+    return write;
   }
 
   /** Attaches the tab, so that it shows the steps of an application's first write. */
@@ -96,13 +102,27 @@ final class Replacement {
   /** Runs a DELETE; see {@code PreparedWrite.delete}. */
   static void delete(
       CatalogOptions catalog, TableDescription table, Replaced rows, boolean savesHistory) {
+    String id = newId();
+    StagedWrite write = warning(removing(catalog, table, Map.of(), rows), id);
+    Consumer<WriteFailure> end = endOf(catalog, table.name(), id);
+    Consumer<Throwable> report =
+        error -> {
+          if (error == null) {
+            end.accept(null);
+          } else if (error instanceof StagedFailure failure) {
+            end.accept(WriteFailure.ofDelete(failure));
+          }
+        };
     run(
-        catalog,
         table.name(),
         () -> {
-          StagedWrite write = removing(catalog, table, Map.of(), rows);
-          StagedRun.delete(shownRegistry(), write, savesHistory, error -> {});
-          StagedRun.afterCommit(() -> ended(catalog, table.name(), /* failure= */ null));
+          try {
+            StagedRun.delete(shownRegistry(), write, savesHistory, report);
+          } catch (StagedFailure e) {
+            report.accept(e);
+            throw e;
+          }
+          StagedRun.afterCommit(() -> report.accept(null));
         });
   }
 
@@ -111,20 +131,20 @@ final class Replacement {
       CatalogOptions catalog, TableDescription table, Map<String, String> given)
       throws InterruptedException {
     StagedWrite write = removing(catalog, table, given, new Replaced.All());
-    return StagedRun.prepare(shownRegistry(), write);
+    return StagedRun.prepare(shownRegistry(), warning(write, newId()));
   }
 
   /** Prepares the write of a CREATE TABLE AS SELECT. */
   static StagedRun creating(
       CatalogOptions catalog, String table, Map<String, String> given, IfNameTaken rival)
       throws InterruptedException {
-    return StagedRun.prepare(
-        shownRegistry(),
+    StagedWrite write =
         new StagedWrite(
             catalog.connection(),
             StagedRequest.creating(table, rival),
             catalog.patienceMillis(given),
-            EngineContext.shared()));
+            EngineContext.shared());
+    return StagedRun.prepare(shownRegistry(), warning(write, newId()));
   }
 
   /**

@@ -10,6 +10,7 @@ import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.annotation.Nullable;
 import org.apache.spark.SparkContext;
@@ -197,6 +198,16 @@ public final class QueryRegistry implements AutoCloseable {
     loop.await(state -> state.warn(run.queryId(), message));
   }
 
+  /** As {@link #warn}, for a write that is not registered. Passes on each warning once. */
+  public Consumer<String> warningsOf(String writeId) {
+    Set<String> given = ConcurrentHashMap.newKeySet();
+    return message -> {
+      if (given.add(message)) {
+        loop.await(state -> state.warn(writeId, message));
+      }
+    };
+  }
+
   /**
    * Shows in the tab, in the gauge and in its stream's health how a write without tasks has ended:
    * one that was rejected at its start, or a DELETE.
@@ -205,6 +216,12 @@ public final class QueryRegistry implements AutoCloseable {
    */
   public void endedWithoutTasks(
       String queryId, boolean isStream, SfOptions options, @Nullable WriteFailure failure) {
+    endWithoutTasks(queryId, isStream, options).accept(failure);
+  }
+
+  /** As {@link #endedWithoutTasks}, for this thread's write, which may end on another thread. */
+  public Consumer<WriteFailure> endWithoutTasks(
+      String queryId, boolean isStream, SfOptions options) {
     WriteSpec.Kind kind = isStream ? WriteSpec.Kind.SINK : WriteSpec.Kind.BATCH;
     var spec =
         new WriteSpec(
@@ -214,9 +231,12 @@ public final class QueryRegistry implements AutoCloseable {
             options,
             null,
             WriteSpec.Lanes.NONE);
-    loop.post(state -> state.unregistered().ended(spec, failure));
     EnclosingBatch batch = isStream ? null : BatchJob.owningBatch();
-    BatchJob.streamAt(batch).ifPresent(stream -> endedIn(stream, batch.number(), spec, failure));
+    Optional<StreamingQuery> owner = BatchJob.streamAt(batch);
+    return failure -> {
+      loop.post(state -> state.unregistered().ended(spec, failure));
+      owner.ifPresent(stream -> endedIn(stream, batch.number(), spec, failure));
+    };
   }
 
   /** The user's function may catch the error, and the stream's health must still show it. */

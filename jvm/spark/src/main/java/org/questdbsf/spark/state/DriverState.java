@@ -489,6 +489,7 @@ public final class DriverState {
       query.drops.excuseDropsOfFailedWrite(write);
     }
     if (query.stream == null) {
+      query.endsWithDelete = failure != null && failure.endsWithDelete();
       query.setFailure(write.failure);
       queryTable.queryEnded(query, end);
     } else {

@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import javax.annotation.Nullable;
 import org.questdbsf.spark.report.FailureCause;
 import org.questdbsf.spark.report.Verdict;
@@ -30,7 +31,10 @@ final class LastWrites {
     }
   }
 
-  /** By the server's address and the table's name. Covers the two latest micro-batches. */
+  /**
+   * By the server's address and the table's name. Covers the two latest micro-batches. A DELETE has
+   * a key of its own, because it does not make up for the rows of a failed write.
+   */
   private final Map<List<String>, Outcome> byTable = new LinkedHashMap<>();
 
   /**
@@ -47,12 +51,24 @@ final class LastWrites {
     // A table that the function no longer writes must not keep the stream unhealthy.
     byTable.values().removeIf(old -> old.batch < batch - 1);
     Outcome outcome = new Outcome(write.run().number(), batch, at, failure);
-    byTable.merge(write.tableKey(), outcome, LastWrites::later);
-    boolean isDelete = write.settings() == null; // no other write succeeds without settings
+    List<String> table = write.tableKey();
+    List<String> ofDelete = Stream.concat(table.stream(), Stream.of("DELETE")).toList();
+    // No other write succeeds without settings.
+    boolean isDelete = failure == null ? write.settings() == null : failure.isOfDelete();
+    byTable.merge(isDelete ? ofDelete : table, outcome, LastWrites::later);
+    if (!isDelete) {
+      byTable.computeIfPresent(
+          ofDelete, (key, old) -> later(old, outcome).equals(old) ? old : null);
+    }
     if (outcome.leavesDoubt()) {
-      doubts.put(write.tableKey(), outcome);
+      doubts.put(isDelete ? ofDelete : table, outcome);
     } else if (failure == null && (write.usesStagingTable() || isDelete)) {
-      doubts.remove(write.tableKey());
+      doubts.remove(ofDelete);
+      Outcome doubt = doubts.get(table);
+      if (doubt != null && (!isDelete || doubt.failure.endsWithDelete())) {
+        doubts.remove(table);
+        byTable.remove(table, doubt);
+      }
     }
   }
 

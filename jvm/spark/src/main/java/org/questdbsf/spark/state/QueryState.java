@@ -96,6 +96,11 @@ public final class QueryState {
   /** Whether a later query with this name and target has begun, as with a new checkpoint. */
   boolean hasSuccessor;
 
+  boolean isDelete;
+
+  /** Whether it has failed in a way that a later DELETE ends. */
+  boolean endsWithDelete;
+
   // Counters.
 
   /** The sums over all writes and executors, with the driver's own counts. */
@@ -179,7 +184,7 @@ public final class QueryState {
   /** Sets {@link #hasSuccessor} if this query had stopped when an equivalent one began. */
   void markIfReplacedBy(QueryState later) {
     boolean stoppedBefore = !running && stoppedNanos - later.began.nanos() <= 0;
-    if (hasSuccessor || later == this || !stoppedBefore) {
+    if (hasSuccessor || later == this || !stoppedBefore || (later.isDelete && !endsWithDelete)) {
       return;
     }
     hasSuccessor =

@@ -23,14 +23,16 @@ public final class UnregisteredWrites {
     this.driver = driver;
   }
 
-  /** Lists a failed write. Without a failure, the table's earlier failures become history. */
+  /** Lists a failed write. Without a failure, it is a DELETE, which ends some earlier failures. */
   public void ended(WriteSpec spec, @Nullable WriteFailure failure) {
     QueryState query = QueryState.withoutStream(driver, spec, Caller.APPLICATION);
+    query.isDelete = failure == null || failure.isOfDelete();
     if (failure == null) {
       driver.queryTable.markQueriesReplacedBy(query);
       return;
     }
     driver.queryTable.add(QueryTable.REFUSED_KEY_PREFIX + spec.queryId(), query);
+    query.endsWithDelete = failure.endsWithDelete();
     query.setFailure(Advice.failed(driver.now.instant(), failure, query.isStream()));
     driver.queryTable.markQueriesReplacedBy(query);
     driver.queryTable.queryEnded(

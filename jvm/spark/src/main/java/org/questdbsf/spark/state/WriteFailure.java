@@ -9,8 +9,21 @@ import org.questdbsf.staged.ending.TargetState;
  *
  * @param table null unless the write is staged; any other write may have stored some of its rows
  * @param advice the error's own; null if that of its code applies
+ * @param isOfDelete whether the write is a DELETE
  */
-public record WriteFailure(String cause, @Nullable TargetState table, @Nullable String advice) {
+public record WriteFailure(
+    String cause, @Nullable TargetState table, @Nullable String advice, boolean isOfDelete) {
+  /** The failure of a write of rows. */
+  public WriteFailure(String cause, @Nullable TargetState table, @Nullable String advice) {
+    this(cause, table, advice, /* isOfDelete= */ false);
+  }
+
+  /** The failure of a DELETE. */
+  public static WriteFailure ofDelete(StagedFailure error) {
+    return new WriteFailure(
+        error.getMessage(), error.state(), error.advice(), /* isOfDelete= */ true);
+  }
+
   /** The failure of a write that is not staged, or of a whole stream. */
   public static WriteFailure of(String cause) {
     return new WriteFailure(cause, /* table= */ null, /* advice= */ null);
@@ -26,6 +39,14 @@ public record WriteFailure(String cause, @Nullable TargetState table, @Nullable 
     return error instanceof StagedFailure own
         ? new WriteFailure(cause, own.state(), own.advice())
         : new WriteFailure(cause, table, /* advice= */ null);
+  }
+
+  /**
+   * Whether a later successful DELETE ends this failure. It first restores the rows that a
+   * half-finished change has left out, but it adds no rows of a write that has failed otherwise.
+   */
+  boolean endsWithDelete() {
+    return isOfDelete || table == TargetState.INCOMPLETE;
   }
 
   /** Whether the table may lack rows, or nobody knows which rows it has. */

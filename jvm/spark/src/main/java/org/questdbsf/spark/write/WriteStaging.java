@@ -1,6 +1,7 @@
 package org.questdbsf.spark.write;
 
 import java.util.List;
+import java.util.function.Consumer;
 import javax.annotation.Nullable;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.SfException;
@@ -23,6 +24,7 @@ import org.questdbsf.staged.request.Replaced;
 final class WriteStaging {
   private final WriteRequest request;
   private final RowIdFallback fallback;
+  private Consumer<String> warnings; // shared, because the checks may prepare a write too
   private StagedRun staged;
 
   WriteStaging(WriteRequest request, RowIdFallback fallback) {
@@ -77,12 +79,18 @@ final class WriteStaging {
     }
   }
 
-  private static StagedWrite stagedWrite(LaneSettings settings, Replaced rows) {
-    return new StagedWrite(
-        settings.config().connectSettings(),
-        settings.plan().table(),
-        rows,
-        settings.config().reconnectMaxDurationMillis());
+  private StagedWrite stagedWrite(LaneSettings settings, Replaced rows) {
+    if (warnings == null) {
+      warnings = QueryRegistry.shared().warningsOf(settings.queryId());
+    }
+    StagedWrite write =
+        new StagedWrite(
+            settings.config().connectSettings(),
+            settings.plan().table(),
+            rows,
+            settings.config().reconnectMaxDurationMillis());
+    write.warnThrough(warnings);
+    return write;
   }
 
   /** After the checks: the schema with {@code sf_row_id} if rows without an id get one, or null. */

@@ -29,6 +29,10 @@ class StagedFailuresTest {
     return new WriteFailure(CONFLICT, table, ADVICE);
   }
 
+  private static WriteFailure failedDelete() {
+    return new WriteFailure(CONFLICT, TargetState.UNCHANGED, ADVICE, /* isOfDelete= */ true);
+  }
+
   private TestDriver.Write inBatch(long batch, String table) {
     RunId id = new RunId("write " + writes, ++writes);
     TestDriver.Write write =
@@ -91,6 +95,24 @@ class StagedFailuresTest {
     assertEquals(Verdict.OK, write.verdict());
   }
 
+  @ParameterizedTest
+  @CsvSource({"UNCHANGED", "UNKNOWN"})
+  void noDeletionHidesAFailedWrite(TargetState table) {
+    TestDriver.Write write = fail(inBatch(0, "t"), conflict(table));
+    driver.post(
+        state ->
+            state.unregistered().endedIn(run, driver.find("s"), deletion(), 0, failedDelete()));
+    driver.post(state -> state.unregistered().endedIn(run, driver.find("s"), deletion(), 0, null));
+    assertEquals(State.FAILED, write.verdict().state());
+  }
+
+  @Test
+  void noDeletionEndsTheAlertForAFailedAppend() {
+    fail(driver.begin(Planned.batch("q", "table", "t")), WriteFailure.of(CONFLICT));
+    driver.post(state -> state.unregistered().ended(deletion(), null));
+    assertEquals(State.FAILED.code(), driver.total(SfMetric.HEALTH_CODE));
+  }
+
   @Test
   void aDeletionCountsBeforeItsStreamHasWritten() {
     WriteFailure failure = conflict(TargetState.INCOMPLETE);
@@ -107,7 +129,7 @@ class StagedFailuresTest {
 
   @Test
   void aSuccessfulDeletionEndsTheAlertForAFailedOne() {
-    driver.post(state -> state.unregistered().ended(deletion(), conflict(TargetState.UNCHANGED)));
+    driver.post(state -> state.unregistered().ended(deletion(), failedDelete()));
     assertEquals(State.FAILED.code(), driver.total(SfMetric.HEALTH_CODE));
     driver.post(state -> state.unregistered().ended(deletion(), null));
     assertEquals(State.OK.code(), driver.total(SfMetric.HEALTH_CODE));

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
 import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.request.Obstacle;
@@ -72,12 +71,11 @@ public record Rewrite(List<TimeRanges> partitions, TimeRanges whole) {
                 .formatted(Numbering.COLUMN)
             : "needs a table with a write-ahead log (WAL), which shows the changes of other"
                 + " writers";
-    throw new SfException(
-        ErrorCode.SPARK_UNSUPPORTED,
-        ("Cannot remove the rows %s without others: QuestDB removes only whole partitions, and"
-                + " table '%s' is partitioned by %s in UTC. Rewriting a partition %s. The table is"
-                + " unchanged. Copy the rows to keep into another table instead.")
-            .formatted(removed, table.name(), table.partitionBy(), why));
+    throw Obstacle.of(
+            ErrorCode.SPARK_UNSUPPORTED,
+            "Cannot remove the rows %s without others: QuestDB removes only whole partitions, and table '%s' is partitioned by %s in UTC. Rewriting a partition %s"
+                .formatted(removed, table.name(), table.partitionBy(), why))
+        .advising("Copy the rows to keep into another table instead.");
   }
 
   /** All partitions that are dropped. */

@@ -7,12 +7,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.ending.Ending;
 import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.ending.TargetState;
 import org.questdbsf.staged.request.IfNameTaken;
+import org.questdbsf.staged.request.Obstacle;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.request.StagedRequest;
 import org.questdbsf.staged.request.TargetTable;
@@ -99,22 +100,21 @@ public final class StagingCommit {
     String alreadyExists =
         "table '%s' already exists: another writer created it while this statement ran"
             .formatted(table);
-    String advice =
-        ", so nothing was written. To add the rows to it, use INSERT INTO or mode(\"append\").";
+    String advice = "To add the rows to it, use INSERT INTO or mode(\"append\").";
     if (plan == Plan.GIVE_WAY) {
-      context.notes().accept("The " + alreadyExists + advice);
+      context.notes().accept(Ending.notCreated("The " + alreadyExists, advice));
       return Outcome.NOTHING;
     }
     if (plan == Plan.REFUSE) {
-      throw new SfException(ErrorCode.TABLE_MISMATCH, alreadyExists + advice);
+      throw Obstacle.of(alreadyExists).advising(advice);
     }
     TargetTable rival = TargetTable.existing(db, table);
     Optional<String> whyIncompatible = TableCreation.whyIncompatible(db, finished, rival.table());
     if (whyIncompatible.isPresent()) {
-      throw new SfException(
-          ErrorCode.TABLE_MISMATCH,
-          "%s, and %s, so nothing was written. Run the write again, which then follows that table."
-              .formatted(alreadyExists, whyIncompatible.get()));
+      throw Obstacle.of(
+              ErrorCode.TABLE_MISMATCH,
+              "%s, and %s".formatted(alreadyExists, whyIncompatible.get()))
+          .advising("Run the write again, which then follows that table.");
     }
     CommitContext ofRival = context.forTarget(rival);
     onRival.accept(ofRival);

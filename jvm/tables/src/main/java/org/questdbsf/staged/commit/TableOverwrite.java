@@ -71,12 +71,13 @@ public final class TableOverwrite {
       throws SqlFailure, InterruptedException {
     List<Object> detached = db.detached(table);
     if (!detached.isEmpty()) {
-      throw new SfException(
-          ErrorCode.TABLE_MISMATCH,
-          ("cannot overwrite table '%s', which would delete its detached partitions %s. The table"
-               + " is unchanged. Move them out of its directory, or keep them by replacing a range,"
-               + " as in INSERT INTO t REPLACE WHERE ts >= '1900-01-01'.")
-              .formatted(table, Sql.abbreviate(detached.toString())));
+      throw Obstacle.of(
+              ErrorCode.TABLE_MISMATCH,
+              "cannot overwrite table '%s', which would delete its detached partitions %s"
+                  .formatted(table, Sql.abbreviate(detached.toString())))
+          .advising(
+              "Move them out of its directory, or keep them by replacing a range, as in INSERT INTO"
+                  + " t REPLACE WHERE ts >= '1900-01-01'.");
     }
   }
 

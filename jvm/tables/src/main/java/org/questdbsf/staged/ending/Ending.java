@@ -80,12 +80,14 @@ public record Ending(
         /* lostRows= */ canAsk && promisesRows && lock.hasLostStagedRows());
   }
 
-  /**
-   * The error of a write that was stopped before its change, but whose caller is not interrupted.
-   */
-  public static StagedFailure cancelled(StagedRequest request, Endpoint host) {
-    Obstacle stop = Obstacle.of(ErrorCode.CONNECT_FAILED, "the statement was cancelled");
-    return withoutLookup(Outcome.stopped(stop), request, host).error();
+  /** The error of a write that has met an obstacle before its change. */
+  public static StagedFailure before(Obstacle obstacle, StagedRequest request, Endpoint host) {
+    return withoutLookup(Outcome.stopped(obstacle), request, host).error();
+  }
+
+  /** Describes a write that was to create its table, and has left everything as it was. */
+  public static String notCreated(String reason, String advice) {
+    return "%s, so nothing was written. %s".formatted(reason, advice);
   }
 
   /** Whether the temporary tables may hold the only copy of some rows. */
@@ -216,9 +218,12 @@ public record Ending(
               .formatted(swap.newTable());
     }
     if (ownAdvice().isPresent()) {
-      String state = createsTarget ? "was not created" : "is unchanged";
-      return "%s%s. Table '%s' %s. %s"
-          .formatted(reason(), kept, names.target(), state, ownAdvice().get());
+      if (createsTarget) {
+        return notCreated(reason() + kept, ownAdvice().get());
+      }
+      String named = "'%s'".formatted(names.target());
+      String table = reason().contains("table " + named) ? "The table" : "Table " + named;
+      return "%s%s. %s is unchanged. %s".formatted(reason(), kept, table, ownAdvice().get());
     }
     String state = createsTarget ? "was not created" : "was not changed and keeps its rows";
     return "table '%s' %s: %s%s. Run the write again."
@@ -328,8 +333,9 @@ public record Ending(
           isConflict
               ? "Another writer was changing the same data, so this write changed no row. Wait"
                   + " until that writer has finished, or pause it. Then run the write again."
-              : "This write changed no row. Fix the cause that the error names. Then run the write"
-                  + " again.";
+              : "This write changed no row. "
+                  + ownAdvice()
+                      .orElse("Fix the cause that the error names. Then run the write again.");
       case REPLACED ->
           "This write is complete, so do not repeat it. It may have removed rows that another"
               + " writer sent at the same moment. Have that writer send its rows for the times in"

@@ -278,18 +278,18 @@ public final class Leftovers {
       boolean mayBeCommitted = present != claim.rowCountBefore();
       boolean wouldDoubleRows = serverTime || table.dedupKeys().isEmpty();
       if (mayBeCommitted && wouldDoubleRows) {
-        throw new SfException(
-            ErrorCode.OUTCOME_UNKNOWN,
-            ("an earlier atomic append of %s rows %s to table '%s' has an unknown outcome, and this"
-                    + " one may repeat it, so nothing was written. The table had %s rows in these"
-                    + " times, and has %s now. Compare them with table '%s', and drop that table.")
-                .formatted(
-                    claim.rows().count(),
-                    claim.times(),
-                    table.name(),
-                    claim.rowCountBefore(),
-                    present,
-                    other.staging()));
+        throw Obstacle.of(
+                ErrorCode.OUTCOME_UNKNOWN,
+                "an earlier atomic append of %s rows %s to table '%s' has an unknown outcome, and this one may repeat it. The table had %s rows in these times, and has %s now"
+                    .formatted(
+                        claim.rows().count(),
+                        claim.times(),
+                        table.name(),
+                        claim.rowCountBefore(),
+                        present))
+            .advising(
+                "Compare those rows with table '%s', and drop that table."
+                    .formatted(other.staging()));
       }
       dropKeptTables(other);
     }

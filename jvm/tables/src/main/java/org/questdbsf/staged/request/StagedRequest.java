@@ -1,7 +1,6 @@
 package org.questdbsf.staged.request;
 
 import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.SfException;
 import org.questdbsf.net.sql.SqlFailure;
 
 /**
@@ -43,18 +42,19 @@ public record StagedRequest(StagingTables names, Replaced replaced, IfNameTaken 
   }
 
   /** The error of a write that has failed before it had a staging table. */
-  public SfException withoutStaging(boolean wasAnswered, String why) {
+  public Obstacle withoutStaging(boolean wasAnswered, String why) {
     String change = replaced instanceof Replaced.None ? "append to" : "overwrite";
-    return new SfException(
-        wasAnswered ? ErrorCode.TABLE_MISMATCH : ErrorCode.CONNECT_FAILED,
-        ("cannot %s table '%s', because no staging table could be created: %s. The table is"
-             + " unchanged. This write needs a server that lets this user create, alter, rename and"
-             + " drop tables; or use a plain mode(\"append\").")
-            .formatted(isCreation() ? "create" : change, table(), why));
+    return Obstacle.of(
+            wasAnswered ? ErrorCode.TABLE_MISMATCH : ErrorCode.CONNECT_FAILED,
+            "cannot %s table '%s', because no staging table could be created: %s"
+                .formatted(isCreation() ? "create" : change, table(), why))
+        .advising(
+            "This write needs a server that lets this user create, alter, rename and drop tables;"
+                + " or use a plain mode(\"append\").");
   }
 
   /** As the above, for a statement that has failed. */
-  public SfException withoutStaging(SqlFailure failure) {
+  public Obstacle withoutStaging(SqlFailure failure) {
     return withoutStaging(failure.httpStatus() != 0, failure.getMessage());
   }
 }

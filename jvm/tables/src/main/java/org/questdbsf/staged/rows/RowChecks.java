@@ -4,10 +4,10 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.staged.request.Obstacle;
 import org.questdbsf.staged.request.TargetTable;
 import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.StagingSql;
@@ -15,8 +15,8 @@ import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Checks a write's new rows before they are moved from its temporary staging table to the user's
- * table, the target. Each check only reads, and throws an {@link SfException}. "Times" are ranges
- * of the designated timestamp.
+ * table, the target. Each check only reads, and throws an {@link Obstacle}. "Times" are ranges of
+ * the designated timestamp.
  *
  * @param span the times from the first new row to the last
  */
@@ -34,11 +34,11 @@ public record RowChecks(
     TimeRanges times = replaced.times();
     long outside = countIn(times.not());
     if (outside > 0) {
-      throw new SfException(
-          ErrorCode.VALUE_INVALID,
-          ("%s new rows are outside the range that this write replaces, which is %s; the rows run"
-                  + " %s. Table '%s' is unchanged. Filter the rows, or widen the condition.")
-              .formatted(outside, times, span, target.name()));
+      throw Obstacle.of(
+              ErrorCode.VALUE_INVALID,
+              "%s new rows are outside the range that this write replaces, which is %s; the rows run %s"
+                  .formatted(outside, times, span))
+          .advising("Filter the rows.");
     }
     if (!replaced.isFiltered() || span.isEmpty()) {
       return;
@@ -46,11 +46,11 @@ public record RowChecks(
     long unmatched =
         db.countFrom(rows.stagingFromClause(staging, replaced.othersIn(span, staging)));
     if (unmatched > 0) {
-      throw new SfException(
-          ErrorCode.VALUE_INVALID,
-          ("%s new rows do not match the condition of this write, %s, so a rerun would not replace"
-                  + " them. Table '%s' is unchanged. Filter the new rows by that condition.")
-              .formatted(unmatched, replaced.filter().shown(), target.name()));
+      throw Obstacle.of(
+              ErrorCode.VALUE_INVALID,
+              "%s new rows do not match the condition of this write, %s, so a rerun would not replace them"
+                  .formatted(unmatched, replaced.filter().shown()))
+          .advising("Filter the new rows by that condition.");
     }
   }
 
@@ -68,13 +68,13 @@ public record RowChecks(
     long shared =
         new KeyCover(db, table, staging, rows).countSharedKeys(replaced.othersIn(span, table));
     if (shared > 0) {
-      throw new SfException(
-          ErrorCode.VALUE_INVALID,
-          ("%s new rows have the deduplication keys %s of rows that do not match the condition %s,"
-                  + " and the table keeps only one row for each key. Table '%s' is unchanged. Leave"
-                  + " those new rows out, or name the old ones in the condition if they should be"
-                  + " replaced.")
-              .formatted(shared, table.dedupKeys(), replaced.filter().shown(), target.name()));
+      throw Obstacle.of(
+              ErrorCode.VALUE_INVALID,
+              "%s new rows have the deduplication keys %s of rows that do not match the condition %s, and the table keeps only one row for each key"
+                  .formatted(shared, table.dedupKeys(), replaced.filter().shown()))
+          .advising(
+              "Leave those new rows out, or name the old ones in the condition if they should be"
+                  + " replaced.");
     }
   }
 
@@ -87,12 +87,11 @@ public record RowChecks(
     TimeRanges readOnly = target.partitions().readOnly().minus(removed).and(span);
     long refused = countIn(readOnly);
     if (refused > 0) {
-      throw new SfException(
-          ErrorCode.VALUE_INVALID,
-          ("%s new rows are in read-only partitions, %s: the server would acknowledge and discard"
-                  + " them. Table '%s' is unchanged. Filter such rows, or make the partitions"
-                  + " writable.")
-              .formatted(refused, readOnly, target.name()));
+      throw Obstacle.of(
+              ErrorCode.VALUE_INVALID,
+              "%s new rows are in read-only partitions, %s: the server would acknowledge and discard them"
+                  .formatted(refused, readOnly))
+          .advising("Filter such rows, or make the partitions writable.");
     }
   }
 
@@ -113,11 +112,11 @@ public record RowChecks(
         target.partitions().expired(Collections.max(List.of(newest, newestStaged)));
     long refused = countIn(expired);
     if (refused > 0) {
-      throw new SfException(
-          ErrorCode.VALUE_INVALID,
-          ("%s new rows are older than the table's TTL allows, %s: the server would acknowledge and"
-                  + " discard them. Table '%s' is unchanged. Filter such rows, or raise the TTL.")
-              .formatted(refused, expired, target.name()));
+      throw Obstacle.of(
+              ErrorCode.VALUE_INVALID,
+              "%s new rows are older than the table's TTL allows, %s: the server would acknowledge and discard them"
+                  .formatted(refused, expired))
+          .advising("Filter such rows, or raise the TTL.");
     }
   }
 

@@ -48,8 +48,8 @@ public record Partitions(StagingSql db, TableDescription table) {
                 new SfException(
                     ErrorCode.SPARK_UNSUPPORTED,
                     ("table '%s' is partitioned by %s, which this release of questdb-sf does not"
-                            + " know, so it cannot tell which rows a partition holds. The table is"
-                            + " unchanged. Upgrade questdb-sf, or append the rows, and remove old"
+                            + " know, so it cannot tell which rows a partition holds."
+                            + " Upgrade questdb-sf, or append the rows, and remove old"
                             + " ones in QuestDB itself.")
                         .formatted(table.name(), table.partitionBy())));
   }

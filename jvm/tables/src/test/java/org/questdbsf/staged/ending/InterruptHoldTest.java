@@ -1,6 +1,9 @@
 package org.questdbsf.staged.ending;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.concurrent.CountDownLatch;
@@ -53,6 +56,19 @@ public class InterruptHoldTest {
   @Test
   void duringAChangeItIsHeldBack() {
     assertFalse(reachesWork(HOUR_MILLIS, /* begins= */ true, /* waits= */ false));
+  }
+
+  @Test
+  void aStopLetsTheChangeEndAndNoOtherBegin() {
+    InterruptHold hold = new InterruptHold(HOUR_MILLIS);
+    hold.run(
+        () -> {
+          assertDoesNotThrow(hold::begin);
+          assertEquals(HOUR_MILLIS, hold.stop());
+          assertFalse(Thread.currentThread().isInterrupted());
+          return assertThrows(InterruptedException.class, hold::begin);
+        });
+    assertFalse(Thread.interrupted());
   }
 
   @Test
