@@ -87,6 +87,11 @@ public final class StagedWrite {
     return scope == null ? TargetState.UNCHANGED : scope.targetState();
   }
 
+  /** Whether the table still lacks rows of an earlier write, once this one has ended. */
+  public boolean leavesGap() {
+    return scope != null && scope.context().otherWrites().leavesGap();
+  }
+
   /** The request as it was given. */
   public StagedRequest request() {
     return request;

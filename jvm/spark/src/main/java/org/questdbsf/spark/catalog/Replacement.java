@@ -107,7 +107,7 @@ final class Replacement {
     Consumer<WriteFailure> end = endOf(catalog, table.name(), id);
     Consumer<Throwable> report =
         error -> {
-          if (error == null) {
+          if (error == null && !write.leavesGap()) { // otherwise the earlier failure still applies
             end.accept(null);
           } else if (error instanceof StagedFailure failure) {
             end.accept(WriteFailure.ofDelete(failure));

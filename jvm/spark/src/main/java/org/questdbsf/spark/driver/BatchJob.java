@@ -175,6 +175,7 @@ public final class BatchJob {
     ended(true);
     if (staged != null) {
       if (staged.whenEndedLate(this::endedLate)) {
+        DuplicateCheck.aborted(run, watch, watch.cause);
         return;
       }
       awaitTasks();
@@ -206,7 +207,6 @@ public final class BatchJob {
 
   /** Reports a commit that has outlasted its statement. */
   private void endedLate(@Nullable Throwable error) {
-    DuplicateCheck.aborted(run, watch, watch.cause);
     stagedError = error;
     if (error == null) {
       succeeded(summary());

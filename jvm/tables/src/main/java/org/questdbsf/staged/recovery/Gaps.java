@@ -43,6 +43,10 @@ final class Gaps {
     found.keySet().retainAll(deadWrites);
   }
 
+  boolean isEmpty() {
+    return found.isEmpty();
+  }
+
   Optional<Gap> of(StagingTables deadWrite) {
     return Optional.ofNullable(found.get(deadWrite));
   }

@@ -99,6 +99,11 @@ public final class Leftovers {
     }
   }
 
+  /** Whether the target still lacks survivors that could not be restored. */
+  public boolean leavesGap() {
+    return !gaps.isEmpty();
+  }
+
   /**
    * Throws if a write would change a partition whose survivors could not be restored, and warns of
    * those in other partitions.
