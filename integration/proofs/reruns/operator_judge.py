@@ -12,9 +12,12 @@ from collections import Counter
 from integration.proofs.reruns.fault_judge import CLAIMS, Ending, is_named
 from integration.proofs.reruns.operator_plan import Rewrite, Row
 
-WARNS_OF_GAP = r"\blacks?\b|\bmissing\b"
+WARNS_OF_GAP = r"\blacks?\b|\bmissing\b|has not finished rewriting"
 STATES_GAP = r"[Tt]able '\w+' (still )?lacks\b"
 CALLS_LEFTOVER = r"no longer need|may have left|[Ll]eftover"
+SKIPS_SHARED_TIMES = r"unless it has other rows with the same timestamp"
+ASKS_FOR_COPY = r"[Cc]opy (what is|those that are still) missing.*?drop (table )?'(?P<table>\w+)'"
+DEFERS_TO_NEXT_WRITE = r"next overwrite or DELETE restores the rows: ALTER"
 _STATEMENT = re.compile(
     r"""\b(?:INSERT (?:ATOMIC )?INTO|DROP TABLE|ALTER TABLE|DELETE FROM) (?:"[^"]*"|'[^']*'|[^"'`;\n])*?"""
     r"(?=[;`\n]|\.(?:\s|$)|$)"
@@ -91,7 +94,7 @@ class Judge:
             warnings = self.gap_warnings(ending, ending.warnings)
             if not warnings:
                 wrong.append("no event warns of the gap")
-            elif not any(map(statements_in, warnings)):
+            elif not statements_in(warnings[0]):
                 wrong.append("its warning shows no statement")
             if not self.gap_warnings(ending, logged):
                 wrong.append("the driver log does not warn of the gap")
@@ -117,9 +120,11 @@ class Judge:
             wrong.append("its error does not say that rows are missing, and where they are")
         return wrong
 
-    def pasted(self, ending: Ending) -> list[str]:
-        """The statements of a message run, and restore each missing row."""
+    def pasted(self, message: str, before: Ending, ending: Ending) -> list[str]:
+        """The statements of a message run, and restore each missing row that it does not except."""
+        excepted = {row[0] for row in before.rows if re.search(SKIPS_SHARED_TIMES, message)}
+        restores = not ending.error and not re.search(DEFERS_TO_NEXT_WRITE, message)
         wrong = ["the server rejects it"] if ending.error else []
-        if self.missing(ending) and not ending.error:
+        if restores and any(row[0] not in excepted for row in self.missing(ending)):
             wrong.append("surviving rows are still missing")
         return wrong + self.any_step(ending)

@@ -3,8 +3,8 @@
 ``operator_plan.py`` lists the runs, and ``operator_judge.py`` has the rules. From the cut on, a relay rejects every
 request, which leaves the tables of a killed driver. The staged writes run as in the fault sweep, without Spark.
 
-If the rerun fails, the operator pastes the statements that its error shows, and the next run must be exact. An error
-without a statement is followed by hand: the missing rows are copied from the table that it names, and that is dropped.
+If the rerun fails, the operator pastes the statements that its error shows, and takes the steps that it describes in
+words. The next run must then succeed and be exact. The warnings of streams and appends are followed in the same way.
 """
 
 from __future__ import annotations
@@ -23,11 +23,16 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from integration.proofs.reruns.fault_judge import Ending, is_named
+from integration.proofs.reruns.fault_judge import Ending
 from integration.proofs.reruns.fault_scenarios import UNRELATED, Scenario
 from integration.proofs.reruns.fault_sweep import AT_ONCE
 from integration.proofs.reruns.fault_writer import Java, Writer
-from integration.proofs.reruns.operator_judge import Judge, statements_in
+from integration.proofs.reruns.operator_judge import (
+    ASKS_FOR_COPY,
+    Judge,
+    lacking,
+    statements_in,
+)
 from integration.proofs.reruns.operator_plan import AFTER_DROP, Rewrite, Run, late_row, runs
 from integration.proofs.reruns.operator_signals import STOPS, Stop, stopped
 from integration.proofs.reruns.operator_spark import Appender
@@ -86,7 +91,7 @@ class Operator:
             ending = replace(self._look(), warnings=events)
             self._check(f"the {act.spark}", ending, self._judge.bystander(ending, logged))
             for warning in self._judge.gap_warnings(ending, events)[:1]:
-                self._paste(warning)
+                self._follow(warning)
         self._rerun(must_succeed=act.is_clear(run.rewrite))
 
     def after_signal(self, stop: Stop, home: Path) -> None:
@@ -102,39 +107,35 @@ class Operator:
         ending, logged = self._write(self._rewrite)
         said = replace(ending, warnings=f"{ending.warnings}\n{logged}")
         self._check(step, said, self._judge.rerun(self._last, said, must_succeed))
+        self._follow(ending.error or ending.warnings)
         if ending.error:
             self.counts["operator_reruns_rejected"] += 1
-            if not self._paste(ending.error):
-                self._repair_by_hand(ending)
             self._rerun(must_succeed=True, step="the run after the advice")
-        else:
-            self._paste(ending.warnings)
 
-    def _paste(self, message: str) -> bool:
-        """Runs the statements of a message, and returns whether it has any."""
-        statements, error = statements_in(message), ""
-        if not statements:
-            return False
-        try:
-            for statement in statements:
-                self.story.append(f"pasted: {statement}")
+    def _follow(self, message: str) -> None:
+        """Does what a message says, and nothing else."""
+        if statements := statements_in(message):
+            self.counts["operator_statements_pasted"] += len(statements)
+            ending = self._paste(statements)
+            self._check("the pasted SQL", ending, self._judge.pasted(message, self._last, ending))
+        if asked := re.search(ASKS_FOR_COPY, message):
+            self.counts["operator_repairs_by_hand"] += 1
+            if missing := self._judge.missing(self._last):
+                there = self._last.kept[asked["table"]]
+                assert not lacking(missing, there), "the named table lacks the missing rows"
+                self._table.add(missing)
+            self._table.sql(f"DROP TABLE {asked['table']}")
+            self._check("the repair by hand", self._look(), [])
+
+    def _paste(self, statements: list[str]) -> Ending:
+        for statement in statements:
+            self.story.append(f"pasted: {statement}")
+            try:
                 self._table.sql(statement)
-                self._table.await_applied(self._table.name)
-        except RuntimeError as rejection:
-            error = str(rejection)
-        self.counts["operator_statements_pasted"] += len(statements)
-        ending = replace(self._look(), error=error)
-        self._check("the pasted SQL", ending, self._judge.pasted(ending))
-        return True
-
-    def _repair_by_hand(self, failed: Ending) -> None:
-        self.counts["operator_repairs_by_hand"] += 1
-        if missing := self._judge.missing(failed):
-            self._table.add(missing)
-        for name, rows in failed.kept.items():
-            if rows and is_named(name, failed.error):
-                self._table.sql(f"DROP TABLE {name}")
-        self._check("the repair by hand", self._look(), [])
+            except RuntimeError as rejection:
+                return replace(self._look(), error=str(rejection))
+            self._table.await_applied(self._table.name)
+        return self._look()
 
     def _write(self, scenario: Scenario) -> tuple[Ending, str]:
         """Returns a write's ending, and its lines of the driver log."""
