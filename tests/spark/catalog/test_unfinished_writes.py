@@ -61,11 +61,21 @@ def test_a_delete_that_fails_halfway_shows_in_the_tab_in_health_and_in_reads(
     by_query = spark.read.format("questdb-sf").options(
         addr=gateway.addr, query=f"SELECT v FROM {table}"
     )
+    row = "SELECT TIMESTAMP '2026-02-01 00:00:00' ts, 1L v"
+
+    def insert():
+        spark.sql(f"INSERT INTO {name} {row}")
+
+    def save():
+        writer = spark.sql(row).write.format("questdb-sf").mode("append")
+        writer.save(addr=gateway.addr, table=table, timestamp="ts")
+
     with on_event(spark, events.append):
-        for count, read in enumerate((loaded.count, planned.collect, by_query.load().count), 1):
-            read()
+        uses = (loaded.count, planned.collect, by_query.load().count, insert, save)
+        for count, use in enumerate(uses, 1):
+            use()
             eventually(
-                "the read warns",
+                "the read or the append warns",
                 lambda count=count: (
                     count == sum(f"'{table}' may lack" in one.message for one in events)
                 ),

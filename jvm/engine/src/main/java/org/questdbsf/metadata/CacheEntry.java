@@ -71,6 +71,8 @@ final class CacheEntry {
   long columnsAt; // when their names and types were last seen
   long usedAt;
   boolean missing;
+  String prefixed; // a question about a prefix, which joins a write's listing; null for none
+  long noPrefixedAt; // when no table had the prefix that was asked about with this name
   private String checksum;
   private TableState state = TableState.MISSING;
   private boolean changed;
@@ -80,7 +82,7 @@ final class CacheEntry {
   CacheEntry(String name, long never) {
     this.name = name;
     this.never = never;
-    listedAt = columnsAt = usedAt = never;
+    listedAt = columnsAt = usedAt = noPrefixedAt = never;
     log = new TableLog(never);
   }
 

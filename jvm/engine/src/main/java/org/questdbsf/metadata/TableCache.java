@@ -183,11 +183,30 @@ public final class TableCache {
   public ForRead lookUpForRead(String name, String prefix) throws SqlFailure, InterruptedException {
     long now = clock.nanoTime();
     Need need = new Need(Purpose.READ, now, now, Set.of());
-    String prefixed =
-        "table_name,null,false FROM tables() WHERE starts_with(lower(table_name),lower(%s))"
-            .formatted(Sql.literal(prefix));
-    TableLookup lookup = new TableLookup(sql, host, tables, List.of(name), need, prefixed);
+    TableLookup lookup =
+        new TableLookup(sql, host, tables, List.of(name), need, aboutPrefix(prefix));
     return new ForRead(lookup.run(), lookup.hasPrefixed);
+  }
+
+  private static String aboutPrefix(String prefix) {
+    return "table_name,null,false FROM tables() WHERE starts_with(lower(table_name),lower(%s))"
+        .formatted(Sql.literal(prefix));
+  }
+
+  /** Makes each listing for a write to only this table ask about the prefix, as a read's does. */
+  public void watchPrefix(String name, String prefix) {
+    synchronized (tables) {
+      CacheEntry table = tables.get(Names.fold(name));
+      table.prefixed = aboutPrefix(prefix);
+      table.usedAt = clock.nanoTime();
+    }
+  }
+
+  /** False if a lookup of the table since this time has found no table with its prefix. */
+  public boolean mayHavePrefixed(String name, long since) {
+    synchronized (tables) {
+      return tables.get(Names.fold(name)).noPrefixedAt - since < 0;
+    }
   }
 
   /**

@@ -113,7 +113,6 @@ final class TableLookup {
       Collection<String> names,
       Need need,
       String prefixed) {
-    this.prefixed = prefixed;
     this.sql = sql;
     this.host = host;
     this.clock = sql.context().clock();
@@ -124,6 +123,8 @@ final class TableLookup {
     this.asked = clock.nanoTime();
     this.validFrom = later(need.runBegan(), tables.validFrom);
     synchronized (tables) {
+      boolean isWatched = purpose == Purpose.WRITE && names.size() == 1;
+      this.prefixed = isWatched ? tables.get(names.iterator().next()).prefixed : prefixed;
       own().forEach(table -> table.usedAt = asked);
       if (purpose.atLeast(Purpose.FIRST_ROW)) {
         own().forEach(tables.inUse::add);
@@ -560,6 +561,7 @@ final class TableLookup {
     hasPrefixed = byPrefix == null ? hasPrefixed : !answers.get(byPrefix).isEmpty();
     boolean applied = log != null && answers.get(log).isEmpty();
     synchronized (tables) {
+      own().filter(table -> byPrefix != null && !hasPrefixed).forEach(t -> t.noPrefixedAt = began);
       if (listing != null) {
         answers.get(BUILD).forEach(row -> tables.release = ServerRelease.of(row.name()));
         tables.listed(

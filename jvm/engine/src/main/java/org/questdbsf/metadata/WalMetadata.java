@@ -294,6 +294,26 @@ public final class WalMetadata {
     return "SELECT sequencerTxn, timestamp::long FROM " + transactions(table, id);
   }
 
+  /**
+   * Whether a table is known to have had exactly one schema change since the first transaction of
+   * another table.
+   */
+  public static boolean hasOneChangeSinceCreationOf(
+      SqlOverHttp sql, Endpoint host, TableDescription table, TableDescription other)
+      throws SqlFailure, InterruptedException {
+    List<List<Object>> first =
+        sql.lookUp(host, commitsSql(other.name(), other.id()) + " LIMIT 1", true).rows();
+    if (first.isEmpty() || (Long) first.get(0).get(0) != 1) {
+      return false;
+    }
+    String query =
+        ("SELECT max(cast(structureVersion AS long)) - max(CASE WHEN timestamp::long < %s THEN"
+                + " cast(structureVersion AS long) END) FROM %s")
+            .formatted(first.get(0).get(1), transactions(table));
+    return sql.lookUp(host, query, true).rows().stream()
+        .anyMatch(row -> Long.valueOf(1).equals(row.get(0)));
+  }
+
   /** Summarizes a WAL that is not empty, and counts its writes up to transaction {@code last}. */
   static History history(SqlOverHttp sql, Endpoint host, TableDescription table, long last)
       throws SqlFailure, InterruptedException {

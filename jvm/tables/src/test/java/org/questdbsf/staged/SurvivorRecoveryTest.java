@@ -147,6 +147,7 @@ class SurvivorRecoveryTest extends WithMeters {
         "ALTER COLUMN v TYPE DOUBLE",
         "DROP COLUMN note",
         "RENAME COLUMN v TO w",
+        "RENAME COLUMN note TO remark",
         "DEDUP ENABLE UPSERT KEYS(ts, k)"
       })
   void theyAreRestoredIntoAnAlteredTable(String change) throws Exception {
@@ -160,12 +161,7 @@ class SurvivorRecoveryTest extends WithMeters {
   }
 
   @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "ALTER COLUMN note TYPE INT",
-        "RENAME COLUMN note TO remark",
-        "DEDUP ENABLE UPSERT KEYS(ts)"
-      })
+  @ValueSource(strings = {"ALTER COLUMN note TYPE INT", "DEDUP ENABLE UPSERT KEYS(ts)"})
   void theRerunFailsUntilItsAdviceIsFollowed(String change) throws Exception {
     createMeters("");
     sql("INSERT INTO {} VALUES ('2026-01-10', 'c', 7, '5')");

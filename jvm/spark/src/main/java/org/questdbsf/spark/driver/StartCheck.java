@@ -66,6 +66,7 @@ import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.QueryLabel;
 import org.questdbsf.staged.recovery.SwapRecovery;
+import org.questdbsf.staged.recovery.UnfinishedRewrite;
 import org.questdbsf.status.SenderState;
 import org.slf4j.Logger;
 
@@ -288,6 +289,20 @@ public final class StartCheck {
     if (answers) {
       admit(reach);
     }
+    if (reach == Reach.CREATE && live != null && !staged) { // a staged write finds out by itself
+      warnOfMissingRows();
+    }
+  }
+
+  /** Warns as a read does if the table lacks rows until a staged write restores them. */
+  private void warnOfMissingRows() throws InterruptedException {
+    try {
+      SqlOverHttp sql = new SqlOverHttp(probe.bounded());
+      warnings.addAll(UnfinishedRewrite.warningsAsOf(sql, server, live, lookupBegan));
+    } catch (SqlFailure | RuntimeException e) {
+      LOG.info(
+          "Cannot tell whether a write to table '{}' is unfinished: {}", live.name(), e.toString());
+    }
   }
 
   /** Accepts any lookup of the table since this time, in clock nanoseconds. */
@@ -471,6 +486,7 @@ public final class StartCheck {
     if (lookupBegan == null) {
       asOf(EngineContext.shared().clock().nanoTime());
     }
+    UnfinishedRewrite.watch(new SqlOverHttp(probe.bounded()), server, table);
     TableCheck check = tableCheck(TableSpec.builder(table).onMissing(OnMissingTable.FAIL).build());
     try {
       check.admitAsOfRun(server, staged);

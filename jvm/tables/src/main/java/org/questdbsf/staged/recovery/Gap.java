@@ -86,8 +86,8 @@ record Gap(StagedColumns columns, TimeRanges times, Cause cause) {
 
     static Cause repeatedKeys(TableDescription table) {
       return because(
-          "the table's deduplication keys would merge some of them. To let the next overwrite or"
-              + " DELETE restore them, run in QuestDB: "
+          "the table's deduplication keys would merge some of them. The next overwrite or DELETE"
+              + " restores them if you pause the table's writers and turn the keys off until then: "
               + statement("ALTER TABLE %s DEDUP DISABLE;", table.name()),
           false);
     }
@@ -95,13 +95,10 @@ record Gap(StagedColumns columns, TimeRanges times, Cause cause) {
     static Cause possibleRename(StagedColumns columns) {
       Map.Entry<String, String> names = columns.possibleRename().orElseThrow();
       return because(
-          ("column '%1$s' is gone, and may have been renamed to '%2$s'. If it was dropped, drop it"
-                      + " from table '\0' too. If it was renamed, rename it there too, and the next"
-                      + " overwrite or DELETE restores the rows: ")
-                  .formatted(names.getKey(), names.getValue())
-              + statement(
-                  "ALTER TABLE %s RENAME COLUMN %s TO %s;",
-                  columns.staging().name(), names.getKey(), names.getValue()),
+          ("column '%s' is gone, and may have been renamed to '%s'. Rename or drop it in table"
+                  + " '\0' as you did in this table. The next overwrite or DELETE then restores the"
+                  + " rows.")
+              .formatted(names.getKey(), names.getValue()),
           false);
     }
   }
@@ -118,7 +115,7 @@ record Gap(StagedColumns columns, TimeRanges times, Cause cause) {
   /** Stops a write that would change these partitions without their survivors. */
   Obstacle obstacle() {
     return Obstacle.of(
-            "an earlier overwrite or DELETE has not finished rewriting its partitions %s, whose surviving rows are in table '%s'"
+            "an earlier overwrite or DELETE has not finished rewriting its partitions %s. Their surviving rows, which may be missing, are in table '%s'"
                 .formatted(times, columns.staging().name()))
         .advising(advice());
   }

@@ -167,10 +167,11 @@ record RowComparison(StagingSql db, StagedColumns columns, NewRows rows, RowSet 
   boolean keepsSurvivorsApart(TimeRanges times) throws SqlFailure, InterruptedException {
     String key = Checksums.hash(columns.target(), columns.stagedKeys());
     for (TimeRanges slice : slices(times)) {
+      // Under count(), QuestDB 9.3 would not group by the hash.
       String repeated =
-          "(SELECT %s h, sum(%s) n FROM %s) WHERE n > 1"
+          "SELECT h FROM (SELECT %s h, sum(%s) n FROM %s) WHERE n > 1 LIMIT 1"
               .formatted(key, StagedColumns.SURVIVES, staged(slice));
-      if (db.countFrom(repeated) > 0) {
+      if (!db.readAfterReplay(repeated).isEmpty()) {
         return false;
       }
     }

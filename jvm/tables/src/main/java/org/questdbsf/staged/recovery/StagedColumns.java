@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.staged.rows.NewRows;
@@ -24,7 +25,7 @@ import org.questdbsf.staged.server.TimeRanges;
  *
  * <p>A renamed column keeps its place, and an added one comes last. So a new name is a rename if it
  * stands before a column that both tables have. After the last such column, a rename looks like a
- * drop and an addition, and the mapping is in doubt.
+ * drop and an addition, unless the target's WAL shows only one schema change.
  */
 final class StagedColumns {
   /** In {@link #select}: 1 for a survivor, and 0 for a new row. */
@@ -44,7 +45,18 @@ final class StagedColumns {
   /** A column of the staging table, and one of the target that may be the same; or null. */
   private Map.Entry<String, String> possibleRename;
 
-  StagedColumns(TableDescription target, TableDescription staging) {
+  static StagedColumns of(StagingSql db, TableDescription target, TableDescription staging)
+      throws SqlFailure, InterruptedException {
+    StagedColumns columns = new StagedColumns(target, staging);
+    if (columns.possibleRename != null
+        && WalMetadata.hasOneChangeSinceCreationOf(db.sql(), db.host(), target, staging)) {
+      columns.sources.put(columns.possibleRename.getValue(), columns.possibleRename.getKey());
+      columns.possibleRename = null;
+    }
+    return columns;
+  }
+
+  private StagedColumns(TableDescription target, TableDescription staging) {
     this.target = target;
     this.staging = staging;
     this.isNumbered =

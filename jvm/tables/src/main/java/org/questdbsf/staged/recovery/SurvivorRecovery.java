@@ -100,9 +100,11 @@ final class SurvivorRecovery {
   static Optional<SurvivorRecovery> of(
       StagingSql db, TableDescription target, Claim claim, RowSet removed)
       throws SqlFailure, InterruptedException {
-    return db.findAfterReplay(claim.rows().staging())
-        .map(staging -> new StagedColumns(target, staging))
-        .map(columns -> new SurvivorRecovery(db, claim, columns, removed));
+    TableDescription staging = db.findAfterReplay(claim.rows().staging()).orElse(null);
+    return staging == null
+        ? Optional.empty()
+        : Optional.of(
+            new SurvivorRecovery(db, claim, StagedColumns.of(db, target, staging), removed));
   }
 
   /** Compares the tables, and changes nothing. */
@@ -278,6 +280,7 @@ final class SurvivorRecovery {
   private boolean removesNoSurvivor() throws SqlFailure, InterruptedException {
     if (removed == null
         || !removed.isFiltered()
+        || !removed.filter().lists().isEmpty() // their table does not exist yet
         || !removed.filter().columns().stream()
             .allMatch(column -> table.columnType(column).isPresent())) {
       return false;
@@ -404,7 +407,7 @@ final class SurvivorRecovery {
   static Optional<Gap> findUnclaimed(
       StagingSql db, TableDescription target, TableDescription staging)
       throws SqlFailure, InterruptedException {
-    StagedColumns columns = new StagedColumns(target, staging);
+    StagedColumns columns = StagedColumns.of(db, target, staging);
     if (!columns.hasSurvivors(db, TimeRanges.all())) {
       return Optional.empty();
     }

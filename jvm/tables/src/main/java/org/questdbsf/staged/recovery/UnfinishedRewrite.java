@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -11,6 +12,7 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.request.StagingTables;
 import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.swap.SwapNames;
 
 /**
  * Finds out for a read, a stream or an append whether a table may lack rows that a staged write has
@@ -18,6 +20,24 @@ import org.questdbsf.staged.server.StagingSql;
  */
 public final class UnfinishedRewrite {
   private UnfinishedRewrite() {}
+
+  /** Makes a write's lookup of the table also ask for temporary tables, in the same statement. */
+  public static void watch(SqlOverHttp sql, Endpoint host, String table) {
+    TableCache.of(sql, host).watchPrefix(table, SwapNames.prefix(table));
+  }
+
+  /**
+   * As {@link #warnings}, but sends nothing if a lookup has found no temporary table.
+   *
+   * @param since how new that lookup must be, in clock nanoseconds
+   */
+  public static List<String> warningsAsOf(
+      SqlOverHttp sql, Endpoint host, TableDescription table, long since)
+      throws SqlFailure, InterruptedException {
+    return TableCache.of(sql, host).mayHavePrefixed(table.name(), since)
+        ? warnings(sql, host, table)
+        : List.of();
+  }
 
   /**
    * Returns a warning for each write, dead or running, that is between dropping partitions and
@@ -42,7 +62,7 @@ public final class UnfinishedRewrite {
       }
       TableDescription staging = db.find(write.staging()).orElse(null);
       if (staging != null) {
-        StagedColumns columns = new StagedColumns(table, staging);
+        StagedColumns columns = StagedColumns.of(db, table, staging);
         boolean hasSurvivors = columns.hasSurvivors(db, claim.rewritten().hull());
         Gap.Cause cause =
             isKept ? Gap.Cause.kept(hasSurvivors) : Gap.Cause.unfinished(hasSurvivors);
