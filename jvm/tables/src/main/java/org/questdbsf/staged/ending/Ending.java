@@ -261,7 +261,7 @@ public record Ending(
     }
     String where =
         change.staged() == Staged.SURVIVORS
-            ? "That includes rows that the statement does not name. Table '%s' keeps them, so do not drop it: the next overwrite or DELETE on the table restores them."
+            ? "That includes rows that the statement does not name. Table '%s' keeps them, so do not drop it: the next overwrite or DELETE on the table restores them, or says why it cannot."
                 .formatted(names.staging())
             : "The new rows are kept in table '%s'%s.".formatted(names.staging(), backup());
     String rerun = ownAdvice().isPresent() ? "Then run the write again." : "Run the write again.";

@@ -144,10 +144,18 @@ public final class Leftovers {
       }
       SurvivorRecovery.Verdict verdict = recovery.inspect();
       if (verdict.canInsert() || !verdict.remainder().equals(claim)) {
-        if (takeover(other).reopen(() -> hasNoRival(other, claim))) {
-          compared.add(other);
+        try {
+          if (takeover(other).reopen(() -> hasNoRival(other, claim))) {
+            compared.add(other);
+          }
+          return true;
+        } catch (SqlFailure e) {
+          if (!e.isDenied()) {
+            throw e;
+          }
+          // A user who may not rename tables can still delete other times.
+          verdict = verdict.canInsert() ? recovery.unchanged(Gap.Cause.rejected(e)) : verdict;
         }
-        return true;
       }
       gaps.put(other, verdict.gap());
       compared.add(other);
