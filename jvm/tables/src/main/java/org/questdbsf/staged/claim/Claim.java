@@ -28,9 +28,8 @@ import org.questdbsf.staged.server.Views;
  * Other writes read it, and wait if it {@link #excludes} their own. If the write dies, the next
  * write takes the claim over by renaming that table, and learns from it how to finish the work.
  *
- * <p>The table has a text with most fields, and the columns {@code alone}, {@code begun} and {@code
- * rewritten}. Earlier releases store and read only the first columns, so the layout of the text
- * must not change.
+ * <p>The table has a text with most fields, and further columns. Earlier releases store and read
+ * only the first columns, so the layout of the text must not change.
  *
  * @param identity tells the target from other tables that have had its name
  * @param removesRows whether the write removes old rows; false for an append
@@ -43,6 +42,7 @@ import org.questdbsf.staged.server.Views;
  * @param begun whether the replacement may have started, so that the target may lack rows
  * @param rewritten the partitions that are dropped although the staged rows must restore some of
  *     their rows; see {@code Survivors}
+ * @param parquet the dropped partitions that must become Parquet again
  */
 public record Claim(
     String identity,
@@ -53,7 +53,8 @@ public record Claim(
     List<String> views,
     boolean alone,
     boolean begun,
-    TimeRanges rewritten) {
+    TimeRanges rewritten,
+    TimeRanges parquet) {
   private static final String FORMAT = "1";
   private static final int FIELD_COUNT = 10;
   private static final int LOAD_ATTEMPTS = 10;
@@ -70,7 +71,8 @@ public record Claim(
         /* views= */ List.of(),
         alone,
         /* begun= */ false,
-        /* rewritten= */ TimeRanges.none());
+        /* rewritten= */ TimeRanges.none(),
+        /* parquet= */ TimeRanges.none());
   }
 
   /** The claim of an atomic append. */
@@ -85,7 +87,8 @@ public record Claim(
         /* views= */ List.of(),
         /* alone= */ false,
         /* begun= */ false,
-        /* rewritten= */ TimeRanges.none());
+        /* rewritten= */ TimeRanges.none(),
+        /* parquet= */ TimeRanges.none());
   }
 
   /** Returns the version to store just before the write removes the old rows. */
@@ -99,7 +102,8 @@ public record Claim(
         viewsToRefresh,
         alone,
         /* begun= */ true,
-        rewritten);
+        rewritten,
+        parquet);
   }
 
   /** Returns the version to store just before the write drops partitions that it rewrites. */
@@ -118,7 +122,22 @@ public record Claim(
         viewsToRefresh,
         alone,
         /* begun= */ true,
-        dropped);
+        dropped,
+        parquet);
+  }
+
+  public Claim withParquet(TimeRanges partitions) {
+    return new Claim(
+        identity,
+        removesRows,
+        times,
+        rowCountBefore,
+        rows,
+        views,
+        alone,
+        begun,
+        rewritten,
+        partitions);
   }
 
   public boolean isRewrite() {
@@ -139,7 +158,8 @@ public record Claim(
         viewsToRefresh,
         alone,
         begun,
-        rewritten);
+        rewritten,
+        parquet);
   }
 
   /** Creates the claim's table under this name. */
@@ -171,8 +191,19 @@ public record Claim(
                 views)
             .map(Claim::fieldText)
             .collect(Collectors.joining("/"));
-    return "SELECT %s claim, %s alone, %s begun, %s rewritten FROM long_sequence(1)"
-        .formatted(literal(text), alone, begun, literal("[" + fieldText(rewritten.edges()) + "]"));
+    return ("SELECT %s claim, %s alone, %s begun, %s rewritten, %s batch_times, %s"
+                + " parquet_partitions FROM long_sequence(1)")
+        .formatted(
+            literal(text),
+            alone,
+            begun,
+            timesSql(rewritten),
+            timesSql(rows.window()),
+            timesSql(parquet));
+  }
+
+  private static String timesSql(TimeRanges times) {
+    return literal("[" + fieldText(times.edges()) + "]");
   }
 
   private static String fieldText(Object field) {
@@ -235,10 +266,26 @@ public record Claim(
       alone = (Boolean) row.get(1);
       begun = (Boolean) row.get(2);
     }
-    String edges = row.size() > 3 ? ((String) row.get(3)).replaceAll("^\\[|]$", "") : "";
-    TimeRanges rewritten = new TimeRanges(list(edges, Instant::parse));
     return new Claim(
-        identity, removesRows, times, rowCountBefore, rows, views, alone, begun, rewritten);
+        identity,
+        removesRows,
+        times,
+        rowCountBefore,
+        rows.within(timesAt(row, 4).orElse(TimeRanges.all()), count),
+        views,
+        alone,
+        begun,
+        /* rewritten= */ timesAt(row, 3).orElse(TimeRanges.none()),
+        /* parquet= */ timesAt(row, 5).orElse(TimeRanges.none()));
+  }
+
+  /** Empty if the claim's release had no such column. */
+  private static Optional<TimeRanges> timesAt(List<Object> row, int column) {
+    return row.stream()
+        .skip(column)
+        .findFirst()
+        .map(text -> ((String) text).replaceAll("^\\[|]$", ""))
+        .map(edges -> new TimeRanges(list(edges, Instant::parse)));
   }
 
   private static <T> List<T> list(String field, Function<String, T> parse) {

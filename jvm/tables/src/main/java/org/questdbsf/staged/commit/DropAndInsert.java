@@ -2,8 +2,11 @@ package org.questdbsf.staged.commit;
 
 import static org.questdbsf.staged.server.StagingSql.statement;
 
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.LongConsumer;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
@@ -14,8 +17,11 @@ import org.questdbsf.staged.ending.TargetState;
 import org.questdbsf.staged.request.LostUpdateCheck;
 import org.questdbsf.staged.request.Obstacle;
 import org.questdbsf.staged.rows.RowCopy;
+import org.questdbsf.staged.rows.SurvivorOrder;
 import org.questdbsf.staged.server.LogWindow;
 import org.questdbsf.staged.server.LogWindow.Interference;
+import org.questdbsf.staged.server.ParquetFormat;
+import org.questdbsf.staged.server.Partitions;
 import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
@@ -46,11 +52,12 @@ final class DropAndInsert {
   private final StagingSql db;
   private final TableDescription table;
   private final WriterWatch watch;
-  private final Claim claim;
   private final Drop drop;
   private final Removal removal;
 
+  private Claim claim;
   private boolean mayHaveInserted;
+  private int inserts;
 
   /**
    * Touches no server yet.
@@ -73,14 +80,23 @@ final class DropAndInsert {
    * Makes the change.
    *
    * @param region selects no row after the drop, and all staged rows after the insert
+   * @param order how to keep the order of the survivors; null if the write keeps no old row
    */
-  Outcome run(RowSet region, Change.InPlace change) {
+  Outcome run(RowSet region, Change.InPlace change, SurvivorOrder order) {
     try {
       if (claim.rows().count() > 0 && drop.rows() > 0 && db.mayBeEnterprise()) {
         requireInsertPermission();
       }
+      if (claim.rows().count() > 0 && drop.rows() > 0) {
+        claim = claim.withParquet(new Partitions(db, table).parquet().and(drop.partitions()));
+      }
+      Map<TimeRanges, List<SurvivorOrder.Round>> parts = new LinkedHashMap<>();
+      for (TimeRanges part : claim.rows().parts(region.times())) {
+        parts.put(part, order == null ? List.of() : order.rounds(claim.rows(), part));
+      }
       Interference byDrop = drop.rows() > 0 ? dropPartitions() : prepareFill();
-      Interference byInsert = insertAndVerify(region);
+      Interference byInsert = insertAndVerify(region, parts, /* keepsOldRows= */ order != null);
+      new ParquetFormat(db, table).restore(claim.parquet()).ifPresent(context.notes());
       return watch.outcome(change, Collections.max(List.of(byDrop, byInsert)), drop.watched());
     } catch (SqlFailure | InterruptedException | RuntimeException e) {
       boolean mayHaveBegun = removal.mayHaveRun() || mayHaveInserted;
@@ -155,22 +171,63 @@ final class DropAndInsert {
         "another writer has just added rows %s, which would be removed too".formatted(times));
   }
 
-  private Interference insertAndVerify(RowSet region) throws SqlFailure, InterruptedException {
+  /** Takes the times of each part of the rows, with its rounds if it needs several transactions. */
+  private Interference insertAndVerify(
+      RowSet region, Map<TimeRanges, List<SurvivorOrder.Round>> parts, boolean keepsOldRows)
+      throws SqlFailure, InterruptedException {
     RowCopy copy = new RowCopy(db, claim.rows(), table, context.names().claimTable());
-    List<TimeRanges> parts = claim.rows().parts(region.times());
-    Interference worst = Interference.HARMLESS;
-    for (TimeRanges part : parts) {
+    List<Interference> found = new ArrayList<>(List.of(Interference.HARMLESS));
+    for (Map.Entry<TimeRanges, List<SurvivorOrder.Round>> entry : parts.entrySet()) {
+      RowSet part = region.within(entry.getKey());
       context.steps().accept("inserting rows");
       mayHaveInserted = true;
-      if (claim.isRewrite() && !table.dedupKeys().isEmpty()) {
-        worst = Collections.max(List.of(worst, insertWithoutUndoing(copy, region.within(part))));
+      if (!entry.getValue().isEmpty()) {
+        found.add(insertInRounds(copy, part, entry.getValue()));
+      } else if (keepsOldRows && !table.dedupKeys().isEmpty()) {
+        found.add(insertWithoutUndoing(copy, part));
       } else {
-        copy.copyIntoEmptyRange(region.within(part));
+        inserts++;
+        copy.copyIntoEmptyRange(part);
       }
     }
     int removals = drop.rows() > 0 ? 1 : 0;
-    watch.verify(copy, region, /* ownTransactions= */ parts.size() + removals);
-    return worst;
+    watch.verify(copy, region, /* ownTransactions= */ inserts + removals);
+    return Collections.max(found);
+  }
+
+  /** If another writer's row arrives, or an answer is lost, inserts what is missing at once. */
+  private Interference insertInRounds(RowCopy copy, RowSet part, List<SurvivorOrder.Round> rounds)
+      throws SqlFailure, InterruptedException {
+    TimeRanges times = part.times().and(claim.times());
+    List<Interference> found = new ArrayList<>();
+    long inserted = 0;
+    for (SurvivorOrder.Round round : rounds) {
+      LogWindow window = watch.newWindow();
+      long oldRows = db.count(table, times);
+      if (db.count(table, part.times().and(drop.partitions())) != inserted || !send(copy, round)) {
+        found.add(insertWithoutUndoing(copy, part));
+        break;
+      }
+      inserted += round.rows();
+      found.add(window.afterUpsert(times, oldRows, round.rows(), /* coveredRows= */ 0));
+    }
+    return Collections.max(found);
+  }
+
+  /** Returns false if the answer was lost. */
+  private boolean send(RowCopy copy, SurvivorOrder.Round round)
+      throws SqlFailure, InterruptedException {
+    inserts++;
+    try {
+      copy.sendFrom(round.from());
+      return true;
+    } catch (SqlFailure e) {
+      if (!e.mayHaveRun()) {
+        throw e;
+      }
+      db.awaitInsertsFrom(claim.rows().staging());
+      return false;
+    }
   }
 
   /**
@@ -185,6 +242,7 @@ final class DropAndInsert {
     long oldRows = db.count(table, times);
     boolean isEmpty = db.count(table, dropped) == 0;
     long sent = copy.countExceptKeysIn(part.times(), isEmpty ? TimeRanges.none() : dropped);
+    inserts++;
     if (isEmpty) {
       copy.copyIntoEmptyRange(part);
     } else {

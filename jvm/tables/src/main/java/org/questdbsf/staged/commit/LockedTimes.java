@@ -24,7 +24,7 @@ record LockedTimes(Claim claim, RowSet rows, long oldRowCount) {
     TimeRanges times = removed.times();
     TableDescription table = context.target().table();
     boolean alone = removed.isFiltered() || mustRunAlone(context, times);
-    Claim claim = context.lock().take(() -> Claim.toReplace(table, times, rows, alone));
+    Claim claim = context.lock().take(() -> Claim.toReplace(table, times.shortened(), rows, alone));
     context.otherWrites().requireNoGapIn(times, removed.wholeTimes());
     return new LockedTimes(claim, removed, context.db().count(table, removed));
   }

@@ -14,6 +14,7 @@ import org.questdbsf.staged.request.TargetTable;
 import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.rows.RowChecks;
 import org.questdbsf.staged.rows.Staging;
+import org.questdbsf.staged.rows.SurvivorOrder;
 import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
@@ -24,8 +25,9 @@ import org.questdbsf.staged.server.Views;
  * copied to the staging table, the partitions are dropped, and the survivors are inserted again
  * together with any new rows.
  *
- * <p>An overwrite rewrites all its partitions in one batch. A DELETE takes a few at a time, so that
- * the staging table stays small. The caller holds the lock. An instance serves one call.
+ * <p>An overwrite rewrites all its partitions in one batch, unless they are widely scattered. A
+ * DELETE takes a few at a time, so that the staging table stays small. The caller holds the lock.
+ * An instance serves one call.
  */
 final class PartitionRewrite {
   private final CommitContext context;
@@ -40,7 +42,8 @@ final class PartitionRewrite {
   private final TimeRanges changed;
 
   private QuietPeriod quiet;
-  private List<String> rebuildable;
+  private Survivors survivors; // of the latest batch
+  private TimeRanges reordered = TimeRanges.none();
 
   PartitionRewrite(CommitContext context, LockedTimes locked, Rewrite rewrite, Staging staging) {
     this.context = context;
@@ -58,15 +61,14 @@ final class PartitionRewrite {
 
   /** Puts the staged rows in place of the locked ones. */
   Outcome replace() throws SqlFailure, InterruptedException {
-    TimeRanges partitions = bridged(TimeRanges.union(rewrite.partitions()), filledPartitions());
     RowChecks checks = staging.checks(locked.claim().rows());
     checks.requireWithinTtl(removed.wholeTimes());
     checks.requireNoReadOnlyPartition(rewrite.dropped());
-    Survivors survivors = copyWhileWatching(List.of(partitions));
-    rebuildable = context.views().findRebuildable(Views.Change.REPLACES, changed);
-    TableDescription table = staging.addMissingColumnsToTarget();
-    Outcome outcome = dropAndInsert(table, survivors, partitions, rewrite.whole(), removed);
-    return outcome.state() == TargetState.REPLACED ? finish(outcome) : outcome;
+    TimeRanges filled = filledPartitions();
+    List<TimeRanges> windows = windows(filled);
+    List<TimeRanges> batches = copyWhileWatching(windows, filled);
+    List<String> views = context.views().findRebuildable(Views.Change.REPLACES, changed);
+    return run(staging.addMissingColumnsToTarget(), windows, batches, views, removed);
   }
 
   /**
@@ -77,42 +79,52 @@ final class PartitionRewrite {
   Outcome delete(boolean savesHistory) throws SqlFailure, InterruptedException {
     Map<TimeRanges, Long> sizes = target.partitions().rowCounts();
     TimeRanges filled = filledPartitions();
-    List<TimeRanges> batches =
-        rewrite.batches(partition -> sizes.getOrDefault(partition, 0L)).stream()
-            .map(batch -> bridged(batch, filled))
-            .toList();
-    Survivors survivors = copyWhileWatching(batches);
-    rebuildable =
+    List<TimeRanges> windows =
+        rewrite.split(windows(filled), partition -> sizes.getOrDefault(partition, 0L));
+    List<TimeRanges> batches = copyWhileWatching(windows, filled);
+    List<String> views =
         removed.isFiltered()
             ? context.views().findRebuildable(Views.Change.REPLACES, changed)
             : context.views().findRebuildable(Views.Change.DELETES, removed.times());
     if (savesHistory) {
-      rebuildable = context.views().saveDeletedRows(rebuildable);
+      views = context.views().saveDeletedRows(views);
     }
-    RowSet none = RowSet.of(TimeRanges.none());
+    return run(target.table(), windows, batches, views, RowSet.of(TimeRanges.none()));
+  }
+
+  private List<TimeRanges> windows(TimeRanges filled) {
+    TimeRanges dropped = bridged(rewrite.dropped(), filled);
+    return BatchRun.windows(target.partitions(), dropped, removed.times());
+  }
+
+  /**
+   * Rewrites all batches, of which the first is copied already.
+   *
+   * @param batches the partitions with survivors in each window
+   * @param added selects the new rows, also in partitions that are not dropped
+   */
+  private Outcome run(
+      TableDescription table,
+      List<TimeRanges> windows,
+      List<TimeRanges> batches,
+      List<String> views,
+      RowSet added)
+      throws SqlFailure, InterruptedException {
+    BatchRun run = new BatchRun(context, locked, changed, views);
     Outcome outcome =
-        dropAndInsert(target.table(), survivors, batches.get(0), rewrite.whole(), none);
-    if (outcome.state() != TargetState.REPLACED) {
-      return outcome;
+        run.run(
+            windows,
+            index -> {
+              if (index > 0) {
+                survivors.discard();
+                copySurvivors(batches, index);
+              }
+              return dropAndInsert(run, table, windows.get(index), batches.get(index), added);
+            });
+    if (!reordered.isEmpty()) {
+      context.notes().accept(SurvivorOrder.warning(table, reordered));
     }
-    for (int i = 1; i < batches.size(); i++) {
-      if (outcome.hasFailed()) {
-        return finishEarly(outcome.failure());
-      }
-      try {
-        context.hold().begin();
-        releaseSurvivors();
-        survivors.discard();
-        survivors = copySurvivors(batches, i);
-        outcome = dropAndInsert(target.table(), survivors, batches.get(i), TimeRanges.none(), none);
-      } catch (SqlFailure | InterruptedException | RuntimeException e) {
-        return finishEarly(e);
-      }
-      if (outcome.state() != TargetState.REPLACED) {
-        return outcome.state() == TargetState.UNCHANGED ? finishEarly(outcome.failure()) : outcome;
-      }
-    }
-    return finish(outcome);
+    return outcome;
   }
 
   private TimeRanges filledPartitions() throws SqlFailure, InterruptedException {
@@ -124,44 +136,43 @@ final class PartitionRewrite {
     return partitions.or(partitions.hull().minus(filled));
   }
 
-  /** Copies the survivors of the first batch, and makes sure that no batch has another writer. */
-  private Survivors copyWhileWatching(List<TimeRanges> batches)
+  /**
+   * Copies the survivors of the first batch, and makes sure that no batch has another writer or
+   * duplicate keys. Returns the partitions with survivors in each window.
+   */
+  private List<TimeRanges> copyWhileWatching(List<TimeRanges> windows, TimeRanges filled)
       throws SqlFailure, InterruptedException {
+    TimeRanges shared = TimeRanges.union(rewrite.partitions());
+    List<TimeRanges> batches =
+        windows.stream().map(window -> bridged(shared.and(window), filled)).toList();
     target.requireNotSuspended();
     quiet = new QuietPeriod(db, target.table(), batches);
-    Survivors survivors = copySurvivors(batches, 0);
+    for (TimeRanges partitions : batches) {
+      Survivors.requireUniqueKeys(context, removed, partitions);
+    }
+    copySurvivors(batches, 0);
     context.steps().accept("checking for other writers");
     quiet.await();
-    return survivors;
+    return batches;
   }
 
-  private Survivors copySurvivors(List<TimeRanges> batches, int index)
+  private void copySurvivors(List<TimeRanges> batches, int index)
       throws SqlFailure, InterruptedException {
     String batch =
         batches.size() == 1 ? "" : " (batch %s of %s)".formatted(index + 1, batches.size());
     context.steps().accept("copying the surviving rows" + batch);
-    Survivors survivors = new Survivors(context, staging.asFilled(), removed, batches.get(index));
+    survivors = new Survivors(context, staging.asFilled(), removed, batches.get(index));
     survivors.copy();
-    return survivors;
   }
 
-  /**
-   * Rewrites one batch.
-   *
-   * @param whole further partitions to drop, which have no survivors
-   * @param added selects the new rows, also in partitions that are not dropped
-   */
+  /** Rewrites the partitions of one window, and drops its partitions without survivors. */
   private Outcome dropAndInsert(
-      TableDescription table,
-      Survivors survivors,
-      TimeRanges partitions,
-      TimeRanges whole,
-      RowSet added)
+      BatchRun run, TableDescription table, TimeRanges window, TimeRanges partitions, RowSet added)
       throws SqlFailure, InterruptedException {
-    TimeRanges dropped = partitions.or(whole);
+    TimeRanges dropped = partitions.or(rewrite.whole().and(window));
     long oldRows = db.count(table, dropped);
-    NewRows rows = survivors.addTo(locked.claim().rows());
-    Claim claim = locked.claim().asRewrite(changed, oldRows, rows, rebuildable, dropped);
+    NewRows rows = survivors.addTo(locked.claim().rows().within(db, table, window));
+    Claim claim = run.claim(dropped, oldRows, rows);
     TimeRanges watched = context.lostUpdateCheck().within(dropped).or(partitions);
     DropAndInsert.Guard guard =
         () -> {
@@ -181,12 +192,13 @@ final class PartitionRewrite {
         new DropAndInsert(
                 context,
                 table,
-                new WriterWatch(context, removed, quiet.counts()),
+                new WriterWatch(context, removed.within(window), quiet.counts()),
                 claim,
                 new DropAndInsert.Drop(dropped, oldRows, watched, guard))
-            .run(added.plus(dropped), change);
+            .run(added.within(window).plus(dropped), change, survivors.order());
     if (outcome.state() == TargetState.REPLACED) {
       revokeLaterReads(partitions);
+      reordered = survivors.haveKeptOrder() ? reordered : reordered.or(partitions);
     }
     return outcome;
   }
@@ -207,27 +219,5 @@ final class PartitionRewrite {
               "A job that has just begun to read and overwrite the rows %s of table '%s' may have missed some, and could not be stopped (%s)."
                   .formatted(partitions, target.name(), e.getMessage()));
     }
-  }
-
-  /** Tells readers and the next write that the target lacks no row, but its views are behind. */
-  private void releaseSurvivors() throws SqlFailure, InterruptedException {
-    NewRows none = NewRows.none(context.names().staging());
-    context
-        .lock()
-        .saveClaim(locked.claim().asRewrite(changed, 0, none, rebuildable, TimeRanges.none()));
-  }
-
-  private Outcome finishEarly(Exception failure) {
-    return finish(new Outcome(TargetState.INCOMPLETE, new Change.Batches(removed), failure));
-  }
-
-  private Outcome finish(Outcome outcome) {
-    try {
-      releaseSurvivors();
-    } catch (SqlFailure | InterruptedException e) {
-      StagingSql.keepInterrupt(e); // the cleanup drops the claim
-    }
-    context.refreshViews(rebuildable, /* removedRows= */ true);
-    return outcome;
   }
 }

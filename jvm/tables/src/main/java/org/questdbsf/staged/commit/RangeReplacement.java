@@ -8,6 +8,7 @@ import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.ending.Outcome.Change;
 import org.questdbsf.staged.ending.Outcome.Staged;
 import org.questdbsf.staged.ending.TargetState;
+import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.rows.RowChecks;
 import org.questdbsf.staged.rows.Staging;
 import org.questdbsf.staged.server.RowSet;
@@ -68,8 +69,50 @@ record RangeReplacement(CommitContext context, LockedTimes locked) {
   }
 
   private Outcome change(
-      TableDescription table, TimeRanges partitions, List<String> rebuildable, boolean hasBackup) {
+      TableDescription table, TimeRanges partitions, List<String> rebuildable, boolean hasBackup)
+      throws SqlFailure, InterruptedException {
     RowSet rows = locked.rows();
+    List<TimeRanges> windows =
+        BatchRun.windows(context.target().partitions(), partitions, rows.times());
+    if (windows.size() > 1 && hasOldRows()) {
+      return changeInBatches(table, partitions, rebuildable, windows);
+    }
+    // No row is removed in these cases, and the claim could not say which times were empty.
+    boolean isExact = !rows.isFiltered() && locked.claim().times().equals(rows.times());
+    Claim claim =
+        !isExact && !hasOldRows()
+            ? locked.claim().withViewsToRebuild(rebuildable)
+            : locked.claim().asBegun(locked.oldRowCount(), rebuildable);
+    Outcome outcome =
+        dropAndInsert(
+            table, new LockedTimes(claim, rows, locked.oldRowCount()), partitions, hasBackup);
+    if (outcome.state() == TargetState.REPLACED) {
+      context.refreshViews(rebuildable, /* removedRows= */ hasOldRows());
+    }
+    return outcome;
+  }
+
+  private Outcome changeInBatches(
+      TableDescription table, TimeRanges partitions, List<String> views, List<TimeRanges> windows)
+      throws SqlFailure, InterruptedException {
+    BatchRun run = new BatchRun(context, locked, locked.rows().times(), views);
+    return run.run(
+        windows,
+        index -> {
+          TimeRanges window = windows.get(index);
+          RowSet rows = locked.rows().within(window);
+          TimeRanges dropped = partitions.and(window);
+          long oldRows = context.db().count(table, rows.within(dropped));
+          NewRows staged = locked.claim().rows().within(context.db(), table, window);
+          LockedTimes batch = new LockedTimes(run.claim(dropped, oldRows, staged), rows, oldRows);
+          return dropAndInsert(table, batch, dropped, /* hasBackup= */ false);
+        });
+  }
+
+  /** Takes the locked times of one batch, with the claim to store just before its change. */
+  private Outcome dropAndInsert(
+      TableDescription table, LockedTimes batch, TimeRanges partitions, boolean hasBackup) {
+    RowSet rows = batch.rows();
     // Whole partitions are dropped, which may reach beyond the locked times. Those parts are empty
     // now, and must stay so.
     TimeRanges outside = partitions.minus(rows.times());
@@ -80,23 +123,16 @@ record RangeReplacement(CommitContext context, LockedTimes locked) {
             throw DropAndInsert.addedRows(outside);
           }
         };
-    // With a filter, no row was found to remove, so a later write has nothing to restore.
-    Claim claim =
-        rows.isFiltered()
-            ? locked.claim().withViewsToRebuild(rebuildable)
-            : locked.claim().asBegun(locked.oldRowCount(), rebuildable);
-    Staged staged = claim.rows().count() == 0 ? Staged.NOTHING : Staged.NEW_ROWS;
-    Outcome outcome =
-        new DropAndInsert(
-                context,
-                table,
-                new WriterWatch(context, rows, /* earlier= */ null),
-                claim,
-                new DropAndInsert.Drop(partitions, locked.oldRowCount(), watched, staysEmpty))
-            .run(rows, new Change.InPlace(rows, staged, hasBackup, context.hasRead(rows)));
-    if (outcome.state() == TargetState.REPLACED) {
-      context.refreshViews(rebuildable, /* removedRows= */ hasOldRows());
-    }
-    return outcome;
+    Staged staged = batch.claim().rows().count() == 0 ? Staged.NOTHING : Staged.NEW_ROWS;
+    return new DropAndInsert(
+            context,
+            table,
+            new WriterWatch(context, rows, /* earlier= */ null),
+            batch.claim(),
+            new DropAndInsert.Drop(partitions, batch.oldRowCount(), watched, staysEmpty))
+        .run(
+            rows,
+            new Change.InPlace(rows, staged, hasBackup, context.hasRead(rows)),
+            /* order= */ null);
   }
 }

@@ -87,7 +87,7 @@ final class RangeUpsert {
   private static Optional<UnaryOperator<String>> sqlMatchingOldKeys(
       KeyCover cover, TargetTable target, LockedTimes locked, FreshIds generatedIds)
       throws SqlFailure, InterruptedException {
-    TimeRanges times = locked.claim().times();
+    TimeRanges times = locked.rows().times();
     UnaryOperator<String> asStaged = NewRows::columnSql;
     if (cover.coversOldKeys(locked.rows(), locked.oldRowCount(), asStaged)) {
       return Optional.of(asStaged);

@@ -1,9 +1,12 @@
 package org.questdbsf.staged.commit;
 
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
@@ -83,10 +86,20 @@ public record Rewrite(List<TimeRanges> partitions, TimeRanges whole) {
     return TimeRanges.union(partitions).or(whole);
   }
 
-  /**
-   * Groups the partitions for a DELETE. The newest come first, because a live feed is most likely
-   * there, and should stop the statement before any change.
-   */
+  /** Cuts the windows of a {@link BatchRun} further, so that each has one group of partitions. */
+  List<TimeRanges> split(List<TimeRanges> windows, ToLongFunction<TimeRanges> rowsOf) {
+    List<TimeRanges> groups = batches(rowsOf);
+    List<Instant> cuts =
+        Stream.concat(windows.stream(), groups.stream().limit(groups.size() - 1))
+            .map(TimeRanges::start)
+            .sorted()
+            .toList();
+    List<TimeRanges> smaller = new ArrayList<>(TimeRanges.all().cutAt(cuts));
+    Collections.reverse(smaller);
+    return smaller.stream().filter(dropped()::overlaps).toList();
+  }
+
+  /** Groups the partitions for a DELETE, the newest first. */
   public List<TimeRanges> batches(ToLongFunction<TimeRanges> rowsOf) {
     int share = (partitions.size() + BATCHES - 1) / BATCHES;
     int most = Math.max(MIN_BATCH_PARTITIONS, Math.min(share, MAX_BATCH_PARTITIONS));

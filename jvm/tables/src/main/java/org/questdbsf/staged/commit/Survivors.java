@@ -22,6 +22,7 @@ import org.questdbsf.staged.rows.KeyCover;
 import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.rows.Numbering;
 import org.questdbsf.staged.rows.Slices;
+import org.questdbsf.staged.rows.SurvivorOrder;
 import org.questdbsf.staged.server.Checksums;
 import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.StagingSql;
@@ -32,8 +33,9 @@ import org.questdbsf.staged.server.TimeRanges;
  * The server makes the copy between columns of equal types, so no value passes through Spark.
  *
  * <p>In {@link Numbering#COLUMN} the survivors have the attempt {@link Numbering#SURVIVORS}, which
- * no task has, and ascending numbers. So they are inserted again in the same transaction as the new
- * rows, and rows with equal timestamps keep their order.
+ * no task has, and ascending numbers. So they can be inserted again in the same transaction as the
+ * new rows, and rows with equal timestamps keep their order. With keys, that takes a {@link
+ * SurvivorOrder}.
  */
 final class Survivors {
   /** Dividing a row's number by 2^32 rounds towards zero, so these numbers give the attempt -1. */
@@ -57,6 +59,11 @@ final class Survivors {
   private final long rowsInPartitions;
   private final long count;
   private final List<TimeRanges> slices;
+
+  // Set by copy().
+  private List<TimeRanges> pieces;
+  private SurvivorOrder order;
+  private List<List<Object>> orderBefore;
 
   /** Counts the rows of these partitions that are not among the removed ones. */
   Survivors(CommitContext context, TableDescription staging, RowSet removed, TimeRanges partitions)
@@ -88,7 +95,7 @@ final class Survivors {
     }
     // Each piece has numbers of its own, so the pieces can be copied in any order.
     Map<TimeRanges, Long> firstNumbers = new HashMap<>();
-    List<TimeRanges> pieces = pieces();
+    pieces = cutForTwoCores();
     long next = FIRST_NUMBER;
     for (TimeRanges piece : pieces) {
       firstNumbers.put(piece, next);
@@ -101,7 +108,7 @@ final class Survivors {
           return true;
         });
     long copied = db.count(staging, Numbering.survivorsIn(partitions));
-    Instant sampleEnd = db.timeOfRow(table, inTarget.times(), SAMPLE_ROWS).orElse(null);
+    Instant sampleEnd = db.timeOfRow(table, inTarget.times().shortened(), SAMPLE_ROWS).orElse(null);
     if (copied != count || !copyEquals(table, TimeRanges.of(null, sampleEnd))) {
       throw db.count(table, partitions) != rowsInPartitions || (copied == count && wasWritten())
           ? otherWriter(partitions)
@@ -109,20 +116,58 @@ final class Survivors {
               "the copy of the rows that must stay in its partitions %s differs from them (%s of %s rows were copied)"
                   .formatted(partitions, copied, count));
     }
-    requireUniqueKeys();
+    order = SurvivorOrder.of(db, table, staging, partitions);
+    orderBefore = hashOfOrder();
+  }
+
+  SurvivorOrder order() {
+    return order;
+  }
+
+  /** After the insert, whether rows with equal timestamps are known to have kept their order. */
+  boolean haveKeptOrder() {
+    try {
+      return hashOfOrder().equals(orderBefore);
+    } catch (SqlFailure | InterruptedException | SfException unknown) {
+      StagingSql.keepInterrupt(unknown);
+      return false;
+    }
+  }
+
+  /** Sums a hash of the keys and the position of each row that follows another at its timestamp. */
+  private List<List<Object>> hashOfOrder() throws SqlFailure, InterruptedException {
+    List<List<Object>> sums = new ArrayList<>();
+    if (!order.hasTies()) {
+      return sums;
+    }
+    for (TimeRanges piece : pieces) {
+      String query =
+          ("SELECT sum(cast(concat('0x', md5(concat(_staged_place - _staged_rank, %s))) AS"
+               + " long256)) FROM (SELECT %s, row_number() OVER () _staged_place, rank() OVER"
+               + " (ORDER BY %s) _staged_rank FROM %s WHERE %s) s WHERE _staged_place >"
+               + " _staged_rank")
+              .formatted(
+                  Checksums.text(table, table.dedupKeys()),
+                  table.dedupKeys().stream().map(Sql::identifier).collect(Collectors.joining(",")),
+                  identifier(table.designated().orElseThrow()),
+                  identifier(table.name()),
+                  inTarget.within(piece).sql(table));
+      sums.addAll(db.readAfterReplay(query));
+    }
+    return sums;
   }
 
   /** The slices, with each large one cut in half, so that the server copies on two cores. */
-  private List<TimeRanges> pieces() throws SqlFailure, InterruptedException {
+  private List<TimeRanges> cutForTwoCores() throws SqlFailure, InterruptedException {
     if (count <= KeyCover.SLICE_ROWS) {
       return slices;
     }
-    List<TimeRanges> pieces = new ArrayList<>();
+    List<TimeRanges> halves = new ArrayList<>();
     for (TimeRanges slice : slices) {
       long rows = db.count(table, slice);
-      pieces.addAll(db.slices(table, slice, rows, rows / 2 + 1));
+      halves.addAll(db.slices(table, slice, rows, rows / 2 + 1));
     }
-    return pieces;
+    return halves;
   }
 
   private void send(RowSet rows, long firstNumber) throws SqlFailure, InterruptedException {
@@ -158,20 +203,23 @@ final class Survivors {
   }
 
   /** A table that got its keys after its rows may have duplicates, which an insert would merge. */
-  private void requireUniqueKeys() throws SqlFailure, InterruptedException {
-    if (table.dedupKeys().isEmpty() || count == 0) {
+  static void requireUniqueKeys(CommitContext context, RowSet removed, TimeRanges partitions)
+      throws SqlFailure, InterruptedException {
+    TableDescription table = context.target().table();
+    if (table.dedupKeys().isEmpty()) {
       return;
     }
-    KeyCover keys = new KeyCover(db, table, staging, NewRows.survivors(staging.name(), count));
-    long distinct = keys.countAllKeysExactly(inTarget.times());
-    if (distinct < count) {
-      throw new SfException(
-          ErrorCode.TABLE_MISMATCH,
-          ("cannot rewrite the partitions %s of table '%s': %s rows that must stay have the"
-                  + " deduplication keys of another such row, so the server would discard them. The"
-                  + " table is unchanged. Those rows are older than the keys. To keep one row for"
-                  + " each key, first overwrite these whole partitions with their own rows.")
-              .formatted(partitions, table.name(), count - distinct));
+    long repeated =
+        KeyCover.countRepeated(context.db(), table, removed.othersIn(partitions, table));
+    if (repeated > 0) {
+      throw Obstacle.of(
+              ("it must rewrite the partitions %s, where %s rows that must stay have the"
+                      + " deduplication keys of another such row, so the server would discard them."
+                      + " Those rows are older than the keys")
+                  .formatted(partitions, repeated))
+          .advising(
+              "To keep one row for each key, first overwrite these whole partitions with their own"
+                  + " rows.");
     }
   }
 

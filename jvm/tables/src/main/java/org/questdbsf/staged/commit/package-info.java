@@ -13,6 +13,7 @@
  *       tells {@code OtherWriters}, which words the statement's warning.
  *   <li>Rows that share a partition: {@code Rewrite} finds such partitions, and {@code
  *       PartitionRewrite} inserts their {@code Survivors} again after a {@code QuietPeriod}.
+ *   <li>A {@code BatchRun} takes a DELETE or a scattered overwrite through its batches.
  * </ul>
  */
 @org.questdbsf.Internal

@@ -1,5 +1,6 @@
 package org.questdbsf.staged.ending;
 
+import java.time.Instant;
 import java.util.Optional;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
@@ -246,6 +247,14 @@ public record Ending(
   }
 
   private String incomplete() {
+    if (outcome.change() instanceof Change.PartlyReplaced part) {
+      return "table '%s' has the new rows from %s on, but still the old rows before that: %s. %s"
+          .formatted(
+              names.target(),
+              part.from(),
+              reason(),
+              part.wasRead() ? rerunBefore(part.from()) : "Run the write again.");
+    }
     if (outcome.change() instanceof Change.Creation) {
       return "table '%s' was created, but is incomplete: %s. Run the write again in overwrite mode, unless others have written to the table since."
           .formatted(names.target(), reason());
@@ -269,6 +278,12 @@ public record Ending(
     where += " " + (wouldRerunReadNewRows() ? RERUN_READS_NEW_ROWS : rerun);
     return "table '%s' may lack rows %s, because replacing them failed: %s. %s"
         .formatted(names.target(), change.rows(), reason(), where);
+  }
+
+  private static String rerunBefore(Instant time) {
+    return ("This write reads the rows that it replaces, so run it again only for the timestamps"
+            + " before %s. For later ones, it would apply its change twice.")
+        .formatted(time);
   }
 
   private boolean wouldRerunReadNewRows() {

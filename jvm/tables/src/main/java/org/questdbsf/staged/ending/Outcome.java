@@ -1,5 +1,6 @@
 package org.questdbsf.staged.ending;
 
+import java.time.Instant;
 import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.TimeRanges;
 
@@ -50,6 +51,14 @@ public record Outcome(TargetState state, Change change, Exception failure) {
 
     /** A DELETE between two batches of partitions, when the target lacks no row that must stay. */
     record Batches(RowSet rows) implements Change {}
+
+    /**
+     * An overwrite between two batches of partitions.
+     *
+     * @param from the target has the new rows from this time on, and the old ones before it
+     * @param wasRead whether the job has read rows that it replaces
+     */
+    record PartlyReplaced(Instant from, boolean wasRead) implements Change {}
 
     /** One transaction replaces the rows by their keys. */
     record Upsert(RowSet rows) implements Change {}

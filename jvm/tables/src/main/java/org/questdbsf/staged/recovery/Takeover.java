@@ -1,5 +1,6 @@
 package org.questdbsf.staged.recovery;
 
+import java.time.Instant;
 import java.util.function.Consumer;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
@@ -9,8 +10,10 @@ import org.questdbsf.staged.claim.Heartbeat;
 import org.questdbsf.staged.claim.HeartbeatWatch;
 import org.questdbsf.staged.request.ReadMark;
 import org.questdbsf.staged.request.StagingTables;
+import org.questdbsf.staged.rows.KeyWinners;
 import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.rows.RowCopy;
+import org.questdbsf.staged.server.ParquetFormat;
 import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
@@ -150,10 +153,19 @@ record Takeover(
       table = db.findAfterReplay(table.name()).orElse(table);
     }
     boolean isSameTable = claim.identity().equals(table.identity());
+    if (claim.begun() && isSameTable && claim.rows().count() > 0) {
+      KeyWinners.resolveLeftover(db, table, claim.rows());
+    }
     if (claim.isRewrite() && isSameTable) {
       restoreSurvivors(claim, table, renamedClaim);
     } else if (claim.begun() && isSameTable && canFill(table, claim.rows())) {
       restoreAndCleanUp(claim, table, renamedClaim);
+    }
+    if (isSameTable && !claim.rows().window().equals(TimeRanges.all())) {
+      warnOfPartialOverwrite(claim.rows().window());
+    }
+    if (isSameTable) {
+      new ParquetFormat(db, table).restore(claim.parquet()).ifPresent(warnings);
     }
     // The target is another table if the dead write has renamed its staging table into place.
     boolean targetMayHaveChanged = claim.begun() || !isSameTable;
@@ -161,6 +173,17 @@ record Takeover(
       refreshViews(claim, table, claim.times());
     } else if (!claim.views().isEmpty()) {
       refreshViews(claim, table, TimeRanges.none());
+    }
+  }
+
+  /** Only the batch that was running is finished, because a recovery removes no row. */
+  private void warnOfPartialOverwrite(TimeRanges batch) {
+    if (batch.start().isAfter(Instant.EPOCH)) {
+      warnings.accept(
+          ("An earlier overwrite of table '%s' stopped halfway, and has not replaced the old rows"
+                  + " before %s. Run it again. If it computes its rows from those that it replaces,"
+                  + " leave out the times that have the new rows already.")
+              .formatted(deadWrite.target(), batch.start()));
     }
   }
 

@@ -107,9 +107,10 @@ public final class LostUpdateCheck {
   }
 
   private Checksums checksumNewestRows(ZoneId dayZone) throws SqlFailure, InterruptedException {
-    long rowsToSkip = db.count(table, readRanges) - MAX_CHECKSUMMED_ROWS;
+    TimeRanges read = readRanges.shortened();
+    long rowsToSkip = db.count(table, read) - MAX_CHECKSUMMED_ROWS;
     // A null bound leaves the range open on that side.
-    Instant from = rowsToSkip > 0 ? db.timeOfRow(table, readRanges, rowsToSkip).orElse(null) : null;
+    Instant from = rowsToSkip > 0 ? db.timeOfRow(table, read, rowsToSkip).orElse(null) : null;
     PartitionUnit period = periodOfEachChecksum(dayZone);
     return Checksums.of(db, table, RowSet.of(readRanges.and(TimeRanges.of(from, null))), period);
   }

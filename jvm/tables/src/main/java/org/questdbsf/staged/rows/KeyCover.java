@@ -96,16 +96,39 @@ public record KeyCover(
     return Slices.sum(slices, this::fewestKeys);
   }
 
-  /** As {@link #countAllKeys}, at any cost. The rows must not be restamped. */
-  public long countAllKeysExactly(TimeRanges times) throws SqlFailure, InterruptedException {
+  /** As {@link #countAllKeys}, at any cost. */
+  long countAllKeysExactly(TimeRanges times) throws SqlFailure, InterruptedException {
+    if (rows.restamped()) {
+      return db.countFrom(distinctKeys(times, NewRows::columnSql));
+    }
     return Slices.sum(
         db.slices(staging, times, rows.count(), SLICE_ROWS),
+        slice -> countKeysExactly(rows.stagingFromClause(table, slice)));
+  }
+
+  /** How many of these stored rows have the keys of another one of them. */
+  public static long countRepeated(StagingSql db, TableDescription table, RowSet stored)
+      throws SqlFailure, InterruptedException {
+    KeyCover own = new KeyCover(db, table, table, NewRows.none(table.name()));
+    TimeRanges times = stored.times();
+    return Slices.sum(
+        db.slices(table, times, db.count(table, times), SLICE_ROWS),
         slice -> {
-          long counted = count(firstOfEachKey(slice));
-          return counted == UNCOUNTED
-              ? db.countFrom(distinctKeys(slice, NewRows::columnSql))
-              : counted;
+          String from = own.rows.stagingFromClause(table, stored.within(slice));
+          // A row that a feed adds between the two counts must not look like a duplicate.
+          return Math.max(0, db.countFrom(from) - own.countKeysExactly(from));
         });
+  }
+
+  private long countKeysExactly(String from) throws SqlFailure, InterruptedException {
+    long counted = count(firstOfEachKey(from));
+    return counted == UNCOUNTED ? db.countFrom(distinctKeys(from, NewRows::columnSql)) : counted;
+  }
+
+  /** False if the new rows of one slice are known to have different keys. */
+  boolean mayRepeatIn(TimeRanges slice) throws SqlFailure, InterruptedException {
+    String from = rows.stagingFromClause(table, slice);
+    return rows.restamped() || count(firstOfEachKey(from)) < db.countFrom(from);
   }
 
   private long fewestKeys(TimeRanges slice) throws SqlFailure, InterruptedException {
@@ -139,7 +162,8 @@ public record KeyCover(
     if (isTooLarge(slice)) {
       return UNCOUNTED;
     }
-    long counted = rows.restamped() ? UNCOUNTED : count(firstOfEachKey(slice));
+    long counted =
+        rows.restamped() ? UNCOUNTED : count(firstOfEachKey(rows.stagingFromClause(table, slice)));
     return counted == UNCOUNTED ? countKeys(slice, NewRows::columnSql) : counted;
   }
 
@@ -148,7 +172,7 @@ public record KeyCover(
    * server has to remember only the last timestamp for each value of the other keys. That is
    * several times as fast as DISTINCT.
    */
-  private String firstOfEachKey(TimeRanges slice) {
+  private String firstOfEachKey(String from) {
     String designated = table.designated().orElseThrow();
     String others =
         table.dedupKeys().stream()
@@ -158,9 +182,7 @@ public record KeyCover(
     return ("(SELECT %1$s this_time, lag(%1$s) OVER (%2$s ORDER BY %1$s) last_time FROM %3$s)"
             + " WHERE last_time IS NULL OR last_time != this_time")
         .formatted(
-            NewRows.columnSql(designated),
-            others.isEmpty() ? "" : "PARTITION BY " + others,
-            rows.stagingFromClause(table, slice));
+            NewRows.columnSql(designated), others.isEmpty() ? "" : "PARTITION BY " + others, from);
   }
 
   private long countKeys(TimeRanges slice, UnaryOperator<String> values)
@@ -169,8 +191,11 @@ public record KeyCover(
   }
 
   private String distinctKeys(TimeRanges slice, UnaryOperator<String> values) {
-    return "(SELECT DISTINCT %s FROM %s)"
-        .formatted(keys(values), rows.stagingFromClause(table, slice));
+    return distinctKeys(rows.stagingFromClause(table, slice), values);
+  }
+
+  private String distinctKeys(String from, UnaryOperator<String> values) {
+    return "(SELECT DISTINCT %s FROM %s)".formatted(keys(values), from);
   }
 
   private String keys(UnaryOperator<String> values) {

@@ -29,6 +29,7 @@ import org.questdbsf.staged.server.TimeRanges;
  *     transaction
  * @param keysMayRepeat false if no two of the rows have the same deduplication keys
  * @param expired the times whose rows the write has removed from the staging table for their age
+ * @param window the times to which one batch of a scattered overwrite is limited; usually all
  */
 public record NewRows(
     String staging,
@@ -37,11 +38,20 @@ public record NewRows(
     long count,
     List<Instant> cuts,
     boolean keysMayRepeat,
-    TimeRanges expired) {
+    TimeRanges expired,
+    TimeRanges window) {
   /** Rows of which no more is known than a {@code Claim} stores. */
   public NewRows(
       String staging, List<Long> attempts, boolean restamped, long count, List<Instant> cuts) {
-    this(staging, attempts, restamped, count, cuts, /* keysMayRepeat= */ true, TimeRanges.none());
+    this(
+        staging,
+        attempts,
+        restamped,
+        count,
+        cuts,
+        /* keysMayRepeat= */ true,
+        TimeRanges.none(),
+        TimeRanges.all());
   }
 
   public static NewRows none(String staging) {
@@ -65,21 +75,52 @@ public record NewRows(
     List<Instant> allCuts =
         restamped ? cuts : Stream.concat(cuts.stream(), moreCuts.stream()).sorted().toList();
     return new NewRows(
-        staging, all, restamped, count + rows, allCuts, keysMayRepeat, expired.minus(times));
+        staging,
+        all,
+        restamped,
+        count + rows,
+        allCuts,
+        keysMayRepeat,
+        expired.minus(times),
+        window);
   }
 
   NewRows withCount(long newCount, List<Instant> newCuts) {
-    return new NewRows(staging, attempts, restamped, newCount, newCuts, keysMayRepeat, expired);
+    return new NewRows(
+        staging, attempts, restamped, newCount, newCuts, keysMayRepeat, expired, window);
   }
 
   NewRows withUniqueKeys() {
     return new NewRows(
-        staging, attempts, restamped, count, cuts, /* keysMayRepeat= */ false, expired);
+        staging, attempts, restamped, count, cuts, /* keysMayRepeat= */ false, expired, window);
   }
 
   /** The rows that are left once those of some times are removed. */
   NewRows without(TimeRanges removed, long left) {
-    return new NewRows(staging, attempts, restamped, left, cuts, keysMayRepeat, removed);
+    return new NewRows(staging, attempts, restamped, left, cuts, keysMayRepeat, removed, window);
+  }
+
+  /** Those of these rows that lie in a window, given their number. */
+  public NewRows within(TimeRanges times, long rows) {
+    List<Instant> ownCuts = cuts.stream().filter(times::contains).toList();
+    return new NewRows(staging, attempts, restamped, rows, ownCuts, keysMayRepeat, expired, times);
+  }
+
+  /** Those of these rows that lie in a window. */
+  public NewRows within(StagingSql db, TableDescription table, TimeRanges times)
+      throws SqlFailure, InterruptedException {
+    boolean isAll = count == 0 || times.equals(TimeRanges.all());
+    return isAll ? this : within(times, countIn(db, table, times));
+  }
+
+  /** Counts these rows within some times. */
+  long countIn(StagingSql db, TableDescription table, TimeRanges times)
+      throws SqlFailure, InterruptedException {
+    long sum = 0;
+    for (TimeRanges piece : times.pieces()) {
+      sum += db.countFrom(stagingFromClause(table, piece));
+    }
+    return sum;
   }
 
   /**
@@ -102,7 +143,10 @@ public record NewRows(
       String time = table.designated().orElseThrow();
       latestCopyOnly = statement(" LATEST ON %s PARTITION BY %s", time, Numbering.COLUMN);
     }
-    return statement("%s s WHERE ", staging) + within.sql(table) + committed + latestCopyOnly;
+    return statement("%s s WHERE ", staging)
+        + within.within(window).sql(table)
+        + committed
+        + latestCopyOnly;
   }
 
   /** A column of {@link #stagingFromClause}, in SQL. */
@@ -112,7 +156,7 @@ public record NewRows(
 
   /** Splits these times at the cuts, into one part for each transaction. */
   public List<TimeRanges> parts(TimeRanges times) {
-    return count == 0 ? List.of() : times.cutAt(cuts);
+    return count == 0 ? List.of() : times.and(window).cutAt(cuts);
   }
 
   /**

@@ -43,8 +43,10 @@ public record RowChecks(
     if (!replaced.isFiltered() || span.isEmpty()) {
       return;
     }
-    long unmatched =
-        db.countFrom(rows.stagingFromClause(staging, replaced.othersIn(span, staging)));
+    long unmatched = 0;
+    for (TimeRanges piece : times.and(span).pieces()) {
+      unmatched += db.countFrom(rows.stagingFromClause(staging, replaced.othersIn(piece, staging)));
+    }
     if (unmatched > 0) {
       throw Obstacle.of(
               ErrorCode.VALUE_INVALID,
@@ -65,8 +67,11 @@ public record RowChecks(
         || replaced.filter().columns().stream().map(Names::fold).allMatch(keys::contains)) {
       return;
     }
-    long shared =
-        new KeyCover(db, table, staging, rows).countSharedKeys(replaced.othersIn(span, table));
+    KeyCover cover = new KeyCover(db, table, staging, rows);
+    long shared = 0;
+    for (TimeRanges piece : replaced.times().and(span).pieces()) {
+      shared += cover.countSharedKeys(replaced.othersIn(piece, table));
+    }
     if (shared > 0) {
       throw Obstacle.of(
               ErrorCode.VALUE_INVALID,
@@ -121,6 +126,6 @@ public record RowChecks(
   }
 
   private long countIn(TimeRanges times) throws SqlFailure, InterruptedException {
-    return times.overlaps(span) ? db.countFrom(rows.stagingFromClause(staging, times)) : 0;
+    return times.overlaps(span) ? rows.countIn(db, staging, times) : 0;
   }
 }

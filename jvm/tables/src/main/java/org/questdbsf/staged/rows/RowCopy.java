@@ -43,7 +43,7 @@ public record RowCopy(
    */
   public void send(TimeRanges times, UnaryOperator<String> values)
       throws SqlFailure, InterruptedException {
-    insert(exceptKeysIn(times, TimeRanges.none(), order()), values);
+    insert(exceptKeysIn(times, TimeRanges.none()), values);
   }
 
   /**
@@ -52,7 +52,7 @@ public record RowCopy(
    */
   public void sendExceptKeysIn(TimeRanges times, TimeRanges occupied)
       throws SqlFailure, InterruptedException {
-    insert(exceptKeysIn(times, occupied, order()), NewRows::columnSql);
+    insert(exceptKeysIn(times, occupied), NewRows::columnSql);
   }
 
   /**
@@ -67,39 +67,26 @@ public record RowCopy(
   /** How many rows {@link #sendExceptKeysIn} would copy. */
   public long countExceptKeysIn(TimeRanges times, TimeRanges occupied)
       throws SqlFailure, InterruptedException {
-    return db.countFrom(exceptKeysIn(times, occupied, /* order= */ ""));
-  }
-
-  /**
-   * Of rows with equal keys, a table keeps the one that is inserted last, or first with SKIP KEYS.
-   * The staging table has them in any order, so they are sorted as their task has sent them.
-   */
-  private String order() throws SqlFailure, InterruptedException {
-    boolean needsOrder =
-        mayMergeRows()
-            && destination.columnType(Numbering.COLUMN).isEmpty()
-            && db.require(rows.staging()).columnType(Numbering.COLUMN).isPresent();
-    return needsOrder ? " ORDER BY s." + Numbering.COLUMN : "";
+    return db.countFrom(exceptKeysIn(times, occupied));
   }
 
   private boolean mayMergeRows() {
     return rows.keysMayRepeat() && !destination.dedupKeys().isEmpty();
   }
 
-  private String exceptKeysIn(TimeRanges times, TimeRanges occupied, String order) {
+  private String exceptKeysIn(TimeRanges times, TimeRanges occupied) {
     String staged = rows.stagingFromClause(destination, times);
     if (destination.dedupKeys().isEmpty() || occupied.isEmpty()) {
-      return "(SELECT * FROM %s%s) s".formatted(staged, order);
+      return "(SELECT * FROM %s) s".formatted(staged);
     }
     return ("(SELECT s.* FROM (SELECT s.*, %1$s _staged_key FROM (SELECT * FROM %2$s) s) s LEFT"
             + " JOIN (SELECT DISTINCT %1$s _staged_key FROM %3$s s WHERE %4$s) o ON"
-            + " s._staged_key = o._staged_key WHERE o._staged_key IS NULL%5$s) s")
+            + " s._staged_key = o._staged_key WHERE o._staged_key IS NULL) s")
         .formatted(
             Checksums.hash(destination, destination.dedupKeys()),
             staged,
             identifier(destination.name()),
-            occupied.sql(destination),
-            order);
+            occupied.sql(destination));
   }
 
   private void insert(String stagedRows, UnaryOperator<String> values)
@@ -135,7 +122,7 @@ public record RowCopy(
    */
   public void copyIntoEmptyRange(RowSet part) throws SqlFailure, InterruptedException {
     try {
-      send(part.times());
+      send(part.times().shortened()); // no staged row lies between the ranges
     } catch (SqlFailure e) {
       boolean onlyAnswerWasLost = e.mayHaveRun() && hasArrivedAfterAll(part);
       if (!onlyAnswerWasLost) {
@@ -147,7 +134,7 @@ public record RowCopy(
   private boolean hasArrivedAfterAll(RowSet part) throws SqlFailure, InterruptedException {
     db.awaitInsertsFrom(rows.staging()); // an insert goes on when its client is gone
     long found = db.count(destination, part);
-    return found != 0 && found == countStaged(part.times(), destination.dedupKeys());
+    return found != 0 && found == countStaged(part.times());
   }
 
   /**
@@ -204,19 +191,17 @@ public record RowCopy(
   /** The fewest rows that the copy leaves in these times. */
   private long fewestRows(TimeRanges times) throws SqlFailure, InterruptedException {
     if (!mayMergeRows()) {
-      return countStaged(times, List.of());
+      return rows.countIn(db, destination, times);
     }
     return new KeyCover(db, destination, db.require(rows.staging()), rows).countAllKeys(times);
   }
 
-  /**
-   * Counts the distinct keys among the staged rows of some times. Without keys, counts the rows.
-   */
-  private long countStaged(TimeRanges times, List<String> keys)
-      throws SqlFailure, InterruptedException {
-    String from = rows.stagingFromClause(destination, times);
-    String list = keys.stream().map(NewRows::columnSql).collect(Collectors.joining(","));
-    return db.countFrom(
-        keys.isEmpty() ? from : "(SELECT DISTINCT %s FROM %s)".formatted(list, from));
+  /** Counts the distinct keys among the staged rows of some times, or without keys the rows. */
+  private long countStaged(TimeRanges times) throws SqlFailure, InterruptedException {
+    if (!mayMergeRows()) {
+      return rows.countIn(db, destination, times);
+    }
+    return new KeyCover(db, destination, db.require(rows.staging()), rows)
+        .countAllKeysExactly(times);
   }
 }

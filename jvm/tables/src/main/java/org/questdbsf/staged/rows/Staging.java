@@ -200,6 +200,8 @@ public final class Staging {
     // Without the hidden column, the staging table has merged the duplicates itself.
     if (!hasUserKeys() || !isNumbered() || keys(rows).areUnique(span)) {
       rows = rows.withUniqueKeys();
+    } else {
+      new KeyWinners(db, asCreated, asFilled, rows).resolve(span, target.keepsFirstRowPerKey());
     }
     needsCopy = !rows.attempts().isEmpty() || rows.keysMayRepeat();
     return rows;

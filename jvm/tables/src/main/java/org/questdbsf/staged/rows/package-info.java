@@ -5,7 +5,9 @@
  *   <li>Tasks mark rows by {@code Numbering} and {@code FreshIds}.
  *   <li>{@code Staging} compares the staging table with what was {@code Committed}, by its {@code
  *       StagedAttempts}, and finds the {@code NewRows}, which must pass the {@code RowChecks}.
- *   <li>{@code KeyCover} compares deduplication keys in {@code Slices}.
+ *   <li>{@code KeyCover} compares deduplication keys in {@code Slices}, and {@code KeyWinners}
+ *       decides which of the rows with equal keys stays. {@code SurvivorOrder} keeps the order of
+ *       equal timestamps.
  *   <li>{@code RowCopy} inserts the rows into another table. A {@code FinishedTable} says what a
  *       table must have to take the target's name.
  * </ul>

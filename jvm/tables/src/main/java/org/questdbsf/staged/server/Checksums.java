@@ -69,9 +69,18 @@ public record Checksums(
 
   /** As {@link #hash(TableDescription)}, for some of the columns. */
   public static String hash(TableDescription table, Collection<String> columns) {
+    return "md5(concat(%s))".formatted(values(table, columns));
+  }
+
+  /** The SQL for the text that {@link #hash} hashes, after a comma. */
+  public static String text(TableDescription table, Collection<String> columns) {
+    return "concat(',',%s)".formatted(values(table, columns));
+  }
+
+  private static String values(TableDescription table, Collection<String> columns) {
     return columns.stream()
         .map(name -> asText(name, table.columnType(name).orElseThrow()))
-        .collect(Collectors.joining(",',',", "md5(concat(", "))"));
+        .collect(Collectors.joining(",',',"));
   }
 
   /** The SQL for a column's value as text. A string's length tells an empty one from a null. */

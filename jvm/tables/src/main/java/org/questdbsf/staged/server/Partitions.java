@@ -5,6 +5,7 @@ import static org.questdbsf.staged.server.StagingSql.statement;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -62,6 +63,11 @@ public record Partitions(StagingSql db, TableDescription table) {
   /** The partitions for which the server acknowledges rows and then discards them. */
   public TimeRanges readOnly() throws SqlFailure, InterruptedException {
     return partitionsWhere("readOnly");
+  }
+
+  /** The partitions that are stored as Parquet. */
+  public TimeRanges parquet() throws SqlFailure, InterruptedException {
+    return partitionsWhere("isParquet");
   }
 
   /** The partitions that the table's TTL removes, given its newest row; none without a TTL. */
@@ -145,8 +151,12 @@ public record Partitions(StagingSql db, TableDescription table) {
       return List.of();
     }
     db.requireApplied(table.name());
-    String from = statement("%s s WHERE ", table.name()) + rows.sql(table);
-    return db.spans(table, from, grain()).stream()
+    List<StagingSql.Span> spans = new ArrayList<>();
+    for (TimeRanges piece : rows.times().pieces()) {
+      String from = statement("%s s WHERE ", table.name()) + rows.within(piece).sql(table);
+      spans.addAll(db.spans(table, from, grain()));
+    }
+    return spans.stream()
         .map(span -> partitionAt(span.first()))
         .distinct()
         .sorted(Comparator.comparing(TimeRanges::start))

@@ -46,7 +46,8 @@ public record RowSet(TimeRanges times, RowFilter filter, TimeRanges unfiltered) 
     if (!isFiltered()) {
       return of(some.minus(times));
     }
-    String negated = "CASE WHEN true AND %s THEN 0 ELSE 1 END = 1".formatted(sql(table));
+    String negated =
+        "CASE WHEN true AND %s THEN 0 ELSE 1 END = 1".formatted(within(some).sql(table));
     return of(some, new RowFilter(negated, "NOT (" + filter.shown() + ")", filter.columns()));
   }
 

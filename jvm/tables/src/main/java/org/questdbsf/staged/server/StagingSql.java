@@ -395,9 +395,15 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
 
   /** Counts rows, once the table's log is applied. */
   public long count(TableDescription table, RowSet rows) throws SqlFailure, InterruptedException {
-    if (rows.times().isEmpty()) {
-      return 0;
+    long sum = 0;
+    for (TimeRanges piece : rows.times().pieces()) {
+      sum += countPiece(table, rows.within(piece));
     }
+    return sum;
+  }
+
+  private long countPiece(TableDescription table, RowSet rows)
+      throws SqlFailure, InterruptedException {
     String query = statement("SELECT count() FROM %s WHERE ", table.name()) + rows.sql(table);
     SqlOverHttp.Statements<Long> count =
         () -> {
@@ -485,6 +491,13 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
    */
   public List<TimeRanges> slices(TableDescription table, TimeRanges times, long rows, long step)
       throws SqlFailure, InterruptedException {
+    if (times.pieces().size() > 1) {
+      List<TimeRanges> slices = new ArrayList<>();
+      for (TimeRanges piece : times.pieces()) {
+        slices.addAll(slices(table, piece, rows > step ? count(table, piece) : 0, step));
+      }
+      return slices;
+    }
     List<Instant> cuts = new ArrayList<>();
     for (long row = step; row < rows; row += step) {
       timeOfRow(table, times, row).ifPresent(cuts::add);

@@ -26,6 +26,9 @@ public record TimeRanges(List<Instant> edges) {
   /** The start of the year 10000. All designated timestamps lie between 1970 and this. */
   private static final long END_SECONDS = 253_402_300_800L;
 
+  /** A server compiles a condition in about quadratic time, so no statement has more ranges. */
+  public static final int MAX_RANGES = 64;
+
   /** The times from {@code start} to before {@code end}; null is no bound. */
   public static TimeRanges of(Instant start, Instant end) {
     Instant last = Instant.ofEpochSecond(END_SECONDS);
@@ -65,6 +68,20 @@ public record TimeRanges(List<Instant> edges) {
       ranges.add(of(edges.get(i), edges.get(i + 1)));
     }
     return ranges;
+  }
+
+  /** Consecutive parts of at most {@link #MAX_RANGES} ranges, one for each statement. */
+  public List<TimeRanges> pieces() {
+    List<TimeRanges> pieces = new ArrayList<>();
+    for (int i = 0; i < edges.size(); i += 2 * MAX_RANGES) {
+      pieces.add(new TimeRanges(edges.subList(i, Math.min(edges.size(), i + 2 * MAX_RANGES))));
+    }
+    return pieces;
+  }
+
+  /** These times if one statement can name them, or else their {@link #hull}. */
+  public TimeRanges shortened() {
+    return edges.size() > 2 * MAX_RANGES ? hull() : this;
   }
 
   /** The parts of these times between ascending cuts, without empty ones. */

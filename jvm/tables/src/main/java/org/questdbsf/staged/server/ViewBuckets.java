@@ -8,11 +8,11 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.questdbsf.metadata.PartitionUnit;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
@@ -123,13 +123,13 @@ record ViewBuckets(StagingSql db, TableDescription view, String sql) {
    */
   List<TimeRanges> outermost(TimeRanges searched, PartitionUnit grain)
       throws SqlFailure, InterruptedException {
-    if (searched.isEmpty()) {
-      return List.of();
+    List<TimeRanges> buckets = new ArrayList<>();
+    for (TimeRanges piece : searched.pieces()) {
+      String from = statement("%s s WHERE ", view.name()) + piece.sql(view);
+      for (StagingSql.Span span : db.spans(view, from, grain)) {
+        buckets.addAll(List.of(at(span.first()), at(span.last())));
+      }
     }
-    String from = statement("%s s WHERE ", view.name()) + searched.sql(view);
-    return db.spans(view, from, grain).stream()
-        .flatMap(span -> Stream.of(span.first(), span.last()))
-        .map(this::at)
-        .toList();
+    return buckets;
   }
 }

@@ -5,7 +5,8 @@
  *   <li>{@link org.questdbsf.staged.server.StagingSql} runs the statements, and {@code LogFloors}
  *       keeps the statements from tables that a crash has put back.
  *   <li>{@code TimeRanges} is a set of times, which {@code Partitions} maps to whole partitions. A
- *       {@code RowSet} narrows it by a {@code RowFilter}.
+ *       {@code RowSet} narrows it by a {@code RowFilter}. {@code ParquetFormat} converts partitions
+ *       back.
  *   <li>{@code Checksums}, {@code RowSample} and {@code LogWindow} tell what has happened to rows
  *       while other writers, such as a live feed, go on. {@code LogWindow} reads the {@code
  *       WindowEvidence}, and {@code WindowVerdict} judges it without any SQL. A {@code WalMark}
