@@ -14,6 +14,8 @@ import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.filter.Hints;
@@ -109,8 +111,9 @@ class ExactConditionsTest extends WithMeters {
         condition.sql());
   }
 
-  @Test
-  void longListsAreLookedUpInATableThatTheWriteDrops() throws InterruptedException {
+  @ParameterizedTest
+  @ValueSource(ints = {0, ValueLists.MAX_FILTER_BYTES})
+  void longListsMatchAlikeInATableAndInTheStatement(int maxBytes) throws InterruptedException {
     sql(
         "CREATE TABLE {} (ts TIMESTAMP, v LONG, k SYMBOL INDEX, note VARCHAR, id UUID)"
             + " TIMESTAMP(ts) PARTITION BY DAY WAL");
@@ -125,7 +128,8 @@ class ExactConditionsTest extends WithMeters {
                 on("k", "SYMBOL").in(multiples(3, n -> "é'" + n)),
                 on("note", "VARCHAR").in(multiples(5, n -> "é'" + n))));
     Translation notListed = on("id", "UUID").notIn(multiples(10, n -> new UUID(0, n).toString()));
-    delete(matching(inEach.or(notListed)));
+    delete(matching(inEach.or(notListed), maxBytes));
+    assertEquals(maxBytes == 0, wasSent(ValueLists.FLUSH));
     assertEquals(8L, value("SELECT count() FROM {}")); // a null is in no list, nor outside of one
     assertSum(-(10 + 20 + 40 + 50 + 70 + 80 + 100));
   }
@@ -133,7 +137,7 @@ class ExactConditionsTest extends WithMeters {
   @Test
   void newRowsMustBeInALongList() throws InterruptedException {
     createMeters("");
-    Replaced even = matching(on("v", "LONG").in(multiples(2, n -> (long) n)));
+    Replaced even = matching(on("v", "LONG").in(multiples(2, n -> (long) n)), /* maxBytes= */ 0);
     SfException e =
         assertThrows(SfException.class, () -> commit(prepared(even), "2026-01-12", 1, "b", 3));
     assertEquals(ErrorCode.VALUE_INVALID, e.code());
@@ -162,12 +166,13 @@ class ExactConditionsTest extends WithMeters {
   }
 
   private static List<Object> multiples(int factor, IntFunction<Object> value) {
-    return IntStream.rangeClosed(1, 200).map(n -> n * factor).mapToObj(value).toList();
+    return IntStream.rangeClosed(1, 100).map(n -> n * factor).mapToObj(value).toList();
   }
 
-  private Replaced matching(Translation condition) {
+  private Replaced matching(Translation condition, int maxBytes) {
     assertTrue(condition.exact());
+    ValueLists.Expanded filter = lists.expand(condition.sql(), maxBytes);
     return new Replaced.Matching(
-        TimeRanges.all(), new RowFilter(condition.sql(), "listed", Set.of("v"), lists.all()));
+        TimeRanges.all(), new RowFilter(filter.sql(), "listed", Set.of("v"), filter.forTable()));
   }
 }

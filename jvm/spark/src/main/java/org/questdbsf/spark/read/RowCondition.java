@@ -122,8 +122,9 @@ public final class RowCondition {
       return new Replaced.Times(rows.times);
     }
     Set<String> names = columnsOf(whole).map(ReadColumn::name).collect(Collectors.toSet());
+    ValueLists.Expanded filter = lists.expand(rows.sql, ValueLists.MAX_FILTER_BYTES);
     return new Replaced.Matching(
-        rows.times, new RowFilter(rows.sql, ConditionText.of(whole), names, lists.all()));
+        rows.times, new RowFilter(filter.sql(), ConditionText.of(whole), names, filter.forTable()));
   }
 
   private TimeCondition timeCondition(ReadColumn designated) {

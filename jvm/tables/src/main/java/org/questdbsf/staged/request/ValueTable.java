@@ -31,6 +31,7 @@ public record ValueTable(StagingSql db, StagedRequest request) {
     if (lists().isEmpty()) {
       return;
     }
+    requireFlush();
     try {
       db.create(name(), ValueLists.createSql(name()));
       for (String insert : ValueLists.insertSql(name(), lists())) {
@@ -51,6 +52,20 @@ public record ValueTable(StagingSql db, StagedRequest request) {
     }
   }
 
+  private void requireFlush() throws SqlFailure, InterruptedException {
+    try {
+      db.rows(ValueLists.FLUSH);
+    } catch (SqlFailure e) {
+      if (!e.isDenied()) {
+        throw e;
+      }
+      throw Obstacle.of(
+          ("the condition is too long: the limit is %s bytes for a user who may not run %s. Split"
+                  + " its lists into several statements")
+              .formatted(ValueLists.MAX_FILTER_BYTES, ValueLists.FLUSH));
+    }
+  }
+
   /** Drops the table. Works on an interrupted thread too, and only logs a failure. */
   public void drop() {
     if (lists().isEmpty()) {
@@ -59,6 +74,7 @@ public record ValueTable(StagingSql db, StagedRequest request) {
     boolean interrupted = Thread.interrupted();
     try {
       db.withShortRetries().drop(name());
+      db.withShortRetries().rows(ValueLists.FLUSH);
     } catch (SqlFailure | InterruptedException e) {
       interrupted |= e instanceof InterruptedException;
       LOG.warn(

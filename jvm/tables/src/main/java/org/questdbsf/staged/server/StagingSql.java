@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.filter.Hints;
+import org.questdbsf.filter.ValueLists;
 import org.questdbsf.metadata.PartitionUnit;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerRelease;
@@ -165,6 +166,9 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
    */
   public List<List<Object>> sendOnce(String statement) throws SqlFailure, InterruptedException {
     String hinted = Hints.addTo(statement);
+    if (ValueLists.looksUp(statement)) { // first, so that its failure hides no result
+      withoutRetries().rows(ValueLists.FLUSH);
+    }
     return sql.with(Retry.NEVER).answeredWithin(SLOW_MILLIS).queryAside(host, hinted).rows();
   }
 
