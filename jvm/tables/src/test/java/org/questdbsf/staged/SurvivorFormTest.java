@@ -24,7 +24,7 @@ class SurvivorFormTest extends WithMeters {
     for (int i = 0; i < transactions; i++) {
       sql(
           ("INSERT INTO {} SELECT dateadd('s', (x %% 2 + 1)::int, '2026-01-12'::timestamp), 'b',"
-               + " %1$s, md5(concat(x, '-%1$s')) FROM long_sequence(12)")
+                  + " %1$s, md5(concat(x, '-%1$s')) FROM long_sequence(12)")
               .formatted(i));
     }
   }
@@ -82,6 +82,20 @@ class SurvivorFormTest extends WithMeters {
     delete(meter("a", THIRD));
     assertSum(96 + 12 * 3);
     assertWarned("LATEST ON can give other results");
+  }
+
+  @Test
+  void aRecoveryKeepsOrderAndFormatToo() throws Exception {
+    createTies(3);
+    sql("ALTER TABLE {} CONVERT PARTITION TO PARQUET LIST '2026-01-12'");
+    String before = survivors();
+    gateway.answer(INSERT + " INTO \"" + table + '"', Answer.error(400, "no space"));
+    assertRefused("do not drop it", () -> delete(meter("a", THIRD)));
+    gateway.rule = sent -> null;
+    delete(meter("a", THIRD));
+    assertEquals(before, survivors());
+    assertEquals(1L, value("SELECT count() FROM table_partitions('{}') WHERE isParquet"));
+    assertSum(96 + 12 * 3);
   }
 
   @Test

@@ -126,6 +126,7 @@ public record Claim(
         parquet);
   }
 
+  /** Notes which of the dropped partitions are Parquet. */
   public Claim withParquet(TimeRanges partitions) {
     return new Claim(
         identity,
@@ -192,7 +193,7 @@ public record Claim(
             .map(Claim::fieldText)
             .collect(Collectors.joining("/"));
     return ("SELECT %s claim, %s alone, %s begun, %s rewritten, %s batch_times, %s"
-                + " parquet_partitions FROM long_sequence(1)")
+            + " parquet_partitions FROM long_sequence(1)")
         .formatted(
             literal(text),
             alone,

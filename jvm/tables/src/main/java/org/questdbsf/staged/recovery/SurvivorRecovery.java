@@ -18,6 +18,7 @@ import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.recovery.RowComparison.Difference;
 import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.rows.RowCopy;
+import org.questdbsf.staged.rows.SurvivorOrder;
 import org.questdbsf.staged.server.Partitions;
 import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.StagingSql;
@@ -139,7 +140,10 @@ final class SurvivorRecovery {
     }
     TimeRanges times = timesOf(this::takesRows);
     try {
-      insert(new RowCopy(db, claim.rows(), table, claimTable));
+      TimeRanges reordered = insert(new RowCopy(db, claim.rows(), table, claimTable));
+      if (!reordered.isEmpty()) {
+        warnings.accept(SurvivorOrder.warning(table, reordered));
+      }
       compare();
       warnings.accept(
           "An earlier write left table '%s' without rows %s; they were restored from table '%s'."
@@ -351,9 +355,16 @@ final class SurvivorRecovery {
     return Optional.empty();
   }
 
-  private void insert(RowCopy copy) throws SqlFailure, InterruptedException {
+  /** Returns the times in which survivors with equal timestamps may have changed their order. */
+  private TimeRanges insert(RowCopy copy) throws SqlFailure, InterruptedException {
+    TimeRanges reordered = TimeRanges.none();
     for (TimeRanges run : runs(own -> takesRows(own) && isEmpty(own))) {
       for (TimeRanges part : claim.rows().parts(run)) {
+        SurvivorOrder order = SurvivorOrder.of(db, table, columns.staging(), part);
+        if (insertInRounds(copy, order, part)) {
+          continue;
+        }
+        reordered = order.isAtRisk() ? reordered.or(part) : reordered;
         // With keys, a row that has arrived since the comparison must win too.
         copy.sendFrom(
             columns.hasKeys()
@@ -367,8 +378,29 @@ final class SurvivorRecovery {
         for (TimeRanges slice : comparison.slices(run)) {
           copy.sendFrom(comparison.missing(slice, /* withDoubtful= */ !rewritten));
         }
+        if (SurvivorOrder.of(db, table, columns.staging(), run).isAtRisk()) {
+          reordered = reordered.or(run);
+        }
       }
     }
+    return reordered;
+  }
+
+  /** Returns false if it has left rows to insert, as when another writer's row has arrived. */
+  private boolean insertInRounds(RowCopy copy, SurvivorOrder order, TimeRanges part)
+      throws SqlFailure, InterruptedException {
+    if (order.cuts().isEmpty() || !columns.staging().keepsColumnsOf(table)) {
+      return false;
+    }
+    long inserted = 0;
+    for (SurvivorOrder.Round round : order.rounds(claim.rows(), part)) {
+      if (db.count(table, part) != inserted) {
+        return false;
+      }
+      copy.sendFrom(round.from());
+      inserted += round.rows();
+    }
+    return true;
   }
 
   /**

@@ -26,10 +26,11 @@ import org.questdbsf.staged.server.TimeRanges;
  * rounds are no proof, and the caller must check the result.
  *
  * @param hasTies false if no order is at stake
+ * @param isAtRisk whether a single insert is known to change the order
  * @param cuts the position in a tie at which each round but the first begins; empty for one insert
  */
 public record SurvivorOrder(
-    StagingSql db, TableDescription staging, boolean hasTies, List<Long> cuts) {
+    StagingSql db, TableDescription staging, boolean hasTies, boolean isAtRisk, List<Long> cuts) {
   /** Each round rewrites the partitions, during which they lack rows. */
   private static final int MAX_ROUNDS = 16;
 
@@ -48,11 +49,16 @@ public record SurvivorOrder(
   public static SurvivorOrder of(
       StagingSql db, TableDescription table, TableDescription staging, TimeRanges times)
       throws SqlFailure, InterruptedException {
-    SurvivorOrder order = new SurvivorOrder(db, staging, /* hasTies= */ true, List.of());
+    SurvivorOrder probe = new SurvivorOrder(db, staging, false, false, List.of());
+    TimeRanges range = times.hull();
     boolean hasTies =
-        table.dedupKeys().size() > 1 && order.anyRow(times.hull(), "this_time = last_time");
-    return new SurvivorOrder(
-        db, staging, hasTies, hasTies ? order.findCuts(times.hull()) : List.of());
+        table.dedupKeys().size() > 1
+            && staging.columns().containsKey(Numbering.COLUMN)
+            && probe.anyRow(range, "this_time = last_time");
+    boolean isAtRisk =
+        hasTies && probe.anyRow(range, "this_time = last_time AND this_number < last_number");
+    List<Long> cuts = isAtRisk ? probe.findCuts(range) : List.of();
+    return new SurvivorOrder(db, staging, hasTies, isAtRisk, cuts);
   }
 
   /** The warning for survivors whose order has changed, or may have. */
@@ -75,11 +81,8 @@ public record SurvivorOrder(
     return !db.readAfterReplay(query).isEmpty();
   }
 
-  /** Empty if one insert keeps the order, or if the rounds would cost too much. */
+  /** Empty if the rounds would cost too much. */
   private List<Long> findCuts(TimeRanges times) throws SqlFailure, InterruptedException {
-    if (!anyRow(times, "this_time = last_time AND this_number < last_number")) {
-      return List.of();
-    }
     long rows = db.count(staging, times);
     long partitions = new Partitions(db, staging).withRows(Numbering.survivorsIn(times)).size();
     long most = Math.min(MAX_ROUNDS - 1, MAX_REWRITTEN_ROWS / (rows + partitions * PARTITION_ROWS));
