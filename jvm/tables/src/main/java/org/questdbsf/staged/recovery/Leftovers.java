@@ -383,6 +383,8 @@ public final class Leftovers {
       claim
           .asRewrite(left, claim.rowCountBefore(), claim.rows(), claim.views(), rewritten)
           .update(db, other.keptClaimTable());
+      Optional<Gap> rest = gaps.of(other).map(gap -> gap.without(replaced));
+      gaps.put(other, rest.filter(gap -> !gap.times().isEmpty()).orElse(null));
     }
   }
 
