@@ -5,7 +5,7 @@ import static org.questdbsf.metadata.Sql.identifier;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedSet;
+import java.util.Set;
 import java.util.TreeSet;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
@@ -86,7 +86,7 @@ public record SurvivorOrder(
     long rows = db.count(staging, times);
     long partitions = new Partitions(db, staging).withRows(Numbering.survivorsIn(times)).size();
     long most = Math.min(MAX_ROUNDS - 1, MAX_REWRITTEN_ROWS / (rows + partitions * PARTITION_ROWS));
-    SortedSet<Long> found = new TreeSet<>();
+    Set<Long> found = new TreeSet<>();
     for (TimeRanges slice : db.slices(staging, times, rows, SORTED_ROWS)) {
       Optional<List<Long>> more = descents(slice);
       more.ifPresent(found::addAll);
