@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.fixture.SqlGateway;
 import org.questdbsf.staged.request.Replaced;
-import org.questdbsf.staged.request.StagingTables;
+import org.questdbsf.staged.request.StagedRequest;
 
 /** A statement counts by its effect, and not by the server's OK. */
 class EffectsTest extends WithDays {
@@ -71,7 +71,7 @@ class EffectsTest extends WithDays {
   @Test
   void aLeftoverWhoseLogIsNotAppliedStays() throws Exception {
     create("");
-    String leftover = StagingTables.fresh(table).staging();
+    String leftover = StagedRequest.replacing(table, new Replaced.All()).names().staging();
     sql(
         "CREATE TABLE %s (ts TIMESTAMP, _staged_row LONG) TIMESTAMP(ts) PARTITION BY DAY WAL"
             .formatted(leftover));

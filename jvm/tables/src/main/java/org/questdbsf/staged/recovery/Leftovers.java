@@ -35,8 +35,8 @@ import org.slf4j.Logger;
  *   <li>A write's <i>claim</i> is a small table that locks the time ranges which the write changes,
  *       and describes the change.
  *   <li>A live write has a <i>heartbeat</i>: it regularly logs an empty transaction in its staging
- *       table. A write is <i>dead</i> once that log has not grown for {@link
- *       Heartbeat#SILENCE_MILLIS}.
+ *       table. A write is <i>dead</i> once that log has not grown for {@code
+ *       Heartbeat.SILENCE_MILLIS}.
  *   <li>To <i>take over</i> is to rename a dead write's claim, which locks that write out, and then
  *       to finish its work.
  *   <li>A claim is <i>kept</i> after a takeover if the user may still need the staged rows. A kept
