@@ -69,7 +69,8 @@ public final class SparkCache {
 
   /** Never throws, because the statement has taken effect. */
   private void invalidate(SparkSession session, String table, Identifier except, boolean keep) {
-    if (refreshing.contains(Thread.currentThread())) {
+    // A stopped application has no cache, and fails each call.
+    if (session.sparkContext().isStopped() || refreshing.contains(Thread.currentThread())) {
       return;
     }
     Set<Identifier> names = new HashSet<>(usualNames(table));

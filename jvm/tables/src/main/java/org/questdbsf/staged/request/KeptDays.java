@@ -115,12 +115,13 @@ public record KeptDays(StagingSql db, TableDescription table, ZoneId zone) {
             ? "a condition that names all days to replace."
             : "this condition: "
                 + spanned.stream().map(this::sparkSql).collect(Collectors.joining(" OR "));
-    return ("The dynamic overwrite of table '%s' kept the old rows of days between the new rows:"
-            + " %s (time zone %s). It replaces only the days that have new rows, although the table"
-            + " is partitioned by %s. If those days should stay, do nothing. To delete their rows,"
-            + " write the same rows again with overwrite(condition) or the option replaceWhere, and"
-            + " %s")
-        .formatted(table.name(), days, zone, unit.sql(), condition);
+    return ("The dynamic overwrite of table '%s' kept the old rows of days between the new rows: %s"
+                + " (time zone %s). It replaces only the days that have new rows, although the"
+                + " table is partitioned by %s. If those days should stay, do nothing. To delete"
+                + " their rows, write the same rows again with overwrite(condition) or the option"
+                + " replaceWhere, without the option partitionOverwriteMode, and with %s")
+        .formatted(
+            table.name(), days, zone.equals(ZoneOffset.UTC) ? "UTC" : zone, unit.sql(), condition);
   }
 
   /** Dates mean the same days for a column of dates, of timestamps, and of local timestamps. */
