@@ -104,12 +104,20 @@ final class WriteScope {
       throw new InterruptedException();
     }
     outcome = Outcome.abandoned(new IllegalStateException("the commit has not ended"));
-    Ending ending = context.hold().run(() -> ending(outcomeOf(change)));
+    Ending ending = context.hold().run(() -> end(outcomeOf(change), wholeTimes));
     outcome = ending.outcome();
     ending.raise();
     if (!context.hold().isStopped()) {
       context.otherWrites().sweepAfterSuccess(wholeTimes.get()).ifPresent(context.notes());
     }
+  }
+
+  /** Runs within the grace period of a stop, because a later write would restore the kept rows. */
+  private Ending end(Outcome result, Supplier<TimeRanges> wholeTimes) {
+    if (!result.hasFailed()) {
+      context.otherWrites().giveUpKeptRows(wholeTimes.get());
+    }
+    return ending(result);
   }
 
   private Outcome outcomeOf(SqlOverHttp.Statements<Outcome> change) {

@@ -93,6 +93,10 @@ final class DrivenWrite {
     prepared.delete(savesHistory);
   }
 
+  void stop() {
+    write.stop();
+  }
+
   void close() {
     write.close();
   }

@@ -85,6 +85,32 @@ class ScatteredTest extends WithMeters {
   }
 
   @Test
+  void aChangeOfTheOldestReadRowFailsBeforeTheFirstBatch() throws Exception {
+    DrivenWrite write = dynamic();
+    write.guardReadRows(TimeRanges.all(), Map.of());
+    sql("UPDATE {} SET v = 5 WHERE ts = '2025-01-01'");
+    assertEquals(
+        TargetState.UNCHANGED, assertThrows(StagedFailure.class, () -> replace(write)).state());
+    assertSum(101L * DAYS + 4);
+  }
+
+  @Test
+  void theNextWriteReportsAnOverwriteThatWasCutOffBetweenBatches() throws Exception {
+    gateway.rule =
+        sent -> {
+          boolean isReleased =
+              gateway.statements.stream()
+                  .dropWhile(earlier -> !earlier.contains(INSERT))
+                  .anyMatch(earlier -> !earlier.equals(sent) && earlier.contains("batch_times"));
+          return isReleased ? Answer.error(400, "Access denied") : null;
+        };
+    assertThrows(StagedFailure.class, () -> replace(dynamic()));
+    gateway.rule = sent -> null;
+    delete(meter("none", TimeRanges.all()));
+    assertWarned("old rows before 2025-05-09");
+  }
+
+  @Test
   void recoveryFillsOnlyTheBatchThatWasDropped() throws Exception {
     gateway.answer(INSERT, Answer.error(400, "no space"));
     assertThrows(StagedFailure.class, () -> replace(dynamic()));

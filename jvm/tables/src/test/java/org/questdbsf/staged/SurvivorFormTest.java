@@ -89,13 +89,58 @@ class SurvivorFormTest extends WithMeters {
     createTies(3);
     sql("ALTER TABLE {} CONVERT PARTITION TO PARQUET LIST '2026-01-12'");
     String before = survivors();
-    gateway.answer(INSERT + " INTO \"" + table + '"', Answer.error(400, "no space"));
-    assertRefused("do not drop it", () -> delete(meter("a", THIRD)));
-    gateway.rule = sent -> null;
+    failAfterDrop();
     delete(meter("a", THIRD));
     assertEquals(before, survivors());
     assertEquals(1L, value("SELECT count() FROM table_partitions('{}') WHERE isParquet"));
     assertSum(96 + 12 * 3);
+  }
+
+  private void failAfterDrop() {
+    gateway.answer(INSERT + " INTO \"" + table + '"', Answer.error(400, "no space"));
+    assertRefused("do not drop it", () -> delete(meter("a", THIRD)));
+    gateway.rule = sent -> null;
+  }
+
+  @Test
+  void keysThatCameAfterTheFailureChangeNoStagedRow() throws Exception {
+    createTies(1);
+    String before = survivors();
+    failAfterDrop();
+    sql("ALTER TABLE {} DEDUP ENABLE UPSERT KEYS(ts)");
+    assertRefused("DEDUP DISABLE", () -> delete(meter("a", THIRD)));
+    sql("ALTER TABLE {} DEDUP DISABLE");
+    delete(meter("a", THIRD));
+    assertEquals(before, survivors());
+  }
+
+  @Test
+  void rowsThatAnEarlierReleaseHasKeptAreRestoredOnlyByTheUser() throws Exception {
+    createMeters("");
+    failAfterDrop();
+    Object claim =
+        value("SELECT table_name FROM tables() WHERE table_name LIKE '{}_staging%ready'");
+    server.sql(
+        "CREATE TABLE %s AS (SELECT claim, alone, begun, rewritten FROM %s)"
+            .formatted(claim.toString().replace("_ready", "_kept"), claim));
+    server.sql("DROP TABLE " + claim);
+    delete(meter("none", times(null, "2026-01-01T00:00:00Z")));
+    assertEquals(ALL - 24 * 101, sumOf(""));
+    sql(warnings.get(0).substring(warnings.get(0).indexOf(INSERT)));
+    delete(meter("a", THIRD));
+    assertSum(ALL - 24);
+  }
+
+  @Test
+  void aStoppedDeleteStillGivesUpTheKeptRowsThatItReplaces() throws Exception {
+    createMeters("");
+    failAfterDrop();
+    sql("INSERT INTO {} SELECT dateadd('d', 1, ts), 'b', 7, NULL FROM {} WHERE ts IN '2026-01-11'");
+    DrivenWrite write = prepared(new Replaced.Times(THIRD));
+    onceBefore(DROP, write::stop);
+    write.delete(/* savesHistory= */ false);
+    delete(meter("none", TimeRanges.all()));
+    assertSum(ALL - 24 * 101);
   }
 
   @Test

@@ -244,6 +244,11 @@ public record Claim(
     }
   }
 
+  /** Whether release 0.9.0 or an earlier one has created this claim's table. */
+  public static boolean hasEarlierLayout(TableDescription claimTable) {
+    return claimTable.columnType("batch_times").isEmpty();
+  }
+
   /** The reverse of {@link #row}, which gives the order of the fields. */
   private static Claim parse(List<Object> row, String staging) {
     String[] fields = String.valueOf(row.get(0)).split("/", -1);

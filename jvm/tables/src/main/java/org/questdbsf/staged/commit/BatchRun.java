@@ -53,6 +53,9 @@ record BatchRun(CommitContext context, LockedTimes locked, TimeRanges changed, L
 
   /** Runs the batches, and lets the views follow unless the table is left without some rows. */
   Outcome run(List<TimeRanges> windows, Batch batch) throws SqlFailure, InterruptedException {
+    if (windows.size() > 1) {
+      context.lostUpdateCheck().requireUnchangedBeforeBatches(locked.rows());
+    }
     Outcome outcome = batch.run(0);
     if (outcome.state() != TargetState.REPLACED) {
       return outcome;
@@ -64,7 +67,7 @@ record BatchRun(CommitContext context, LockedTimes locked, TimeRanges changed, L
       }
       try {
         context.hold().begin();
-        releaseStagedRows();
+        releaseStagedRows(hasNewRows() ? windows.get(i - 1) : TimeRanges.all());
         outcome = batch.run(i);
       } catch (SqlFailure | InterruptedException | RuntimeException e) {
         return finishEarly(left, e);
@@ -78,23 +81,32 @@ record BatchRun(CommitContext context, LockedTimes locked, TimeRanges changed, L
     return finish(outcome);
   }
 
-  /** Tells readers and the next write that the target lacks no row, but its views are behind. */
-  private void releaseStagedRows() throws SqlFailure, InterruptedException {
-    context.lock().saveClaim(claim(TimeRanges.none(), 0, NewRows.none(context.names().staging())));
+  private boolean hasNewRows() {
+    return locked.claim().rows().count() > 0;
+  }
+
+  /**
+   * Tells readers and the next write that the target lacks no row, but its views are behind.
+   *
+   * @param window the last one that an unfinished overwrite has replaced; otherwise all times
+   */
+  private void releaseStagedRows(TimeRanges window) throws SqlFailure, InterruptedException {
+    NewRows none = NewRows.none(context.names().staging()).within(window, /* rows= */ 0);
+    context.lock().saveClaim(claim(TimeRanges.none(), /* oldRows= */ 0, none));
   }
 
   private Outcome finishEarly(TimeRanges left, Exception failure) {
     RowSet rows = locked.rows();
     Change change =
-        locked.claim().rows().count() == 0
-            ? new Change.Batches(rows)
-            : new Change.PartlyReplaced(left.end(), context.hasRead(rows));
+        hasNewRows()
+            ? new Change.PartlyReplaced(left.end(), context.hasRead(rows))
+            : new Change.Batches(rows);
     return finish(new Outcome(TargetState.INCOMPLETE, change, failure));
   }
 
   private Outcome finish(Outcome outcome) {
     try {
-      releaseStagedRows();
+      releaseStagedRows(TimeRanges.all());
     } catch (SqlFailure | InterruptedException e) {
       StagingSql.keepInterrupt(e); // the cleanup drops the claim
     }

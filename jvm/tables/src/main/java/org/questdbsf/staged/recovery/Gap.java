@@ -62,6 +62,12 @@ record Gap(StagedColumns columns, TimeRanges times, Cause cause) {
           true);
     }
 
+    static Cause keptByEarlierRelease() {
+      return because(
+          "an earlier release kept them, and you may have deleted some on purpose since. " + CHOOSE,
+          true);
+    }
+
     static Cause lostRows() {
       return because("the server has lost rows of that table. " + CHOOSE, true);
     }

@@ -143,6 +143,9 @@ public final class Leftovers {
         continue;
       }
       SurvivorRecovery.Verdict verdict = recovery.inspect();
+      if (verdict.canInsert() && recovery.wasKeptByEarlierRelease(other.keptClaimTable())) {
+        verdict = recovery.unchanged(Gap.Cause.keptByEarlierRelease());
+      }
       if (verdict.canInsert() || !verdict.remainder().equals(claim)) {
         try {
           if (takeover(other).reopen(() -> hasNoRival(other, claim))) {
@@ -346,7 +349,6 @@ public final class Leftovers {
     Set<String> running = new HashSet<>();
     for (StagingTables other : heartbeats.observed()) {
       if (keptClaims.containsKey(other)) {
-        sweepKept(other, replaced);
         continue;
       }
       boolean hasClaim =
@@ -366,7 +368,20 @@ public final class Leftovers {
     return left;
   }
 
-  /** Gives up the kept rows of the replaced times, so that no later write restores them. */
+  /** Makes sure that no later write restores kept rows of the replaced times. Never throws. */
+  public void giveUpKeptRows(TimeRanges replaced) {
+    for (StagingTables other : List.copyOf(keptClaims.keySet())) {
+      try {
+        sweepKept(other, replaced);
+      } catch (SqlFailure | InterruptedException | SfException e) {
+        StagingSql.keepInterrupt(e);
+        warnings.accept(
+            "Table '%s' keeps rows that this write has replaced in table '%s', and a later overwrite or DELETE may restore them (%s). To prevent that, run this write again."
+                .formatted(other.staging(), own.target(), e));
+      }
+    }
+  }
+
   private void sweepKept(StagingTables other, TimeRanges replaced)
       throws SqlFailure, InterruptedException {
     Claim claim = keptClaims.get(other);

@@ -163,6 +163,11 @@ final class SurvivorRecovery {
     return unchanged(Gap.Cause.rejected(failure));
   }
 
+  /** Such a release let later writes delete the claim's rows, so a missing row proves nothing. */
+  boolean wasKeptByEarlierRelease(String claimTable) throws SqlFailure, InterruptedException {
+    return claim.rowCountBefore() != DROPPED && Claim.hasEarlierLayout(db.require(claimTable));
+  }
+
   /** The verdict without a comparison. */
   Verdict unchanged(Gap.Cause cause) throws SqlFailure, InterruptedException {
     TimeRanges times = claim.rewritten();

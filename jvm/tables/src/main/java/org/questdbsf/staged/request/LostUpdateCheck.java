@@ -155,6 +155,20 @@ public final class LostUpdateCheck {
     return logShowsWrites || !db.logStillContains(name, lastTransactionBeforeRead());
   }
 
+  /**
+   * As {@link #requireUnchanged}, for all batches of a write at once. Each later check follows the
+   * write's own transactions, so it needs checksums of all these rows, by partition.
+   */
+  public void requireUnchangedBeforeBatches(RowSet replaced)
+      throws SqlFailure, InterruptedException {
+    RowSet read = replaced.within(readRanges);
+    if (!read.times().isEmpty()) {
+      Checksums byPartition = Checksums.of(db, table, read, new Partitions(db, table).grain());
+      requireUnchanged(read.times());
+      checksums = byPartition;
+    }
+  }
+
   /** Throws unless what was read of these times is known to be unchanged. */
   public void requireUnchanged(TimeRanges times) throws SqlFailure, InterruptedException {
     TimeRanges watched = within(times);

@@ -3,7 +3,9 @@ package org.questdbsf.staged.rows;
 import static org.questdbsf.metadata.Sql.identifier;
 import static org.questdbsf.staged.server.StagingSql.statement;
 
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.questdbsf.metadata.ServerTables;
@@ -37,10 +39,11 @@ public record KeyWinners(
   public static void resolveLeftover(StagingSql db, TableDescription table, NewRows rows)
       throws SqlFailure, InterruptedException {
     TableDescription staging = db.findAfterReplay(rows.staging()).orElse(null);
-    if (staging == null
-        || table.dedupKeys().isEmpty()
-        || !staging.dedupKeys().contains(Numbering.COLUMN)
-        || !staging.dedupKeys().containsAll(table.dedupKeys())) {
+    // Keys that the table got after that write must not change the only copy of its rows. A
+    // staging table cannot show whether its target had the timestamp alone as its key, or none.
+    Set<String> keys = new HashSet<>(table.dedupKeys());
+    keys.add(Numbering.COLUMN);
+    if (staging == null || keys.size() <= 2 || !keys.equals(Set.copyOf(staging.dedupKeys()))) {
       return;
     }
     boolean keepsFirst =
@@ -112,7 +115,7 @@ public record KeyWinners(
     List<String> values =
         staging.columns().keySet().stream().filter(name -> !name.equals(Numbering.COLUMN)).toList();
     return ("INSERT ATOMIC INTO %s (%s,%s) SELECT %s, l._staged_loser FROM %s JOIN (SELECT * FROM"
-                + " %s WHERE _staged_loser != _staged_winner) l ON %s = l._staged_winner")
+            + " %s WHERE _staged_loser != _staged_winner) l ON %s = l._staged_winner")
         .formatted(
             identifier(staging.name()),
             list(values, Sql::identifier),
