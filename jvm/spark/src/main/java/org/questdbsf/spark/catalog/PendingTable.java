@@ -334,7 +334,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
           () -> {
             replacement = Replacement.replacing(options, replaced, given);
             if (plan != null) {
-              replacement.guard(new OwnReads(plan, name, options::connection));
+              new OwnReads(plan, name, options::connection).guard(replacement.prepared());
             }
             Replacement.create(replacement, server, replaced, definition);
           });

@@ -5,7 +5,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.questdbsf.runtime.Threads;
 import org.questdbsf.spark.internals.PlanLookup;
-import org.questdbsf.spark.read.OwnReads;
 import org.questdbsf.spark.report.StagedStep;
 import org.questdbsf.staged.DefinedWrite;
 import org.questdbsf.staged.OpenWrite;
@@ -126,9 +125,9 @@ public final class StagedRun {
     return write;
   }
 
-  /** Makes the write fail if these reads of its table become stale. */
-  public void guard(OwnReads reads) throws InterruptedException {
-    reads.guard(prepared);
+  /** The first phase, in which the reads of the write's own table are guarded. */
+  public PreparedWrite prepared() {
+    return prepared;
   }
 
   /** See {@link PreparedWrite#defineTable}. */

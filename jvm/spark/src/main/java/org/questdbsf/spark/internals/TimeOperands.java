@@ -132,11 +132,11 @@ record TimeOperands(Predicate<AttributeReference> designated) {
   }
 
   private static Expression listed(InSet set) {
-    List<Literal> values =
-        Scala.list(set.hset(), Object.class).stream()
-            .map(value -> new Literal(value, set.child().dataType()))
-            .toList();
     try {
+      List<Literal> values =
+          Scala.list(Scala.call(set, "hset"), Object.class).stream()
+              .map(value -> new Literal(value, set.child().dataType()))
+              .toList();
       return Scala.construct(In.class, set.child(), Scala.sequence(values));
     } catch (ReflectiveOperationException e) {
       throw new LinkageError(e.toString(), e);

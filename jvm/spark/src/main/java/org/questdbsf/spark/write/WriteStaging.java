@@ -75,7 +75,7 @@ final class WriteStaging {
     QuestDbTab.show(request.context(), registry);
     staged = StagedRun.prepare(registry, stagedWrite(settings, rows));
     if (request.overwrites()) {
-      staged.guard(request.table().readsIn(request.plan()));
+      request.table().readsIn(request.plan()).guard(staged.prepared());
     }
   }
 
