@@ -23,8 +23,9 @@ COMMENT_OR_TEXT = re.compile(
 )
 CALL = re.compile(r"\b([a-z_][a-z_0-9]+)\(|\b(SHOW [A-Z]+)")
 OF_VALUES = re.compile(
-    "abs|approx_count_distinct|avg|base64|cast|coalesce|concat|count|dim_length|greatest|left|length|length_bytes|"
-    "lower|max|md5|min|replace|round|row_number|sha256|starts_with|strpos|substring|sum|timestamp_floor"
+    "abs|approx_count_distinct|avg|base64|cast|coalesce|concat|count|dim_length|first|greatest|last|left|length|"
+    "length_bytes|lower|max|md5|min|rank|replace|round|row_number|sha256|sign|starts_with|strpos|substring|sum|"
+    "timestamp_floor"
 )
 """The functions that only compute with their arguments. Any other one that the server has counts as metadata."""
 NOT_OF_SERVER = {
@@ -35,6 +36,7 @@ NOT_OF_SERVER = {
     "from_json",
     "mode",
     "timestamp_seconds",
+    "to_date",
     "try_cast",
 }
 """The product names these for Spark or Python, and not for the server."""

@@ -50,6 +50,6 @@ final class RestoreStatement {
             identity,
             columns.selectSurvivors(times),
             (columns.hasKeys() ? MISSING : MISSING_WITHOUT_DOUBT)
-                .replaceAll("\\b_(hash|time)\\b", "_staged_$1"));
+                .replaceAll("\\b(_hash|_time)\\b", "_staged$1"));
   }
 }

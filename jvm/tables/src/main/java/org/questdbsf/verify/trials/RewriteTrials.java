@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.questdbsf.filter.ValueLists;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.server.RowFilter;
@@ -52,6 +53,11 @@ final class RewriteTrials {
         box, table, new Replaced.Times(TimeRanges.of(old.time(), kept.time())), List.of(fresh));
     box.expect("the table after the overwrite", table, Tick.both(survivors, List.of(fresh, kept)));
 
+    if (mayFlushQueryCache(box)) {
+      deleteByStoredList(box, table, kept.value());
+      box.expect("the table after a delete by a list", table, Tick.both(survivors, List.of(fresh)));
+    }
+
     // The filter is null for the survivors, and so is its negation.
     String sql = PlainColumn.VALUE.conditions().above(0L, false).sql();
     RowFilter filter = new RowFilter(sql, sql, Set.of(PlainColumn.VALUE.name()));
@@ -70,6 +76,33 @@ final class RewriteTrials {
     }
     Expect.soon(
         "no staging table after the write", () -> box.tables().list().equals(List.of(table)));
+  }
+
+  /** Only very long lists need this grant, so a user without it can still rewrite. */
+  private static boolean mayFlushQueryCache(Sandbox box) throws SqlFailure, InterruptedException {
+    try {
+      box.query(ValueLists.FLUSH);
+      return true;
+    } catch (SqlFailure e) {
+      if (!e.isDenied()) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
+  /** Looks the value up in a temporary table, as for a list that fits no statement. */
+  private static void deleteByStoredList(Sandbox box, String table, long value)
+      throws InterruptedException {
+    String column = PlainColumn.VALUE.name();
+    ValueLists lists = new ValueLists(/* inlineCharacters= */ 0);
+    String lookup = lists.lookup(column, "LONG", List.of(String.valueOf(value))) + " = 1";
+    ValueLists.Expanded stored = lists.expand(lookup, /* maxBytes= */ 0);
+    RowFilter filter =
+        new RowFilter(stored.sql(), column + " = " + value, Set.of(column), stored.forTable());
+    StagedJob.replacing(box, table, new Replaced.Matching(TimeRanges.all(), filter))
+        .prepared()
+        .delete(false);
   }
 
   private static EdgeColumn nulls(PlainColumn column) {
