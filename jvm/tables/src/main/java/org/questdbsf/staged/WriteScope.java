@@ -26,9 +26,8 @@ import org.slf4j.Logger;
 final class WriteScope {
   private static final Logger LOG = EscapingLogger.of(StagedWrite.class);
 
-  private final StagedRequest request;
-
-  /** Changes only if a creation goes on as a write to another writer's table. */
+  // These change only if a creation goes on as a write to another writer's table.
+  private volatile StagedRequest request;
   private volatile CommitContext context;
 
   private boolean mayHaveTables; // temporary ones
@@ -51,6 +50,7 @@ final class WriteScope {
   }
 
   void retarget(CommitContext ofRival) {
+    request = new StagedRequest(ofRival.names(), request.replaced(), /* ifTableExists= */ null);
     context = ofRival;
   }
 

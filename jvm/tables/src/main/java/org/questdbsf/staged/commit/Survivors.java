@@ -143,9 +143,9 @@ final class Survivors {
     for (TimeRanges piece : pieces) {
       String query =
           ("SELECT sum(cast(concat('0x', md5(concat(_staged_place - _staged_rank, %s))) AS"
-               + " long256)) FROM (SELECT %s, row_number() OVER () _staged_place, rank() OVER"
-               + " (ORDER BY %s) _staged_rank FROM %s WHERE %s) s WHERE _staged_place >"
-               + " _staged_rank")
+                  + " long256)) FROM (SELECT %s, row_number() OVER () _staged_place, rank() OVER"
+                  + " (ORDER BY %s) _staged_rank FROM %s WHERE %s) s WHERE _staged_place >"
+                  + " _staged_rank")
               .formatted(
                   Checksums.text(table, table.dedupKeys()),
                   table.dedupKeys().stream().map(Sql::identifier).collect(Collectors.joining(",")),

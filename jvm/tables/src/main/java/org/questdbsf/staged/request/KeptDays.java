@@ -116,10 +116,10 @@ public record KeptDays(StagingSql db, TableDescription table, ZoneId zone) {
             : "this condition: "
                 + spanned.stream().map(this::sparkSql).collect(Collectors.joining(" OR "));
     return ("The dynamic overwrite of table '%s' kept the old rows of days between the new rows: %s"
-                + " (time zone %s). It replaces only the days that have new rows, although the"
-                + " table is partitioned by %s. If those days should stay, do nothing. To delete"
-                + " their rows, write the same rows again with overwrite(condition) or the option"
-                + " replaceWhere, without the option partitionOverwriteMode, and with %s")
+            + " (time zone %s). It replaces only the days that have new rows, although the"
+            + " table is partitioned by %s. If those days should stay, do nothing. To delete"
+            + " their rows, write the same rows again with overwrite(condition) or the option"
+            + " replaceWhere, without the option partitionOverwriteMode, and with %s")
         .formatted(
             table.name(), days, zone.equals(ZoneOffset.UTC) ? "UTC" : zone, unit.sql(), condition);
   }
