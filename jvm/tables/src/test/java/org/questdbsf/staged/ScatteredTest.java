@@ -53,8 +53,10 @@ class ScatteredTest extends WithMeters {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void noStatementNamesAllPartitions(boolean isDynamic) throws Exception {
+    // One survivor in each batch, unless the whole days are replaced.
+    sql("INSERT INTO {} VALUES ('2025-01-01T05:00', 'c', 7), ('2025-05-09T05:00', 'c', 7)");
     replace(isDynamic ? dynamic() : prepared(meter("a", TimeRanges.all())));
-    assertSum(102L * DAYS);
+    assertSum(102L * DAYS + (isDynamic ? 0 : 14));
     assertEquals(List.of(), warnings);
     for (String sent : gateway.statements) {
       // A statement may repeat its ranges, so count the different timestamps.

@@ -1,5 +1,6 @@
 package org.questdbsf.staged.commit;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.questdbsf.metadata.TableDescription;
@@ -40,6 +41,9 @@ final class PartitionRewrite {
 
   /** The times that the claim names, and for which the views are refreshed. */
   private final TimeRanges changed;
+
+  /** The new rows of each window. Counted first, because a later count would include survivors. */
+  private final Map<TimeRanges, NewRows> newRows = new HashMap<>();
 
   private QuietPeriod quiet;
   private Survivors survivors; // of the latest batch
@@ -145,6 +149,9 @@ final class PartitionRewrite {
     TimeRanges shared = TimeRanges.union(rewrite.partitions());
     List<TimeRanges> batches =
         windows.stream().map(window -> bridged(shared.and(window), filled)).toList();
+    for (TimeRanges window : windows) {
+      newRows.put(window, locked.claim().rows().within(db, target.table(), window));
+    }
     target.requireNotSuspended();
     quiet = new QuietPeriod(db, target.table(), batches);
     for (TimeRanges partitions : batches) {
@@ -171,7 +178,7 @@ final class PartitionRewrite {
       throws SqlFailure, InterruptedException {
     TimeRanges dropped = partitions.or(rewrite.whole().and(window));
     long oldRows = db.count(table, dropped);
-    NewRows rows = survivors.addTo(locked.claim().rows().within(db, table, window));
+    NewRows rows = survivors.addTo(newRows.get(window));
     Claim claim = run.claim(dropped, oldRows, rows);
     TimeRanges watched = context.lostUpdateCheck().within(dropped).or(partitions);
     DropAndInsert.Guard guard =
