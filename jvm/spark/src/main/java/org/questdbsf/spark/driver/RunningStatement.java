@@ -20,16 +20,17 @@ final class RunningStatement implements StoppableCommit.Statement, AutoCloseable
   /**
    * Begins to watch this thread's statement.
    *
-   * @param onCancel runs on the scheduler's thread if the statement's jobs are cancelled
+   * @param onCancel runs on the scheduler's thread if the statement's jobs are cancelled; null to
+   *     start no job for that
    */
-  RunningStatement(QueryRegistry registry, String description, Runnable onCancel) {
+  RunningStatement(QueryRegistry registry, String description, @Nullable Runnable onCancel) {
     if (context.isStopped()) {
       stream = null;
       job = Optional.empty();
     } else {
       registry.listenToExecutors(context); // also for the end of the application
       stream = BatchJob.streamAt(BatchJob.owningBatch()).orElse(null);
-      job = IdleJob.watch(context, description, onCancel);
+      job = onCancel == null ? Optional.empty() : IdleJob.watch(context, description, onCancel);
     }
   }
 

@@ -173,7 +173,9 @@ public final class StagedRun {
 
   /** As {@link #commit}, for a table that was defined, and gets no rows. */
   public void commitWithoutRows() throws InterruptedException {
-    try (RunningStatement statement = watchStatement()) {
+    // No idle job: a first save that uses slots must have its table before its first job.
+    try (RunningStatement statement =
+        new RunningStatement(registry, step().title(), /* onCancel= */ null)) {
       finish(statement, defined::commitWithoutRows);
     }
   }
