@@ -1,5 +1,6 @@
 package org.questdbsf.statement;
 
+import java.util.function.Consumer;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -22,22 +23,43 @@ import org.questdbsf.runtime.EngineContext;
 public final class StatementRun {
   private final ReadServers servers;
   private final StatementText statement;
+  private final boolean waitsForWal;
+  private final Consumer<String> warnings;
 
-  private StatementRun(ReadServers servers, StatementText statement) {
+  private StatementRun(
+      ReadServers servers,
+      StatementText statement,
+      boolean waitsForWal,
+      Consumer<String> warnings) {
     this.servers = servers;
     this.statement = statement;
+    this.waitsForWal = waitsForWal;
+    this.warnings = warnings;
+  }
+
+  /** Runs a statement with the default of {@code wait_for_wal}, and discards its warnings. */
+  public static StatementResult run(String sql, SenderConfig config, EngineContext context) {
+    return run(sql, config, context, true, warning -> {});
   }
 
   /**
    * Runs a statement once. If it changes a WAL table, waits until the table shows the change.
    *
+   * @param waitsForWal whether to wait for the statement's sources first
+   * @param warnings takes each warning as it arises, also if the statement then fails
    * @throws SfException OUTCOME_UNKNOWN if the response is lost; TABLE_SUSPENDED or
    *     ROWS_NOT_VISIBLE if the change was accepted but does not show; another code if nothing was
    *     changed
    */
-  public static StatementResult run(String sql, SenderConfig config, EngineContext context) {
+  public static StatementResult run(
+      String sql,
+      SenderConfig config,
+      EngineContext context,
+      boolean waitsForWal,
+      Consumer<String> warnings) {
     StatementText statement = new StatementText(sql);
-    return new StatementRun(ReadServers.of(config, null, () -> {}, context), statement).run();
+    ReadServers servers = ReadServers.of(config, null, () -> {}, context);
+    return new StatementRun(servers, statement, waitsForWal, warnings).run();
   }
 
   private record Answer(Endpoint host, SqlResult result) {}
