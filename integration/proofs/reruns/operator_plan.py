@@ -31,6 +31,11 @@ class Rewrite(Scenario):
     """The partitions of the batch that is cut off."""
     batch: int = 1
 
+    def leaves_gap(self, moment: str) -> bool:
+        """With keys, survivors that share a timestamp take several inserts, and the cut follows the first."""
+        has_rounds = self.keys and not self.key
+        return moment == AFTER_DROP or (moment == AFTER_INSERT and has_rounds)
+
     @property
     def old(self) -> list[Row]:
         """Two rows of each day share a timestamp. Without keys, two more are equal in every column."""

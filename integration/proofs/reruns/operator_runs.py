@@ -33,7 +33,7 @@ from integration.proofs.reruns.operator_judge import (
     lacking,
     statements_in,
 )
-from integration.proofs.reruns.operator_plan import AFTER_DROP, Rewrite, Run, late_row, runs
+from integration.proofs.reruns.operator_plan import Rewrite, Run, late_row, runs
 from integration.proofs.reruns.operator_signals import STOPS, Stop, stopped
 from integration.proofs.reruns.operator_spark import Appender
 from integration.proofs.reruns.operator_table import OperatorTable, Watch
@@ -72,7 +72,9 @@ class Operator:
             first = self._writer.run(run.rewrite, watch.addr, engine)
         self._check("the cut", first, self._judge.any_step(first))
         has_gap = bool(self._judge.missing(first))
-        assert watch.has_struck and has_gap == (run.moment == AFTER_DROP), "the cut has missed"
+        assert watch.has_struck and has_gap == run.rewrite.leaves_gap(run.moment), (
+            "the cut has missed"
+        )
         self.counts["operator_gaps"] += has_gap
 
         table.undergo(act)

@@ -72,7 +72,9 @@ final class CacheEntry {
   long usedAt;
   boolean missing;
   String prefixed; // a question about a prefix, which joins a write's listing; null for none
-  long noPrefixedAt; // when no table had the prefix that was asked about with this name
+  Long
+      noPrefixedAt; // when no table had the prefix that was asked about; null if never with this
+                    // name
   private String checksum;
   private TableState state = TableState.MISSING;
   private boolean changed;
@@ -82,7 +84,7 @@ final class CacheEntry {
   CacheEntry(String name, long never) {
     this.name = name;
     this.never = never;
-    listedAt = columnsAt = usedAt = noPrefixedAt = never;
+    listedAt = columnsAt = usedAt = never;
     log = new TableLog(never);
   }
 

@@ -205,7 +205,8 @@ public final class TableCache {
   /** False if a lookup of the table since this time has found no table with its prefix. */
   public boolean mayHavePrefixed(String name, long since) {
     synchronized (tables) {
-      return tables.get(Names.fold(name)).noPrefixedAt - since < 0;
+      Long ruledOut = tables.get(Names.fold(name)).noPrefixedAt;
+      return ruledOut == null || ruledOut - since < 0;
     }
   }
 

@@ -118,6 +118,17 @@ class TableCacheTest extends WithTestServer {
     return lookup;
   }
 
+  @Test
+  void aPrefixIsRuledOutOnlyByALookup() throws Exception {
+    clock.pass(SECOND); // a process's first write begins before its cache exists
+    for (String prefix : List.of("cached_", "no_such_")) {
+      cache().watchPrefix(ONE.get(0), prefix);
+      assertTrue(cache().mayHavePrefixed(ONE.get(0), run));
+      cache().state(ONE.get(0), Purpose.WRITE, after(SECOND), run);
+    }
+    assertFalse(cache().mayHavePrefixed(ONE.get(0), run));
+  }
+
   @ParameterizedTest
   @ValueSource(ints = {0, 1})
   void lanesShareALookupUnlessItBeganTooEarly(int later) throws Exception {
