@@ -131,10 +131,9 @@ def check(server: str, *tables: str, features: bool = False) -> dict[str, Any]:
     return _ask(str(jar.jar_path()), "org.questdbsf.command.CheckCommand", arguments, server)
 
 
-def sql(server: str, statement: str) -> dict[str, Any]:
-    """Runs a statement through ``org.questdbsf.statement.SqlCommand``, which describes the report."""
-    command = _main_class("org.questdbsf.statement.SqlCommand")
-    return _report(_run(command, server, lines=[json.dumps(statement)]))
+def start_sql(server: str) -> subprocess.Popen[bytes]:
+    """Starts ``org.questdbsf.statement.SqlCommand``, which describes its input and its output."""
+    return start("org.questdbsf.statement.SqlCommand", server, _FAST_START)
 
 
 def _ask(classes: str, program: str, arguments: Sequence[str], server: str) -> dict[str, Any]:
@@ -173,10 +172,10 @@ def spark_jars() -> Path:
     return Path(home) / "jars"
 
 
-def start(program: str, server: str) -> subprocess.Popen[bytes]:
+def start(program: str, server: str, *flags: str) -> subprocess.Popen[bytes]:
     """Starts a program that answers requests until its input ends."""
     # A JVM that has lost a thread for lack of memory might never answer.
-    options = [_SILENT, _PADDING, "-XX:+ExitOnOutOfMemoryError", "-cp", str(jar.jar_path())]
+    options = [*flags, _SILENT, _PADDING, "-XX:+ExitOnOutOfMemoryError", "-cp", str(jar.jar_path())]
     return subprocess.Popen(
         [locales.encoded(word) for word in (str(java()), *options, program)],
         env=_environment(server),

@@ -20,7 +20,7 @@ import questdb_sf
 from questdb_sf import errors, frames, slot_commands
 from questdb_sf._text import shown
 from questdb_sf._text.output import say
-from questdb_sf.cli import _letters, _manual, _server, _slots, _sql, _trial, _verify
+from questdb_sf.cli import _letters, _manual, _secrets, _server, _slots, _sql, _trial, _verify
 
 _Command = Callable[[argparse.Namespace], int]
 _Topics = Any  # argparse names no public type for it
@@ -47,12 +47,17 @@ def main(arguments: Sequence[str] | None = None) -> int:
     _complete(parser)
     given = sys.argv[1:] if arguments is None else arguments
     try:
-        options = parser.parse_args(given)
+        options, unknown = parser.parse_known_args(given)
+        if unknown:
+            parser.error(f"unrecognized arguments: {_secrets.outline(unknown)}")
+        if key := _secrets.misplaced(options):
+            parser.error(f"{key} belongs in the server's connect string, or in QDB_CLIENT_CONF")
     except _UsageError as error:
-        text, message = error.args
+        usage, message = error.args
+        message = _secrets.masked(message, given)
         if "--json" in given:
             return _failed(True, "USAGE", message, 2)
-        print(text, file=sys.stderr)
+        print(usage + shown.message(message), file=sys.stderr)
         return 2
     command: _Command = options.run
     try:
@@ -62,11 +67,11 @@ def main(arguments: Sequence[str] | None = None) -> int:
     except slot_commands.NotRepairable as error:
         return _failed(options.json, "SLOT_NOT_REPAIRABLE", str(error), 1)
     except errors.QuestDBSfError as error:
-        return _failed(options.json, str(error.code), error.message, 2)
+        return _failed(options.json, str(error.code), _secrets.masked(error.message, given), 2)
     except slot_commands.SlotHeld as error:
         return _failed(options.json, "SLOT_LOCKED", str(error), 2)
     except OSError as error:  # SlotUnreadable among them
-        return _failed(options.json, "CANNOT_READ", str(error), 2)
+        return _failed(options.json, "CANNOT_READ", _secrets.masked(str(error), given), 2)
     except frames.MalformedMessage as error:
         return _failed(options.json, "MESSAGE_MALFORMED", f"not a QWP message: {error}", 1)
 
@@ -101,11 +106,11 @@ class _Parser(argparse.ArgumentParser):
             raise argparse.ArgumentError(None, f"unknown {what} {value!r}; {hint}")
 
     def error(self, message: str) -> NoReturn:
-        raise _UsageError(f"{self.format_usage()}{self.prog}: {shown.message(message)}", message)
+        raise _UsageError(f"{self.format_usage()}{self.prog}: ", message)
 
 
 class _UsageError(Exception):
-    """Invalid arguments. Holds the message with and without the usage line."""
+    """Invalid arguments. Holds the usage line and the message."""
 
 
 def _parser() -> argparse.ArgumentParser:
@@ -164,13 +169,18 @@ def _parser() -> argparse.ArgumentParser:
         topics,
         "sql",
         _sql.run,
-        "run one statement of QuestDB's SQL",
+        "run a statement of QuestDB's SQL, or a file of statements",
         _SERVER,
         "questdb-sf sql localhost:9000 'ALTER TABLE trips RESUME WAL'",
     )
     sql.add_argument(  # with nargs="?", it could not follow --json
-        "statement", metavar="[statement]", help="the statement; by default, standard input"
+        "statement",
+        metavar="[statement]",
+        help="one statement; by default, the statements on standard input",
     ).required = False
+    sql.add_argument(
+        "-f", "--file", help="run the statements in this file in order, and stop at the first error"
+    )
     doctor = _command(
         topics,
         "doctor",

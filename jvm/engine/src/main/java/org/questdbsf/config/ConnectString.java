@@ -2,6 +2,7 @@ package org.questdbsf.config;
 
 import static java.util.Map.entry;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -115,6 +116,28 @@ public final class ConnectString {
       LOG.warn("Connect-string key {} has no effect in this client and is ignored.", key);
     }
     return result;
+  }
+
+  /**
+   * The text in {@code QDB_CLIENT_CONF}.
+   *
+   * @throws SfException CONFIG_MISSING or CONFIG_INVALID_VALUE
+   */
+  public static String inEnvironment() {
+    String text;
+    try {
+      text = UserText.variable(SenderConfig.ENVIRONMENT_VARIABLE);
+    } catch (IOException e) {
+      throw ConfigRules.invalid(
+          "environment variable " + SenderConfig.ENVIRONMENT_VARIABLE + " " + e.getMessage() + ".");
+    }
+    if (text == null || text.isBlank()) {
+      throw new SfException(
+          ErrorCode.CONFIG_MISSING,
+          "environment variable %s is not set; set it to a connect string like ws::addr=host:9000;"
+              .formatted(SenderConfig.ENVIRONMENT_VARIABLE));
+    }
+    return text;
   }
 
   /** Parses a string that is read again for each request. */

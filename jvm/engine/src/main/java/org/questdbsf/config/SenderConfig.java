@@ -1,6 +1,5 @@
 package org.questdbsf.config;
 
-import java.io.IOException;
 import java.io.Serializable;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -23,7 +22,6 @@ import org.questdbsf.net.Credentials;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.TlsSettings;
 import org.questdbsf.net.Tunnel;
-import org.questdbsf.runtime.UserText;
 import org.questdbsf.slot.log.RingSettings;
 import org.questdbsf.slot.log.RingSettings.Durability;
 
@@ -92,20 +90,7 @@ public class SenderConfig implements Serializable {
    * @throws SfException CONFIG_MISSING if the variable is not set
    */
   public static SenderConfig fromEnvironment() {
-    String text;
-    try {
-      text = UserText.variable(ENVIRONMENT_VARIABLE);
-    } catch (IOException e) {
-      throw ConfigRules.invalid(
-          "environment variable " + ENVIRONMENT_VARIABLE + " " + e.getMessage() + ".");
-    }
-    if (text == null || text.isBlank()) {
-      throw new SfException(
-          ErrorCode.CONFIG_MISSING,
-          "environment variable %s is not set; set it to a connect string like ws::addr=host:9000;"
-              .formatted(ENVIRONMENT_VARIABLE));
-    }
-    return parse(text);
+    return parse(ConnectString.inEnvironment());
   }
 
   /** Creates the settings of a plain sender from keys. */

@@ -170,6 +170,52 @@ public final class WalMetadata {
     return new Status(table, Boolean.TRUE.equals(row.get(0)), (Long) row.get(1), (Long) row.get(2));
   }
 
+  /**
+   * Why a table is suspended. The transaction that failed is usually the one after {@code applied}.
+   * If it failed before it had changed anything, as in the filter of an UPDATE, the server may
+   * count it as applied, and does so a moment before it suspends the table.
+   *
+   * @param tag the kind of a resource that ran out, such as DISK FULL; or empty
+   * @param message empty after a plain SUSPEND WAL
+   */
+  public record Suspension(long applied, long logged, String tag, String message) {}
+
+  /** Empty if the table, named as the server spells it, is not suspended. */
+  public static Optional<Suspension> suspension(SqlOverHttp sql, Endpoint host, String table)
+      throws SqlFailure, InterruptedException {
+    String query =
+        "SELECT writerTxn, sequencerTxn, errorTag, errorMessage FROM wal_tables() WHERE suspended"
+            + " AND name = ";
+    return sql.lookUp(host, query + literal(table), false).rows().stream()
+        .findFirst()
+        .map(
+            row ->
+                new Suspension(
+                    (Long) row.get(0),
+                    (Long) row.get(1),
+                    row.get(2) instanceof String tag ? tag : "",
+                    row.get(3) instanceof String message ? message : ""));
+  }
+
+  /**
+   * The transaction at which a table's writer last finished without an error; -1 if unknown. Unlike
+   * {@link Status#applied}, it never counts a {@linkplain Suspension failed} one. After a success,
+   * the server sets it first.
+   */
+  public static long lastSucceeded(SqlOverHttp sql, Endpoint host, String table)
+      throws SqlFailure, InterruptedException {
+    String query = "SELECT table_txn FROM tables() WHERE table_name = " + literal(table);
+    try {
+      List<List<Object>> rows = sql.lookUp(host, query, false).rows();
+      return !rows.isEmpty() && rows.get(0).get(0) instanceof Long last ? last : -1;
+    } catch (SqlFailure e) {
+      if (e.isPermanent()) {
+        return -1;
+      }
+      throw e;
+    }
+  }
+
   /** The {@link Position#logged} of a table; -1 if it has no WAL. */
   public static long logged(SqlOverHttp sql, Endpoint host, String table)
       throws SqlFailure, InterruptedException {

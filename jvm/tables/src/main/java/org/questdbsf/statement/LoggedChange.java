@@ -1,18 +1,19 @@
 package org.questdbsf.statement;
 
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.metadata.ServerTables;
-import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableEntry;
 import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.metadata.WalMetadata.Status;
+import org.questdbsf.metadata.WalMetadata.Suspension;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.Wait;
+import org.questdbsf.statement.SuspendedTable.Trace;
 
 /**
  * Waits until a table has applied a statement from its WAL.
@@ -20,45 +21,166 @@ import org.questdbsf.runtime.Wait;
  * <p>A table's status may leave out a schema change (see {@link WalMetadata}). So after an ALTER,
  * the WAL itself tells its end. That reads the table's whole history, which other statements do
  * without.
+ *
+ * <p>The server runs an UPDATE or an ALTER only when it applies the WAL, so these can fail after
+ * they were accepted. The status may then count them as applied (see {@link Suspension}), so their
+ * success needs other evidence. The table is also looked at before they are sent, to tell their
+ * failure from that of another transaction.
  */
-record LoggedChange(SqlOverHttp sql, Endpoint host) {
+final class LoggedChange {
+  static final String ACCEPTED =
+      "QuestDB accepted the statement, so do not run it again. Its effect is not confirmed: ";
+
   private static final long PAUSE_MILLIS = 20;
+
+  /** Enough for the last commits of a live feed. A backlog only makes an error less specific. */
+  private static final long CATCH_UP_MILLIS = 1000;
+
+  /** Far longer than a server takes to suspend a table, once it has counted the failure. */
+  private static final long SUSPENSION_MILLIS = 3000;
+
+  private final StatementText statement;
+  private final Endpoint host;
+  private final String name;
+
+  /** Null if unknown. */
+  private Status before;
+
+  private long succeeded = -1;
+
+  private LoggedChange(StatementText statement, Endpoint host, String name) {
+    this.statement = statement;
+    this.host = host;
+    this.name = name;
+  }
+
+  /** Notes where the table's WAL ends. The statement can be sent also if that is unknown. */
+  static LoggedChange before(StatementText statement, SqlOverHttp sql, Endpoint host, String name)
+      throws InterruptedException {
+    LoggedChange change = new LoggedChange(statement, host, name);
+    if (change.mayFailLater() && statement.clause().indexOf("resume") != 0) {
+      change.prepare(sql);
+    }
+    return change;
+  }
+
+  private boolean mayFailLater() {
+    return statement.isUpdate() || statement.isAlter();
+  }
+
+  private void prepare(SqlOverHttp sql) throws InterruptedException {
+    try {
+      TableEntry table = TableCache.of(sql, host).entry(name).orElse(null);
+      Optional<Status> now = table == null ? Optional.empty() : status(sql, table);
+      if (now.isEmpty()) {
+        return;
+      }
+      before = now.get();
+      Wait wait = Wait.doubling(sql.context().clock(), 2, PAUSE_MILLIS).atMost(CATCH_UP_MILLIS);
+      Status seen = before;
+      while (seen.applied() < before.logged() && !seen.suspended() && !wait.isOver()) {
+        wait.pause();
+        seen = status(sql, table).orElse(before);
+      }
+      succeeded = Math.min(seen.applied(), WalMetadata.lastSucceeded(sql, host, table.name()));
+    } catch (SqlFailure | SfException e) {
+      before = null;
+    }
+  }
 
   /**
    * Returns at once if there is no such table, or it has no WAL.
    *
-   * @throws SfException TABLE_SUSPENDED
+   * @param updated the number in the response to an UPDATE
+   * @param limitMillis how long the table may apply nothing; 0 for no limit
+   * @param clean removes secrets from the server's text
+   * @return TABLE_SUSPENDED or ROWS_NOT_VISIBLE, unless the statement is applied
    */
-  void await(String name, boolean isAlter) throws SqlFailure, InterruptedException {
+  Optional<SfException> await(
+      SqlOverHttp sql, long updated, long limitMillis, UnaryOperator<String> clean)
+      throws SqlFailure, InterruptedException {
     TableEntry table = TableCache.of(sql, host).entry(name).orElse(null);
-    if (table == null || status(table).isEmpty()) {
-      return;
+    Status now = table == null ? null : status(sql, table).orElse(null);
+    if (now == null) {
+      return Optional.empty();
     }
-    long last = isAlter ? WalMetadata.lastLogged(sql, host, table.name(), table.id()) : 0;
-    Wait wait = Wait.every(sql.context().clock(), PAUSE_MILLIS).atMost(ServerTables.TIMEOUT_MILLIS);
-    while (true) {
-      ServerTables.awaitTransaction(
-          sql, host, table.name(), isAlter ? last : Long.MAX_VALUE, ServerTables.TIMEOUT_MILLIS);
-      Optional<Status> now = status(table);
-      if (now.isEmpty() || now.get().applied() >= last) {
-        return;
-      } else if (now.get().suspended()) {
-        throw new SfException(
-            ErrorCode.TABLE_SUSPENDED,
-            ("table '%s' on %s is suspended. Fix the cause that wal_tables() shows, then run ALTER"
-                    + " TABLE %s RESUME WAL.")
-                .formatted(table.name(), host, Sql.identifier(table.name())));
-      } else if (wait.isOver()) {
-        throw new SfException(
-            ErrorCode.ROWS_NOT_VISIBLE,
-            "table '%s' on %s has not applied it yet. Check wal_tables()."
-                .formatted(table.name(), host));
+    long last =
+        statement.isAlter()
+            ? WalMetadata.lastLogged(sql, host, table.name(), table.id())
+            : now.logged();
+    long first = before == null ? 1 : before.logged() + 1;
+    if (statement.isUpdate() && before != null && first <= updated && updated <= last) {
+      first = updated;
+      last = updated;
+    }
+    boolean needsEvidence = mayFailLater() && first <= last;
+    Wait wait = Wait.every(sql.context().clock(), PAUSE_MILLIS).atMost(limitMillis);
+    while (now != null && now.applied() <= last) {
+      boolean counted = now.applied() == last;
+      if (counted
+          && (!needsEvidence || WalMetadata.lastSucceeded(sql, host, table.name()) >= last)) {
+        break;
+      } else if (now.suspended()) {
+        Suspension stop = WalMetadata.suspension(sql, host, table.name()).orElse(null);
+        if (stop != null && stop.applied() == now.applied()) {
+          return counted && stop.message().isEmpty()
+              ? Optional.empty() // somebody has suspended it by hand since
+              : Optional.of(suspended(sql, table, stop, first, last, clean));
+        }
+      } else if (counted && wait.millis() >= SUSPENSION_MILLIS) {
+        break;
+      }
+      if (!counted && wait.isOver()) {
+        return Optional.of(late(table, limitMillis));
       }
       wait.pause();
+      long applied = now.applied();
+      now = status(sql, table).orElse(null);
+      if (now != null && now.applied() > applied) {
+        wait.extend();
+      }
     }
+    return Optional.empty();
   }
 
-  private Optional<Status> status(TableEntry table) throws SqlFailure, InterruptedException {
+  private SfException suspended(
+      SqlOverHttp sql,
+      TableEntry table,
+      Suspension stop,
+      long first,
+      long last,
+      UnaryOperator<String> clean)
+      throws SqlFailure, InterruptedException {
+    SuspendedTable suspended = new SuspendedTable(statement, host, table.name(), stop, clean);
+    if (before == null) {
+      return suspended.waiting();
+    }
+    long known = Math.max(succeeded, WalMetadata.lastSucceeded(sql, host, table.name()));
+    long own = suspended.ownFailure(new Trace(before, known, first, last));
+    if (own < 0) {
+      return suspended.waiting();
+    }
+    // A table never applies its WAL again after a schema change was skipped.
+    boolean skippable =
+        statement.isUpdate()
+            || !sql.lookUp(host, WalMetadata.writersSql(table.name(), own - 1, own), true)
+                .rows()
+                .isEmpty();
+    return skippable ? suspended.failed(own) : suspended.inSchemaChange();
+  }
+
+  private SfException late(TableEntry table, long limitMillis) {
+    return new SfException(
+        ErrorCode.ROWS_NOT_VISIBLE,
+        ACCEPTED
+            + ("table '%s' on %s has not applied it within %s ms (ack_timeout_millis), and may"
+                    + " still be working on it. Wait until writerTxn reaches sequencerTxn in"
+                    + " wal_tables().")
+                .formatted(table.name(), host, limitMillis));
+  }
+
+  private Optional<Status> status(SqlOverHttp sql, TableEntry table)
+      throws SqlFailure, InterruptedException {
     return WalMetadata.status(sql, host, table.name());
   }
 }

@@ -1,6 +1,8 @@
 package org.questdbsf.statement;
 
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
@@ -10,38 +12,83 @@ import java.time.format.DateTimeFormatterBuilder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.questdbsf.config.ConnectString;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.config.ValueType;
+import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.JsonString;
 import org.questdbsf.net.sql.JsonReader;
 import org.questdbsf.runtime.EngineContext;
 
 /**
- * Runs a statement on the server in {@code QDB_CLIENT_CONF}. Standard input has the statement as a
- * JSON string. The last line of the output is {@code {"columns": [{"name", "type"}], "rows": [[]]}}
- * or {@code {"error": {"code", "message"}}}.
+ * Runs statements on the server in {@code QDB_CLIENT_CONF}. Input and output are lines of JSON.
+ *
+ * <p>The first line of input is {@code {"sql": TEXT, "several": BOOLEAN}}, and the answer is {@code
+ * {"lines": [...]}}, the line of each statement in that text. Each further line of input runs the
+ * next statement, so none starts after the caller has gone. Its answer is {@code {"columns":
+ * [{"name", "type"}], "rows": [[]], "skipped": BOOLEAN, "definitions": [TEXT]}}, after any number
+ * of {@code {"warning": TEXT}}. In place of any answer, {@code {"error": {"code", "message"}}} ends
+ * the output.
  */
 public final class SqlCommand {
+  private static final String WAIT_FOR_WAL = "wait_for_wal";
+
   private SqlCommand() {}
 
-  /** Runs the statement. The output has the outcome, and the exit status does not. */
+  /** Runs the statements. The output has the outcome, and the exit status does not. */
   public static void main(String[] args) throws IOException, JsonReader.MalformedJsonException {
-    String sql =
-        (String) JsonReader.read(new String(System.in.readAllBytes(), StandardCharsets.UTF_8));
-    String report;
+    BufferedReader in =
+        new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+    PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
+    Map<?, ?> request = (Map<?, ?>) JsonReader.read(in.readLine());
     try {
-      report = json(StatementRun.run(sql, SenderConfig.fromEnvironment(), EngineContext.shared()));
+      run((String) request.get("sql"), (Boolean) request.get("several"), in, out);
     } catch (SfException e) {
-      report =
+      out.println(
           "{\"error\":{\"code\":\"%s\",\"message\":%s}}"
-              .formatted(e.code(), JsonString.quote(e.detail()));
+              .formatted(e.code(), JsonString.quote(e.detail())));
     }
-    new PrintStream(System.out, true, StandardCharsets.UTF_8).println(report);
     System.exit(0);
   }
 
-  private static String json(StatementResult result) {
+  private static void run(String sql, boolean several, BufferedReader in, PrintStream out)
+      throws IOException {
+    ConnectString settings = ConnectString.of(ConnectString.inEnvironment(), Set.of(WAIT_FOR_WAL));
+    SenderConfig config = SenderConfig.of(settings.values());
+    String waits = settings.extras().getOrDefault(WAIT_FOR_WAL, "on");
+    boolean waitsForWal = (Boolean) ValueType.bool().parse(WAIT_FOR_WAL, waits);
+    Consumer<String> warnings =
+        warning -> out.println("{\"warning\":" + JsonString.quote(Escaping.message(warning)) + "}");
+
+    List<StatementText> all = several ? StatementText.allOf(sql) : List.of(new StatementText(sql));
+    out.println("{\"lines\":" + StatementText.lines(all) + "}");
+    for (StatementText statement : all) {
+      if (in.readLine() == null) {
+        return;
+      }
+      StatementResult result =
+          StatementRun.run(statement, config, EngineContext.shared(), waitsForWal, warnings);
+      out.println(
+          "{%s,\"skipped\":%s,\"definitions\":%s}"
+              .formatted(table(result), result.skipped(), definitions(statement, result)));
+    }
+  }
+
+  /** The statements in the result of SHOW CREATE, as a JSON array. */
+  private static List<String> definitions(StatementText statement, StatementResult result) {
+    return statement.beginsWith("show", "create") && result.columns().size() == 1
+        ? result.rows().stream()
+            .map(row -> JsonString.quote(Definition.runnable(String.valueOf(row.get(0)))))
+            .toList()
+        : List.of();
+  }
+
+  private static String table(StatementResult result) {
     List<String> columns = new ArrayList<>();
     List<DateTimeFormatter> formats = new ArrayList<>();
     for (int i = 0; i < result.columns().size(); i++) {
@@ -60,7 +107,7 @@ public final class SqlCommand {
       }
       rows.add("[" + String.join(",", cells) + "]");
     }
-    return "{\"columns\":[%s],\"rows\":[%s]}"
+    return "\"columns\":[%s],\"rows\":[%s]"
         .formatted(String.join(",", columns), String.join(",", rows));
   }
 

@@ -1,5 +1,6 @@
 package org.questdbsf.statement;
 
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -11,8 +12,18 @@ import org.questdbsf.net.sql.SqlFailure;
  * original text may quote a secret of the statement.
  *
  * @param clean removes the connection's secrets from a text
+ * @param isOfCompiler whether the server's error is known to arise before the statement runs
  */
-record StatementErrors(StatementText statement, Endpoint host, UnaryOperator<String> clean) {
+record StatementErrors(
+    StatementText statement,
+    Endpoint host,
+    UnaryOperator<String> clean,
+    Predicate<SqlFailure> isOfCompiler) {
+  private static final String PARTLY_STORED =
+      "Some rows may have been stored, because QuestDB commits an INSERT ... SELECT in batches."
+          + " Check the table before you run it again, and use INSERT ATOMIC INTO to store all rows"
+          + " or none";
+
   /** The server has stopped waiting, but the table's writer may still apply the change. */
   private static final String STILL_QUEUED = "Timeout expired on waiting for the async command";
 
@@ -41,13 +52,16 @@ record StatementErrors(StatementText statement, Endpoint host, UnaryOperator<Str
               .formatted(describe(failure)));
     }
     int position = failure.position();
+    boolean partly = statement.insertsInBatches() && !isOfCompiler.test(failure);
     return new SfException(
         failure.isTableMissing() ? ErrorCode.TABLE_MISSING : ErrorCode.QUERY_FAILED,
-        "%s rejected the statement%s: %s%s"
+        "%s %s the statement%s: %s%s%s"
             .formatted(
                 host,
+                partly ? "could not complete" : "rejected",
                 position < 0 ? "" : " at " + statement.place(position),
                 statement.masked(said),
+                partly ? ". " + PARTLY_STORED : "",
                 position < 0 || statement.hasSecret()
                     ? ""
                     : ". SQL: " + statement.marked(position, clean)));
@@ -71,7 +85,9 @@ record StatementErrors(StatementText statement, Endpoint host, UnaryOperator<Str
         statement.isQuery()
             ? "A query can be run again. If this repeats, it may be failing after its first row:"
                 + " run it with spark.read and the option query to see the server's error"
-            : "Check whether it took effect before you run it again";
+            : statement.insertsInBatches()
+                ? PARTLY_STORED
+                : "Check whether it took effect before you run it again";
     return new SfException(
         ErrorCode.OUTCOME_UNKNOWN,
         "the statement was sent once, and its outcome is unknown: %s. %s."

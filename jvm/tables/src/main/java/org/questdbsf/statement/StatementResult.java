@@ -8,6 +8,7 @@ import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.questdbsf.convert.ColumnType;
@@ -24,15 +25,17 @@ import org.questdbsf.qwp.QwpType;
  * @param types QuestDB's names of the columns' types
  * @param rows of Boolean, Byte, Short, Integer, Long, Float, Double, BigDecimal, Instant, String,
  *     null, and nested lists of Double
+ * @param skipped whether the server is known to have left all or a part of it undone
  */
-public record StatementResult(List<String> columns, List<String> types, List<List<Object>> rows) {
+public record StatementResult(
+    List<String> columns, List<String> types, List<List<Object>> rows, boolean skipped) {
   private static final Pattern TIMESTAMP =
       Pattern.compile("\\+?(\\d{4,9})-(\\d\\d)-(\\d\\d)T([\\d:.]++)Z");
 
   private static final int LONG256_DIGITS = 64;
   private static final Instant FIRST_NANOS = Instant.EPOCH.plusNanos(Long.MIN_VALUE);
 
-  static StatementResult of(SqlResult result) {
+  static StatementResult of(SqlResult result, boolean skipped) {
     List<ColumnType> types =
         result.types().stream()
             .map(name -> ColumnType.find(name).orElse(ColumnType.of(QwpType.VARCHAR)))
@@ -55,7 +58,7 @@ public record StatementResult(List<String> columns, List<String> types, List<Lis
       }
       rows.add(values);
     }
-    return new StatementResult(result.columns(), result.types(), rows);
+    return new StatementResult(result.columns(), result.types(), rows, skipped);
   }
 
   /** QuestDB's null includes the infinities, which only a long statement's response spells out. */

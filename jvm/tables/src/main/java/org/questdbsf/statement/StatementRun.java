@@ -1,5 +1,9 @@
 package org.questdbsf.statement;
 
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
@@ -15,12 +19,15 @@ import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.read.ReadServers;
 import org.questdbsf.read.ServerChoice;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.statement.PartitionChange.Listing;
 
 /**
  * Runs one statement on the server that a write would choose. Until the statement is sent, it waits
  * for that server and fails over as a read does.
  */
 public final class StatementRun {
+  private static final long EXPLAIN_MILLIS = 10_000;
+
   private final ReadServers servers;
   private final StatementText statement;
   private final boolean waitsForWal;
@@ -49,7 +56,7 @@ public final class StatementRun {
    * @param warnings takes each warning as it arises, also if the statement then fails
    * @throws SfException OUTCOME_UNKNOWN if the response is lost; TABLE_SUSPENDED or
    *     ROWS_NOT_VISIBLE if the change was accepted but does not show; another code if nothing was
-   *     changed
+   *     changed, or the message says what may have been
    */
   public static StatementResult run(
       String sql,
@@ -57,32 +64,81 @@ public final class StatementRun {
       EngineContext context,
       boolean waitsForWal,
       Consumer<String> warnings) {
-    StatementText statement = new StatementText(sql);
+    return run(new StatementText(sql), config, context, waitsForWal, warnings);
+  }
+
+  static StatementResult run(
+      StatementText statement,
+      SenderConfig config,
+      EngineContext context,
+      boolean waitsForWal,
+      Consumer<String> warnings) {
     ReadServers servers = ReadServers.of(config, null, () -> {}, context);
     return new StatementRun(servers, statement, waitsForWal, warnings).run();
   }
 
-  private record Answer(Endpoint host, SqlResult result) {}
+  /** A response, and what was known of the statement's tables before it was sent. */
+  private record Answer(
+      Endpoint host, SqlResult result, List<LoggedChange> changes, Optional<Listing> partitions) {}
 
   private StatementResult run() {
     ServerTables primary = new ServerChoice(null, null).among(servers);
     Answer answer = primary.run((patient, host) -> send(host));
-    for (String table : statement.loggedIn()) {
-      awaitApplied(answer.host, table);
+    for (LoggedChange change : answer.changes) {
+      awaitApplied(answer, change);
     }
-    return StatementResult.of(answer.result);
+    Optional<String> skipped = answer.partitions.flatMap(before -> skipped(before, answer.host));
+    skipped.ifPresent(warnings);
+    return StatementResult.of(answer.result, skipped.isPresent());
   }
 
   /** {@link ServerTables#run} repeats this after a {@link SqlFailure}, but no other exception. */
   private Answer send(Endpoint host) throws SqlFailure, InterruptedException {
-    ConnectSettings settings = servers.config().connectSettings();
-    int millis = (int) Math.min(servers.silenceMillis(), Integer.MAX_VALUE);
+    List<LoggedChange> changes = new ArrayList<>();
+    for (String table : statement.loggedIn()) {
+      changes.add(LoggedChange.before(statement, servers.sql(), host, table));
+    }
+    Optional<PartitionChange> change = PartitionChange.of(statement);
+    Optional<Listing> partitions =
+        change.isEmpty() ? Optional.empty() : change.get().look(servers.sql(), host);
     try {
-      SqlOnce once =
-          new SqlOnce(servers.sql(), host, settings, millis == 0 ? Integer.MAX_VALUE : millis);
-      return new Answer(host, once.run(statement.sent()));
+      SqlResult result = once(host, servers.silenceMillis()).run(statement.sent());
+      return new Answer(host, result, changes, partitions);
     } catch (SqlOnce.SentFailure e) {
-      throw new StatementErrors(statement, host, text -> clean(text, host)).of(e.failure());
+      throw new StatementErrors(
+              statement, host, text -> clean(text, host), failure -> isOfCompiler(failure, host))
+          .of(e.failure());
+    }
+  }
+
+  private SqlOnce once(Endpoint host, long limitMillis) {
+    int millis = (int) Math.min(limitMillis, Integer.MAX_VALUE);
+    ConnectSettings settings = servers.config().connectSettings();
+    return new SqlOnce(servers.sql(), host, settings, millis == 0 ? Integer.MAX_VALUE : millis);
+  }
+
+  /** An error does not tell when it arose. EXPLAIN compiles a statement, and changes nothing. */
+  private boolean isOfCompiler(SqlFailure failure, Endpoint host) {
+    try {
+      once(host, EXPLAIN_MILLIS).run("EXPLAIN " + statement.sent());
+    } catch (SqlOnce.SentFailure e) {
+      return e.failure() != null
+          && Objects.equals(e.failure().serverMessage(), failure.serverMessage());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (SqlFailure | SfException e) {
+      return false;
+    }
+    return false;
+  }
+
+  private Optional<String> skipped(Listing before, Endpoint host) {
+    PartitionChange change = PartitionChange.of(statement).orElseThrow();
+    try {
+      return change.look(servers.sql(), host).flatMap(after -> change.skipped(before, after));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return Optional.empty();
     }
   }
 
@@ -94,24 +150,28 @@ public final class StatementRun {
     }
   }
 
-  private void awaitApplied(Endpoint host, String table) {
+  private void awaitApplied(Answer answer, LoggedChange change) {
+    Optional<SfException> failure;
     try {
-      servers
-          .only(host)
-          .tables()
-          .run(
-              (sql, on) -> {
-                new LoggedChange(sql, on).await(table, statement.isAlter());
-                return null;
-              });
+      failure =
+          servers
+              .only(answer.host)
+              .tables()
+              .run(
+                  (sql, on) ->
+                      change.await(
+                          sql,
+                          answer.result.updated(),
+                          servers.silenceMillis(),
+                          text -> clean(text, on)));
     } catch (SfException e) {
       if (e.getCause() instanceof SqlFailure cause && cause.isDenied()) {
         return; // this user cannot see the WAL's progress
       }
-      throw new SfException(
-          e.code() == ErrorCode.TABLE_SUSPENDED ? e.code() : ErrorCode.ROWS_NOT_VISIBLE,
-          "QuestDB accepted the statement, so do not run it again. Its effect is not confirmed: "
-              + e.detail());
+      throw new SfException(ErrorCode.ROWS_NOT_VISIBLE, LoggedChange.ACCEPTED + e.detail());
+    }
+    if (failure.isPresent()) {
+      throw failure.get();
     }
   }
 }

@@ -2,6 +2,7 @@ package org.questdbsf.statement;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -40,7 +41,7 @@ final class StatementText {
 
   private static final int CONTEXT = 40;
 
-  private record Token(String text, int depth) {
+  private record Token(String text, int depth, int at) {
     String word() {
       return text.toLowerCase(Locale.ROOT);
     }
@@ -52,6 +53,10 @@ final class StatementText {
     }
   }
 
+  /** The whole input, which may have other statements. Places count from its start. */
+  private final String input;
+
+  private final int start;
   private final String text;
   private final List<Token> tokens = new ArrayList<>();
   private final StringBuilder sent = new StringBuilder();
@@ -62,70 +67,114 @@ final class StatementText {
    * @throws SfException CONFIG_INVALID_VALUE
    */
   StatementText(String text) {
-    this.text = text;
+    this(text, 0, true);
+  }
+
+  /** Takes the statement that begins at {@code start}, with the blanks and comments after it. */
+  private StatementText(String input, int start, boolean alone) {
+    this.input = input;
+    this.start = start;
+    this.text = input.substring(start, scan(alone));
     if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
       throw invalid("the statement is not valid Unicode. Check its encoding");
     }
-    scan();
     if (tokens.isEmpty()) {
       throw invalid("the statement is empty. Pass one SQL statement");
     }
     if (TRANSACTIONS.contains(tokens.get(0).word())) {
       throw invalid(
           "BEGIN, COMMIT and ROLLBACK have no effect, because each statement commits by itself."
-              + " Remove the statement");
+              + " Remove the statement"
+              + (text.length() < input.length() ? " at " + placeInInput(firstWord()) : ""));
     }
   }
 
-  private void scan() {
+  /**
+   * Splits a file into its statements, and checks them all.
+   *
+   * @throws SfException CONFIG_INVALID_VALUE
+   */
+  static List<StatementText> allOf(String input) {
+    List<StatementText> all = new ArrayList<>();
+    int at = 0;
+    do {
+      all.add(new StatementText(input, at, false));
+      at += all.get(all.size() - 1).text.length();
+    } while (at < input.length());
+    return all;
+  }
+
+  /** The line of each of {@link #allOf}'s statements, from 1. */
+  static List<Integer> lines(List<StatementText> all) {
+    List<Integer> lines = new ArrayList<>();
+    int line = 1;
+    int counted = 0;
+    for (StatementText one : all) {
+      line += (int) LINE_END.matcher(one.input).region(counted, one.firstWord()).results().count();
+      counted = one.firstWord();
+      lines.add(line);
+    }
+    return lines;
+  }
+
+  private int firstWord() {
+    return tokens.get(0).at;
+  }
+
+  /** Returns the index at which the next statement begins, or the input ends. */
+  private int scan(boolean alone) {
     boolean ended = false;
     int depth = 0;
-    for (int at = 0, end; at < text.length(); at = end) {
-      char first = text.charAt(at);
+    for (int at = start, end; at < input.length(); at = end) {
+      char first = input.charAt(at);
       end = endOfComment(at);
       if (end > at) {
-        sent.append(endOf(HINT, at) == end ? text.substring(at, end) : " ".repeat(end - at));
+        sent.append(endOf(HINT, at) == end ? input.substring(at, end) : " ".repeat(end - at));
       } else if (first == ';' || Character.isWhitespace(first)) {
         ended |= first == ';' && !tokens.isEmpty();
         sent.append(first == ';' ? ' ' : first);
         end = at + 1;
+      } else if (ended && !alone) {
+        return at;
       } else if (ended) {
         throw invalid(
-            "a second statement begins at %s. Run one statement at a time".formatted(place(at)));
+            "a second statement begins at %s. Run one statement at a time"
+                .formatted(placeInInput(at)));
       } else {
         end = endOfToken(at);
         depth -= first == ')' ? 1 : 0;
-        tokens.add(new Token(text.substring(at, end), depth));
+        tokens.add(new Token(input.substring(at, end), depth, at));
         depth += first == '(' ? 1 : 0;
-        sent.append(text, at, end);
+        sent.append(input, at, end);
       }
     }
+    return input.length();
   }
 
   /** A doubled quote ends one token and begins the next. */
   private int endOfToken(int at) {
-    char first = text.charAt(at);
+    char first = input.charAt(at);
     if (!isQuote(first)) {
       return Math.max(at + 1, endOf(WORD, at));
     }
-    int closing = text.indexOf(first, at + 1);
+    int closing = input.indexOf(first, at + 1);
     if (closing < 0) {
-      throw invalid("the quote at %s is not closed. Close it".formatted(place(at)));
+      throw invalid("the quote at %s is not closed. Close it".formatted(placeInInput(at)));
     }
     return closing + 1;
   }
 
   /** Returns {@code at} if no comment begins there. Block comments nest. */
   private int endOfComment(int at) {
-    if (!text.startsWith("/*", at)) {
-      return text.startsWith("--", at) ? endOf(LINE_COMMENT, at) : at;
+    if (!input.startsWith("/*", at)) {
+      return input.startsWith("--", at) ? endOf(LINE_COMMENT, at) : at;
     }
     int end = at + 2;
     for (int open = 1; open > 0; ) {
-      if (end >= text.length()) {
-        throw invalid("the comment at %s is not closed. Close it".formatted(place(at)));
+      if (end >= input.length()) {
+        throw invalid("the comment at %s is not closed. Close it".formatted(placeInInput(at)));
       }
-      int change = text.startsWith("/*", end) ? 1 : text.startsWith("*/", end) ? -1 : 0;
+      int change = input.startsWith("/*", end) ? 1 : input.startsWith("*/", end) ? -1 : 0;
       open += change;
       end += change == 0 ? 1 : 2;
     }
@@ -133,7 +182,7 @@ final class StatementText {
   }
 
   private int endOf(Pattern pattern, int at) {
-    Matcher found = pattern.matcher(text).region(at, text.length());
+    Matcher found = pattern.matcher(input).region(at, input.length());
     return found.lookingAt() ? found.end() : at;
   }
 
@@ -159,8 +208,46 @@ final class StatementText {
     return tokens.get(0).word().equals("alter");
   }
 
+  boolean isUpdate() {
+    List<String> words = outerWords();
+    return words.indexOf("update") == 0
+        || words.indexOf("with") == 0 && words.contains("update") && !words.contains("insert");
+  }
+
+  /** Whether it is an INSERT of a query's rows, which the server commits in batches. */
+  boolean insertsInBatches() {
+    List<String> words = outerWords();
+    int insert = words.indexOf("insert");
+    return (insert == 0 || insert > 0 && words.indexOf("with") == 0)
+        && words.indexOf("atomic") != insert + 1
+        && !String.join(" ", clause()).matches("(?is)(\\( \\) )?values\\b.*");
+  }
+
+  /** Whether it begins with these words, which are in lower case. */
+  boolean beginsWith(String... words) {
+    return Collections.indexOfSubList(outerWords(), List.of(words)) == 0;
+  }
+
+  private List<String> outerWords() {
+    return tokens.stream().filter(token -> token.depth == 0).map(Token::word).toList();
+  }
+
   /** The tables that apply this statement later, if they have a WAL. */
   List<String> loggedIn() {
+    return isAlter() && UNLOGGED.matcher(String.join(" ", clause())).lookingAt()
+        ? List.of()
+        : target().tables;
+  }
+
+  /** The tokens after the name of the table that it changes, outside parentheses, in lower case. */
+  List<String> clause() {
+    return target().clause;
+  }
+
+  /** The tables that a statement changes, and its {@link StatementText#clause}. */
+  record Target(List<String> tables, List<String> clause) {}
+
+  Target target() {
     List<Token> outer = tokens.stream().filter(token -> token.depth == 0).toList();
     List<String> words = outer.stream().map(Token::word).toList();
     int before =
@@ -173,7 +260,7 @@ final class StatementText {
           default -> -1;
         };
     if (before < 0) {
-      return List.of();
+      return new Target(List.of(), List.of());
     }
     int at = before + 1;
     while (at < words.size() && words.get(at).matches("if|not|exists|only")) {
@@ -191,8 +278,7 @@ final class StatementText {
       }
       at++;
     }
-    String clause = String.join(" ", words.subList(Math.min(at, words.size()), words.size()));
-    return isAlter() && UNLOGGED.matcher(clause).lookingAt() ? List.of() : names;
+    return new Target(names, words.subList(Math.min(at, words.size()), words.size()));
   }
 
   /** A name may have dots. */
@@ -234,14 +320,17 @@ final class StatementText {
 
   /** The line and column of an index, both from 1. */
   String place(int position) {
-    int at = Math.min(position, text.length());
-    Matcher ends = LINE_END.matcher(text).region(0, at);
+    return placeInInput(start + Math.min(position, text.length()));
+  }
+
+  private String placeInInput(int at) {
+    Matcher ends = LINE_END.matcher(input).region(0, at);
     int line = 1;
-    int start = 0;
+    int lineStart = 0;
     for (; ends.find(); line++) {
-      start = ends.end();
+      lineStart = ends.end();
     }
-    return "line %s, column %s".formatted(line, text.codePointCount(start, at) + 1);
+    return "line %s, column %s".formatted(line, input.codePointCount(lineStart, at) + 1);
   }
 
   /** The SQL around an index, on one line. {@code clean} sees the text before it is shortened. */

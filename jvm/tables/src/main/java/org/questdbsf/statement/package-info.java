@@ -2,9 +2,11 @@
  * Runs a user's own SQL statement, without Spark.
  *
  * <p>{@link org.questdbsf.statement.StatementRun} sends it once, and {@code LoggedChange} waits
- * until it is applied. {@code StatementText} checks the text, {@code StatementErrors} words the
- * failures, and {@link org.questdbsf.statement.StatementResult} has the values. {@code SqlCommand}
- * is the program behind {@code questdb-sf sql}.
+ * until it is applied. {@code SuspendedTable} explains a suspension, and {@code PartitionChange}
+ * finds skipped partitions. {@code StatementText} checks the text, {@code StatementErrors} words
+ * the failures, and {@link org.questdbsf.statement.StatementResult} has the values. {@code
+ * SqlCommand} is the program behind {@code questdb-sf sql}, and {@code Definition} prepares SHOW
+ * CREATE for it.
  *
  * <p>Must not depend on: anything that only writes use.
  */

@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.config.SenderConfig;
@@ -185,6 +186,43 @@ class StatementRunTest extends WithTestServer {
           assertThrows(SfException.class, () -> run("CREATE USER u WITH PASSWORD 'hunter2'"));
       assertFalse(error.getMessage().contains("hunter2"), error.getMessage());
       assertNull(error.getCause());
+    }
+  }
+
+  @Test
+  void selectsEveryControlCharacter() {
+    keys = "addr=127.0.0.1:" + server.port() + ";";
+    StringBuilder text = new StringBuilder("a");
+    IntStream.range(0, 0xa0).filter(c -> c != '\'').forEach(c -> text.append((char) c));
+    run("CREATE TABLE " + table + " (v VARCHAR, s STRING, y SYMBOL, c CHAR)");
+    run("INSERT INTO %1$s VALUES ('%2$s', '%2$s', '%2$s', '\t')".formatted(table, text));
+    String stored = text.toString();
+    for (int padding : List.of(1, 40_000)) {
+      assertEquals(
+          List.of(List.of(stored, stored, stored, "\t")),
+          run("SELECT * FROM" + " ".repeat(padding) + table));
+    }
+  }
+
+  @Test
+  void failedInsertSaysWhetherRowsMayBeStored() {
+    createTable();
+    String select =
+        " INTO %s SELECT x::timestamp, (CASE WHEN x = 9 THEN 'n/a' ELSE '7' END)::varchar FROM "
+            .formatted(table);
+    for (String sql :
+        List.of(
+            "INSERT BATCH 2" + select + "long_sequence(10)",
+            "WITH w AS (SELECT x FROM long_sequence(10)) INSERT" + select + "w")) {
+      assertNames(fails(ErrorCode.QUERY_FAILED, sql).detail(), "may have been", "INSERT ATOMIC");
+    }
+    for (String sql :
+        List.of(
+            "INSERT ATOMIC" + select + "long_sequence(10)",
+            "INSERT" + select + "nope(10)",
+            "INSERT INTO " + table + " (ts, n) VALUES (1, 'n/a')")) {
+      String error = fails(ErrorCode.QUERY_FAILED, sql).detail();
+      assertFalse(error.contains("may have been"), error);
     }
   }
 

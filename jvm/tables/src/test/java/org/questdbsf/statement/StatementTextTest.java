@@ -3,6 +3,7 @@ package org.questdbsf.statement;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Map;
@@ -51,6 +52,21 @@ class StatementTextTest {
             Map.entry("ALTER TABLE", List.<String>of()),
             Map.entry("WITH w AS (SELECT 'update') SELECT * FROM w", List.<String>of()))
         .forEach((sql, tables) -> assertEquals(tables, new StatementText(sql).loggedIn(), sql));
+  }
+
+  @Test
+  void splitsFilesAndKeepsTheirLines() {
+    List<StatementText> all =
+        StatementText.allOf("-- it's\nSELECT ';\n';; /* ; */\n\n  SELECT 2; SELECT\n3\n-- end;");
+    assertEquals(
+        List.of("SELECT ';\n'", "SELECT 2", "SELECT\n3"),
+        all.stream().map(one -> one.sent().strip()).toList());
+    assertEquals(List.of(2, 5, 5), StatementText.lines(all));
+    assertEquals("line 5, column 10", all.get(1).place(7));
+    for (String file : List.of("SELECT 1;\nSELECT 'a;", "SELECT 1;\nCOMMIT;")) {
+      SfException error = assertThrows(SfException.class, () -> StatementText.allOf(file));
+      assertTrue(error.detail().contains("line 2"), error.detail());
+    }
   }
 
   @Test

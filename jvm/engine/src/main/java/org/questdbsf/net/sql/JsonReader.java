@@ -8,6 +8,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
+import com.fasterxml.jackson.core.json.JsonReadFeature;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -37,13 +38,9 @@ public final class JsonReader {
   private static final int MAX_DEPTH = 64;
   private static final int LONG_DIGITS = 20;
 
-  // Names may be data, so the factory must not remember them.
-  private static final JsonFactory FACTORY =
-      new JsonFactoryBuilder()
-          .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
-          .disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
-          .streamReadConstraints(anyLength())
-          .build();
+  private static final JsonFactory FACTORY = factory().build();
+  private static final JsonFactory OF_RESPONSES =
+      factory().enable(JsonReadFeature.ALLOW_UNESCAPED_CONTROL_CHARS).build();
 
   private final JsonParser in;
   private final boolean keepDigits;
@@ -51,6 +48,14 @@ public final class JsonReader {
   private JsonReader(JsonParser in, boolean keepDigits) {
     this.in = in;
     this.keepDigits = keepDigits;
+  }
+
+  /** Names may be data, so the factory must not remember them. */
+  private static JsonFactoryBuilder factory() {
+    return new JsonFactoryBuilder()
+        .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+        .disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
+        .streamReadConstraints(anyLength());
   }
 
   /** A dead letter may hold any text, also as the key of a map. */
@@ -66,16 +71,22 @@ public final class JsonReader {
 
   /** Reads a text that holds exactly one value. */
   public static Object read(String text) throws MalformedJsonException {
-    return read(text, false);
+    return read(text, FACTORY, false);
+  }
+
+  /** As {@link #read(String)}, for QuestDB's JSON, which leaves a NUL in a VARCHAR unescaped. */
+  static Object readResponse(String text) throws MalformedJsonException {
+    return read(text, OF_RESPONSES, false);
   }
 
   /** As {@link #read(String)}, but every number becomes {@link Digits}. */
   public static Object readExactly(String text) throws MalformedJsonException {
-    return read(text, true);
+    return read(text, FACTORY, true);
   }
 
-  private static Object read(String text, boolean keepDigits) throws MalformedJsonException {
-    try (JsonParser in = FACTORY.createParser(text)) {
+  private static Object read(String text, JsonFactory factory, boolean keepDigits)
+      throws MalformedJsonException {
+    try (JsonParser in = factory.createParser(text)) {
       return new JsonReader(in, keepDigits).whole();
     } catch (IOException e) {
       throw new UncheckedIOException(e); // cannot happen in memory

@@ -31,7 +31,7 @@ final class QwpStatement {
   private static final Pattern NUMBERED = Pattern.compile("\\[(-?\\d+)] ");
 
   /** A result with its types as they were on the wire. */
-  record Answer(ResultSchema schema, List<List<Object>> rows) {}
+  record Answer(ResultSchema schema, List<List<Object>> rows, long updated) {}
 
   private final Endpoint endpoint;
   private final ConnectSettings settings;
@@ -119,7 +119,7 @@ final class QwpStatement {
       bytes += message.length;
       if (schema == null && (schema = ResultSchema.of(message).orElse(null)) != null) {
         if (schema.names().isEmpty()) {
-          return new Answer(schema, List.of());
+          return new Answer(schema, List.of(), ResultSchema.affected(message));
         }
         batch = QwpValues.batchFor(schema);
       }
@@ -132,7 +132,7 @@ final class QwpStatement {
         if (schema == null) {
           throw unreadable("it has no columns");
         }
-        return new Answer(schema, List.copyOf(rows));
+        return new Answer(schema, List.copyOf(rows), 0);
       }
     }
     SqlFailure failure = unreadable("it is larger than " + SqlExchange.MAX_BODY_BYTES + " bytes");

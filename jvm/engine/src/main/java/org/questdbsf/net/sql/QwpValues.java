@@ -51,6 +51,7 @@ final class QwpValues {
       case BOOLEAN -> column.bool(row);
       case BYTE -> (long) bytes[column.at(row)];
       case SHORT -> (long) LittleEndian.getShort(bytes, column.at(row));
+      case CHAR -> character((char) LittleEndian.getShort(bytes, column.at(row)));
       case INT -> (long) LittleEndian.getInt(bytes, column.at(row));
       case LONG -> LittleEndian.getLong(bytes, column.at(row));
       case FLOAT -> (double) Float.intBitsToFloat(LittleEndian.getInt(bytes, column.at(row)));
@@ -70,6 +71,11 @@ final class QwpValues {
               ErrorCode.QUERY_FAILED,
               "a long statement cannot return a " + type + "; cast it to VARCHAR.");
     };
+  }
+
+  /** The null CHAR is an empty text, as in JSON. */
+  private static String character(char value) {
+    return value == 0 ? "" : String.valueOf(value);
   }
 
   /** In hexadecimal, without leading zero bytes. */

@@ -139,7 +139,7 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
     }
     Object json;
     try {
-      json = JsonReader.read(text(response.body()));
+      json = JsonReader.readResponse(text(response.body()));
     } catch (MalformedJsonException | CharacterCodingException e) {
       // QuestDB answers with a JSON object, so a body that starts like one is a damaged answer. Any
       // other body comes from another service.
@@ -156,7 +156,8 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
       if (request.sql().startsWith("SELECT") && !body.containsKey("ddl")) {
         throw foreign(response);
       }
-      return new Page(new SqlResult(List.of(), List.of(), List.of()), 0); // such as {"ddl":"OK"}
+      long updated = body.get("updated") instanceof Long n ? n : 0; // absent from {"ddl":"OK"}
+      return new Page(new SqlResult(List.of(), List.of(), List.of(), updated), 0);
     }
     try {
       SqlResult result = parse(body);
@@ -196,7 +197,7 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
     int position = -1;
     boolean own = false;
     try {
-      if (JsonReader.read(text(response.body())) instanceof Map<?, ?> body) {
+      if (JsonReader.readResponse(text(response.body())) instanceof Map<?, ?> body) {
         position = body.get("position") instanceof Long p ? Math.toIntExact(p) : -1;
         raw = body.get("error") instanceof String error ? error : null;
         own = raw != null && (position >= 0 || body.containsKey("query"));

@@ -138,7 +138,8 @@ public final class SqlOnce {
       return new SqlResult(
           answer.schema().names(),
           answer.schema().types().stream().map(SqlOverQwp::name).toList(),
-          answer.rows());
+          answer.rows(),
+          answer.updated());
     } catch (SqlFailure e) {
       if (e.tooLarge) {
         throw tooLarge();

@@ -43,7 +43,7 @@ final class SqlOverQwp {
       if (!isUnsendable(e) || !sql.endsWith(" LIMIT 0")) {
         throw e;
       }
-      answer = new Answer(sendableSchema(sql), List.of());
+      answer = new Answer(sendableSchema(sql), List.of(), 0);
     }
     ResultSchema schema = answer.schema();
     List<String> types =

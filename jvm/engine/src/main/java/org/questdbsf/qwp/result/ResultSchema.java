@@ -36,6 +36,17 @@ public record ResultSchema(List<String> names, List<QwpType> types) {
     return Optional.of(kind == EXEC_DONE ? new ResultSchema(List.of(), List.of()) : read(in));
   }
 
+  /** The count in the message that ends a statement without a result; 0 if it has none. */
+  public static long affected(byte[] message) {
+    ResultInput in = new ResultInput(message);
+    int start = MessageHeader.SIZE + 1 + Long.BYTES + 1; // kind, request id, statement type
+    if (message.length <= start) {
+      return 0;
+    }
+    in.take(start);
+    return in.varint();
+  }
+
   private static ResultSchema read(ResultInput in) {
     in.expect("the batch number", in.varint(), 0);
     new ResultSymbols().read(in);

@@ -1,0 +1,189 @@
+package org.questdbsf.statement;
+
+import java.time.DateTimeException;
+import java.time.LocalDate;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+
+/**
+ * Finds what QuestDB has skipped of a statement on partitions, by comparing the table's partitions
+ * before and after it. A WAL table stops at the first partition that it cannot change, and reports
+ * no error.
+ *
+ * @param list the partitions that the statement names; empty if it has a condition
+ */
+record PartitionChange(String table, Action action, List<String> list) {
+  enum Action {
+    DROP("dropped"),
+    /** Takes the names of a split partition's parts, and goes on after a missing one. */
+    FORCE_DROP("dropped"),
+    DETACH("detached"),
+    ATTACH("attached"),
+    CONVERT_TO_PARQUET("converted"),
+    CONVERT_TO_NATIVE("converted");
+
+    private final String done;
+
+    Action(String done) {
+      this.done = done;
+    }
+  }
+
+  private static final Pattern CLAUSE =
+      Pattern.compile(
+          "(drop|force drop|detach|attach|convert) partition( to parquet| to native)?"
+              + " (list|where) ");
+
+  /** The length of a partition's name. The parts of a split partition have longer ones. */
+  private static final Map<String, Integer> NAME_LENGTHS =
+      Map.of("YEAR", 4, "MONTH", 7, "WEEK", 8, "DAY", 10, "HOUR", 13);
+
+  private static final int NAMES_SHOWN = 5;
+
+  /** The sum of a partition's parts. */
+  record Partition(long rows, boolean hasParquet, boolean hasNative) {
+    Partition plus(Partition other) {
+      return new Partition(
+          rows + other.rows, hasParquet || other.hasParquet, hasNative || other.hasNative);
+    }
+  }
+
+  /**
+   * A table's attached partitions by name.
+   *
+   * @param unit such as DAY; empty if there is no partition
+   */
+  record Listing(String unit, Map<String, Partition> partitions) {}
+
+  /** Empty for any other statement. */
+  static Optional<PartitionChange> of(StatementText statement) {
+    if (!statement.isAlter()) {
+      return Optional.empty();
+    }
+    String clause = String.join(" ", statement.clause());
+    Matcher found = CLAUSE.matcher(clause);
+    if (!found.lookingAt()) {
+      return Optional.empty();
+    }
+    String words = found.group(1) + (found.group(2) == null ? "" : found.group(2));
+    List<String> list = new ArrayList<>();
+    if (found.group(3).equals("list")) {
+      for (String name :
+          clause.substring(found.end()).replaceFirst(" with .*", "").split(",", -1)) {
+        list.add(name.replaceAll("['\"` ]", "").toUpperCase(Locale.ROOT));
+      }
+    }
+    return Arrays.stream(Action.values())
+        .filter(action -> action.name().replace('_', ' ').equalsIgnoreCase(words))
+        .findFirst()
+        .map(action -> new PartitionChange(statement.target().tables().get(0), action, list));
+  }
+
+  /** Empty if the server does not tell. */
+  Optional<Listing> look(SqlOverHttp sql, Endpoint host) throws InterruptedException {
+    String query =
+        "SELECT partitionBy, name, numRows, isParquet FROM %s WHERE attached"
+            .formatted(Sql.call("table_partitions", table));
+    List<List<Object>> rows;
+    try {
+      rows = sql.lookUp(host, query, true).rows();
+    } catch (SqlFailure e) {
+      return Optional.empty();
+    }
+    String unit = rows.isEmpty() ? "" : (String) rows.get(0).get(0);
+    Map<String, Partition> partitions = new HashMap<>();
+    for (List<Object> row : rows) {
+      boolean isParquet = Boolean.TRUE.equals(row.get(3));
+      Partition part = new Partition((Long) row.get(2), isParquet, !isParquet);
+      partitions.merge(name((String) row.get(1), unit), part, Partition::plus);
+    }
+    return Optional.of(new Listing(unit, partitions));
+  }
+
+  /** The warning, if the server has left something undone. */
+  Optional<String> skipped(Listing before, Listing after) {
+    if (list.isEmpty() || action == Action.FORCE_DROP) {
+      return before.partitions.keySet().stream()
+              .anyMatch(name -> changed(before.partitions.get(name), after.partitions.get(name)))
+          ? Optional.empty()
+          : warning("no partition was " + action.done);
+    }
+    String unit = before.unit.isEmpty() ? after.unit : before.unit;
+    List<String> missing = new ArrayList<>();
+    List<String> unchanged = new ArrayList<>();
+    for (String name : list.stream().map(given -> name(given, unit)).distinct().toList()) {
+      Partition old = before.partitions.get(name);
+      Partition now = after.partitions.get(name);
+      if (old == null && now == null && action != Action.ATTACH) {
+        missing.add(name);
+      } else if (!changed(old, now) && !hasFormat(now)) {
+        unchanged.add(name);
+      }
+    }
+    List<String> findings = new ArrayList<>();
+    if (!missing.isEmpty()) {
+      findings.add("not found: " + names(missing));
+    }
+    if (!unchanged.isEmpty()) {
+      findings.add("not %s: %s".formatted(action.done, names(unchanged)));
+    }
+    return findings.isEmpty() ? Optional.empty() : warning(String.join("; ", findings));
+  }
+
+  /** A live feed may write to a partition again as soon as it is gone. Null stands for absent. */
+  private boolean changed(Partition old, Partition now) {
+    return switch (action) {
+      case DROP, FORCE_DROP, DETACH -> old != null && (now == null || now.rows < old.rows);
+      case ATTACH -> old == null && now != null;
+      case CONVERT_TO_PARQUET, CONVERT_TO_NATIVE -> hasFormat(now) && !hasFormat(old);
+    };
+  }
+
+  private boolean hasFormat(Partition partition) {
+    return partition != null
+        && (action == Action.CONVERT_TO_PARQUET && !partition.hasNative
+            || action == Action.CONVERT_TO_NATIVE && !partition.hasParquet);
+  }
+
+  private Optional<String> warning(String finding) {
+    return Optional.of(
+        ("QuestDB accepted the statement on table '%s', but skipped partitions (%s). It stops at"
+                + " the first partition that it cannot change. To see the partitions, run SHOW"
+                + " PARTITIONS FROM %s.")
+            .formatted(table, finding, Sql.identifier(table)));
+  }
+
+  private static String names(List<String> names) {
+    String shown = names.stream().limit(NAMES_SHOWN).collect(Collectors.joining(", "));
+    return shown
+        + (names.size() > NAMES_SHOWN ? " and " + (names.size() - NAMES_SHOWN) + " more" : "");
+  }
+
+  /** The name of the partition that a name or a timestamp belongs to. */
+  private static String name(String given, String unit) {
+    String name = given;
+    if (unit.equals("WEEK") && !given.contains("W")) {
+      try {
+        LocalDate day = LocalDate.parse(given.split("T", -1)[0]);
+        name = DateTimeFormatter.ISO_WEEK_DATE.format(day);
+      } catch (DateTimeException e) {
+        return given;
+      }
+    }
+    return name.substring(
+        0, Math.min(name.length(), NAME_LENGTHS.getOrDefault(unit, name.length())));
+  }
+}

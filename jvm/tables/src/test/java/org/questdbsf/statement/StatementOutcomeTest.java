@@ -1,0 +1,217 @@
+package org.questdbsf.statement;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.Texts.assertNames;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.fixture.SqlGateway;
+import org.questdbsf.fixture.WithTestServer;
+import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.WalMetadata.Status;
+import org.questdbsf.metadata.WalMetadata.Suspension;
+import org.questdbsf.net.sql.SqlOnce;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.statement.SuspendedTable.Trace;
+
+/** What becomes of a statement after the server has accepted it. */
+class StatementOutcomeTest extends WithTestServer {
+  private static final Pattern ADVICE =
+      Pattern.compile("ALTER TABLE \\S+ RESUME WAL( FROM TXN \\d+)?");
+
+  private final SqlGateway gateway = new SqlGateway();
+  private final List<String> warnings = new ArrayList<>();
+  private String keys = "addr=" + gateway.endpoint() + ";";
+
+  @BeforeEach
+  void createTable() {
+    run("CREATE TABLE $t (ts TIMESTAMP, raw VARCHAR, n LONG) TIMESTAMP(ts) PARTITION BY DAY WAL");
+    run(
+        "INSERT INTO $t VALUES ('2026-01-01', '1', 0), ('2026-01-02', 'n/a', 0), ('2026-01-03',"
+            + " '7', 0)");
+  }
+
+  @AfterEach
+  void closeGateway() {
+    gateway.close();
+  }
+
+  private StatementResult run(String sql) {
+    SenderConfig config = SenderConfig.parse("ws::" + keys);
+    return StatementRun.run(
+        sql.replace("$t", table), config, EngineContext.shared(), false, warnings::add);
+  }
+
+  private String fails(ErrorCode code, String sql) {
+    SfException error = assertThrows(SfException.class, () -> run(sql), sql);
+    assertEquals(code, error.code(), error.getMessage());
+    return error.detail();
+  }
+
+  /** Writes a row past the gateway, and does not wait for it. */
+  private void feed() {
+    SenderConfig config = SenderConfig.parse("ws::addr=127.0.0.1:" + server.port() + ";");
+    new ServerTables(config.connectSettings())
+        .query("INSERT INTO " + table + " VALUES ('2026-01-04', '4', 1)");
+  }
+
+  private static String advice(String error) {
+    Matcher found = ADVICE.matcher(error);
+    assertTrue(found.find(), error);
+    return found.group();
+  }
+
+  @Test
+  void adviceSkipsOnlyTheFailedStatementBesideLiveFeeds() {
+    AtomicInteger fed = new AtomicInteger();
+    for (boolean live : List.of(false, true)) {
+      for (String sql :
+          List.of(
+              "UPDATE $t SET n = 9 WHERE raw = 7",
+              "UPDATE $t SET n = raw",
+              "ALTER TABLE $t CONVERT PARTITION TO PARQUET LIST '2020-01-01'")) {
+        gateway.rule =
+            statement -> {
+              if (live
+                  && (statement.startsWith(sql.substring(0, 6))
+                      || statement.contains("max(seq")
+                      || statement.startsWith("SELECT suspended"))) {
+                feed();
+                fed.incrementAndGet();
+              }
+              return null;
+            };
+        String error = fails(ErrorCode.TABLE_SUSPENDED, sql);
+        gateway.rule = statement -> null;
+        assertNames(error, sql.startsWith("UPDATE") ? "inconvertible value" : "does not exist");
+        feed();
+        fed.incrementAndGet();
+        run(advice(error));
+        assertEquals(List.of(List.of((long) fed.get())), run("SELECT sum(n) FROM $t").rows(), sql);
+      }
+    }
+  }
+
+  @Test
+  void longUpdateKnowsItsTransactionToo() throws Exception {
+    SenderConfig config = SenderConfig.parse("ws::addr=127.0.0.1:" + server.port() + ";");
+    SqlOnce once =
+        new SqlOnce(
+            new SqlOverHttp(config.connectSettings()),
+            config.endpoints().get(0),
+            config.connectSettings(),
+            60_000);
+    assertEquals(2, once.run("UPDATE " + table + " SET n = 1").updated());
+    assertEquals(3, once.run("UPDATE " + table + " ".repeat(40_000) + "SET n = 1").updated());
+  }
+
+  @Test
+  void reportsNoSuccessJustBeforeTheSuspension() {
+    AtomicInteger hidden = new AtomicInteger(3);
+    gateway.rewrite =
+        body ->
+            body.contains("SELECT suspended")
+                    && body.contains("[[true,")
+                    && hidden.getAndDecrement() > 0
+                ? body.replace("[[true,", "[[false,")
+                : body;
+    fails(ErrorCode.TABLE_SUSPENDED, "UPDATE $t SET n = 9 WHERE raw = 7");
+    assertTrue(hidden.get() < 0);
+  }
+
+  @Test
+  void advisesNoSkipBehindAnotherFailure() {
+    run("ALTER TABLE $t SUSPEND WAL WITH 'DISK FULL', 'No space left'");
+    String error = fails(ErrorCode.TABLE_SUSPENDED, "UPDATE $t SET n = 1");
+    assertNames(error, "do not run it again", "DISK FULL", "No space left");
+    run(advice(error));
+    assertEquals(List.of(List.of(3L)), run("SELECT sum(n) FROM $t").rows());
+
+    String skip = advice(fails(ErrorCode.TABLE_SUSPENDED, "UPDATE $t SET n = 9 WHERE raw = 7"));
+    assertFalse(ADVICE.matcher(fails(ErrorCode.TABLE_SUSPENDED, "UPDATE $t SET n = 2")).find());
+    run(skip);
+    assertEquals(List.of(List.of(6L)), run("SELECT sum(n) FROM $t").rows());
+  }
+
+  @Test
+  void blamesTheStatementOnlyOnEvidence() {
+    String value = "inconvertible value: `no space` [VARCHAR -> INT]";
+    assertEquals(5, blamed(new Suspension(4, 9, "", value), 4));
+    assertEquals(5, blamed(new Suspension(5, 9, "", value), 3));
+    assertEquals(5, blamed(new Suspension(5, 5, "", "overflow"), 4));
+    assertEquals(-1, blamed(new Suspension(4, 9, "", value), 3)); // 4 may have failed
+    assertEquals(-1, blamed(new Suspension(3, 9, "", value), 3));
+    assertEquals(-1, blamed(new Suspension(5, 9, "", "overflow"), 4)); // 6 may have failed
+    assertEquals(-1, blamed(new Suspension(4, 5, "DISK FULL", "no room"), 4));
+    assertEquals(-1, blamed(new Suspension(4, 5, "", "could not open read-write"), 4));
+    assertEquals(-1, blamed(new Suspension(5, 6, "", "error applying SQL [sql=UPDATE u"), 4));
+  }
+
+  /** The statement is transaction 5, and 4 was pending when it was sent. */
+  private long blamed(Suspension stop, long succeeded) {
+    return new SuspendedTable(
+            new StatementText("UPDATE t SET n = raw"), gateway.endpoint(), "t", stop, text -> text)
+        .ownFailure(new Trace(new Status("t", false, 3L, 4L), succeeded, 5, 5));
+  }
+
+  @Test
+  void slowStatementIsNotCalledSuspended() {
+    keys += "ack_timeout_millis=500;";
+    gateway.rewrite = body -> body.replace("[[false,2,2]]", "[[false,1,2]]");
+    assertNames(
+        fails(ErrorCode.ROWS_NOT_VISIBLE, "UPDATE $t SET n = 1"), "500 ms (ack_timeout_millis)");
+  }
+
+  private String warningOf(String clause) {
+    warnings.clear();
+    boolean skipped = run("ALTER TABLE $t " + clause).skipped();
+    assertEquals(skipped ? 1 : 0, warnings.size(), clause);
+    return String.join("", warnings);
+  }
+
+  @Test
+  void warnsOfSkippedPartitions() {
+    assertNames(
+        warningOf("DROP PARTITION LIST '2020-01-01', '2026-01-01'"),
+        "not found: 2020-01-01",
+        "not dropped: 2026-01-01");
+    assertNames(warningOf("DROP PARTITION WHERE ts < '2020-01-01'"), "no partition was dropped");
+    assertNames(warningOf("FORCE DROP PARTITION LIST '2020-01-01'"), "no partition was dropped");
+    assertNames(warningOf("DETACH PARTITION LIST '2026-01-03'"), "not detached: 2026-01-03");
+    assertNames(warningOf("ATTACH PARTITION LIST '2020-01-01'"), "not attached: 2020-01-01");
+    for (String done :
+        List.of(
+            "CONVERT PARTITION TO NATIVE LIST '2026-01-01'",
+            "DETACH PARTITION LIST '2026-01-02'",
+            "DROP PARTITION LIST '2026-01-01T00:00:00.000000Z'",
+            "DROP PARTITION WHERE ts > 0")) {
+      assertEquals("", warningOf(done));
+    }
+  }
+
+  @Test
+  void definitionCanBeRunAgain() {
+    run("DROP TABLE $t");
+    run(
+        "CREATE TABLE $t (\"order\" TIMESTAMP, \"a INT b\" SYMBOL INDEX, \"x$\" DECIMAL(5,2), é"
+            + " DOUBLE[]) TIMESTAMP(\"order\") PARTITION BY DAY WAL DEDUP UPSERT KEYS(\"order\","
+            + " \"a INT b\")");
+    List<List<Object>> printed = run("SHOW CREATE TABLE $t").rows();
+    run("DROP TABLE $t");
+    run(Definition.runnable((String) printed.get(0).get(0)));
+    assertEquals(printed, run("SHOW CREATE TABLE $t").rows());
+  }
+}
