@@ -5,6 +5,7 @@ from __future__ import annotations
 import io
 import json
 from decimal import Decimal
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -69,3 +70,37 @@ def test_the_command(
 
     assert cli.main(["sql", server.addr, "DROP TABLE missing", "--json"]) == 1
     assert json.loads(capsys.readouterr().out)["error"]["code"] == "TABLE_MISSING"
+
+
+def test_the_command_runs_a_file_up_to_its_first_error(
+    server: ServerProcess, table: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    file = tmp_path / "steps.sql"
+    file.write_text(
+        f"""-- it's the first; line
+        CREATE TABLE {table} (ts TIMESTAMP, "a b" VARCHAR) TIMESTAMP(ts) PARTITION BY DAY WAL;
+        INSERT INTO {table} VALUES (1, 'é;--'); SELECT "a b" FROM {table};
+        ALTER TABLE {table} DROP PARTITION LIST '2020-01-01';
+        SELECT
+        nope FROM {table};
+        DROP TABLE {table}""",
+        encoding="utf-8-sig",
+        newline="\r\n",
+    )
+    settings = f"ws::addr={server.addr};wait_for_wal=off;"
+    assert cli.main(["sql", settings, "-f", str(file), "--json"]) == 1
+    printed = capsys.readouterr()
+    report = json.loads(printed.out)
+    assert [one["line"] for one in report["results"]] == [2, 3, 3, 4]
+    assert report["results"][2]["rows"] == [["é;--"]]
+    assert report["error"]["line"] == 5
+    assert "at line 6, column 9" in report["error"]["message"]
+    [warning] = report["warnings"]
+    assert "line 4" in warning
+    assert warning in printed.err
+
+    assert cli.main(["sql", server.addr, f"SHOW CREATE TABLE {table}"]) == 0
+    again = f"DROP TABLE {table}; {capsys.readouterr().out}"
+    file.write_text(f"{again} ALTER TABLE {table} DROP PARTITION LIST '2020-01-01'", "utf-8")
+    assert cli.main(["sql", server.addr, "-f", str(file)]) == 0
+    assert capsys.readouterr().out == "OK\nOK\nSkipped in whole or in part\n"

@@ -109,7 +109,7 @@ def _show_plan(plan: dict[str, Any], screen: TextIO) -> None:
     for line in (
         f"Testing questdb-sf {questdb_sf.__version__} on {plan['server']}.",
         f"The test creates and drops small tables and views named {plan['table_prefix']}*.",
-        "It suspends one of them for two seconds. It changes no other table and no setting.",
+        "It suspends two of them for up to two seconds. It changes no other table and no setting.",
         f"It needs up to {plan['disk_mib']} MiB of the server's disk, with QuestDB's default file sizes.",
     ):
         output.say(line, screen)

@@ -155,8 +155,9 @@ public enum ErrorCode {
           + " A write that replaces rows also fails with this code.",
       "Fix the cause that `wal_tables()` shows, then run `ALTER TABLE ... RESUME WAL`, for example"
           + " with `questdb-sf sql`. To read only the rows that are already visible, set"
-          + " `wait_for_wal=off`. After `execute`, do not repeat the statement, because it takes"
-          + " effect when the table resumes."),
+          + " `wait_for_wal=off`. After `execute`, follow the message: it says whether the"
+          + " statement [must be skipped](catalog.md#handle-a-failed-statement), or takes effect"
+          + " when the table resumes."),
 
   // Reads
   QUERY_FAILED(

@@ -45,6 +45,7 @@ public final class Trials {
                 ChangeTrials.all(),
                 LookupTrials.all(),
                 LogTrials.all(),
+                StatementTrials.all(),
                 RecordTrials.all(),
                 StagedTrials.all(),
                 RewriteTrials.all(),
