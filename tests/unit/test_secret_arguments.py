@@ -25,7 +25,7 @@ from questdb_sf import cli
         "server --port password=hunter2",
         "server --p=hunter2",
         "dlq replay dir --to host --t=token=hunter2",
-        "--password hunter2 check host",
+        "--pw hunter2 check host",
         "ws::addr=host;password=hunter2; check",
     ],
 )

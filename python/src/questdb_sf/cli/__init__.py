@@ -60,6 +60,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         print(usage + shown.message(message), file=sys.stderr)
         return 2
     command: _Command = options.run
+    given = [one for one in given if "addr=" not in one]  # the engine hides those secrets itself
     try:
         return command(options)
     except BrokenPipeError:
@@ -103,7 +104,8 @@ class _Parser(argparse.ArgumentParser):
                 f"did you mean {near[0]}?" if near else f"choose from {', '.join(action.choices)}"
             )
             what = action.option_strings[0] if action.option_strings else "command"
-            raise argparse.ArgumentError(None, f"unknown {what} {value!r}; {hint}")
+            named = f"{what} {value!r}" if near else what  # any other word may be a secret
+            raise argparse.ArgumentError(None, f"unknown {named}; {hint}")
 
     def error(self, message: str) -> NoReturn:
         raise _UsageError(f"{self.format_usage()}{self.prog}: ", message)

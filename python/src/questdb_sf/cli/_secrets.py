@@ -33,7 +33,7 @@ def misplaced(options: argparse.Namespace) -> str | None:
         for value in given if isinstance(given, list) else [given]:
             if name in _TAKE_SETTINGS or not isinstance(value, str):
                 continue
-            first_word = value.split(" ", 1)[0]  # SQL may compare a column named token
+            first_word = "".join(value.split()[:1])  # SQL may compare a column named token
             if found := _SETTING.search(first_word):
                 return found[1]
     return None

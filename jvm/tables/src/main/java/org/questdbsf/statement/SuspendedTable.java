@@ -38,7 +38,7 @@ record SuspendedTable(
 
   private static final Pattern OF_RESOURCE =
       Pattern.compile(
-          "(?i)could not|cannot (open|read|write|create|alloc)|space|memory|Unsafe|timeout|cancel"
+          "(?i)could not|cannot (open|read|write|create|alloc)|space|memory|Unsafe|timeout"
               + "|\\b(errno|fd|path|file)=");
 
   /**
@@ -104,7 +104,7 @@ record SuspendedTable(
   /** The error for a statement that takes effect when the table resumes, as far as is known. */
   SfException waiting() {
     String skip =
-        " A statement that fails again blocks the table, and it may be another one than this. The"
+        " A statement that cannot be applied blocks the table, and may be another client's. The"
             + " server's log has its number, as seqTxn in the line 'job failed, table suspended'."
             + " If that is no schema change, skip it by RESUME WAL FROM TXN with the next number.";
     return error(
