@@ -3,6 +3,7 @@ package org.questdbsf.staged;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.Arrays;
 import java.util.List;
@@ -94,6 +95,28 @@ class SurvivorFormTest extends WithMeters {
     assertEquals(before, survivors());
     assertEquals(1L, value("SELECT count() FROM table_partitions('{}') WHERE isParquet"));
     assertSum(96 + 12 * 3);
+    assertFalse(warnings.toString().contains("another order"), warnings::toString);
+  }
+
+  /** The staging table numbers these symbols in their order, and the table the other way round. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRecoveryReportsAnOrderThatSymbolKeysHaveChanged(boolean isPasted) throws Exception {
+    create(KEYS);
+    sql("INSERT INTO {} (ts, k, v) VALUES ('2026-01-10', 'x', 0), ('2026-01-10', 'y', 0)");
+    sql("INSERT INTO {} (ts, k, v) VALUES ('2026-01-12T00:00:01', 'y', 0)");
+    sql("INSERT INTO {} (ts, k, v) VALUES ('2026-01-12T00:00:01', 'x', 0)");
+    String last = "SELECT last(k) FROM {} WHERE ts = '2026-01-12T00:00:01'";
+    assertEquals("x", value(last));
+    failAfterDrop();
+    if (isPasted) {
+      String gap = unfinished().get(0);
+      assertTrue(gap.contains("another order"), gap);
+      sql(gap.substring(gap.indexOf(INSERT)));
+    }
+    delete(meter("a", THIRD));
+    assertEquals("y", value(last));
+    assertWarned("LATEST ON can give other results");
   }
 
   private void failAfterDrop() {

@@ -133,10 +133,11 @@ record Gap(StagedColumns columns, TimeRanges times, Cause cause) {
     if (!shown.allowsInsert()) {
       return text;
     }
+    String order = columns.sortsTies() ? ", perhaps in another order within a timestamp" : "";
     return "%s This QuestDB statement is safe to repeat, and restores the rows that the table lacks%s: %s;"
         .formatted(
             text,
-            columns.hasKeys() ? "" : ", unless it has other rows with the same timestamp",
+            columns.hasKeys() ? order : ", unless it has other rows with the same timestamp",
             RestoreStatement.of(columns, times));
   }
 }

@@ -10,6 +10,7 @@ import java.util.Map;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.rows.NewRows;
+import org.questdbsf.staged.rows.Numbering;
 import org.questdbsf.staged.server.Checksums;
 import org.questdbsf.staged.server.Partitions;
 import org.questdbsf.staged.server.RowSet;
@@ -176,6 +177,36 @@ record RowComparison(StagingSql db, StagedColumns columns, NewRows rows, RowSet 
       }
     }
     return true;
+  }
+
+  /**
+   * Whether the survivors that a target with keys has in a time range are known to be in their
+   * original order. Not if the server rejects the sort, as under a memory limit.
+   */
+  boolean hasKeptOrder(TimeRanges times) throws SqlFailure, InterruptedException {
+    try {
+      for (TimeRanges slice : slices(times)) {
+        String moved =
+            ("SELECT place FROM (SELECT place, lag(place) OVER (ORDER BY n) last_place FROM (SELECT"
+                    + " t.place, o.n FROM (SELECT %1$s h, row_number() OVER () place FROM %2$s) t"
+                    + " JOIN (SELECT %1$s h, s.%3$s n FROM (%4$s) s) o ON t.h = o.h)) WHERE place <"
+                    + " last_place LIMIT 1")
+                .formatted(
+                    columns.hash(),
+                    stored(slice),
+                    Numbering.COLUMN,
+                    columns.selectNumberedSurvivors(slice));
+        if (!db.readAfterReplay(moved).isEmpty()) {
+          return false;
+        }
+      }
+      return true;
+    } catch (SqlFailure e) {
+      if (!e.isStatementError()) {
+        throw e;
+      }
+      return false;
+    }
   }
 
   /** The SQL after FROM for the staged rows of some times, with the alias {@code s}. */

@@ -115,6 +115,11 @@ final class StagedColumns {
     return !target.dedupKeys().isEmpty() && sources.keySet().containsAll(target.dedupKeys());
   }
 
+  /** Whether an insert sorts survivors with equal timestamps by their keys. */
+  boolean sortsTies() {
+    return isNumbered && hasKeys() && target.dedupKeys().size() > 1;
+  }
+
   /** The target's deduplication keys that have staged values. */
   List<String> stagedKeys() {
     return target.dedupKeys().stream().filter(sources::containsKey).toList();
@@ -144,6 +149,11 @@ final class StagedColumns {
   /** As {@link #select}, for only the survivors. */
   String selectSurvivors(TimeRanges times) {
     return "SELECT %s FROM %s".formatted(values(), survivors(times));
+  }
+
+  /** As {@link #selectSurvivors}, with the numbers that give their original order. */
+  String selectNumberedSurvivors(TimeRanges times) {
+    return "SELECT %s, s.%s FROM %s".formatted(values(), Numbering.COLUMN, survivors(times));
   }
 
   private String survivors(TimeRanges times) {

@@ -136,15 +136,14 @@ final class SurvivorRecovery {
       throws SqlFailure, InterruptedException {
     Verdict before = inspect();
     if (!before.canInsert()) {
+      warnOfOtherOrder(warnings);
       return before;
     }
     TimeRanges times = timesOf(this::takesRows);
     try {
-      TimeRanges reordered = insert(new RowCopy(db, claim.rows(), table, claimTable));
-      if (!reordered.isEmpty()) {
-        warnings.accept(SurvivorOrder.warning(table, reordered));
-      }
+      insert(new RowCopy(db, claim.rows(), table, claimTable));
       compare();
+      warnOfOtherOrder(warnings);
       warnings.accept(
           "An earlier write left table '%s' without rows %s; they were restored from table '%s'."
               .formatted(table.name(), times, columns.staging().name()));
@@ -152,6 +151,20 @@ final class SurvivorRecovery {
           staged.stream().anyMatch(this::takesRows) ? Gap.Cause.notStored() : /* obstacle= */ null);
     } catch (SqlFailure e) {
       return afterRejection(e);
+    }
+  }
+
+  /** The rows decide here too: the dead write or the user may have inserted the survivors. */
+  private void warnOfOtherOrder(Consumer<String> warnings) throws SqlFailure, InterruptedException {
+    if (!wasDropped || comparison == null || !columns.sortsTies()) {
+      return;
+    }
+    TimeRanges reordered = TimeRanges.none();
+    for (TimeRanges run : runs(own -> isRewritten(own) && own.survivors() > 1 && !isEmpty(own))) {
+      reordered = comparison.hasKeptOrder(run) ? reordered : reordered.or(run);
+    }
+    if (!reordered.isEmpty()) {
+      warnings.accept(SurvivorOrder.warning(table, reordered));
     }
   }
 
@@ -360,16 +373,13 @@ final class SurvivorRecovery {
     return Optional.empty();
   }
 
-  /** Returns the times in which survivors with equal timestamps may have changed their order. */
-  private TimeRanges insert(RowCopy copy) throws SqlFailure, InterruptedException {
-    TimeRanges reordered = TimeRanges.none();
+  private void insert(RowCopy copy) throws SqlFailure, InterruptedException {
     for (TimeRanges run : runs(own -> takesRows(own) && isEmpty(own))) {
       for (TimeRanges part : claim.rows().parts(run)) {
         SurvivorOrder order = SurvivorOrder.of(db, table, columns.staging(), part);
         if (insertInRounds(copy, order, part)) {
           continue;
         }
-        reordered = order.isAtRisk() ? reordered.or(part) : reordered;
         // With keys, a row that has arrived since the comparison must win too.
         copy.sendFrom(
             columns.hasKeys()
@@ -383,12 +393,8 @@ final class SurvivorRecovery {
         for (TimeRanges slice : comparison.slices(run)) {
           copy.sendFrom(comparison.missing(slice, /* withDoubtful= */ !rewritten));
         }
-        if (SurvivorOrder.of(db, table, columns.staging(), run).isAtRisk()) {
-          reordered = reordered.or(run);
-        }
       }
     }
-    return reordered;
   }
 
   /** Returns false if it has left rows to insert, as when another writer's row has arrived. */

@@ -26,11 +26,10 @@ import org.questdbsf.staged.server.TimeRanges;
  * rounds are no proof, and the caller must check the result.
  *
  * @param hasTies false if no order is at stake
- * @param isAtRisk whether a single insert is known to change the order
  * @param cuts the position in a tie at which each round but the first begins; empty for one insert
  */
 public record SurvivorOrder(
-    StagingSql db, TableDescription staging, boolean hasTies, boolean isAtRisk, List<Long> cuts) {
+    StagingSql db, TableDescription staging, boolean hasTies, List<Long> cuts) {
   /** Each round rewrites the partitions, during which they lack rows. */
   private static final int MAX_ROUNDS = 16;
 
@@ -49,7 +48,7 @@ public record SurvivorOrder(
   public static SurvivorOrder of(
       StagingSql db, TableDescription table, TableDescription staging, TimeRanges times)
       throws SqlFailure, InterruptedException {
-    SurvivorOrder probe = new SurvivorOrder(db, staging, false, false, List.of());
+    SurvivorOrder probe = new SurvivorOrder(db, staging, /* hasTies= */ false, List.of());
     TimeRanges range = times.hull();
     boolean hasTies =
         table.dedupKeys().size() > 1
@@ -58,7 +57,7 @@ public record SurvivorOrder(
     boolean isAtRisk =
         hasTies && probe.anyRow(range, "this_time = last_time AND this_number < last_number");
     List<Long> cuts = isAtRisk ? probe.findCuts(range) : List.of();
-    return new SurvivorOrder(db, staging, hasTies, isAtRisk, cuts);
+    return new SurvivorOrder(db, staging, hasTies, cuts);
   }
 
   /** The warning for survivors whose order has changed, or may have. */
