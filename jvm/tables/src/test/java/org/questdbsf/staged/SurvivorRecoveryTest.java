@@ -1,5 +1,6 @@
 package org.questdbsf.staged;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -124,6 +125,27 @@ class SurvivorRecoveryTest extends WithMeters {
 
     delete(new Replaced.Times(times("2026-01-10T00:00:00Z", "2026-01-11T00:00:00Z")));
     assertSum(ALL - 48 - 4800);
+  }
+
+  @Test
+  void keptRowsDoNotJoinThoseOfAnOverwriteThatFailedAfterItsInsert() throws Exception {
+    createMeters("");
+    failDelete();
+    reload(10, "'b', 100, 'reloaded'");
+    failedRerun();
+    Replaced day = new Replaced.Times(times("2026-01-10T00:00:00Z", "2026-01-11T00:00:00Z"));
+    Executable overwrite = () -> commit(prepared(day), "2026-01-10T00:30", 1, "c", 7);
+    gateway.statements.clear();
+    gateway.rule = sent -> wasSent(insert()) && !sent.contains(insert()) ? REFUSAL : null;
+    assertThrows(StagedFailure.class, overwrite);
+    gateway.rule = sent -> null;
+    assertFalse(unfinished().get(0).contains(INSERT), unfinished().get(0));
+
+    writeElsewhere();
+    assertEquals(ALL - 48 - 2400 + 7, sumOf(""));
+    assertWarned("Run that write again");
+    assertDoesNotThrow(overwrite);
+    assertSum(ALL - 48 - 2400 + 7);
   }
 
   @ParameterizedTest

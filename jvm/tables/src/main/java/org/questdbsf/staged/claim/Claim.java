@@ -43,6 +43,7 @@ import org.questdbsf.staged.server.Views;
  * @param rewritten the partitions that are dropped although the staged rows must restore some of
  *     their rows; see {@code Survivors}
  * @param parquet the dropped partitions that must become Parquet again
+ * @param superseded the times of a kept claim that a later write has set out to replace
  */
 public record Claim(
     String identity,
@@ -54,7 +55,8 @@ public record Claim(
     boolean alone,
     boolean begun,
     TimeRanges rewritten,
-    TimeRanges parquet) {
+    TimeRanges parquet,
+    TimeRanges superseded) {
   private static final String FORMAT = "1";
   private static final int FIELD_COUNT = 10;
   private static final int LOAD_ATTEMPTS = 10;
@@ -72,7 +74,8 @@ public record Claim(
         alone,
         /* begun= */ false,
         /* rewritten= */ TimeRanges.none(),
-        /* parquet= */ TimeRanges.none());
+        /* parquet= */ TimeRanges.none(),
+        /* superseded= */ TimeRanges.none());
   }
 
   /** The claim of an atomic append. */
@@ -88,7 +91,8 @@ public record Claim(
         /* alone= */ false,
         /* begun= */ false,
         /* rewritten= */ TimeRanges.none(),
-        /* parquet= */ TimeRanges.none());
+        /* parquet= */ TimeRanges.none(),
+        /* superseded= */ TimeRanges.none());
   }
 
   /** Returns the version to store just before the write removes the old rows. */
@@ -103,7 +107,8 @@ public record Claim(
         alone,
         /* begun= */ true,
         rewritten,
-        parquet);
+        parquet,
+        superseded);
   }
 
   /** Returns the version to store just before the write drops partitions that it rewrites. */
@@ -123,7 +128,8 @@ public record Claim(
         alone,
         /* begun= */ true,
         dropped,
-        parquet);
+        parquet,
+        superseded);
   }
 
   /** Notes which of the dropped partitions are Parquet. */
@@ -138,7 +144,29 @@ public record Claim(
         alone,
         begun,
         rewritten,
-        partitions);
+        partitions,
+        superseded);
+  }
+
+  /** Notes in a kept claim that a later write is about to replace every row of these times. */
+  public Claim supersededIn(TimeRanges replaced) {
+    return new Claim(
+        identity,
+        removesRows,
+        times,
+        rowCountBefore,
+        rows,
+        views,
+        alone,
+        begun,
+        rewritten,
+        parquet,
+        superseded.or(replaced.and(rewritten)));
+  }
+
+  /** Whether a later write may have replaced rows that this claim would restore. */
+  public boolean isSuperseded() {
+    return superseded.overlaps(rewritten);
   }
 
   public boolean isRewrite() {
@@ -160,7 +188,8 @@ public record Claim(
         alone,
         begun,
         rewritten,
-        parquet);
+        parquet,
+        superseded);
   }
 
   /** Creates the claim's table under this name. */
@@ -193,14 +222,15 @@ public record Claim(
             .map(Claim::fieldText)
             .collect(Collectors.joining("/"));
     return ("SELECT %s claim, %s alone, %s begun, %s rewritten, %s batch_times, %s"
-            + " parquet_partitions FROM long_sequence(1)")
+            + " parquet_partitions, %s superseded FROM long_sequence(1)")
         .formatted(
             literal(text),
             alone,
             begun,
             timesSql(rewritten),
             timesSql(rows.window()),
-            timesSql(parquet));
+            timesSql(parquet),
+            timesSql(superseded));
   }
 
   private static String timesSql(TimeRanges times) {
@@ -282,7 +312,8 @@ public record Claim(
         alone,
         begun,
         /* rewritten= */ timesAt(row, 3).orElse(TimeRanges.none()),
-        /* parquet= */ timesAt(row, 5).orElse(TimeRanges.none()));
+        /* parquet= */ timesAt(row, 5).orElse(TimeRanges.none()),
+        /* superseded= */ timesAt(row, 6).orElse(TimeRanges.none()));
   }
 
   /** Empty if the claim's release had no such column. */

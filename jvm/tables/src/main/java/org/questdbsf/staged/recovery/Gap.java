@@ -5,6 +5,7 @@ import static org.questdbsf.staged.server.StagingSql.statement;
 import java.util.Map;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.request.Obstacle;
 import org.questdbsf.staged.server.TimeRanges;
 
@@ -66,6 +67,15 @@ record Gap(StagedColumns columns, TimeRanges times, Cause cause) {
       return because(
           "an earlier release kept them, and you may have deleted some on purpose since. " + CHOOSE,
           true);
+    }
+
+    static Cause superseded(Claim kept) {
+      return because(
+          ("a later overwrite or DELETE that has not succeeded may have replaced the rows %s. Run"
+                  + " that write again. If you need the old rows instead, copy those with a"
+                  + " negative _staged_row that the table lacks, and only then drop table '\0'.")
+              .formatted(kept.superseded().and(kept.rewritten())),
+          false);
     }
 
     static Cause lostRows() {

@@ -143,7 +143,9 @@ public final class Leftovers {
         continue;
       }
       SurvivorRecovery.Verdict verdict = recovery.inspect();
-      if (verdict.canInsert() && recovery.wasKeptByEarlierRelease(other.keptClaimTable())) {
+      if (claim.isSuperseded() && (verdict.canInsert() || verdict.gap() != null)) {
+        verdict = recovery.unchanged(Gap.Cause.superseded(claim));
+      } else if (verdict.canInsert() && recovery.wasKeptByEarlierRelease(other.keptClaimTable())) {
         verdict = recovery.unchanged(Gap.Cause.keptByEarlierRelease());
       }
       if (verdict.canInsert() || !verdict.remainder().equals(claim)) {
@@ -366,6 +368,26 @@ public final class Leftovers {
       }
     }
     return left;
+  }
+
+  /**
+   * Call this before a write replaces every row of these times. If it then fails halfway, no later
+   * write adds the kept rows to its new ones.
+   */
+  public void holdBackKeptRows(TimeRanges replaced) throws SqlFailure, InterruptedException {
+    for (Map.Entry<StagingTables, Claim> kept : keptClaims.entrySet()) {
+      Claim marked = kept.getValue().supersededIn(replaced);
+      if (marked.equals(kept.getValue())) {
+        continue;
+      }
+      try {
+        marked.update(db, kept.getKey().keptClaimTable());
+      } catch (SqlFailure e) {
+        if (!e.isDenied()) { // such a user can still replace the rows, and is warned afterwards
+          throw e;
+        }
+      }
+    }
   }
 
   /** Makes sure that no later write restores kept rows of the replaced times. Never throws. */

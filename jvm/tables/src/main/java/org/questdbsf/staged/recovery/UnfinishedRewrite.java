@@ -66,6 +66,7 @@ public final class UnfinishedRewrite {
         boolean hasSurvivors = columns.hasSurvivors(db, claim.rewritten().hull());
         Gap.Cause cause =
             isKept ? Gap.Cause.kept(hasSurvivors) : Gap.Cause.unfinished(hasSurvivors);
+        cause = claim.isSuperseded() ? Gap.Cause.superseded(claim) : cause;
         warnings.add(new Gap(columns, claim.rewritten(), cause).warning());
       }
     }
