@@ -174,8 +174,7 @@ final class LoggedChange {
         ErrorCode.ROWS_NOT_VISIBLE,
         ACCEPTED
             + ("table '%s' on %s has not applied it within %s ms (ack_timeout_millis), and may"
-                    + " still be working on it. Wait until writerTxn reaches sequencerTxn in"
-                    + " wal_tables().")
+                    + " still be working on it. Check its progress in wal_tables().")
                 .formatted(table.name(), host, limitMillis));
   }
 
