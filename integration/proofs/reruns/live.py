@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import itertools
 import random
+import re
 import threading
 import time
 from collections import Counter
@@ -150,7 +151,9 @@ class Live:
                 if kind == "retention" or not statement.removes((bucket,))
             )
             if {at: total for at, total in now.items() if at >= first} != table.sums(view):
-                warned = f"Materialized view '{view}' may be invalid" in self._spark.log()
+                warned = bool(
+                    re.search(f"Materialized view '{view}' (may|is invalid)", self._spark.log())
+                )
                 counts["views_wrong_unwarned"] += not warned
                 counts["views_left_needlessly"] += first == START or kind == "same keys"
             counts["views"] += 1

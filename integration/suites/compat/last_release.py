@@ -24,6 +24,8 @@ LEFT_OUT = (
     "tests/sender/test_rows.py::test_codes_are_those_of_the_jvm",
     # It compares verify's features with the release's manual, so any new feature fails it.
     "tests/sender/test_verify.py::test_the_manual_names_each_feature",
+    # It expects the former wording of the warning, which had no statements.
+    "tests/spark/reading/test_planning.py::test_an_invalid_materialized_view_warns",
 )
 """Each entry needs a reason: the test looks at internals, or expects a corrected wrong result or a lifted refusal."""
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from typing import Any
 
@@ -159,14 +160,16 @@ def test_an_invalid_materialized_view_warns(
 ) -> None:
     view = f"{table}_days"
     server.sql(f"CREATE MATERIALIZED VIEW {view} AS SELECT ts, sum(n) n FROM {table} SAMPLE BY 1d")
-    eventually("it is filled", lambda: read(table=view).count() == 3)
+    assert read(table=view).count() == 3
     assert "is invalid" not in spark_log()
     server.sql(f"TRUNCATE TABLE {table}")
     status = f"SELECT view_status FROM materialized_views() WHERE view_name = '{view}'"
     eventually("it is invalid", lambda: server.sql(status)[0][0] == "invalid")
     assert numbers(read(table=view)) == numbers(read(query=f"SELECT n FROM {view}"))
-    assert spark_log().count(f"The materialized view '{view}'") == 2
-    assert "REFRESH MATERIALIZED VIEW" not in spark_log(), "a full refresh can erase rows"
+    assert len(read(table=view, wait_for_wal="off").collect()) == 3
+    warnings = re.findall(f"Materialized view '{view}' is invalid.* run: (.*)", spark_log())
+    assert len(warnings) == 3
+    assert warnings[0].startswith(f'CREATE TABLE "{view}_copy_'), "a full refresh can erase rows"
 
 
 def test_only_the_tables_of_a_query_are_waited_for(

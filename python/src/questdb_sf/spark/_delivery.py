@@ -22,12 +22,15 @@ def await_visible(
     timeout: float | timedelta = 300,
     *,
     table: str | None = None,
+    views: bool = False,
 ) -> None:
     """Waits until written rows can be queried in QuestDB, and raises if they cannot.
 
     A write may succeed while its rows wait on disk, or while QuestDB has suspended their table. A scheduled job calls
     this last, so that it fails if its rows do not arrive. A few rows in the dead-letter queue do not fail the call;
     check ``rows_dropped`` for those.
+
+    The call also waits for the tables' materialized views with immediate refresh, and warns if one stays behind.
 
     Example::
 
@@ -39,6 +42,7 @@ def await_visible(
         the rows of the application's batch writes; through Spark Connect, of that session's own.
     :param timeout: the longest wait, in seconds
     :param table: with a session, the one table whose writes count
+    :param views: whether to raise instead of warning if a materialized view stays behind
     :raises ~questdb_sf.errors.DeliveryError: ``ROWS_NOT_VISIBLE`` with the write's health and its fix: after the
         timeout, or at once if waiting cannot help
     """
@@ -47,6 +51,11 @@ def await_visible(
         raise ConfigError(
             ErrorCode.CONFIG_INVALID_VALUE,
             f"await_visible: timeout must be a number of seconds above 0, but is {timeout!r}",
+        )
+    if not isinstance(views, bool):
+        raise ConfigError(
+            ErrorCode.CONFIG_INVALID_VALUE,
+            f"await_visible: views must be True or False, but is {views!r}",
         )
     given: Any = written
     is_stream = hasattr(type(given), "awaitTermination")
@@ -62,13 +71,13 @@ def await_visible(
         )
     millis = math.ceil(min(1000 * seconds, _LONGEST_MILLIS))
     ask = _through_connect if is_connect(given) else _through_py4j
-    problem = ask(given, is_stream, table or "", millis)
+    problem = ask(given, is_stream, table or "", millis, views)
     if problem:
         code, _, message = problem.partition(": ")
         raise error_of(code, message)
 
 
-def _through_py4j(written: Any, is_stream: bool, table: str, millis: int) -> str:
+def _through_py4j(written: Any, is_stream: bool, table: str, millis: int, views: bool) -> str:
     from pyspark import SparkContext
 
     context = SparkContext._active_spark_context
@@ -79,16 +88,15 @@ def _through_py4j(written: Any, is_stream: bool, table: str, millis: int) -> str
         )
     wait = connector(context, "driver.VisibilityWait")
     if is_stream:
-        return str(wait.problemOfStream(written._jsq, millis))
-    return str(wait.problem("", table, millis))
+        return str(wait.problemOfStream(written._jsq, millis, views))
+    return str(wait.problem("", table, millis, views))
 
 
-def _through_connect(written: Any, is_stream: bool, table: str, millis: int) -> str:
+def _through_connect(written: Any, is_stream: bool, table: str, millis: int, views: bool) -> str:
     """Spark computes a projection of a local row on the driver, while it optimizes the query."""
     spark = written._session if is_stream else written
-    statement = (
-        f"SELECT reflect('{_WAIT}', 'problem', :stream, :name, bigint(:millis)) FROM VALUES (1)"
-    )
+    call = f"'problem', :stream, :name, bigint(:millis){', true' if views else ''}"
+    statement = f"SELECT reflect('{_WAIT}', {call}) FROM VALUES (1)"
     arguments = {"stream": str(written.id) if is_stream else "", "name": table, "millis": millis}
     problem = str(spark.sql(statement, arguments).collect()[0][0])
     if not problem and is_stream and (error := written.exception()) is not None:

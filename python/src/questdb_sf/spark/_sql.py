@@ -27,8 +27,8 @@ def execute(
 ) -> DataFrame:
     """Runs one statement of QuestDB's SQL now, and never sends it twice. Also works through Spark Connect.
 
-    If the statement changes a WAL table, this waits until the table shows the change. A query sees the rows that
-    are visible now.
+    If the statement changes a WAL table, this waits until the table shows the change. It first waits for the tables
+    and materialized views that it reads, unless ``wait_for_wal`` is off. A warning names each view that it stops.
 
     Example::
 
@@ -37,7 +37,8 @@ def execute(
 
     :param spark: the session
     :param sql: one statement, with or without a final semicolon
-    :param options: the options of a read or a write, of which the connection settings and ``nanos`` apply. Without
+    :param options: the options of a read or a write, of which the connection settings, ``nanos`` and ``wait_for_wal``
+        apply. Without
         an address, the session's QuestDB catalog or ``QDB_CLIENT_CONF`` names the server.
     :param more: further options, which take precedence; ``conf`` is short for ``connect_string``
     :returns: a local DataFrame of at most 100,000 rows, which is empty if the statement has no result. Using it

@@ -161,7 +161,8 @@ public enum ErrorCode {
 
   // Reads
   QUERY_FAILED(
-      "The server rejected a query or a statement from `execute`, or it failed while it ran.",
+      "The server rejected a query or a statement from `execute`, or it failed while it ran. A"
+          + " statement is also not sent if it would copy rows from a table that stays behind.",
       "Read the server's error in the message. If the query timed out, raise the server's"
           + " `query.timeout`."),
   READ_INTERRUPTED(

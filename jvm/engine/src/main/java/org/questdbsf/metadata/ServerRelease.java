@@ -65,6 +65,11 @@ public record ServerRelease(int number, boolean mayHavePolicies) {
     return number == 0 || number >= 10_002_000;
   }
 
+  /** Whether a materialized view is known to stay valid when its base drops partitions. */
+  public boolean keepsViewsValid() {
+    return number >= 10_004_000;
+  }
+
   /** Whether it treats a table as missing for a login that has no grant on it, as 4.1 does. */
   public boolean hidesTables() {
     return mayHavePolicies && number >= 10_001_000;

@@ -6,11 +6,6 @@ import org.questdbsf.error.SfException;
 
 /** Quotes names and text for QuestDB's SQL. */
 public final class Sql {
-  /** Follows each advice to refresh a materialized view in full. */
-  public static final String FULL_REFRESH_RISK =
-      "That erases the rows that its base can no longer produce, and those before a REFRESH LIMIT,"
-          + " so first copy any that you need, with CREATE TABLE ... AS.";
-
   private static final int SHOWN_CHARACTERS = 200;
 
   private Sql() {}

@@ -4,6 +4,7 @@ import static org.questdbsf.metadata.Sql.literal;
 
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -15,6 +16,7 @@ import org.questdbsf.metadata.UnionQuery.Row;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
 
 /**
  * All SQL over the server's two functions for WAL metadata, and the parsing of its rows. A method
@@ -164,6 +166,21 @@ public final class WalMetadata {
     return sql.lookUp(host, query, true).rows().stream()
         .map(row -> statusOf((String) row.get(0), row.subList(1, row.size())))
         .toList();
+  }
+
+  /** The status of those of the tables that have a WAL. All names are in lower case. */
+  public static Map<String, Status> statusOfSome(
+      SqlOverHttp sql, Endpoint host, Collection<String> tables)
+      throws SqlFailure, InterruptedException {
+    String query =
+        "SELECT name, suspended, writerTxn, sequencerTxn FROM wal_tables() WHERE lower(name) IN (%s)"
+            .formatted(tables.stream().map(Sql::literal).collect(Collectors.joining(", ")));
+    Map<String, Status> found = new HashMap<>();
+    for (List<Object> row : sql.lookUp(host, query, false).rows()) {
+      String name = (String) row.get(0);
+      found.put(Names.fold(name), statusOf(name, row.subList(1, row.size())));
+    }
+    return found;
   }
 
   private static Status statusOf(String table, List<Object> row) {

@@ -302,6 +302,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
       execute("DROP TABLE %s", raised(() -> CatalogTable.changeable(found.get())).name());
       cached.uncache(SparkSession.active(), found.get().name(), null);
       RecordedTypes.forget(options.server(), found.get());
+      options.warnOfStoppedViews(found.get().name());
     }
     return found.isPresent();
   }
@@ -330,6 +331,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
     RecordedTypes.renameTable(options.server(), found, to.name());
     cached.uncache(SparkSession.active(), found.name(), null);
     cached.uncache(SparkSession.active(), to.name(), null); // SQL may have dropped such a table
+    options.warnOfStoppedViews(found.name(), to.name());
   }
 
   private void execute(String template, String... tables) {

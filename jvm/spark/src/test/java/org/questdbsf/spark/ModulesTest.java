@@ -38,7 +38,7 @@ class ModulesTest {
 
   private static final String ENGINE_FOR_TABLES = COMMON + "net.query";
   private static final String TABLES_FOR_SPARK =
-      "audit filter read statement staged staged.request staged.server.RowFilter"
+      "audit filter read statement views staged staged.request staged.server.RowFilter"
           + " staged.server.TimeRanges staged.rows.Committed staged.rows.Numbering"
           + " staged.commit.TableCreation staged.recovery.SwapRecovery"
           + " staged.recovery.UnfinishedRewrite staged.ending.Rollback staged.ending.StagedFailure"

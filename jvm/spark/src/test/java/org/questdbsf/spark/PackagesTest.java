@@ -39,7 +39,7 @@ class PackagesTest {
       catalog    correction driver internals options plan read report rowid state ui write
       repair     deadletter internals json ledger options plan report rowid
       parse      driver encode internals json options plan
-      sql        catalog internals options read
+      sql        catalog internals options read report
       top        catalog correction driver internals lane options read report write
       """;
 

@@ -26,7 +26,7 @@ final class NamesInQuery {
 
   private NamesInQuery() {}
 
-  /** Takes the tokens of a query with balanced parentheses, in lower case and without blanks. */
+  /** Takes the tokens of a query, in lower case and without blanks. */
   static List<String> in(List<String> tokens) {
     Set<String> names = new LinkedHashSet<>();
     Deque<Boolean> outer = new ArrayDeque<>();
@@ -41,7 +41,7 @@ final class NamesInQuery {
         amongTables = tableMayFollow || !isName(before) || BEFORE_SUBQUERY.contains(before);
         tableMayFollow = amongTables;
       } else if (token.equals(")")) {
-        amongTables = outer.pop();
+        amongTables = !outer.isEmpty() && outer.pop();
         tableMayFollow = amongTables; // as in WITH q AS (...) trades
       } else if (BEFORE_TABLE.contains(token) || BEFORE_COLUMNS.contains(token)) {
         amongTables = BEFORE_TABLE.contains(token);

@@ -83,6 +83,20 @@ record QueryText(String subquery, List<String> tables) {
     return new QueryText("(" + query + ")", NamesInQuery.in(tokens));
   }
 
+  /** The {@link #tables} of a statement of any kind, which is not checked. */
+  static List<String> namesIn(String text) {
+    List<String> tokens = new ArrayList<>();
+    for (int at = 0, end; at < text.length(); at = end) {
+      end = endOfComment(text, at);
+      if (end == at) {
+        end = endOfToken(text, at);
+        tokens.add(Names.fold(text.substring(at, end)));
+      }
+    }
+    tokens.removeIf(String::isBlank);
+    return NamesInQuery.in(tokens);
+  }
+
   private static int endOfToken(String text, int at) {
     char first = text.charAt(at);
     if (!isQuote(first)) {

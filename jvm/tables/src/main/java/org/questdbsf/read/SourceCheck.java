@@ -1,26 +1,17 @@
 package org.questdbsf.read;
 
 import java.util.List;
-import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.filter.Hints;
-import org.questdbsf.metadata.Sql;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.slf4j.Logger;
 
-/**
- * Checks a query or any kind of view before it is read: warns if its rows are stale, and rejects it
- * if they may be wrong.
- */
+/** Rejects a query or any kind of view before it is read, if its rows may be wrong. */
 public final class SourceCheck {
-  private static final Logger LOG = EscapingLogger.of(ReadSource.class);
-
   private static final Pattern WITH = Pattern.compile("(?i)\\bwith\\b");
 
   /** A row of a plan whose operator or attribute, before any of the user's names, says so. */
@@ -39,36 +30,10 @@ public final class SourceCheck {
   public static SourceTables run(ReadSource source, SqlOverHttp sql, Endpoint host)
       throws SqlFailure, InterruptedException {
     SourceTables behind = SourceTables.of(source, sql, host);
-    warnIfInvalid(sql, host, behind.names());
     if (WITH.matcher(source.from() + " " + String.join(" ", behind.viewQueries())).find()) {
       checkPlan(source, sql, host);
     }
     return behind;
-  }
-
-  private static void warnIfInvalid(SqlOverHttp sql, Endpoint host, Set<String> names)
-      throws InterruptedException {
-    if (names.isEmpty()) {
-      return;
-    }
-    String invalid =
-        "SELECT view_name, invalidation_reason FROM materialized_views() WHERE view_status ="
-            + " 'invalid' AND lower(view_name) IN "
-            + SourceTables.listOf(names);
-    try {
-      for (List<Object> row : sql.query(host, invalid).rows()) {
-        String view = (String) row.get(0);
-        LOG.warn(
-            "The materialized view '{}' on {} is invalid ({}), so this read may get stale rows."
-                + " A full refresh in QuestDB rebuilds it. {}",
-            view,
-            host,
-            row.get(1),
-            Sql.FULL_REFRESH_RISK);
-      }
-    } catch (SqlFailure e) {
-      LOG.info("Cannot tell whether a materialized view is invalid: {}", e.describe());
-    }
   }
 
   /**

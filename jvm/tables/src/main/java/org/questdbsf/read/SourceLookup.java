@@ -1,9 +1,11 @@
 package org.questdbsf.read;
 
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedType;
@@ -18,6 +20,8 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.swap.SwapNames;
+import org.questdbsf.views.LenientWait;
+import org.questdbsf.views.ViewList;
 
 /** Asks a server what a {@link ReadSource} is now: its columns, their types, and its floors. */
 public final class SourceLookup {
@@ -108,10 +112,27 @@ public final class SourceLookup {
     return new SourceLookup(source, sql, host).current(waits);
   }
 
+  /**
+   * As {@link #current}, for a scan that waits: it also waits for materialized views.
+   *
+   * @param warnings takes the views that stay behind
+   */
+  public static Current refreshed(
+      ReadSource source, SqlOverHttp sql, Endpoint host, Consumer<String> warnings)
+      throws SqlFailure, InterruptedException {
+    return new SourceLookup(source, sql, host).current(true, warnings);
+  }
+
   private Current current(boolean waits) throws SqlFailure, InterruptedException {
+    return current(waits, null);
+  }
+
+  /** Waits for refreshes only if {@code ofViews} takes their warnings. */
+  private Current current(boolean waits, Consumer<String> ofViews)
+      throws SqlFailure, InterruptedException {
     String name = source.name();
     if (name == null) {
-      Map<String, Long> floors = waits ? awaitTables() : Map.of();
+      Map<String, Long> floors = waits ? awaitTables(ofViews) : Map.of();
       SqlResult header = sql.queryAside(host, "SELECT * FROM " + source.from() + " LIMIT 0");
       Map<String, String> types = new LinkedHashMap<>();
       for (int i = 0; i < header.columns().size(); i++) {
@@ -133,8 +154,12 @@ public final class SourceLookup {
       if (!waits) {
         return new Current(state, Map.of(), Set.of());
       }
-      Map<String, Long> floors = awaitTables();
+      Map<String, Long> floors = awaitTables(ofViews);
       return new Current(current(false).state(), floors, Set.of());
+    }
+    if (ofViews != null && state.table().kind() == TableDescription.Kind.MATERIALIZED_VIEW) {
+      new LenientWait(sql, host, ofViews).await(ViewList.ifAllowed(sql, host), List.of(key));
+      return current(waits);
     }
     String table = state.table().name();
     TableCache.Log log = lookup.logs().get(key);
@@ -149,7 +174,10 @@ public final class SourceLookup {
         found.hasPrefixed() ? Set.of(table) : Set.of());
   }
 
-  private Map<String, Long> awaitTables() throws SqlFailure, InterruptedException {
-    return SourceTables.of(source, sql, host).awaitApplied(sql, host);
+  private Map<String, Long> awaitTables(Consumer<String> ofViews)
+      throws SqlFailure, InterruptedException {
+    SourceTables tables = SourceTables.of(source, sql, host);
+    return (ofViews == null ? tables : tables.afterRefresh(sql, host, ofViews))
+        .awaitApplied(sql, host);
   }
 }

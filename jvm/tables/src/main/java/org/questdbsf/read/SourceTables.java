@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerTables;
@@ -16,6 +17,8 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.swap.SwapNames;
+import org.questdbsf.views.LenientWait;
+import org.questdbsf.views.ViewList;
 
 /** The tables behind a {@link ReadSource}, through all its views, as a server has listed them. */
 public final class SourceTables {
@@ -25,7 +28,12 @@ public final class SourceTables {
           + WalMetadata.positionsSql("%1$s")
           + " UNION ALL SELECT table_name, null, -1L, -1L FROM tables() WHERE strpos(table_name, '"
           + SwapNames.STAGING
-          + "') > 0";
+          + "') > 0 UNION ALL SELECT table_name, null, -2L, -2L FROM tables() WHERE table_type ="
+          + " 'M' AND lower(table_name) IN %1$s";
+
+  // What stands for the transactions in the rows of the last two parts.
+  private static final Long TEMPORARY = -1L;
+  private static final Long MATERIALIZED = -2L;
 
   /** The {@link #names}, each with its view's query or an empty text. */
   private final Map<String, String> queries = new HashMap<>();
@@ -39,13 +47,27 @@ public final class SourceTables {
   /** The lower-case names of all temporary tables of staged writes. */
   private final Set<String> temporary = new TreeSet<>();
 
+  /** The materialized views among the names. */
+  private final Set<String> materialized = new TreeSet<>();
+
   private SourceTables() {}
 
   /** Asks by name, once for each level of views, so that other tables add nothing to the answer. */
   public static SourceTables of(ReadSource source, SqlOverHttp sql, Endpoint host)
       throws SqlFailure, InterruptedException {
+    return of(source.tables(), sql, host);
+  }
+
+  /** The tables that any statement may read. Its quotes and comments must be closed. */
+  public static SourceTables ofStatement(String text, SqlOverHttp sql, Endpoint host)
+      throws SqlFailure, InterruptedException {
+    return of(QueryText.namesIn(text), sql, host);
+  }
+
+  private static SourceTables of(Collection<String> names, SqlOverHttp sql, Endpoint host)
+      throws SqlFailure, InterruptedException {
     SourceTables all = new SourceTables();
-    Set<String> open = new TreeSet<>(source.tables());
+    Set<String> open = new TreeSet<>(names);
     while (!open.isEmpty()) {
       String query = BY_NAME.formatted(listOf(open));
       open.forEach(table -> all.queries.put(table, ""));
@@ -54,8 +76,10 @@ public final class SourceTables {
         if (row.get(1) instanceof String view) {
           all.queries.put(Names.fold(found), view);
           open.addAll(QueryText.of(view).tables());
-        } else if (Long.valueOf(-1).equals(row.get(2))) {
+        } else if (TEMPORARY.equals(row.get(2))) {
           all.temporary.add(Names.fold(found));
+        } else if (MATERIALIZED.equals(row.get(2))) {
+          all.materialized.add(Names.fold(found));
         } else {
           all.applied.put(found, (Long) row.get(2));
           all.logged.put(found, (Long) row.get(3));
@@ -74,6 +98,34 @@ public final class SourceTables {
   /** The query of each view, and an empty text for each other name. */
   Collection<String> viewQueries() {
     return queries.values();
+  }
+
+  /** The materialized views among the {@link #names}. */
+  public Set<String> materialized() {
+    return materialized;
+  }
+
+  /** The names that a wait must cover: the materialized views, and the tables that are behind. */
+  public Set<String> inDoubt() {
+    Set<String> names = new TreeSet<>(materialized);
+    logged.keySet().stream()
+        .filter(table -> applied.get(table) < logged.get(table))
+        .forEach(table -> names.add(Names.fold(table)));
+    return names;
+  }
+
+  /**
+   * Waits for the refreshes of the materialized views, and warns of those that stay behind.
+   *
+   * @return the same tables, as they are then
+   */
+  public SourceTables afterRefresh(SqlOverHttp sql, Endpoint host, Consumer<String> warnings)
+      throws SqlFailure, InterruptedException {
+    if (materialized.isEmpty()) {
+      return this;
+    }
+    new LenientWait(sql, host, warnings).await(ViewList.ifAllowed(sql, host), materialized);
+    return of(names(), sql, host);
   }
 
   /** As floors (see {@link CursorSettings}), the last transaction that each table has shown. */
@@ -107,7 +159,7 @@ public final class SourceTables {
     return temporary.stream().anyMatch(name -> name.startsWith(prefix));
   }
 
-  static String listOf(Set<String> names) {
+  private static String listOf(Set<String> names) {
     return names.stream().map(Sql::literal).collect(Collectors.joining(", ", "(", ")"));
   }
 }

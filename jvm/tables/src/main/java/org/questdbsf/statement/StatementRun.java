@@ -15,6 +15,7 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.ResponseSanitizer;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOnce;
+import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.read.ReadServers;
 import org.questdbsf.read.ServerChoice;
@@ -83,12 +84,21 @@ public final class StatementRun {
 
   private StatementResult run() {
     ServerTables primary = new ServerChoice(null, null).among(servers);
-    Answer answer = primary.run((patient, host) -> send(host));
+    StatementViews views = new StatementViews(statement, warnings);
+    Answer answer =
+        primary.run(
+            (patient, host) -> {
+              if (waitsForWal) {
+                new StatementSources(statement, warnings).await(patient, host, views);
+              }
+              return send(host);
+            });
     for (LoggedChange change : answer.changes) {
       awaitApplied(answer, change);
     }
     Optional<String> skipped = answer.partitions.flatMap(before -> skipped(before, answer.host));
     skipped.ifPresent(warnings);
+    views.after(servers.sql(), answer.host, waitsForWal);
     return StatementResult.of(answer.result, skipped.isPresent());
   }
 

@@ -290,6 +290,24 @@ final class StatementText {
     return end;
   }
 
+  /** The words and names outside parentheses, without quotes and in lower case. */
+  List<String> outerNames() {
+    List<Token> outer = tokens.stream().filter(token -> token.depth <= 0).toList();
+    List<String> names = new ArrayList<>();
+    for (int at = 0, end; at < outer.size(); at = end) {
+      end = endOfName(outer, at);
+      String name =
+          outer.subList(at, end).stream().map(Token::unquoted).collect(Collectors.joining());
+      names.add(name.toLowerCase(Locale.ROOT).replaceFirst("^public\\.", ""));
+    }
+    return names;
+  }
+
+  /** Whether it has this keyword, given in lower case, at any depth. */
+  boolean contains(String word) {
+    return tokens.stream().anyMatch(token -> token.word().equals(word));
+  }
+
   /** Whether it may contain a password or a token. No part of such a statement is shown. */
   boolean hasSecret() {
     return SECRET.matcher(text).find() || SECRET.matcher(sent).find();

@@ -8,6 +8,9 @@
  * SqlCommand} is the program behind {@code questdb-sf sql}, and {@code Definition} prepares SHOW
  * CREATE for it.
  *
+ * <p>{@code StatementSources} first waits for what the statement reads, and {@code StatementViews}
+ * then names the materialized views that it has stopped.
+ *
  * <p>Must not depend on: anything that only writes use.
  */
 @org.questdbsf.Internal

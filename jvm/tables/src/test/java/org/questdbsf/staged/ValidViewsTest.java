@@ -32,6 +32,7 @@ class ValidViewsTest extends WithDays {
 
   @BeforeEach
   void keepViewsValid() {
+    gateway.rewrite = body -> body.replaceAll("(?<=Information: QuestDB )[^,]+", "10.4.0");
     gateway.rule =
         statement -> {
           if (!statement.contains(DROP) || !statement.contains("TABLE \"" + table)) {
@@ -61,6 +62,17 @@ class ValidViewsTest extends WithDays {
     commit(prepared(new Replaced.Times(THIRD)), "2026-01-12T09:00", 1, "b", 5);
     assertEquals(List.of(101L, 101L, List.of()), List.of(sumOf("_v"), sumOf("_w"), warnings));
     assertFalse(wasSent("FULL"));
+  }
+
+  @Test
+  void aPartlyExpiredBucketIsSavedBeforeItsSurvivorsReturn() throws Exception {
+    createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1M");
+    for (String hour : List.of("2026-01-12T05", "2026-01-13T05")) {
+      sql("ALTER TABLE {} SET TTL " + (hour.contains("12T") ? 3 : 2) + " DAYS");
+      prepared(new Replaced.Times(times(hour + ":00:00Z", hour + ":30:00Z"))).delete(true);
+      assertEquals(120L, sumOf("_v_saved_history"));
+    }
+    assertTrue(warnings.get(0).contains("saved in table '" + table + "_v_saved_history'"));
   }
 
   @Test
@@ -102,8 +114,8 @@ class ValidViewsTest extends WithDays {
     sql("ALTER TABLE {} SET TTL 3 DAYS");
     commit(prepared(new Replaced.Times(LAST)), "2026-01-14T00:00", 1, "b", 5);
     assertEquals(124L, sumOf("_v"));
-    assertWarned("'{}_v' may be invalid");
-    assertWarned("That erases the rows");
+    assertWarned("'{}_v' may show old rows");
+    assertWarned("erases the rows");
   }
 
   private void createLimitedView() throws InterruptedException {
@@ -191,7 +203,7 @@ class ValidViewsTest extends WithDays {
     prepared(new Replaced.Times(LAST)).delete(true);
     assertEquals(120L, sumOf("_v"));
     assertWarned("ALTER MATERIALIZED VIEW \"{}_v\" DROP PARTITION WHERE");
-    assertWarned("'{}_w' may be invalid");
+    assertWarned("'{}_w' may show old rows");
   }
 
   /**
@@ -224,7 +236,7 @@ class ValidViewsTest extends WithDays {
     commit(prepared(new Replaced.Times(THIRD)), "2026-01-12T09:00", 1, "b", 5);
     assertEquals(124L, sumOf("_v"));
     assertWarned("(out of memory)");
-    assertWarned("'{}_w' may be invalid");
+    assertWarned("'{}_w' may show old rows");
     sql(warnings.get(0).replaceFirst(".* run: ", ""));
     assertTrueEventually(() -> sumOf("_v").equals(101L), "the advice has repaired the view");
   }

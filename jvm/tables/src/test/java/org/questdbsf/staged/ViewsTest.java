@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.questdbsf.fixture.Database.assertTrueEventually;
 
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -55,7 +56,14 @@ class ViewsTest extends WithDays {
     replaceThird("a");
     assertFalse(wasSent("REFRESH"));
     assertEquals(120L, sumOf("_v"));
-    assertWarned("'{}_v' may be invalid");
+    assertWarned("'{}_v' is invalid, so it takes no new rows");
+    assertEquals(loss.contains("TTL"), warnings.get(0).startsWith("This change will stop"));
+
+    String[] advice = warnings.get(warnings.size() - 1).split("run: ")[1].split("; ");
+    Stream.of(advice).forEach(server::sql);
+    sql("INSERT INTO {} VALUES ('2026-01-14T01:00', 'c', 1000, '')");
+    assertTrueEventually(() -> sumOf("").equals(sumOf("_v")), "the view follows again");
+    assertEquals(120L, value("SELECT sum(v) FROM " + advice[0].split(" ")[2]));
   }
 
   @Test
@@ -125,6 +133,19 @@ class ViewsTest extends WithDays {
     sql("ALTER TABLE {} SET TTL 3 DAYS");
     replaceThird("a");
     assertWarned("a refresh of the bucket");
+    assertWarned("saved in table '{}_v_saved_history'");
+    assertEquals(120L, sumOf("_v_saved_history"));
+  }
+
+  @Test
+  void aMonthThatHasChangedItsClocksIsNoHistory() throws Exception {
+    create("");
+    sql("TRUNCATE TABLE {}");
+    sql("INSERT INTO {} VALUES ('2026-03-31', 'a', 1, ''), ('2026-04-02', 'a', 1, '')");
+    sampledView("_v", "", "1M ALIGN TO CALENDAR TIME ZONE 'Europe/Berlin'");
+    TimeRanges day = times("2026-04-02T00:00:00Z", "2026-04-03T00:00:00Z");
+    commit(prepared(new Replaced.Times(day)), "2026-04-02", 1, "b", 5);
+    assertEquals(List.of(6L, List.of()), List.of(sumOf("_v"), warnings));
   }
 
   @Test

@@ -9,6 +9,7 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.net.Retry;
 import org.questdbsf.spark.internals.Redaction;
 import org.questdbsf.spark.options.OptionDraft;
 import org.questdbsf.spark.options.OptionRules;
@@ -18,6 +19,8 @@ import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.read.ReadTable;
+import org.questdbsf.spark.report.ReadWarning;
+import org.questdbsf.views.ViewStops;
 
 /**
  * Holds a catalog's options, and merges them with the overrides of one read or write. Immutable.
@@ -125,6 +128,17 @@ public final class CatalogOptions {
   /** The catalog's servers. Connects to none yet. */
   public ServerTables server() {
     return ReadTable.serversOf(config()).tables();
+  }
+
+  /** Names the materialized views that a change of these tables has stopped. */
+  public void warnOfStoppedViews(String... tables) {
+    server()
+        .run(
+            (sql, host) -> {
+              new ViewStops(sql.with(Retry.NEVER), host, ReadWarning.ofStatement())
+                  .afterChange(List.of(tables), /* waits= */ true);
+              return null;
+            });
   }
 
   ConnectSettings connection() {

@@ -45,6 +45,7 @@ public final class ColumnChanges {
    */
   private static final List<QwpType> WIDER = List.of(QwpType.LONG, QwpType.DOUBLE);
 
+  private final CatalogOptions catalog;
   private final ServerTables server;
   private final SfOptions options;
   private final TableDescription table;
@@ -63,6 +64,7 @@ public final class ColumnChanges {
       StructType seen,
       Map<String, String> properties) {
     this.seen = seen;
+    this.catalog = catalog;
     this.server = catalog.server();
     this.options = catalog.forWrite(table.name(), Map.of(), false);
     this.stated = catalog.forNew(table.name(), properties);
@@ -101,12 +103,20 @@ public final class ColumnChanges {
     changes.stream()
         .filter(TableChange.ColumnChange.class::isInstance)
         .forEach(change -> changing.add(Names.fold(name((TableChange.ColumnChange) change))));
-    for (Step step : changes.stream().map(this::step).filter(Objects::nonNull).toList()) {
-      if (step.clause() != null) {
-        server.execute("ALTER TABLE " + identifier(table.name()) + " " + step.clause());
-        server.awaitApplied(table.name());
+    boolean mayStopViews = false;
+    try {
+      for (Step step : changes.stream().map(this::step).filter(Objects::nonNull).toList()) {
+        if (step.clause() != null) {
+          server.execute("ALTER TABLE " + identifier(table.name()) + " " + step.clause());
+          mayStopViews |= !step.clause().startsWith("ADD ");
+          server.awaitApplied(table.name());
+        }
+        step.afterwards().run();
       }
-      step.afterwards().run();
+    } finally {
+      if (mayStopViews) {
+        catalog.warnOfStoppedViews(table.name());
+      }
     }
   }
 

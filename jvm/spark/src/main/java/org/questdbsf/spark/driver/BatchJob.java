@@ -27,6 +27,7 @@ import org.questdbsf.spark.state.WriteFailure;
 import org.questdbsf.spark.state.WriteSpec;
 import org.questdbsf.staged.ending.StagedFailure;
 import org.questdbsf.staged.ending.TargetState;
+import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.rows.Committed;
 import org.slf4j.Logger;
 
@@ -80,6 +81,8 @@ public final class BatchJob {
     SparkContext context = session.sparkContext();
     BatchJob begun = new BatchJob(context, registry, run, staged);
     run.enclosing = owningBatch();
+    run.replacesRows =
+        staged != null && !(staged.write().request().replaced() instanceof Replaced.None);
     if (begun.streamId == null) {
       run.caller = registry.callers.current(SparkSession.active());
     }
@@ -320,6 +323,7 @@ public final class BatchJob {
     if (run.claims != null) {
       run.claims.writeEnds(failed);
     }
+    run.endViewWatch();
     run.among(null, null); // the driver remembers the run, and must not keep the plans
     run.closeGate();
     context.setLocalProperty(WRITE_ID, null);

@@ -11,6 +11,9 @@ import org.questdbsf.error.SfException;
  * Waits until written rows can be queried. A write may succeed while its rows wait on disk, or
  * while QuestDB has suspended their table, so a scheduled job calls this last. Use it on the
  * driver.
+ *
+ * <p>Each call also waits for the tables' materialized views with immediate refresh. By default, it
+ * only warns of a view that stays behind.
  */
 @Stable
 public final class SfDelivery {
@@ -26,7 +29,17 @@ public final class SfDelivery {
    */
   public static void awaitVisible(StreamingQuery query, Duration timeout)
       throws InterruptedException {
-    new VisibilityWait(QueryRegistry.shared(), timeout)
+    awaitVisible(query, timeout, false);
+  }
+
+  /**
+   * As {@link #awaitVisible(StreamingQuery, Duration)}.
+   *
+   * @param views whether to fail instead of warning if a materialized view stays behind
+   */
+  public static void awaitVisible(StreamingQuery query, Duration timeout, boolean views)
+      throws InterruptedException {
+    new VisibilityWait(QueryRegistry.shared(), timeout, views)
         .forStream(query.id().toString(), Optional.of(query));
   }
 
@@ -48,6 +61,26 @@ public final class SfDelivery {
    */
   public static void awaitVisible(SparkSession spark, String table, Duration timeout)
       throws InterruptedException {
-    new VisibilityWait(QueryRegistry.shared(), timeout).forBatches(spark, table);
+    awaitVisible(spark, table, timeout, false);
+  }
+
+  /**
+   * As {@link #awaitVisible(SparkSession, Duration)}.
+   *
+   * @param views whether to fail instead of warning if a materialized view stays behind
+   */
+  public static void awaitVisible(SparkSession spark, Duration timeout, boolean views)
+      throws InterruptedException {
+    awaitVisible(spark, null, timeout, views);
+  }
+
+  /**
+   * As {@link #awaitVisible(SparkSession, String, Duration)}.
+   *
+   * @param views whether to fail instead of warning if a materialized view stays behind
+   */
+  public static void awaitVisible(SparkSession spark, String table, Duration timeout, boolean views)
+      throws InterruptedException {
+    new VisibilityWait(QueryRegistry.shared(), timeout, views).forBatches(spark, table);
   }
 }

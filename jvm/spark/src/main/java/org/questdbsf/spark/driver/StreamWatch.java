@@ -19,6 +19,7 @@ import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.streaming.StreamingQueryProgress;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.net.Endpoint;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.Streams;
@@ -65,6 +66,7 @@ final class StreamWatch {
   private final QueryStatus status;
   @Nullable private final StreamChecks checks;
   private final Map<ServerWatch, Reconnects> servers = new ConcurrentHashMap<>();
+  private final Map<List<Endpoint>, ViewWatch> views = new ConcurrentHashMap<>();
   private volatile boolean batchRan;
 
   /** Registers the stream and its first write, on the stream's thread. */
@@ -113,7 +115,7 @@ final class StreamWatch {
           id,
           files,
           new ServerAudits(),
-          Scheduler.background(),
+          Scheduler.background("questdb-sf-ledger"),
           registry.clock(),
           warnings,
           this::postFindings);
@@ -184,6 +186,11 @@ final class StreamWatch {
     if (run.spec().hasSlots()) {
       lookout.lookFor(run.spec());
     }
+  }
+
+  /** The watch of the materialized views on a server. */
+  ViewWatch viewsOn(List<Endpoint> server) {
+    return views.computeIfAbsent(server, unused -> ViewWatch.of(registry, id));
   }
 
   /** Each watch holds a connection, and a job may get a new token for each write. */
@@ -306,6 +313,7 @@ final class StreamWatch {
 
   void close() {
     lookout.close();
+    views.values().forEach(ViewWatch::close);
     servers.values().forEach(reconnects -> reconnects.watch.remove(reconnects));
   }
 

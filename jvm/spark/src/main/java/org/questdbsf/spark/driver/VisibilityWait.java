@@ -2,7 +2,10 @@ package org.questdbsf.spark.driver;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -11,6 +14,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.annotation.Nullable;
 import org.apache.hadoop.conf.Configuration;
@@ -49,7 +53,8 @@ import org.slf4j.Logger;
 
 /**
  * One call of {@link SfDelivery}. Rows are visible when they have left the backlog, the server has
- * applied what its logs held then, and a stream's ledger finds nothing lost. Blocking.
+ * applied what its logs held then, and a stream's ledger finds nothing lost. {@link ViewsWait} then
+ * waits for the materialized views. Blocking.
  */
 public final class VisibilityWait {
   private static final Logger LOG = EscapingLogger.of(VisibilityWait.class);
@@ -60,13 +65,19 @@ public final class VisibilityWait {
   private final Clock clock;
   private final long timeoutMillis;
   private final Wait wait;
+  private final ViewsWait views;
   private final Map<RunId, Thread> looks = new HashMap<>();
 
   private boolean impatient;
   private String subject;
+  private Consumer<String> warnings;
   private Supplier<List<QueryState>> queries = List::of;
 
   VisibilityWait(QueryRegistry registry, Duration timeout) {
+    this(registry, timeout, /* needsViews= */ false);
+  }
+
+  VisibilityWait(QueryRegistry registry, Duration timeout, boolean needsViews) {
     if (timeout.isNegative() || timeout.isZero()) {
       throw new SfException(
           ErrorCode.CONFIG_INVALID_VALUE,
@@ -76,6 +87,13 @@ public final class VisibilityWait {
     this.clock = registry.clock();
     this.timeoutMillis = Math.max(1, timeout.toMillis());
     this.wait = Wait.doubling(clock, 10, 250).atMost(timeoutMillis);
+    this.views = new ViewsWait(wait, needsViews, text -> warnings.accept(text));
+  }
+
+  /** For a Python client of Spark Connect, which may be of an earlier release. */
+  public static String problem(String stream, String table, long millis)
+      throws InterruptedException {
+    return problem(stream, table, millis, /* views= */ false);
   }
 
   /**
@@ -85,14 +103,15 @@ public final class VisibilityWait {
    * @param table no text for all
    * @return the error's message, or no text if the rows are visible
    */
-  public static String problem(String stream, String table, long millis)
+  public static String problem(String stream, String table, long millis, boolean views)
       throws InterruptedException {
     if (!"driver".equals(SparkEnv.get().executorId())) {
       return ErrorCode.SPARK_UNSUPPORTED
           + ": await_visible has run on an executor. Call it in the process of the driver.";
     }
     try {
-      VisibilityWait wait = new VisibilityWait(QueryRegistry.shared(), Duration.ofMillis(millis));
+      VisibilityWait wait =
+          new VisibilityWait(QueryRegistry.shared(), Duration.ofMillis(millis), views);
       if (stream.isEmpty()) {
         wait.forBatches(SparkSession.active(), table.isEmpty() ? null : table);
       } else {
@@ -104,11 +123,13 @@ public final class VisibilityWait {
     }
   }
 
-  /** As {@link #problem}, for a stream of which Python has a handle. */
-  public static String problemOfStream(StreamingQuery query, long millis)
+  /**
+   * As {@link #problem(String, String, long, boolean)}, for a stream of which Python has a handle.
+   */
+  public static String problemOfStream(StreamingQuery query, long millis, boolean views)
       throws InterruptedException {
     try {
-      new VisibilityWait(QueryRegistry.shared(), Duration.ofMillis(millis))
+      new VisibilityWait(QueryRegistry.shared(), Duration.ofMillis(millis), views)
           .forStream(query.id().toString(), Optional.of(query));
       return "";
     } catch (SfException e) {
@@ -129,6 +150,7 @@ public final class VisibilityWait {
 
   /** Takes the query if the caller has a handle. */
   void forStream(String id, Optional<StreamingQuery> query) throws InterruptedException {
+    warnings = registry.warningsOf(id);
     subject =
         "stream "
             + query
@@ -160,11 +182,12 @@ public final class VisibilityWait {
     awaitWrites();
     long cut = registry.loop.ask(state -> clock.nanoTime());
     awaitAcknowledged(cut);
-    awaitApplied(List.of());
+    List<WrittenTables.OnServer> written = awaitApplied(List.of());
     for (String why = settle(id, true); why != null; why = settle(id, true)) {
       pause("the ledger cannot be checked: " + why);
     }
     awaitAcknowledged(cut); // with the findings of the audit
+    awaitViews(written, /* caller= */ null);
   }
 
   /**
@@ -179,7 +202,7 @@ public final class VisibilityWait {
     queries = () -> writes;
     awaitWrites();
     awaitAcknowledged(clock.nanoTime());
-    awaitApplied(List.of());
+    awaitViews(awaitApplied(List.of()), /* caller= */ null);
   }
 
   /** Takes a table's name, or none for all tables. */
@@ -200,7 +223,12 @@ public final class VisibilityWait {
             : "the batch writes";
     awaitWrites();
     awaitAcknowledged(clock.nanoTime());
-    awaitApplied(writes.evicted());
+    Set<WrittenTables.OnServer> written = new LinkedHashSet<>(awaitApplied(writes.evicted()));
+    if (!impatient) {
+      warnings = registry.warningsOf("await_visible");
+      written.addAll(views.leftBehind(caller, table));
+      awaitViews(written, caller);
+    }
     registry.loop.post(state -> state.queries().confirmed(writes));
   }
 
@@ -308,15 +336,43 @@ public final class VisibilityWait {
         .within(Math.max(MIN_ANSWER_MILLIS, Math.min(wait.millisLeft(), Integer.MAX_VALUE)));
   }
 
-  private void awaitApplied(List<WrittenTables.OnServer> evicted) throws InterruptedException {
+  /** Returns the tables that it has waited for. */
+  private List<WrittenTables.OnServer> awaitApplied(List<WrittenTables.OnServer> evicted)
+      throws InterruptedException {
     List<QueryState> known = queries.get();
     List<WrittenTables.OnServer> all =
         registry.loop.ask(state -> state.queries().tables(known, evicted));
     LogPositions logs = new LogPositions(all, this::sql, clock);
     for (var server : all) {
-      List<Endpoint> best = sql(server).server().byHealth(server.login().endpoints()).subList(0, 1);
-      for (Endpoint host : server.hosts().isEmpty() ? best : server.hosts()) {
+      for (Endpoint host : hostsOf(server)) {
         awaitApplied(server, host, logs);
+      }
+    }
+    return all;
+  }
+
+  private Collection<Endpoint> hostsOf(WrittenTables.OnServer server) {
+    return server.hosts().isEmpty()
+        ? sql(server).server().byHealth(server.login().endpoints()).subList(0, 1)
+        : server.hosts();
+  }
+
+  /** Takes the caller of batch writes, and none for a stream. */
+  private void awaitViews(Collection<WrittenTables.OnServer> written, @Nullable Caller caller)
+      throws InterruptedException {
+    for (var server : written) {
+      List<String> behind = new ArrayList<>();
+      for (Endpoint host : hostsOf(server)) {
+        views.await(() -> sql(server), host, server).ifPresent(behind::add);
+      }
+      if (caller != null) {
+        ViewsWait.remember(server, caller, !behind.isEmpty());
+      }
+      if (views.isRequired() && !behind.isEmpty()) {
+        throw new SfException(
+            ErrorCode.ROWS_NOT_VISIBLE,
+            "the rows of %s are visible in their tables, but not known to be in all materialized views. %s"
+                .formatted(subject, String.join("\n", behind)));
       }
     }
   }

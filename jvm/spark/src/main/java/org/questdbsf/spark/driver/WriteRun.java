@@ -67,6 +67,9 @@ public final class WriteRun {
   @Nullable RowIdClaims claims;
   RowIdClaims.Write stated;
 
+  /** An overwrite refreshes its table's views, and warns of them by itself. */
+  boolean replacesRows;
+
   /** Set by the loop's thread when the write is registered. */
   volatile WriteState state;
 
@@ -83,6 +86,8 @@ public final class WriteRun {
   private int maxConnections; // 0 until known
   private int tasksOfBatch;
   private boolean begun;
+  private boolean keepsSqlConnection = TaskSlots.isLocal();
+  @Nullable private ViewWatch ownViews; // of a batch write outside of a stream
   private List<String> startWarnings = List.of();
 
   /** Creates a run that is not registered. */
@@ -152,6 +157,30 @@ public final class WriteRun {
     post((driver, write) -> driver.writeChecked(write, spec, message, outageAtStart, kindOfOutage));
     DiskWarnings.warn(registry, this);
     startWarnings.stream().filter(this::isNews).forEach(warning -> registry.warn(this, warning));
+    if (outageAtStart == null) {
+      watchViews();
+    }
+  }
+
+  private void watchViews() {
+    if (replacesRows) {
+      return;
+    }
+    if (watch == null && ownViews == null) {
+      ownViews = ViewWatch.of(registry, queryId());
+    }
+    ViewWatch views = watch == null ? ownViews : watch.viewsOn(settings.config().endpoints());
+    views.wrote(
+        settings.config().connectSettings(),
+        options().text(SfOption.TABLE).map(List::of).orElse(tablesOfBatch),
+        keepsSqlConnection);
+  }
+
+  /** Call this when a batch write ends, so that its last warnings come before its end. */
+  void endViewWatch() {
+    if (ownViews != null) {
+      ownViews.finish();
+    }
   }
 
   /** Takes the warnings of the checks, which follow the event of the start. */
@@ -221,6 +250,9 @@ public final class WriteRun {
               driver.tasksCommitted(write, reports, tablesOfBatch);
               return driver.takeForSqlTab(write);
             });
+    if (!tablesOfBatch.isEmpty()) {
+      watchViews();
+    }
     tablesOfBatch.clear();
     Accumulators.showOfDriver(context, SfCustomMetrics.byClass(gains, false));
     announceHooks();
@@ -305,7 +337,8 @@ public final class WriteRun {
     }
     int known = maxConnections == 0 ? ConnectionBudget.DEFAULT : maxConnections;
     ConnectionBudget budget = new ConnectionBudget(known, TaskSlots.executors(tasks));
-    if (!TaskSlots.isLocal() && (stream == null || !budget.hasSpare())) {
+    keepsSqlConnection = TaskSlots.isLocal() || (stream != null && budget.hasSpare());
+    if (!keepsSqlConnection) {
       // No task needs the driver's connection for SQL.
       servers.forEach(sql::disconnect);
     }

@@ -7,19 +7,19 @@ import java.util.concurrent.TimeUnit;
 import org.questdbsf.runtime.Threads;
 
 /**
- * Runs the background tasks of a {@link StreamChecks} one at a time, by due time and then in the
- * order of the calls.
+ * Runs background tasks, such as those of a {@link StreamChecks}, one at a time, by due time and
+ * then in the order of the calls.
  */
 public interface Scheduler {
   /** Queues a task. The result serves only to cancel the task. */
   Future<?> schedule(Runnable task, long delayMillis);
 
   /** Returns a scheduler whose thread ends when idle. */
-  static Scheduler background() {
+  static Scheduler background(String threadName) {
     ClassLoader loader = Thread.currentThread().getContextClassLoader();
     ThreadFactory threads =
         work -> {
-          Thread thread = Threads.detached("questdb-sf-ledger", work);
+          Thread thread = Threads.detached(threadName, work);
           thread.setContextClassLoader(loader);
           return thread;
         };

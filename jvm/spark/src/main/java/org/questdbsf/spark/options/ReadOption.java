@@ -39,8 +39,9 @@ public enum ReadOption {
   WAIT_FOR_WAL(
       bool(),
       "on",
-      "Wait until all acknowledged rows are visible, and fail if the table is"
-          + " suspended. off: read the rows that are currently visible."),
+      "Wait until all acknowledged rows are visible, also in materialized views. A read fails if"
+          + " its table is suspended. off: read the rows that are currently visible. Also applies"
+          + " to execute."),
   MAX_BATCH_ROWS(
       ints(1, 1 << 20),
       "16384",

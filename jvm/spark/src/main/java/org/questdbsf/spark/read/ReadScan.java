@@ -55,6 +55,7 @@ import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.read.ReadTable.Look;
 import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.views.ViewFaults;
 
 /**
  * One read with all that was pushed into it. It is planned once, on one server. Its tasks use only
@@ -379,6 +380,10 @@ public final class ReadScan
       SourceTables behind = SourceCheck.run(table.source(), sql, host);
       behind.applied().forEach(floors::putIfAbsent);
       staged = behind.staged();
+      if (!options.on(ReadOption.WAIT_FOR_WAL)) { // a wait has named them
+        ViewFaults.behindViews(sql, host, behind.materialized())
+            .forEach(ReadWarnings.of(spark::getLocalProperty));
+      }
     }
     RewriteCheck.warn(sql, host, staged, spark::getLocalProperty);
     if (now.name() == null || (isOneRow() && !aggregates.hasDoubts()) || filter.keepsNone()) {

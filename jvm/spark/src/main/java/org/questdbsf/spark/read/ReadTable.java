@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.spark.TaskContext;
@@ -205,10 +206,14 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
   Look look(ReadOptions ofScan, boolean examine) {
     String execution = driverProperty(ReaderFactory.EXECUTION_ID);
     boolean waits = ofScan.on(ReadOption.WAIT_FOR_WAL);
+    Consumer<String> warnings = ReadWarnings.of(ReadTable::driverProperty);
     return ask(
         serverOf(ofScan),
         (sql, host) -> {
-          SourceLookup.Current current = SourceLookup.current(source, sql, host, waits);
+          SourceLookup.Current current =
+              waits
+                  ? SourceLookup.refreshed(source, sql, host, warnings)
+                  : SourceLookup.current(source, sql, host, false);
           TableDescription now = shapeOf(current.state().table());
           RowCensus stored =
               examine && now.isOnDisk()

@@ -86,7 +86,9 @@ record ReaderFactory(
         .tables()
         .run(
             (sql, host) -> {
-              SourceTables behind = SourceTables.of(source, sql, host);
+              SourceTables behind =
+                  SourceTables.of(source, sql, host)
+                      .afterRefresh(sql, host, ReadWarnings.of(task::getLocalProperty));
               Map<String, Long> floors = behind.awaitApplied(sql, host);
               RewriteCheck.warn(sql, host, behind.staged(), task::getLocalProperty);
               return floors;

@@ -1,6 +1,5 @@
 package org.questdbsf.spark.read;
 
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
@@ -10,7 +9,6 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.spark.report.ReadWarning;
 import org.questdbsf.staged.recovery.UnfinishedRewrite;
 import org.slf4j.Logger;
 
@@ -33,19 +31,11 @@ final class RewriteCheck {
       try {
         Optional<TableDescription> table = TableCache.of(sql, host).describe(name);
         if (table.isPresent()) {
-          for (String text : UnfinishedRewrite.warnings(sql, host, table.get())) {
-            new ReadWarning(queryId(property), text).send();
-          }
+          UnfinishedRewrite.warnings(sql, host, table.get()).forEach(ReadWarnings.of(property));
         }
       } catch (SqlFailure | RuntimeException e) {
         LOG.info("Cannot tell whether a write to table '{}' is unfinished: {}", name, e.toString());
       }
     }
-  }
-
-  private static String queryId(UnaryOperator<String> property) {
-    String execution = property.apply(ReaderFactory.EXECUTION_ID);
-    return Objects.requireNonNullElse(
-        property.apply(ReadTable.STREAM_ID), execution == null ? "read" : "read-" + execution);
   }
 }

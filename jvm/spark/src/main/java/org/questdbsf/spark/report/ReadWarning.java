@@ -1,6 +1,7 @@
 package org.questdbsf.spark.report;
 
 import java.io.Serializable;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.questdbsf.error.EscapingLogger;
@@ -8,7 +9,7 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
 
 /**
- * A read's warning, on its way to the driver log and the event handlers.
+ * A warning of a read or a statement, on its way to the driver log and the event handlers.
  *
  * @param queryId the id of the stream that reads, or else a name for Spark's SQL execution
  */
@@ -19,6 +20,12 @@ public record ReadWarning(String queryId, String message) implements Serializabl
   /** Sets the way to the driver from this JVM. Without one, a warning goes to this JVM's log. */
   public static void sendThrough(Consumer<ReadWarning> channel) {
     CHANNEL.in(EngineContext.shared()).set(channel);
+  }
+
+  /** Takes the warnings of one statement that is neither a read nor a write. */
+  public static Consumer<String> ofStatement() {
+    String id = "statement-" + UUID.randomUUID();
+    return message -> new ReadWarning(id, message).send();
   }
 
   /** Sends the warning, unless this JVM has sent the same one for the same query. */

@@ -7,8 +7,10 @@ import org.apache.spark.sql.SparkSession;
 import org.questdbsf.Stable;
 import org.questdbsf.error.SfException;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.read.ReadColumn;
+import org.questdbsf.spark.report.ReadWarning;
 import org.questdbsf.statement.StatementResult;
 import org.questdbsf.statement.StatementRun;
 
@@ -35,7 +37,13 @@ public final class SfSql {
    */
   public static Dataset<Row> execute(SparkSession spark, String sql, Map<String, String> options) {
     ReadOptions settings = SessionServer.of(spark, options);
-    StatementResult result = StatementRun.run(sql, settings.connection(), EngineContext.shared());
+    StatementResult result =
+        StatementRun.run(
+            sql,
+            settings.connection(),
+            EngineContext.shared(),
+            settings.on(ReadOption.WAIT_FOR_WAL),
+            ReadWarning.ofStatement());
     return ResultFrame.of(spark, result, ReadColumn.Nanos.of(settings.nanos()));
   }
 }

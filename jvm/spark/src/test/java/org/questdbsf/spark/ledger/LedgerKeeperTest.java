@@ -72,7 +72,13 @@ class LedgerKeeperTest {
     LedgerStorage files = failing(new LedgerFiles(checkpoint.toString(), new Configuration()));
     checks =
         new StreamChecks(
-            "q", files, new ServerAudits(), Scheduler.background(), clock, warnings::add, () -> {});
+            "q",
+            files,
+            new ServerAudits(),
+            Scheduler.background("ledger"),
+            clock,
+            warnings::add,
+            () -> {});
     checks.checkRowIds();
     checks.open(earlier, Long.MAX_VALUE, false);
     state();

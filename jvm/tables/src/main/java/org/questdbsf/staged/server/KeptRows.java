@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.views.MaterializedView;
 
 /**
  * Finds the rows that a materialized view keeps although their source rows were removed. A range

@@ -6,6 +6,7 @@ import java.util.Optional;
 import org.questdbsf.net.ResponseSanitizer;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlResult;
+import org.questdbsf.views.MaterializedView;
 
 /**
  * Reads why the range refresh of a materialized view has failed. Older servers invalidate the view.

@@ -7,11 +7,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.metadata.Sql;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.staged.server.Views.Change;
+import org.questdbsf.views.MaterializedView;
+import org.questdbsf.views.ViewRestart;
+import org.questdbsf.views.ViewStops;
+import org.slf4j.Logger;
 
 /**
  * Refreshes a table's materialized views after one write, as far as that is safe, and warns of the
@@ -34,11 +38,7 @@ import org.questdbsf.staged.server.Views.Change;
  * the union and {@code not} for the complement.
  */
 final class RefreshPass {
-  /**
-   * How long to wait for a view to turn invalid after its base has lost rows. The server does that
-   * a moment after the change, and skips a view that is being refreshed.
-   */
-  private static final long INVALIDATION_MILLIS = 2_000;
+  private static final Logger LOG = EscapingLogger.of(RefreshPass.class);
 
   /** The result of an attempt to refresh a view in place. */
   private enum Outcome {
@@ -57,6 +57,9 @@ final class RefreshPass {
 
   /** The views that may show old rows. A warning has named each. */
   private final Set<String> staleViews = new HashSet<>();
+
+  /** Those of them that are invalid. The server then invalidates their own views too. */
+  private final Set<String> stoppedViews = new HashSet<>();
 
   /** The times in which a view has changed, unless a full refresh has emptied it. */
   private final Map<String, TimeRanges> refreshedTimesByView = new HashMap<>();
@@ -133,7 +136,7 @@ final class RefreshPass {
       throws SqlFailure, InterruptedException {
     Long lostAt = lostRowsAt.get(base);
     // If the base has lost no rows, a deadline in the past checks once without waiting.
-    long deadline = lostAt == null ? Long.MIN_VALUE : lostAt + INVALIDATION_MILLIS;
+    long deadline = lostAt == null ? Long.MIN_VALUE : lostAt + ViewStops.INVALIDATION_MILLIS;
     return !refresh.pollUntil(deadline, MaterializedView::isInvalid);
   }
 
@@ -176,7 +179,7 @@ final class RefreshPass {
       throws SqlFailure, InterruptedException {
     TimeRanges timesWithBasePartition = base.filled().and(baseSpan);
     TimeRanges changedBuckets = changedBuckets(view, baseSpan);
-    TimeRanges refreshable = changedBuckets.and(baseSpan).minus(view.frozen());
+    TimeRanges refreshable = changedBuckets.and(baseSpan).minus(ViewBuckets.frozen(view));
     Optional<ViewRefresh.FailedRanges> failed = refresh.ranges(refreshable, timesWithBasePartition);
     refresh.incremental();
     refreshedTimesByView.put(Names.fold(view.name()), changedBuckets);
@@ -209,7 +212,7 @@ final class RefreshPass {
   }
 
   private static boolean hasLimit(MaterializedView view) {
-    return !view.frozen().isEmpty();
+    return !ViewBuckets.frozen(view).isEmpty();
   }
 
   private void refreshInFull(MaterializedView view, ViewRefresh refresh)
@@ -284,20 +287,40 @@ final class RefreshPass {
   }
 
   private void warnIfFrozen(MaterializedView view, TimeRanges times) {
-    TimeRanges frozen = times.and(view.frozen());
+    TimeRanges frozen = times.and(ViewBuckets.frozen(view));
     if (!frozen.isEmpty()) {
       warnOfStale(
           view,
-          "does not follow the change of the rows %s, because they are before its REFRESH LIMIT. To compute these times anew, run: %s"
+          "does not follow the change of the rows %s, because they are before its REFRESH LIMIT. To refresh these times, run: %s"
               .formatted(frozen, new ViewRefresh(db, view).sql(ViewRefresh.clause(frozen))));
     }
   }
 
-  private void markStaleAndWarn(MaterializedView view, String why) {
+  /** Says whether the view has stopped, as far as the server still tells. */
+  private void markStaleAndWarn(MaterializedView view, String why) throws InterruptedException {
+    MaterializedView now = view;
+    String state = "may be invalid, so it may take no new rows and show old ones";
+    try {
+      ViewRefresh refresh = new ViewRefresh(db, view);
+      String base = Names.fold(view.base());
+      boolean isValid = !stoppedViews.contains(base) && isValidAfterWait(base, refresh);
+      now = refresh.current();
+      if (isValid) {
+        state = "may show old rows";
+      } else {
+        stoppedViews.add(Names.fold(view.name()));
+        state = "is invalid, so it takes no new rows and may show old ones";
+      }
+    } catch (SqlFailure | SfException e) {
+      LOG.debug("The state of view '{}' is unknown.", view.name(), e);
+    }
     warnOfStale(
         view,
-        "may be invalid, and show old rows: %s. A full refresh in QuestDB rebuilds it. %s"
-            .formatted(why.replaceFirst("\\.$", ""), Sql.FULL_REFRESH_RISK));
+        "%s: %s. %s"
+            .formatted(
+                state,
+                why.replaceFirst("\\.$", ""),
+                ViewRestart.advice(db.withoutRetries().sql(), db.host(), now)));
   }
 
   private void warnOfStale(MaterializedView view, String what) {

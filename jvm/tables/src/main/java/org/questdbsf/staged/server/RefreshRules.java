@@ -11,6 +11,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.staged.server.Views.Change;
+import org.questdbsf.views.MaterializedView;
 
 /**
  * Decides which of a table's materialized views may be refreshed after one write, and keeps the
@@ -43,6 +44,9 @@ final class RefreshRules {
 
   /** Why a view gets no refresh at all, by its name in lower case. */
   private final Map<String, String> whyNoRefresh = new HashMap<>();
+
+  /** The start of a view's partly expired bucket that the write touches, by the same name. */
+  private final Map<String, Instant> partlyExpired = new HashMap<>();
 
   /**
    * The table's first partition, without the times that the write replaces; none if that part has
@@ -109,7 +113,10 @@ final class RefreshRules {
     boolean isBeforeWrite = removedByCrashedWrite.isEmpty();
     String key = Names.fold(view.name());
     ViewHistory history = inspectBase(view, isBeforeWrite);
-    if (isBeforeWrite && history.wouldRefreshPartlyExpiredBucket(withRewrittenRows())) {
+    TimeRanges bucket =
+        isBeforeWrite ? history.partlyExpiredBucketIn(withRewrittenRows()) : TimeRanges.none();
+    if (!bucket.isEmpty()) {
+      partlyExpired.put(key, bucket.start());
       whyNoRefresh.put(
           key, REASON_HAS_HISTORY + ", and a refresh of the bucket with the new rows drops them");
       return false;
@@ -232,7 +239,8 @@ final class RefreshRules {
       warnings.accept(
           ("This DELETE takes %s rows from materialized view '%s', so they were saved in table"
                   + " '%s'. To keep them in the view, let the server remove old rows instead, by"
-                  + " giving the table a retention period (SET TTL). To save nothing, set"
+                  + " giving the table a retention period (SET TTL) that is at least as long as the"
+                  + " view's buckets. To save nothing, set"
                   + " save_view_history=off.")
               .formatted(rows, view.name(), backup.name()));
     }
@@ -251,7 +259,18 @@ final class RefreshRules {
     ViewBuckets buckets = new ViewBuckets(db, db.require(view.name()), view.sql());
     Instant end = replaced.edges().get(1); // of the range without a lower bound
     TimeRanges last = buckets.lastBefore(end);
-    return !last.isEmpty() && buckets.isInsideBucket(end, last.start());
+    return !last.isEmpty() && buckets.length().isInsideBucket(end, last.start());
+  }
+
+  /** The start of the bucket that loses its expired rows if the server refreshes it. */
+  Optional<Instant> partlyExpiredBucket(MaterializedView view) {
+    return Optional.ofNullable(partlyExpired.get(Names.fold(view.name())));
+  }
+
+  /** Before the write, why a view will get no full refresh; empty if it may get one. */
+  Optional<String> knownObjection(MaterializedView view) {
+    String key = Names.fold(view.name());
+    return Optional.ofNullable(whyNoRefresh.getOrDefault(key, whyNoFullRefresh.get(key)));
   }
 
   /** Why a view must get no refresh at all; empty if it may get one. */

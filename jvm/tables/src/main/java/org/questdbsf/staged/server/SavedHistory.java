@@ -4,6 +4,7 @@ import static org.questdbsf.metadata.Sql.identifier;
 import static org.questdbsf.staged.server.StagingSql.statement;
 
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -13,7 +14,8 @@ import org.questdbsf.net.sql.SqlFailure;
 
 /**
  * Backs up a materialized view's rows in a plain table, before a DELETE removes the rows that they
- * were computed from. The refresh after the DELETE erases the buckets of the deleted times. {@link
+ * were computed from. The refresh after the DELETE erases the buckets of the deleted times. The
+ * same table keeps a partly expired bucket that a rewrite is about to refresh. {@link
  * MaterializedView} defines the terms.
  */
 record SavedHistory(StagingSql db, TableDescription view) {
@@ -38,6 +40,21 @@ record SavedHistory(StagingSql db, TableDescription view) {
     db.runAfterReplay(insertSql(wanted, saved));
     db.requireApplied(name());
     return rows;
+  }
+
+  /**
+   * Adds the view's rows of one bucket. A bucket that is saved already stays as it is, because the
+   * view's has lost more source rows since.
+   */
+  void copyBucket(Instant start, Consumer<String> warnings)
+      throws SqlFailure, InterruptedException {
+    TimeRanges rows = TimeRanges.of(start, start.plus(1, ChronoUnit.MICROS));
+    TableDescription saved = prepareTable(warnings);
+    db.requireApplied(name());
+    if (db.count(saved, rows) == 0) {
+      db.runAfterReplay(insertSql(rows, saved));
+      db.requireApplied(name());
+    }
   }
 
   /**

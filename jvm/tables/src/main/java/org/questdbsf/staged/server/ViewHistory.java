@@ -15,6 +15,7 @@ import java.util.stream.IntStream;
 import org.questdbsf.metadata.PartitionUnit;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.views.MaterializedView;
 
 /**
  * Finds out whether a materialized view has history, which a full refresh would erase. {@link
@@ -91,17 +92,16 @@ record ViewHistory(
   }
 
   /**
-   * Whether a write to these times touches the bucket in which the base begins, and that bucket
-   * still includes older rows that the base has lost. Any refresh of it would drop their share.
+   * The bucket in which the base begins, if a write to these times touches it, and it still
+   * includes older rows that the base has lost. Any refresh of it would drop their share.
    */
-  boolean wouldRefreshPartlyExpiredBucket(TimeRanges times)
-      throws SqlFailure, InterruptedException {
+  TimeRanges partlyExpiredBucketIn(TimeRanges times) throws SqlFailure, InterruptedException {
     if (baseRanges.isEmpty()) {
-      return false;
+      return TimeRanges.none();
     }
     TimeRanges straddling = buckets().lastBefore(baseRanges.start());
     boolean isTouchedByWrite = straddling.overlaps(times.and(baseRanges));
-    return isTouchedByWrite && hasLostRows(straddling.start());
+    return isTouchedByWrite && hasLostRows(straddling.start()) ? straddling : TimeRanges.none();
   }
 
   /**
@@ -111,17 +111,18 @@ record ViewHistory(
    * @param deleted the ranges being deleted; frozen rows count unless all their source rows go
    */
   boolean hasFrozenRowsOutside(TimeRanges deleted) throws SqlFailure, InterruptedException {
-    if (view.frozen().isEmpty()) {
+    if (ViewBuckets.frozen(view).isEmpty()) {
       return false;
     }
     TimeRanges kept = deleted.not();
-    if (buckets().outermost(kept, PartitionUnit.DAY).stream().anyMatch(view.frozen()::covers)) {
+    if (buckets().outermost(kept, PartitionUnit.DAY).stream()
+        .anyMatch(ViewBuckets.frozen(view)::covers)) {
       return true;
     }
     // A bucket may begin in the deleted times, and have source rows after them.
     for (TimeRanges range : kept.ranges()) {
       TimeRanges cut = buckets().lastBefore(range.start());
-      if (view.frozen().covers(cut) && db.count(base, cut.and(range)) > 0) {
+      if (ViewBuckets.frozen(view).covers(cut) && db.count(base, cut.and(range)) > 0) {
         return true;
       }
     }
@@ -162,11 +163,28 @@ record ViewHistory(
   private boolean differsFromRecomputed(Instant bucketStart)
       throws SqlFailure, InterruptedException {
     String storedSql = countAndSumsSql(identifier(viewTable.name()), bucketStart);
-    String recomputedSql =
-        narrowedBaseSql(bucketStart) + countAndSumsSql("(\n" + view.sql() + "\n)", bucketStart);
-    List<List<Object>> stored = db.readAfterReplay(storedSql);
-    List<List<Object>> computed = db.readAfterReplay(recomputedSql);
-    return computed.isEmpty() || !rowsAreClose(stored.get(0), computed.get(0));
+    String recomputedSql = countAndSumsSql("(\n" + view.sql() + "\n)", bucketStart);
+    List<Object> stored = db.readAfterReplay(storedSql).get(0);
+    if (matches(stored, narrowedBaseSql(bucketStart) + recomputedSql)) {
+      return false;
+    }
+    // Over a subquery, the server gives all buckets the zone's offset at the first row. After a
+    // clock change, only the view's own query is right, which may read the whole base.
+    try {
+      return buckets().length().zone().getRules().isFixedOffset()
+          || !matches(stored, recomputedSql);
+    } catch (SqlFailure e) {
+      if (!e.isStatementError()) {
+        throw e;
+      }
+      return true;
+    }
+  }
+
+  private boolean matches(List<Object> stored, String query)
+      throws SqlFailure, InterruptedException {
+    List<List<Object>> computed = db.readAfterReplay(query);
+    return !computed.isEmpty() && rowsAreClose(stored, computed.get(0));
   }
 
   /** A WITH clause that shadows the base, so that the view's query reads only near one bucket. */

@@ -11,6 +11,8 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.Wait;
+import org.questdbsf.views.MaterializedView;
+import org.questdbsf.views.ViewList;
 
 /**
  * Refreshes a materialized view, and waits for the result, since a server only queues a REFRESH. If
@@ -51,7 +53,7 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
   boolean pollUntil(long deadlineMillis, Test test) throws SqlFailure, InterruptedException {
     while (true) {
       boolean over = db.nowMillis() >= deadlineMillis;
-      boolean holds = test.holds(view.current(db));
+      boolean holds = test.holds(current());
       if (over || holds) {
         return holds;
       }
@@ -59,12 +61,19 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
     }
   }
 
+  /** The view as it is now. */
+  MaterializedView current() throws SqlFailure, InterruptedException {
+    return ViewList.of(db.sql(), db.host())
+        .find(view.name())
+        .orElseThrow(() -> new SfException(ErrorCode.TABLE_MISSING, "it was dropped meanwhile."));
+  }
+
   /** Computes the view again. Erases it first, except as {@link KeptRows} describes. */
   void full() throws SqlFailure, InterruptedException {
     long baseTxn = awaitBaseApplied();
     // Fail early if the query no longer compiles, because a refresh would still erase the view.
     db.rows("EXPLAIN " + view.sql());
-    MaterializedView before = view.current(db);
+    MaterializedView before = current();
     refresh("FULL");
     await(before, now -> now.appliedTxn() >= baseTxn && refreshEndedBetween(before, now));
   }
@@ -141,7 +150,7 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
       refresh(clause(lastMicrosecond(reached)));
       pollUntil(db.nowMillis() + CLEARING_MILLIS, now -> errors.last().isEmpty());
     }
-    MaterializedView before = view.current(db);
+    MaterializedView before = current();
     long logLength = db.transactionCount(view.name());
     refresh(clause(range));
     await(
@@ -169,7 +178,7 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
   /** Asks for the refresh of a range, and returns whether the server has begun that refresh. */
   private boolean startRefresh(TimeRanges range, TimeRanges basePartitions)
       throws SqlFailure, InterruptedException {
-    MaterializedView before = view.current(db);
+    MaterializedView before = current();
     Test begun = now -> refreshBeganBetween(before, now);
     refresh(clause(range));
     if (!basePartitions.overlaps(range)) {
@@ -212,7 +221,7 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
     long previousLogLength = -1;
     Wait wait = Wait.every(db.clock(), POLL_MILLIS).atMost(patience);
     while (!wait.isOver()) {
-      MaterializedView now = view.current(db);
+      MaterializedView now = current();
       if (!now.isInvalid() && done.holds(now)) {
         return;
       }

@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.views.MaterializedView;
+import org.questdbsf.views.ViewList;
 
 /**
  * Brings a table's materialized views up to date after a write that adds, replaces or deletes rows,
@@ -54,7 +56,7 @@ public final class Views {
   }
 
   private List<MaterializedView> reloadViews() throws SqlFailure, InterruptedException {
-    found = MaterializedView.over(db, table);
+    found = ViewList.of(db.sql(), db.host()).over(table);
     return found;
   }
 
@@ -87,14 +89,18 @@ public final class Views {
   /**
    * Decides how each view may be refreshed. Call this before the table's rows of these times
    * change. Must not overlap another overwrite: view rows in a range which that overwrite has
-   * emptied, but not yet refilled, would look like history.
+   * emptied, but not yet refilled, would look like history. Also gives the {@link ViewForecast}.
    *
    * @return the views that may get a full refresh
    */
   public List<String> findRebuildable(Change how, TimeRanges times)
       throws SqlFailure, InterruptedException {
     rules = new RefreshRules(db, table, how, times);
-    return classifyViews(/* removed= */ TimeRanges.none());
+    List<String> rebuildable = classifyViews(/* removed= */ TimeRanges.none());
+    for (MaterializedView view : found) {
+      new ViewForecast(db, rules, warnings).prepare(view);
+    }
+    return rebuildable;
   }
 
   private List<String> classifyViews(TimeRanges removed) throws SqlFailure, InterruptedException {

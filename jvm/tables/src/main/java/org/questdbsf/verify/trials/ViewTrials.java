@@ -1,5 +1,6 @@
 package org.questdbsf.verify.trials;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,9 +18,15 @@ import org.questdbsf.verify.sandbox.NotOffered;
 import org.questdbsf.verify.sandbox.OwnTables;
 import org.questdbsf.verify.sandbox.Sandbox;
 import org.questdbsf.verify.sandbox.Tick;
+import org.questdbsf.views.CatchUp;
+import org.questdbsf.views.Lag;
+import org.questdbsf.views.ViewList;
+import org.questdbsf.views.ViewStops;
 
 /** Views, as a source of reads and beside staged writes. */
 final class ViewTrials {
+  private static final long REFRESH_MILLIS = 20_000;
+
   private ViewTrials() {}
 
   static List<Trial> all() {
@@ -33,7 +40,12 @@ final class ViewTrials {
             "materialized-views",
             "materialized views follow an overwrite and a delete, and their history is saved",
             "overwrites and DELETE on a table with materialized views",
-            ViewTrials::materialized));
+            ViewTrials::materialized),
+        new Trial(
+            "view-refresh",
+            "a materialized view shows when it is current, and when a statement has stopped it",
+            "the wait of reads, statements and await_visible for materialized views",
+            ViewTrials::refresh));
   }
 
   private static void views(Sandbox box) throws Exception {
@@ -54,10 +66,47 @@ final class ViewTrials {
     }
   }
 
-  private static void materialized(Sandbox box) throws SqlFailure, InterruptedException {
+  private static void requireMaterializedViews(Sandbox box)
+      throws SqlFailure, InterruptedException {
     if (LookupTrials.setting(box, "cairo.mat.view.enabled").equals(Optional.of("false"))) {
       throw new NotOffered("the server's setting cairo.mat.view.enabled is false");
     }
+  }
+
+  private static void refresh(Sandbox box) throws SqlFailure, InterruptedException {
+    requireMaterializedViews(box);
+    List<Tick> rows = Tick.ofDays(100, 0, 1);
+    String table = box.tableWith(rows);
+    String deferred = defineView(box, "deferred_", "REFRESH IMMEDIATE DEFERRED", table);
+    Expect.equal("the lag of a deferred view", List.of(Lag.Cause.NOT_DUE), lags(box, deferred));
+    String chained = defineView(box, "chained_", "", defineView(box, "first_", "", table));
+    Expect.equal("the lag after the first refreshes", List.of(), lags(box, chained));
+    Expect.rows("the view of a view", rows, box.ticks(chained));
+    box.query("ALTER TABLE " + table + " ADD COLUMN later LONG");
+    Expect.equal("the lag after a change without rows", List.of(), lags(box, chained));
+
+    box.query("UPDATE " + table + " SET v = v + 1");
+    box.db().requireApplied(table);
+    List<String> warnings = new ArrayList<>();
+    new ViewStops(box.sql(), box.host(), warnings::add).afterChange(List.of(table), true);
+    Expect.that(
+        warnings.stream().anyMatch(text -> text.contains("'" + chained + "'"))
+            || box.ticks(chained).equals(box.ticks(table)),
+        "a view that follows an UPDATE, or a warning that names it",
+        warnings);
+  }
+
+  private static List<Lag.Cause> lags(Sandbox box, String view)
+      throws SqlFailure, InterruptedException {
+    ViewList views = ViewList.of(box.sql(), box.host());
+    return new CatchUp(box.sql(), box.host(), views, List.of(view))
+        .await((positions, idle) -> idle.millis() >= REFRESH_MILLIS).stream()
+            .map(Lag::cause)
+            .toList();
+  }
+
+  private static void materialized(Sandbox box) throws SqlFailure, InterruptedException {
+    requireMaterializedViews(box);
     List<Tick> old = Tick.ofDays(100, 0, 1, 2);
     String table = box.tableWith(old);
     // From QuestDB 10.4 on, a view with a REFRESH LIMIT loses rows by other statements.
@@ -98,11 +147,17 @@ final class ViewTrials {
   /** Each hour has one row at most, so the view must equal its table. */
   private static String createView(Sandbox box, String prefix, String table, List<Tick> rows)
       throws SqlFailure, InterruptedException {
+    String view = defineView(box, prefix, "", table);
+    Expect.soon("the table's rows in its new view", () -> box.ticks(view).equals(rows));
+    return view;
+  }
+
+  private static String defineView(Sandbox box, String prefix, String refresh, String base)
+      throws SqlFailure, InterruptedException {
     String view = box.name(prefix + OwnTables.MATERIALIZED_VIEW);
     box.query(
-        "CREATE MATERIALIZED VIEW %s AS (SELECT ts, k, sum(v) v FROM %s SAMPLE BY 1h) PARTITION BY MONTH"
-            .formatted(view, table));
-    Expect.soon("the table's rows in its new view", () -> box.ticks(view).equals(rows));
+        "CREATE MATERIALIZED VIEW %s %s AS (SELECT ts, k, sum(v) v FROM %s SAMPLE BY 1h) PARTITION BY MONTH"
+            .formatted(view, refresh, base));
     return view;
   }
 }

@@ -1,0 +1,148 @@
+package org.questdbsf.spark.driver;
+
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import javax.annotation.Nullable;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.error.SfException;
+import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.runtime.Clock;
+import org.questdbsf.spark.ledger.Scheduler;
+import org.questdbsf.views.ViewFaults;
+import org.slf4j.Logger;
+
+/**
+ * Warns a stream or an append once of each materialized view that does not follow its rows. It
+ * looks in the background, and only at tables that have been written since its last look, so an
+ * idle stream sends nothing. Thread-safe.
+ */
+final class ViewWatch {
+  private static final Logger LOG = EscapingLogger.of(ViewWatch.class);
+
+  static final long INTERVAL_MILLIS = 10_000;
+  private static final long TIMEOUT_MILLIS = 2_000;
+
+  /** After a denial, since repeated attempts may lock an account. */
+  private static final long REST_MILLIS = 600_000;
+
+  private final Scheduler scheduler;
+  private final Clock clock;
+  private final Consumer<String> warnings;
+  private final Set<String> given = new HashSet<>();
+  private Set<String> written = new LinkedHashSet<>();
+  private ConnectSettings settings;
+  private boolean keepsConnection;
+  private long notBefore;
+  @Nullable private Future<?> look;
+  @Nullable private Future<?> earlierLook;
+  private boolean isQueued;
+  private boolean isClosed;
+
+  ViewWatch(Scheduler scheduler, Clock clock, Consumer<String> warnings) {
+    this.scheduler = scheduler;
+    this.clock = clock;
+    this.warnings = warnings;
+    this.notBefore = clock.nanoTime();
+  }
+
+  /** A watch that warns under the id of a stream or a batch write. */
+  static ViewWatch of(QueryRegistry registry, String queryId) {
+    return new ViewWatch(
+        Scheduler.background("questdb-sf-views"),
+        registry.clock(),
+        text -> registry.loop.post(state -> state.warn(queryId, text)));
+  }
+
+  /**
+   * Takes tables that are being written, and queues a look at their views.
+   *
+   * @param keepsConnection whether the driver may hold a connection for SQL afterwards
+   */
+  synchronized void wrote(
+      ConnectSettings settings, Collection<String> tables, boolean keepsConnection) {
+    this.settings = settings;
+    this.keepsConnection = keepsConnection;
+    tables.forEach(table -> written.add(Names.fold(table)));
+    if (!isQueued && !isClosed && !written.isEmpty()) {
+      isQueued = true;
+      earlierLook = look;
+      look = scheduler.schedule(this::look, millisToNextLook());
+    }
+  }
+
+  private long millisToNextLook() {
+    return Math.max(0, TimeUnit.NANOSECONDS.toMillis(notBefore - clock.nanoTime()));
+  }
+
+  /** Ends the watch of an append. Waits briefly for a look that is due, since the job may exit. */
+  void finish() {
+    Future<?> last;
+    synchronized (this) {
+      last = isQueued && millisToNextLook() > 0 ? earlierLook : look;
+    }
+    try {
+      if (last != null) {
+        last.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // Spark is stopping the write
+    } catch (ExecutionException | TimeoutException e) {
+      LOG.debug("The views were not checked before the end of the write.", e);
+    }
+    close();
+  }
+
+  /** Cancels a look that has not begun. */
+  synchronized void close() {
+    isClosed = true;
+    if (look != null) {
+      look.cancel(false);
+    }
+  }
+
+  private void look() {
+    Set<String> tables;
+    ConnectSettings login;
+    boolean disconnects;
+    synchronized (this) {
+      tables = written;
+      login = settings;
+      disconnects = !keepsConnection;
+      written = new LinkedHashSet<>();
+      isQueued = false;
+      restFor(INTERVAL_MILLIS);
+    }
+    SqlOverHttp sql = new SqlOverHttp(login).within(TIMEOUT_MILLIS);
+    Endpoint host = sql.server().byHealth(login.endpoints()).get(0);
+    try {
+      ViewFaults.overTables(sql, host, tables).stream().filter(given::add).forEach(warnings);
+    } catch (SqlFailure e) {
+      LOG.debug("Cannot check the materialized views on {}: {}", host, e.describe());
+      if (e.isPermanent() || e.isDenied() || e.isRefusedLogin()) {
+        restFor(REST_MILLIS);
+      }
+    } catch (SfException e) {
+      LOG.debug("Cannot check the materialized views on {}.", host, e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    if (disconnects) {
+      sql.disconnect(host);
+    }
+  }
+
+  private synchronized void restFor(long millis) {
+    notBefore = clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+  }
+}

@@ -1,0 +1,102 @@
+package org.questdbsf.spark.driver;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import javax.annotation.Nullable;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.LruMap;
+import org.questdbsf.runtime.PerContext;
+import org.questdbsf.runtime.Wait;
+import org.questdbsf.spark.state.Caller;
+import org.questdbsf.spark.state.WrittenTables.OnServer;
+import org.questdbsf.views.CatchUp;
+import org.questdbsf.views.Lag;
+import org.questdbsf.views.LenientWait;
+import org.questdbsf.views.MaterializedView;
+import org.questdbsf.views.ViewList;
+
+/**
+ * The last step of a {@link VisibilityWait}: waits for the materialized views of written tables.
+ *
+ * @param time the caller's timeout
+ * @param isRequired whether the caller fails if a view is behind, and so uses all its time
+ */
+record ViewsWait(Wait time, boolean isRequired, Consumer<String> warnings) {
+  /** The tables whose views were behind at the end of a wait, and who has waited for them. */
+  private static final PerContext<Map<OnServer, Caller>> BEHIND =
+      PerContext.of(() -> Collections.synchronizedMap(new LruMap<>(256)));
+
+  /**
+   * The tables of batch writes that an earlier call has confirmed, although their views were
+   * behind. A call that requires the views must not take these for confirmed.
+   *
+   * @param table null for all tables
+   */
+  List<OnServer> leftBehind(Caller caller, @Nullable String table) {
+    Map<OnServer, Caller> behind = BEHIND.in(EngineContext.shared());
+    synchronized (behind) {
+      return behind.entrySet().stream()
+          .filter(entry -> isRequired && entry.getValue().equals(caller))
+          .map(Map.Entry::getKey)
+          .filter(written -> table == null || written.covers(table))
+          .map(written -> table == null ? written : only(table, written))
+          .toList();
+    }
+  }
+
+  private static OnServer only(String table, OnServer written) {
+    return new OnServer(written.login(), written.hosts(), Set.of(Names.fold(table)));
+  }
+
+  /** Records for {@link #leftBehind} how a wait for batch writes has ended. */
+  static void remember(OnServer written, Caller caller, boolean isBehind) {
+    BEHIND.in(EngineContext.shared()).compute(written, (key, old) -> isBehind ? caller : null);
+  }
+
+  /**
+   * Returns what is behind, or why that is unknown. Unless the views are required, also warns of
+   * it, and does not wait for a server that has stopped answering.
+   */
+  Optional<String> await(Supplier<SqlOverHttp> sql, Endpoint host, OnServer written)
+      throws InterruptedException {
+    while (true) {
+      try {
+        return Optional.of(lags(sql.get(), host, written)).filter(text -> !text.isEmpty());
+      } catch (SqlFailure e) {
+        String unknown =
+            "The materialized views on %s could not be checked: %s".formatted(host, e.describe());
+        if (!isRequired && !e.isRefusedLogin()) {
+          warnings.accept(unknown);
+        }
+        if (!isRequired || e.isPermanent() || e.isDenied() || e.isRefusedLogin() || time.isOver()) {
+          return Optional.of(unknown);
+        }
+        time.pause();
+      }
+    }
+  }
+
+  private String lags(SqlOverHttp sql, Endpoint host, OnServer written)
+      throws SqlFailure, InterruptedException {
+    ViewList all = isRequired ? ViewList.of(sql, host) : ViewList.ifAllowed(sql, host);
+    List<String> views =
+        all.withDependents(view -> written.covers(view.base())).stream()
+            .map(MaterializedView::name)
+            .toList();
+    List<Lag> lags =
+        isRequired
+            ? new CatchUp(sql, host, all, views).await((positions, idle) -> time.isOver())
+            : new LenientWait(sql, host, warnings).await(all, views, time::isOver);
+    return lags.stream().map(Lag::message).collect(Collectors.joining("\n"));
+  }
+}

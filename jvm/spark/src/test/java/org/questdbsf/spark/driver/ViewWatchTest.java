@@ -1,0 +1,89 @@
+package org.questdbsf.spark.driver;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.Database.assertTrueEventually;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.questdbsf.config.SenderConfig;
+import org.questdbsf.fixture.ManualClock;
+import org.questdbsf.fixture.SqlGateway;
+import org.questdbsf.fixture.WithTestServer;
+
+/** A write's looks at materialized views run only when a test lets them. */
+class ViewWatchTest extends WithTestServer {
+  private final SqlGateway gateway = new SqlGateway();
+  private final Deque<Runnable> queued = new ArrayDeque<>();
+  private final List<Long> delays = new ArrayList<>();
+  private final List<String> warnings = new ArrayList<>();
+  private final ViewWatch watch =
+      new ViewWatch(
+          (task, delay) -> {
+            FutureTask<Void> look = new FutureTask<>(task, null);
+            queued.add(look);
+            delays.add(delay);
+            return look;
+          },
+          new ManualClock(),
+          warnings::add);
+
+  @BeforeEach
+  void createView() throws InterruptedException {
+    sql("CREATE TABLE {} (ts TIMESTAMP, v LONG) TIMESTAMP(ts) PARTITION BY DAY TTL 3 DAYS WAL");
+    sql("INSERT INTO {} VALUES (0, 1)");
+    sql("CREATE MATERIALIZED VIEW {}_v AS (SELECT ts, sum(v) FROM {} SAMPLE BY 1M)");
+    awaitView("refresh_base_table_txn = 1");
+  }
+
+  @AfterEach
+  void closeGateway() {
+    gateway.close();
+  }
+
+  private void sql(String statement) {
+    server.sql(statement.replace("{}", table));
+  }
+
+  private void awaitView(String condition) throws InterruptedException {
+    String query = "SELECT 1 FROM materialized_views() WHERE view_name = '%s_v' AND %s";
+    assertTrueEventually(
+        () -> !server.query(query.formatted(table, condition)).isEmpty(), condition);
+  }
+
+  private void writeTwiceAndLook() {
+    var settings = SenderConfig.parse("ws::addr=" + gateway.endpoint() + ";").connectSettings();
+    int sent = gateway.statements.size();
+    watch.wrote(settings, List.of(table), true);
+    watch.wrote(settings, List.of(table), true);
+    assertEquals(List.of(1, sent), List.of(queued.size(), gateway.statements.size()));
+    queued.remove().run();
+  }
+
+  @Test
+  void eachFaultIsNamedOnceAlsoIfItComesLater() throws InterruptedException {
+    writeTwiceAndLook();
+    sql("UPDATE {} SET v = 2");
+    awaitView("view_status = 'invalid'");
+    writeTwiceAndLook();
+    writeTwiceAndLook();
+    assertEquals(2, warnings.size(), warnings::toString);
+    assertTrue(warnings.get(0).contains("TTL") && warnings.get(1).contains("takes no new rows"));
+    assertEquals(List.of(0L, ViewWatch.INTERVAL_MILLIS, ViewWatch.INTERVAL_MILLIS), delays);
+  }
+
+  @Test
+  void aUserWhoMayNotListViewsIsLeftAlone() {
+    gateway.answer("materialized_views", SqlGateway.Answer.error(400, "Access denied"));
+    writeTwiceAndLook();
+    writeTwiceAndLook();
+    assertEquals(List.of(), warnings);
+    assertTrue(delays.get(1) > ViewWatch.INTERVAL_MILLIS);
+  }
+}

@@ -1,0 +1,82 @@
+package org.questdbsf.statement;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.views.RequestedRefresh;
+import org.questdbsf.views.ViewStops;
+
+/** Follows what one statement does to materialized views. */
+final class StatementViews {
+  /** The clauses of ALTER that can stop a view. RESUME WAL may apply one of the others. */
+  private static final Set<String> STOPPING =
+      Set.of("attach", "detach", "drop", "rebase", "rename", "resume", "type");
+
+  private final StatementText statement;
+  private final List<String> words;
+  private final Consumer<String> warnings;
+  private RequestedRefresh refresh;
+
+  StatementViews(StatementText statement, Consumer<String> warnings) {
+    this.statement = statement;
+    this.words = statement.outerNames();
+    this.warnings = warnings;
+  }
+
+  /**
+   * Call this before a statement that waits is sent. Nothing shows the end of a range's refresh.
+   */
+  void before(SqlOverHttp sql, Endpoint host) throws SqlFailure, InterruptedException {
+    if (words.get(0).equals("refresh") && !changed().isEmpty() && !words.contains("range")) {
+      refresh =
+          RequestedRefresh.prepare(sql, host, changed().get(0), isFullRefresh(), warnings)
+              .orElse(null);
+    }
+  }
+
+  /** Call this when the tables have applied the statement. Never fails. */
+  void after(SqlOverHttp sql, Endpoint host, boolean waits) {
+    ViewStops stops = new ViewStops(sql, host, warnings);
+    if (refresh != null) {
+      stops.afterRefresh(refresh);
+    }
+    if (mayStopViews()) {
+      stops.afterChange(changed(), waits);
+    } else {
+      stops.afterAddition(changed());
+    }
+  }
+
+  private boolean isFullRefresh() {
+    return words.get(words.size() - 1).equals("full");
+  }
+
+  private boolean mayStopViews() {
+    return switch (words.get(0)) {
+      case "drop", "rename", "truncate", "update" -> true;
+      case "with" -> !words.contains("insert");
+      case "alter" -> words.stream().anyMatch(STOPPING::contains);
+      case "refresh" -> isFullRefresh(); // it empties the base of other views
+      default -> false;
+    };
+  }
+
+  /** The tables and views that the statement changes, creates or drops. */
+  private List<String> changed() {
+    List<String> names = new ArrayList<>(statement.loggedIn());
+    if (names.isEmpty() && words.get(0).matches("alter|create|drop|refresh|rename")) {
+      words.stream()
+          .dropWhile(word -> !word.matches("table|view"))
+          .skip(1)
+          .dropWhile(word -> word.matches("if|not|exists"))
+          .limit(words.get(0).equals("rename") ? 3 : 1)
+          .filter(word -> !word.equals("to"))
+          .forEach(names::add);
+    }
+    return names;
+  }
+}

@@ -1,0 +1,237 @@
+package org.questdbsf.views;
+
+import static org.questdbsf.metadata.Sql.identifier;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.questdbsf.metadata.WalMetadata;
+import org.questdbsf.metadata.WalMetadata.Status;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.runtime.Wait;
+import org.questdbsf.views.Lag.Cause;
+
+/**
+ * Waits until tables and materialized views show what the server had acknowledged when the wait
+ * began. An instance serves one wait.
+ *
+ * <p>Each name gets a <i>goal</i>: the transaction of its own WAL that it must apply. A table's
+ * goal is the end of its WAL at the first look, so a live feed does not prolong the wait. A view
+ * gets its goal later, when its base has reached its own and the view has been refreshed that far.
+ * The refreshed rows are then in the view's WAL, whose end becomes the goal. A chain of views
+ * repeats this step.
+ *
+ * <p>Nothing is awaited that cannot arrive by itself; see {@link Cause}.
+ */
+public final class CatchUp {
+  private static final Pattern DEFERRED = Pattern.compile("(?s)^[^(]*\\bDEFERRED\\b");
+
+  private final SqlOverHttp sql;
+  private final Endpoint host;
+  private final Set<String> wanted = new LinkedHashSet<>();
+
+  // All keys are names in lower case.
+  private final Map<String, Long> goals = new HashMap<>();
+  private final Set<String> reached = new HashSet<>();
+  private final Map<String, Lag> lags = new LinkedHashMap<>();
+  private final Map<String, Boolean> deferred = new HashMap<>();
+
+  /** How far each awaited name has come, at the last look. A change is progress. */
+  private Map<String, List<Long>> pending = Map.of();
+
+  private ViewList views;
+  private Map<String, Status> logs;
+
+  /**
+   * Prepares a wait.
+   *
+   * @param views a new listing, or {@link ViewList#NONE} if no name is a materialized view
+   * @param names those without a WAL are ignored
+   */
+  public CatchUp(SqlOverHttp sql, Endpoint host, ViewList views, Collection<String> names) {
+    this.sql = sql;
+    this.host = host;
+    this.views = views;
+    names.forEach(name -> wanted.add(Names.fold(name)));
+  }
+
+  /** Decides when a wait ends although something is still behind. */
+  public interface Patience {
+    /** Whether to give up, given how far the awaited names have come. */
+    boolean isOver(Map<String, List<Long>> positions, Wait sinceProgress);
+  }
+
+  /** Waits, and returns what is still behind, each view after its base. */
+  public List<Lag> await(Patience patience) throws SqlFailure, InterruptedException {
+    Wait wait = Wait.doubling(sql.context().clock(), 5, 100);
+    while (!wanted.isEmpty()) {
+      Map<String, List<Long>> before = pending;
+      look();
+      if (!pending.equals(before)) {
+        wait.extend();
+      }
+      if (pending.isEmpty() || patience.isOver(pending, wait)) {
+        break;
+      }
+      wait.pause();
+      views = views.withBases(wanted).isEmpty() ? views : ViewList.of(sql, host);
+    }
+    pending.keySet().forEach(name -> lags.putIfAbsent(name, slow(name)));
+    return List.copyOf(lags.values());
+  }
+
+  /** The WALs are read after the views, so a view's WAL has the refresh that the listing shows. */
+  private void look() throws SqlFailure, InterruptedException {
+    Set<String> all = new LinkedHashSet<>(wanted);
+    views.withBases(wanted).forEach(view -> all.add(Names.fold(view.base())));
+    logs = WalMetadata.statusOfSome(sql, host, all);
+    pending = new LinkedHashMap<>();
+    for (MaterializedView view : views.withBases(wanted)) {
+      if (view.isInvalid() && !lags.containsKey(Names.fold(view.name()))) {
+        lag(view.name(), Cause.INVALID, ViewRestart.warning(sql, host, view));
+      }
+    }
+    for (String name : wanted) {
+      isSettled(name, new ArrayList<>());
+    }
+  }
+
+  /**
+   * Whether a name needs no further wait. Otherwise it is now among the pending ones.
+   *
+   * @param path the views that have led here, in case they form a circle
+   */
+  private boolean isSettled(String name, List<String> path)
+      throws SqlFailure, InterruptedException {
+    Status log = logs.get(name);
+    boolean isGivenUp = lags.containsKey(name) && !goals.containsKey(name);
+    if (log == null || reached.contains(name) || isGivenUp || path.contains(name)) {
+      return true;
+    }
+    path.add(name);
+    MaterializedView view = views.find(name).orElse(null);
+    boolean isRefreshed = view == null || goals.containsKey(name) || isRefreshed(view, path);
+    // The WAL is shorter than the goal if the table was replaced.
+    if (isRefreshed && log.applied() >= goals.merge(name, log.logged(), Math::min)) {
+      reached.add(name);
+      return true;
+    }
+    if (log.suspended()) {
+      goals.remove(name);
+      lag(log.table(), Cause.SUSPENDED, suspended(log.table(), view != null));
+      return true;
+    }
+    // A view's own WAL moves with a feed, so only a refresh that is due counts as progress.
+    boolean awaitsBase = !isRefreshed && pending.containsKey(Names.fold(view.base()));
+    pending.put(
+        name,
+        awaitsBase ? List.of() : List.of(log.applied(), view == null ? 0 : view.appliedTxn()));
+    return false;
+  }
+
+  /** Whether the view's WAL has all that it will get in this wait. */
+  private boolean isRefreshed(MaterializedView view, List<String> path)
+      throws SqlFailure, InterruptedException {
+    String base = Names.fold(view.base());
+    if (!view.immediate() || isDeferred(view)) {
+      if (views.withBases(List.of(view.name())).stream().anyMatch(this::isBehindBase)) {
+        lag(view.name(), Cause.NOT_DUE, notDue(view));
+      }
+      return true;
+    }
+    if (!isSettled(base, path)) {
+      return false;
+    }
+    Lag ofBase = lags.get(base);
+    if (ofBase != null) {
+      lag(view.name(), ofBase.cause(), behindWithBase(view));
+    }
+    // A base without any transaction has nothing to show.
+    long goal = goals.getOrDefault(base, 0L);
+    return goal == 0 || view.appliedTxn() >= goal;
+  }
+
+  private boolean isBehindBase(MaterializedView view) {
+    Status base = logs.get(Names.fold(view.base()));
+    return base != null && base.logged() > Math.max(0, view.appliedTxn());
+  }
+
+  /** Such a view has no first refresh until its base changes. Only its definition tells. */
+  private boolean isDeferred(MaterializedView view) throws SqlFailure, InterruptedException {
+    if (view.appliedTxn() >= 0 || view.lastStart() != null) {
+      return false;
+    }
+    if (!deferred.containsKey(view.name())) {
+      deferred.put(view.name(), DEFERRED.matcher(definition(view)).find());
+    }
+    return deferred.get(view.name());
+  }
+
+  /** From its REFRESH clause on; empty if the user may not see it. */
+  private String definition(MaterializedView view) throws SqlFailure, InterruptedException {
+    try {
+      String query = "SHOW CREATE MATERIALIZED VIEW " + identifier(view.name());
+      String text = String.valueOf(sql.query(host, query).rows().get(0).get(0));
+      return text.substring(Math.max(0, text.indexOf(" REFRESH ")));
+    } catch (SqlFailure e) {
+      if (e.isPermanent() || e.isDenied()) {
+        return "";
+      }
+      throw e;
+    }
+  }
+
+  private void lag(String name, Cause cause, String message) {
+    lags.putIfAbsent(Names.fold(name), new Lag(name, cause, message));
+  }
+
+  private Lag slow(String name) {
+    String table = logs.get(name).table();
+    MaterializedView view = views.find(name).orElse(null);
+    String message;
+    if (view == null) {
+      message =
+          "Table '%s' has not yet applied changes that QuestDB has acknowledged. Check wal_tables()."
+              .formatted(table);
+    } else if (pending.containsKey(Names.fold(view.base()))) {
+      message = behindWithBase(view);
+    } else {
+      message =
+          "Materialized view '%s' has not yet been refreshed with the latest rows of '%s'. Check materialized_views()."
+              .formatted(table, view.base());
+    }
+    return new Lag(table, Cause.SLOW, message);
+  }
+
+  private static String behindWithBase(MaterializedView view) {
+    return "Materialized view '%s' is behind, because its base '%s' is."
+        .formatted(view.name(), view.base());
+  }
+
+  private static String suspended(String name, boolean isView) {
+    return ("%s '%s' is suspended, so it does not show its latest changes. Fix the cause that"
+            + " wal_tables() shows, then run ALTER %s %s RESUME WAL.")
+        .formatted(
+            isView ? "Materialized view" : "Table",
+            name,
+            isView ? "MATERIALIZED VIEW" : "TABLE",
+            identifier(name));
+  }
+
+  private static String notDue(MaterializedView view) {
+    return ("Materialized view '%s' lacks the latest changes of '%s', because its refresh is"
+            + " manual, timed or deferred. To refresh it now, run: REFRESH MATERIALIZED VIEW %s"
+            + " INCREMENTAL")
+        .formatted(view.name(), view.base(), identifier(view.name()));
+  }
+}

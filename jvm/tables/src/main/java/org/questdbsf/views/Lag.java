@@ -1,0 +1,18 @@
+package org.questdbsf.views;
+
+/**
+ * A table or a materialized view that was still behind at the end of a {@link CatchUp}.
+ *
+ * @param message whole sentences that name it, and say what to do
+ */
+public record Lag(String name, Cause cause, String message) {
+  /** Why it is behind. A view that is behind because of its base has the base's cause. */
+  public enum Cause {
+    /** It is healthy, but showed no progress for as long as the wait allowed. */
+    SLOW,
+    SUSPENDED,
+    INVALID,
+    /** It is a manual, timer, period or deferred view, whose next refresh is not due. */
+    NOT_DUE
+  }
+}

@@ -1,0 +1,63 @@
+package org.questdbsf.views;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.WalMetadata;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.runtime.Wait;
+
+/**
+ * Waits for a user's full or incremental REFRESH, which the server only queues.
+ *
+ * @param before the view just before the statement
+ * @param goal the last transaction that its base had applied then
+ */
+public record RequestedRefresh(MaterializedView before, long goal, boolean isFull) {
+  /** Call this before the statement. Waits for the view's base; empty if there is no such view. */
+  public static Optional<RequestedRefresh> prepare(
+      SqlOverHttp sql, Endpoint host, String name, boolean isFull, Consumer<String> warnings)
+      throws SqlFailure, InterruptedException {
+    ViewList views = ViewList.ifAllowed(sql, host);
+    String base = views.find(name).map(view -> Names.fold(view.base())).orElse(null);
+    if (base == null) {
+      return Optional.empty();
+    }
+    new LenientWait(sql, host, warnings).await(views, List.of(base));
+    long goal = applied(sql, host, base);
+    return ViewList.of(sql, host).find(name).map(view -> new RequestedRefresh(view, goal, isFull));
+  }
+
+  /** Waits until the refresh has ended or failed. Returns false after a minute without progress. */
+  boolean await(SqlOverHttp sql, Endpoint host) throws SqlFailure, InterruptedException {
+    Wait wait = Wait.doubling(sql.context().clock(), 5, 100).atMost(ServerTables.TIMEOUT_MILLIS);
+    long applied = -1;
+    while (!ViewList.of(sql, host).find(before.name()).map(this::hasEnded).orElse(true)) {
+      long now = applied(sql, host, Names.fold(before.name()));
+      if (now != applied) {
+        wait.extend();
+      } else if (wait.isOver()) {
+        return false;
+      }
+      applied = now;
+      wait.pause();
+    }
+    return true;
+  }
+
+  private boolean hasEnded(MaterializedView now) {
+    boolean isUntouched = isFull && Objects.equals(now.lastFinish(), before.lastFinish());
+    return !isUntouched && (now.isInvalid() || now.appliedTxn() >= goal);
+  }
+
+  private static long applied(SqlOverHttp sql, Endpoint host, String name)
+      throws SqlFailure, InterruptedException {
+    WalMetadata.Status log = WalMetadata.statusOfSome(sql, host, List.of(name)).get(name);
+    return log == null ? 0 : log.applied();
+  }
+}

@@ -1,0 +1,151 @@
+package org.questdbsf.views;
+
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.questdbsf.error.SfException;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.runtime.Wait;
+
+/**
+ * Names the materialized views that a statement has stopped. Call it once the table has applied the
+ * statement. It never fails, because the statement has succeeded.
+ */
+public record ViewStops(SqlOverHttp sql, Endpoint host, Consumer<String> warnings) {
+  /**
+   * How long a view may take to turn invalid after its base has changed. The server does that in
+   * the background, and nothing shows that it has decided against it.
+   */
+  public static final long INVALIDATION_MILLIS = 2_000;
+
+  /**
+   * After a statement that cannot stop a view, such as an INSERT: warns as an append does, but only
+   * once in this process.
+   *
+   * @param names the tables and views that the statement has changed or created
+   */
+  public void afterAddition(Collection<String> names) {
+    leniently(
+        names,
+        () -> {
+          List<MaterializedView> views = ViewList.ifAllowed(sql, host).withDependents(over(names));
+          for (MaterializedView view : views) {
+            if (view.isInvalid()) {
+              warnOnce(ViewRestart.warning(sql, host, view));
+            }
+          }
+          ShortTtl.warnings(sql, host, views).forEach(this::warnOnce);
+        });
+  }
+
+  /** Waits for a refresh that a statement has requested. */
+  public void afterRefresh(RequestedRefresh refresh) {
+    String view = refresh.before().name();
+    leniently(
+        List.of(view),
+        () -> {
+          if (!refresh.await(sql, host)) {
+            warnings.accept(
+                "The refresh of materialized view '%s' has not ended yet. Check materialized_views()."
+                    .formatted(view));
+          }
+        });
+  }
+
+  /**
+   * After a statement that removes or changes rows, columns or tables.
+   *
+   * @param waits whether to wait for refreshes, behind which the server may have queued its verdict
+   */
+  public void afterChange(Collection<String> names, boolean waits) {
+    leniently(names, () -> warnOfStopped(names, waits));
+  }
+
+  private void warnOfStopped(Collection<String> names, boolean waits)
+      throws SqlFailure, InterruptedException {
+    ViewList listed = ViewList.ifAllowed(sql, host);
+    Predicate<MaterializedView> isOverThem = over(names);
+    if (listed.withDependents(isOverThem.or(mentions(names))).isEmpty()) {
+      return;
+    }
+    if (waits) {
+      List<String> awaited =
+          listed.withDependents(isOverThem).stream().map(MaterializedView::name).toList();
+      Consumer<String> none = text -> {};
+      new LenientWait(sql, host, none)
+          .await(listed, awaited).stream()
+              .filter(lag -> lag.cause() == Lag.Cause.SLOW)
+              .forEach(lag -> warnings.accept(lag.message()));
+    }
+    Wait wait = Wait.doubling(sql.context().clock(), 10, 200).atMost(INVALIDATION_MILLIS);
+    while (!wait.isOver()
+        && !listed.withDependents(based(names)).stream().allMatch(MaterializedView::isInvalid)) {
+      wait.pause();
+      listed = ViewList.of(sql, host);
+    }
+    Set<String> stopped = new HashSet<>();
+    for (MaterializedView view : listed.withDependents(isOverThem.or(mentions(names)))) {
+      // A view that only joins the table stays valid until its next refresh fails.
+      if (view.isInvalid()
+          || stopped.contains(Names.fold(view.base()))
+          || ViewRestart.queryError(sql, host, view).isPresent()) {
+        stopped.add(Names.fold(view.name()));
+        warnings.accept(ViewRestart.warning(sql, host, view));
+      }
+    }
+  }
+
+  private void warnOnce(String warning) {
+    if (sql.context().warnOnce().isFirst(ViewStops.class, List.of(host, warning))) {
+      warnings.accept(warning);
+    }
+  }
+
+  /** Matches the views that have one of the names, or whose base has. */
+  private static Predicate<MaterializedView> over(Collection<String> names) {
+    Set<String> folded = folded(names);
+    return based(names).or(view -> folded.contains(Names.fold(view.name())));
+  }
+
+  private static Predicate<MaterializedView> based(Collection<String> names) {
+    Set<String> folded = folded(names);
+    return view -> folded.contains(Names.fold(view.base()));
+  }
+
+  private static Predicate<MaterializedView> mentions(Collection<String> names) {
+    String any = folded(names).stream().map(Pattern::quote).collect(Collectors.joining("|"));
+    Pattern word = Pattern.compile("(?U)(?<!\\w)(?:" + any + ")(?!\\w)");
+    return view -> word.matcher(Names.fold(view.sql())).find();
+  }
+
+  private static Set<String> folded(Collection<String> names) {
+    return names.stream().map(Names::fold).collect(Collectors.toSet());
+  }
+
+  private interface Check {
+    void run() throws SqlFailure, InterruptedException;
+  }
+
+  private void leniently(Collection<String> names, Check check) {
+    try {
+      if (!names.isEmpty()) {
+        check.run();
+      }
+    } catch (SqlFailure | SfException | InterruptedException e) {
+      if (e instanceof InterruptedException) {
+        Thread.currentThread().interrupt();
+      }
+      warnings.accept(
+          "The statement has succeeded, but its effect on materialized views is unknown (%s). Check materialized_views()."
+              .formatted(e instanceof SqlFailure failure ? failure.describe() : e.toString()));
+    }
+  }
+}

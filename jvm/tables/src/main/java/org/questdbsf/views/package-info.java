@@ -1,0 +1,18 @@
+/**
+ * What reads, statements, streams and staged writes know of materialized views. {@link
+ * org.questdbsf.views.MaterializedView} defines the terms.
+ *
+ * <ul>
+ *   <li>{@link org.questdbsf.views.ViewList} has a server's views and their chains. {@code
+ *       BucketLength} parses a view's query.
+ *   <li>{@link org.questdbsf.views.CatchUp} is the rule for visibility: it waits for tables and
+ *       views, and returns a {@code Lag} for each that stays behind. {@code LenientWait} turns
+ *       those into warnings. {@code RequestedRefresh} waits for a user's REFRESH.
+ *   <li>{@code ViewStops} finds the views that a statement has stopped, and {@code ViewFaults}
+ *       those that do not follow a write. {@code ViewRestart} and {@code ShortTtl} word the advice.
+ * </ul>
+ *
+ * <p>Must not depend on: reads, statements or staged writes.
+ */
+@org.questdbsf.Internal
+package org.questdbsf.views;

@@ -1,0 +1,252 @@
+package org.questdbsf.statement;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.SfException;
+import org.questdbsf.fixture.SkippingClock;
+import org.questdbsf.fixture.SqlGateway;
+import org.questdbsf.fixture.WithTestServer;
+import org.questdbsf.runtime.EngineContext;
+
+/** A statement sees what the server had acknowledged, or warns. In SQL, {} is the table. */
+class VisibilityTest extends WithTestServer {
+  private static final String POLL = "SELECT name, suspended, writerTxn";
+
+  private final SqlGateway gateway = new SqlGateway();
+  private final SkippingClock clock = new SkippingClock();
+  private final EngineContext context = new EngineContext(clock, EngineContext.shared().disk());
+  private final List<String> warnings = new CopyOnWriteArrayList<>();
+  private final AtomicInteger polls = new AtomicInteger();
+  private boolean waits = true;
+
+  @BeforeEach
+  void createTable() {
+    sql("CREATE TABLE {} (ts TIMESTAMP, v LONG) TIMESTAMP(ts) PARTITION BY DAY WAL");
+    addRow();
+  }
+
+  @AfterEach
+  void close() throws Exception {
+    context.close();
+    gateway.close();
+  }
+
+  private void sql(String statement) {
+    server.sql(statement.replace("{}", table));
+  }
+
+  private void addRow() {
+    sql("INSERT INTO {} VALUES ('2026-01-10', 1)");
+  }
+
+  private List<List<Object>> run(String statement) {
+    SenderConfig config = SenderConfig.parse("ws::addr=" + gateway.endpoint() + ";");
+    return StatementRun.run(statement.replace("{}", table), config, context, waits, warnings::add)
+        .rows();
+  }
+
+  private Object sumOf(String suffix) {
+    return run("SELECT sum(v) FROM {}" + suffix).get(0).get(0);
+  }
+
+  private void createView(String suffix, String refresh, String base, String bucket) {
+    run(
+        "CREATE MATERIALIZED VIEW {}%s %s AS (SELECT ts, sum(v) v FROM {}%s SAMPLE BY %s)"
+            .formatted(suffix, refresh, base, bucket));
+  }
+
+  /** Holds a WAL back, and hides that it is suspended. Each poll then takes so many seconds. */
+  private void hold(String subject, int seconds, Runnable atPoll) {
+    sql("ALTER " + subject + " SUSPEND WAL");
+    gateway.restate = query -> query.replace(", suspended,", ", false,");
+    gateway.rule =
+        statement -> {
+          if (statement.contains(POLL)) {
+            polls.incrementAndGet();
+            clock.skipSeconds(seconds);
+            atPoll.run();
+          }
+          return null;
+        };
+  }
+
+  private void assertWarnings(String... parts) {
+    assertEquals(parts.length, warnings.size(), warnings::toString);
+    for (int i = 0; i < parts.length; i++) {
+      assertTrue(warnings.get(i).contains(parts[i].replace("{}", table)), warnings::toString);
+    }
+    warnings.clear();
+  }
+
+  private void pasteAdvice() {
+    List<String> given = List.copyOf(warnings);
+    given.forEach(text -> List.of(text.split("run: ")[1].split("; ")).forEach(this::run));
+    warnings.clear();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"TABLE {}", "MATERIALIZED VIEW {}_v", "MATERIALIZED VIEW {}_w"})
+  void aChainIsAwaitedAlthoughAFeedGoesOn(String held) {
+    createView("_v", "", "", "1h");
+    createView("_w", "", "_v", "1d");
+    assertEquals(1L, sumOf("_w"));
+    hold(
+        held,
+        0,
+        () -> {
+          addRow();
+          if (polls.get() == 3) {
+            sql("ALTER " + held + " RESUME WAL");
+          }
+        });
+    sql("INSERT INTO {} VALUES ('2026-01-11', 1000000)");
+    run("CREATE VIEW {}_plain AS (SELECT * FROM {}_w)");
+    assertTrue((Long) sumOf("_plain") > 1_000_000);
+    assertWarnings();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "INSERT INTO {}_copy SELECT * FROM {}",
+        "INSERT ATOMIC INTO {}_copy (ts, v) SELECT ts, v FROM (SELECT * FROM public.{})",
+        "WITH q AS ({}) INSERT INTO {}_copy SELECT * FROM q",
+        "CREATE TABLE {}_new AS (\"{}\")"
+      })
+  void rowsAreNotCopiedFromATableThatIsOnlySlow(String copy) {
+    sql("CREATE TABLE {}_copy (LIKE {})");
+    server.awaitApplied(table);
+    hold("TABLE {}", 25, this::addRow);
+    addRow();
+    String message = assertThrows(SfException.class, () -> run(copy)).getMessage();
+    assertTrue(
+        message.contains("'" + table + "'") && message.contains("wait_for_wal=off"), message);
+    assertTrue(gateway.statements.stream().allMatch(sent -> sent.contains("query=SELECT")));
+    waits = false;
+    run(copy);
+    assertEquals(1L, sumOf(copy.startsWith("CREATE") ? "_new" : "_copy"));
+  }
+
+  @Test
+  void aQueryWarnsAfterAMinuteAndTheNextDoesNotWaitAgain() {
+    createView("_v", "", "", "1h");
+    assertEquals(1L, sumOf("_v"));
+    hold("TABLE {}", 25, () -> {});
+    addRow();
+    for (int expectedPolls : new int[] {4, 1}) {
+      assertEquals(1L, sumOf("_v"));
+      assertEquals(expectedPolls, polls.getAndSet(0));
+      assertWarnings("Table '{}' has not yet applied", "'{}_v' is behind");
+    }
+  }
+
+  @Test
+  void aSuspendedTableIsNamedAndNotAwaited() {
+    createView("_v", "", "", "1h");
+    assertEquals(1L, sumOf("_v"));
+    sql("ALTER TABLE {} SUSPEND WAL");
+    assertEquals(1L, sumOf(""));
+    assertWarnings();
+    addRow();
+    run("CREATE TABLE {}_copy AS ({}_v)");
+    assertWarnings("Table '{}' is suspended", "'{}_v' is behind");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"MANUAL DEFERRED", "EVERY 1h DEFERRED", "IMMEDIATE DEFERRED"})
+  void aViewThatIsNotDueIsNamedOnceAndItsRefreshIsAwaited(String when) {
+    server.awaitApplied(table);
+    createView("_v", "REFRESH " + when, "", "1h");
+    sumOf("_v");
+    sumOf("_v");
+    assertEquals(1, warnings.size(), warnings::toString);
+    addRow();
+    pasteAdvice();
+    assertEquals(2L, sumOf("_v"));
+    assertWarnings();
+  }
+
+  @Test
+  void aCurrentTableCostsOneRequestAndValuesNone() {
+    server.awaitApplied(table);
+    sumOf("");
+    assertEquals(3, gateway.statements.size(), "the lookup, a probe and the query");
+    gateway.statements.clear();
+    run("INSERT INTO {} VALUES (1, 1)");
+    assertTrue(gateway.statements.get(1).contains("INSERT"), gateway.statements::toString);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"materialized_views", "wal_tables"})
+  void aUserWhoMayNotAskGetsNoWarningAndNoError(String function) {
+    createView("_v", "", "", "1h");
+    assertEquals(1L, sumOf("_v"));
+    gateway.answer(function, SqlGateway.Answer.error(400, "Access denied"));
+    assertEquals(1L, sumOf("_v"));
+    run("INSERT INTO {} SELECT * FROM {}");
+    assertWarnings();
+  }
+
+  @Test
+  void aStoppedChainIsNamedAndRestartsWithItsHistorySaved() {
+    createView("_v", "REFRESH MANUAL", "", "1h");
+    createView("_w", "", "_v", "1d");
+    run("REFRESH MATERIALIZED VIEW {}_v INCREMENTAL");
+    assertEquals(1L, sumOf("_w"));
+    warnings.clear();
+    run("TRUNCATE TABLE {}");
+    String copy = warnings.get(1).split("run: CREATE TABLE ")[1].split(" ")[0];
+    assertTrue(warnings.get(0).contains("takes no new rows"), warnings::toString);
+    sql("INSERT INTO {} VALUES ('2026-01-11', 5)");
+    pasteAdvice();
+    assertEquals(List.of(5L, 5L), List.of(sumOf("_v"), sumOf("_w")));
+    assertEquals(List.of(List.of(1L)), run("SELECT sum(v) FROM " + copy));
+    assertWarnings();
+  }
+
+  @Test
+  void aViewThatJoinsADroppedTableIsNamedWithoutARefresh() {
+    sql("CREATE TABLE {}_rates AS (SELECT 1L v, 2L rate FROM long_sequence(1))");
+    run(
+        "CREATE MATERIALIZED VIEW {}_v WITH BASE {} AS (SELECT a.ts, sum(r.rate) v FROM {} a JOIN"
+            + " {}_rates r ON v SAMPLE BY 1h)");
+    assertEquals(2L, sumOf("_v"));
+    run("DROP TABLE {}_rates");
+    assertEquals(-1, warnings.get(0).indexOf("REFRESH MATERIALIZED"), warnings::toString);
+    assertWarnings("'{}_v' can no longer be refreshed");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "1M, 3 DAYS, 33 DAYS",
+    "1M, 30 DAYS, 60 DAYS",
+    "1y, 365 DAYS, 730 DAYS",
+    "7d, 48 HOURS, 8 DAYS",
+    "1M, 1 MONTH,",
+    "1M, 31 DAYS,",
+    "1d, 24 HOURS,"
+  })
+  void aTtlThatIsShorterThanABucketIsNamedOnce(String bucket, String ttl, String advised) {
+    createView("_v", "", "", bucket);
+    run("ALTER TABLE {} SET TTL " + ttl);
+    run("INSERT INTO {} VALUES ('2026-01-10', 1)");
+    if (advised != null) {
+      String advice = warnings.get(0).split("run: ")[1];
+      assertWarnings("SET TTL " + advised);
+      run(advice);
+    }
+    assertWarnings();
+  }
+}
