@@ -70,8 +70,12 @@ def test_a_delete_that_fails_halfway_shows_in_the_tab_in_health_and_in_reads(
         writer = spark.sql(row).write.format("questdb-sf").mode("append")
         writer.save(addr=gateway.addr, table=table, timestamp="ts")
 
+    def route():
+        writer = spark.sql(f"{row}, '{table}' target").write.format("questdb-sf").mode("append")
+        writer.save(addr=gateway.addr, table_column="target", timestamp="ts")
+
     with on_event(spark, events.append):
-        uses = (loaded.count, planned.collect, by_query.load().count, insert, save)
+        uses = (loaded.count, planned.collect, by_query.load().count, insert, save, route)
         for count, use in enumerate(uses, 1):
             use()
             eventually(

@@ -15,7 +15,6 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.ResponseSanitizer;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOnce;
-import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.read.ReadServers;
 import org.questdbsf.read.ServerChoice;

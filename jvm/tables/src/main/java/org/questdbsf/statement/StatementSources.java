@@ -80,7 +80,8 @@ record StatementSources(StatementText statement, Consumer<String> warnings) {
       throws SqlFailure, InterruptedException {
     String query = statement.sent().replaceFirst("(?i)^\\s*+copy\\b", "");
     SourceTables sources = SourceTables.ofStatement(query, sql, host);
-    ViewList views = sources.materialized().isEmpty() ? ViewList.NONE : ViewList.ifAllowed(sql, host);
+    ViewList views =
+        sources.materialized().isEmpty() ? ViewList.none() : ViewList.ifAllowed(sql, host);
     LenientWait lenient = new LenientWait(sql, host, warnings);
     if (!copiesRows()) {
       lenient.await(views, sources.inDoubt());

@@ -55,7 +55,7 @@ public final class CatchUp {
   /**
    * Prepares a wait.
    *
-   * @param views a new listing, or {@link ViewList#NONE} if no name is a materialized view
+   * @param views a new listing, or {@link ViewList#none} if no name is a materialized view
    * @param names those without a WAL are ignored
    */
   public CatchUp(SqlOverHttp sql, Endpoint host, ViewList views, Collection<String> names) {

@@ -20,9 +20,6 @@ import org.questdbsf.qwp.Names;
  * server compute its whole bucket again, from the rows that have not expired yet.
  */
 final class ShortTtl {
-  /** From here on, months and years have their greatest lengths. */
-  private static final LocalDateTime START = LocalDateTime.of(2023, 7, 1, 0, 0);
-
   private ShortTtl() {}
 
   /** A warning for each such view among these. Sends no request for an empty list. */
@@ -82,9 +79,10 @@ final class ShortTtl {
 
   /** A TTL must be a multiple of the partition size, which any multiple of the present one is. */
   private static long multipleThatCovers(long ttl, ChronoUnit unit, BucketLength bucket) {
-    LocalDateTime end = START.plus(bucket.count(), bucket.unit());
-    long units = unit.between(START, end);
-    boolean hasRest = !Duration.between(START.plus(units, unit), end).isZero();
+    LocalDateTime start = LocalDateTime.of(2023, 7, 1, 0, 0); // before a long month and a leap day
+    LocalDateTime end = start.plus(bucket.count(), bucket.unit());
+    long units = unit.between(start, end);
+    boolean hasRest = !Duration.between(start.plus(units, unit), end).isZero();
     return ttl * Math.max(1, Math.floorDiv(units + (hasRest ? 1 : 0) + ttl - 1, ttl));
   }
 

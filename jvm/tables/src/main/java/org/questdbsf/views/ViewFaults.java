@@ -31,7 +31,7 @@ public final class ViewFaults {
   /** For a read that does not wait: the invalid ones among these views and their bases. */
   public static List<String> behindViews(SqlOverHttp sql, Endpoint host, Collection<String> views)
       throws SqlFailure, InterruptedException {
-    ViewList all = views.isEmpty() ? ViewList.NONE : ViewList.ifAllowed(sql, host);
+    ViewList all = views.isEmpty() ? ViewList.none() : ViewList.ifAllowed(sql, host);
     return invalid(sql, host, all.withBases(views));
   }
 

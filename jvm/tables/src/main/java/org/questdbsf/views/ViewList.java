@@ -16,14 +16,16 @@ import org.questdbsf.qwp.Names;
 
 /** A server's materialized views at one moment. Names may be given in any case. Immutable. */
 public final class ViewList {
-  public static final ViewList NONE = new ViewList(List.of());
-
   private final Map<String, MaterializedView> byName = new LinkedHashMap<>();
 
   private ViewList(List<List<Object>> rows) {
     rows.stream()
         .map(MaterializedView::of)
         .forEach(view -> byName.put(Names.fold(view.name()), view));
+  }
+
+  public static ViewList none() {
+    return new ViewList(List.of());
   }
 
   /** Lists the views, with one request. */
@@ -39,14 +41,10 @@ public final class ViewList {
       return of(sql, host);
     } catch (SqlFailure e) {
       if (e.isPermanent() || e.isDenied()) {
-        return NONE;
+        return none();
       }
       throw e;
     }
-  }
-
-  public boolean isEmpty() {
-    return byName.isEmpty();
   }
 
   public Optional<MaterializedView> find(String name) {

@@ -323,7 +323,7 @@ public final class BatchJob {
     if (run.claims != null) {
       run.claims.writeEnds(failed);
     }
-    run.endViewWatch();
+    run.endTargetWatch();
     run.among(null, null); // the driver remembers the run, and must not keep the plans
     run.closeGate();
     context.setLocalProperty(WRITE_ID, null);

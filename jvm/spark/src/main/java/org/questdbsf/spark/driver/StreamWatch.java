@@ -66,7 +66,7 @@ final class StreamWatch {
   private final QueryStatus status;
   @Nullable private final StreamChecks checks;
   private final Map<ServerWatch, Reconnects> servers = new ConcurrentHashMap<>();
-  private final Map<List<Endpoint>, ViewWatch> views = new ConcurrentHashMap<>();
+  private final Map<List<Endpoint>, TargetWatch> tables = new ConcurrentHashMap<>();
   private volatile boolean batchRan;
 
   /** Registers the stream and its first write, on the stream's thread. */
@@ -188,9 +188,9 @@ final class StreamWatch {
     }
   }
 
-  /** The watch of the materialized views on a server. */
-  ViewWatch viewsOn(List<Endpoint> server) {
-    return views.computeIfAbsent(server, unused -> ViewWatch.of(registry, id));
+  /** The watch of the tables that it writes on a server. */
+  TargetWatch tablesOn(List<Endpoint> server) {
+    return tables.computeIfAbsent(server, unused -> TargetWatch.of(registry, id));
   }
 
   /** Each watch holds a connection, and a job may get a new token for each write. */
@@ -313,7 +313,7 @@ final class StreamWatch {
 
   void close() {
     lookout.close();
-    views.values().forEach(ViewWatch::close);
+    tables.values().forEach(TargetWatch::close);
     servers.values().forEach(reconnects -> reconnects.watch.remove(reconnects));
   }
 

@@ -87,7 +87,7 @@ public final class WriteRun {
   private int tasksOfBatch;
   private boolean begun;
   private boolean keepsSqlConnection = TaskSlots.isLocal();
-  @Nullable private ViewWatch ownViews; // of a batch write outside of a stream
+  @Nullable private TargetWatch ownTables; // of a batch write outside of a stream
   private List<String> startWarnings = List.of();
 
   /** Creates a run that is not registered. */
@@ -158,28 +158,29 @@ public final class WriteRun {
     DiskWarnings.warn(registry, this);
     startWarnings.stream().filter(this::isNews).forEach(warning -> registry.warn(this, warning));
     if (outageAtStart == null) {
-      watchViews();
+      watchTables();
     }
   }
 
-  private void watchViews() {
+  private void watchTables() {
     if (replacesRows) {
       return;
     }
-    if (watch == null && ownViews == null) {
-      ownViews = ViewWatch.of(registry, queryId());
+    if (watch == null && ownTables == null) {
+      ownTables = TargetWatch.of(registry, queryId());
     }
-    ViewWatch views = watch == null ? ownViews : watch.viewsOn(settings.config().endpoints());
-    views.wrote(
+    TargetWatch tables = watch == null ? ownTables : watch.tablesOn(settings.config().endpoints());
+    tables.wrote(
         settings.config().connectSettings(),
         options().text(SfOption.TABLE).map(List::of).orElse(tablesOfBatch),
-        keepsSqlConnection);
+        keepsSqlConnection,
+        /* looksForGaps= */ options().text(SfOption.TABLE).isEmpty());
   }
 
   /** Call this when a batch write ends, so that its last warnings come before its end. */
-  void endViewWatch() {
-    if (ownViews != null) {
-      ownViews.finish();
+  void endTargetWatch() {
+    if (ownTables != null) {
+      ownTables.finish();
     }
   }
 
@@ -251,7 +252,7 @@ public final class WriteRun {
               return driver.takeForSqlTab(write);
             });
     if (!tablesOfBatch.isEmpty()) {
-      watchViews();
+      watchTables();
     }
     tablesOfBatch.clear();
     Accumulators.showOfDriver(context, SfCustomMetrics.byClass(gains, false));

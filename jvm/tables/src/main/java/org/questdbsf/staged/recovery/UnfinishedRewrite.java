@@ -4,11 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.request.StagingTables;
 import org.questdbsf.staged.server.StagingSql;
@@ -37,6 +39,27 @@ public final class UnfinishedRewrite {
     return TableCache.of(sql, host).mayHavePrefixed(table.name(), since)
         ? warnings(sql, host, table)
         : List.of();
+  }
+
+  /** As {@link #warnings}, for any number of tables. Without temporary tables, costs one query. */
+  public static List<String> warningsOfMany(SqlOverHttp sql, Endpoint host, List<String> tables)
+      throws SqlFailure, InterruptedException {
+    List<String> warnings = new ArrayList<>();
+    if (tables.isEmpty()) {
+      return warnings;
+    }
+    String query = "SELECT lower(table_name) FROM tables() WHERE strpos(table_name, %s) > 0";
+    List<List<Object>> temporary =
+        sql.query(host, query.formatted(Sql.literal(SwapNames.STAGING))).rows();
+    for (String name : tables) {
+      String prefix = Names.fold(SwapNames.prefix(name));
+      if (temporary.stream().anyMatch(row -> ((String) row.get(0)).startsWith(prefix))) {
+        for (TableDescription table : TableCache.of(sql, host).describe(name).stream().toList()) {
+          warnings.addAll(warnings(sql, host, table));
+        }
+      }
+    }
+    return warnings;
   }
 
   /**

@@ -1,8 +1,10 @@
 package org.questdbsf.spark.driver;
 
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -18,7 +20,9 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.LruMap;
 import org.questdbsf.spark.ledger.Scheduler;
+import org.questdbsf.staged.recovery.UnfinishedRewrite;
 import org.questdbsf.views.ViewFaults;
 import org.slf4j.Logger;
 
@@ -27,11 +31,13 @@ import org.slf4j.Logger;
  * looks in the background, and only at tables that have been written since its last look, so an
  * idle stream sends nothing. Thread-safe.
  */
-final class ViewWatch {
-  private static final Logger LOG = EscapingLogger.of(ViewWatch.class);
+final class TargetWatch {
+  private static final Logger LOG = EscapingLogger.of(TargetWatch.class);
 
   static final long INTERVAL_MILLIS = 10_000;
   private static final long TIMEOUT_MILLIS = 2_000;
+
+  private static final int MAX_SEEN = 10_000;
 
   /** After a denial, since repeated attempts may lock an account. */
   private static final long REST_MILLIS = 600_000;
@@ -40,16 +46,18 @@ final class ViewWatch {
   private final Clock clock;
   private final Consumer<String> warnings;
   private final Set<String> given = new HashSet<>();
+  private final Set<String> seen = Collections.newSetFromMap(new LruMap<>(MAX_SEEN));
   private Set<String> written = new LinkedHashSet<>();
   private ConnectSettings settings;
   private boolean keepsConnection;
+  private boolean looksForGaps;
   private long notBefore;
   @Nullable private Future<?> look;
   @Nullable private Future<?> earlierLook;
   private boolean isQueued;
   private boolean isClosed;
 
-  ViewWatch(Scheduler scheduler, Clock clock, Consumer<String> warnings) {
+  TargetWatch(Scheduler scheduler, Clock clock, Consumer<String> warnings) {
     this.scheduler = scheduler;
     this.clock = clock;
     this.warnings = warnings;
@@ -57,8 +65,8 @@ final class ViewWatch {
   }
 
   /** A watch that warns under the id of a stream or a batch write. */
-  static ViewWatch of(QueryRegistry registry, String queryId) {
-    return new ViewWatch(
+  static TargetWatch of(QueryRegistry registry, String queryId) {
+    return new TargetWatch(
         Scheduler.background("questdb-sf-views"),
         registry.clock(),
         text -> registry.loop.post(state -> state.warn(queryId, text)));
@@ -68,9 +76,15 @@ final class ViewWatch {
    * Takes tables that are being written, and queues a look at their views.
    *
    * @param keepsConnection whether the driver may hold a connection for SQL afterwards
+   * @param looksForGaps whether the rows name these tables, so that no check at the start has seen
+   *     whether an unfinished rewrite has left a gap in them
    */
   synchronized void wrote(
-      ConnectSettings settings, Collection<String> tables, boolean keepsConnection) {
+      ConnectSettings settings,
+      Collection<String> tables,
+      boolean keepsConnection,
+      boolean looksForGaps) {
+    this.looksForGaps |= looksForGaps;
     this.settings = settings;
     this.keepsConnection = keepsConnection;
     tables.forEach(table -> written.add(Names.fold(table)));
@@ -115,10 +129,12 @@ final class ViewWatch {
     Set<String> tables;
     ConnectSettings login;
     boolean disconnects;
+    boolean withGaps;
     synchronized (this) {
       tables = written;
       login = settings;
       disconnects = !keepsConnection;
+      withGaps = looksForGaps;
       written = new LinkedHashSet<>();
       isQueued = false;
       restFor(INTERVAL_MILLIS);
@@ -126,14 +142,19 @@ final class ViewWatch {
     SqlOverHttp sql = new SqlOverHttp(login).within(TIMEOUT_MILLIS);
     Endpoint host = sql.server().byHealth(login.endpoints()).get(0);
     try {
+      if (withGaps) {
+        List<String> unseen = tables.stream().filter(table -> !seen.contains(table)).toList();
+        UnfinishedRewrite.warningsOfMany(sql, host, unseen).forEach(warnings);
+        seen.addAll(unseen);
+      }
       ViewFaults.overTables(sql, host, tables).stream().filter(given::add).forEach(warnings);
     } catch (SqlFailure e) {
-      LOG.debug("Cannot check the materialized views on {}: {}", host, e.describe());
+      LOG.debug("Cannot check the written tables on {}: {}", host, e.describe());
       if (e.isPermanent() || e.isDenied() || e.isRefusedLogin()) {
         restFor(REST_MILLIS);
       }
     } catch (SfException e) {
-      LOG.debug("Cannot check the materialized views on {}.", host, e);
+      LOG.debug("Cannot check the written tables on {}.", host, e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -18,13 +18,13 @@ import org.questdbsf.fixture.SqlGateway;
 import org.questdbsf.fixture.WithTestServer;
 
 /** A write's looks at materialized views run only when a test lets them. */
-class ViewWatchTest extends WithTestServer {
+class TargetWatchTest extends WithTestServer {
   private final SqlGateway gateway = new SqlGateway();
   private final Deque<Runnable> queued = new ArrayDeque<>();
   private final List<Long> delays = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
-  private final ViewWatch watch =
-      new ViewWatch(
+  private final TargetWatch watch =
+      new TargetWatch(
           (task, delay) -> {
             FutureTask<Void> look = new FutureTask<>(task, null);
             queued.add(look);
@@ -38,7 +38,7 @@ class ViewWatchTest extends WithTestServer {
   void createView() throws InterruptedException {
     sql("CREATE TABLE {} (ts TIMESTAMP, v LONG) TIMESTAMP(ts) PARTITION BY DAY TTL 3 DAYS WAL");
     sql("INSERT INTO {} VALUES (0, 1)");
-    sql("CREATE MATERIALIZED VIEW {}_v AS (SELECT ts, sum(v) FROM {} SAMPLE BY 1M)");
+    sql("CREATE MATERIALIZED VIEW {}_v AS (SELECT ts, sum(v) v FROM {} SAMPLE BY 1M)");
     awaitView("refresh_base_table_txn = 1");
   }
 
@@ -60,8 +60,8 @@ class ViewWatchTest extends WithTestServer {
   private void writeTwiceAndLook() {
     var settings = SenderConfig.parse("ws::addr=" + gateway.endpoint() + ";").connectSettings();
     int sent = gateway.statements.size();
-    watch.wrote(settings, List.of(table), true);
-    watch.wrote(settings, List.of(table), true);
+    watch.wrote(settings, List.of(table), true, false);
+    watch.wrote(settings, List.of(table), true, false);
     assertEquals(List.of(1, sent), List.of(queued.size(), gateway.statements.size()));
     queued.remove().run();
   }
@@ -75,7 +75,7 @@ class ViewWatchTest extends WithTestServer {
     writeTwiceAndLook();
     assertEquals(2, warnings.size(), warnings::toString);
     assertTrue(warnings.get(0).contains("TTL") && warnings.get(1).contains("takes no new rows"));
-    assertEquals(List.of(0L, ViewWatch.INTERVAL_MILLIS, ViewWatch.INTERVAL_MILLIS), delays);
+    assertEquals(List.of(0L, TargetWatch.INTERVAL_MILLIS, TargetWatch.INTERVAL_MILLIS), delays);
   }
 
   @Test
@@ -84,6 +84,6 @@ class ViewWatchTest extends WithTestServer {
     writeTwiceAndLook();
     writeTwiceAndLook();
     assertEquals(List.of(), warnings);
-    assertTrue(delays.get(1) > ViewWatch.INTERVAL_MILLIS);
+    assertTrue(delays.get(1) > TargetWatch.INTERVAL_MILLIS);
   }
 }
