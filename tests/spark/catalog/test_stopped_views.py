@@ -31,7 +31,7 @@ STATEMENTS = [
     "ALTER TABLE {catalog}.{t} DROP COLUMN note",
     "ALTER TABLE {catalog}.{t} RENAME TO {t}_old; " + RECREATE,
     "DROP TABLE {catalog}.{t}; " + RECREATE,
-    "DELETE FROM {catalog}.{t} WHERE ts >= '2026-01-04Z' AND ts < '2026-01-05Z'",
+    "DELETE FROM {catalog}.{t} WHERE ts >= '2026-01-04 00:00:00Z' AND ts < '2026-01-05 00:00:00Z'",
 ]
 
 

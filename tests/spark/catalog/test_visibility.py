@@ -128,10 +128,11 @@ def test_each_reader_sees_each_writer(spark, server, table, tmp_path, spark_log)
             "command": command,
         }
         insert = f"INSERT INTO {table} VALUES ('2026-01-02', 32)"
+        dynamic = {"allow_truncate": "on", "partitionOverwriteMode": "dynamic"}
         writers = {
             "append": (7, partial(write, 4, "append")),
             "stream": (15, stream),
-            "overwrite": (27, partial(write, 16, "overwrite", partitionOverwriteMode="dynamic")),
+            "overwrite": (27, partial(write, 16, "overwrite", **dynamic)),
             "DELETE": (11, lambda: spark.sql(f"DELETE FROM {table}.{table} WHERE v = 16")),
             "execute": (43, lambda: execute(spark, insert, addr=addr["writer"])),
         }

@@ -76,19 +76,15 @@ public record ViewStops(SqlOverHttp sql, Endpoint host, Consumer<String> warning
     if (listed.withDependents(isOverThem.or(mentions(names))).isEmpty()) {
       return;
     }
-    if (waits) {
-      List<String> awaited =
-          listed.withDependents(isOverThem).stream().map(MaterializedView::name).toList();
-      Consumer<String> none = text -> {};
-      new LenientWait(sql, host, none)
-          .await(listed, awaited).stream()
-              .filter(lag -> lag.cause() == Lag.Cause.SLOW)
-              .forEach(lag -> warnings.accept(lag.message()));
-    }
+    boolean mayWait = waits && awaitViews(listed, names);
     Wait wait = Wait.doubling(sql.context().clock(), 10, 200).atMost(INVALIDATION_MILLIS);
     while (!wait.isOver()
         && !listed.withDependents(based(names)).stream().allMatch(MaterializedView::isInvalid)) {
       wait.pause();
+      listed = ViewList.of(sql, host);
+    }
+    if (mayWait && wait.isOver()) { // the verdict travels through a view's own WAL, which may lag
+      awaitViews(listed, names);
       listed = ViewList.of(sql, host);
     }
     Set<String> stopped = new HashSet<>();
@@ -101,6 +97,18 @@ public record ViewStops(SqlOverHttp sql, Endpoint host, Consumer<String> warning
         warnings.accept(ViewRestart.warning(sql, host, view));
       }
     }
+  }
+
+  /** Returns false after a warning that a view is too slow to tell. */
+  private boolean awaitViews(ViewList listed, Collection<String> names)
+      throws SqlFailure, InterruptedException {
+    List<String> views =
+        listed.withDependents(over(names)).stream().map(MaterializedView::name).toList();
+    List<Lag> slow =
+        new LenientWait(sql, host, text -> {})
+            .await(listed, views).stream().filter(lag -> lag.cause() == Lag.Cause.SLOW).toList();
+    slow.forEach(lag -> warnings.accept(lag.message()));
+    return slow.isEmpty();
   }
 
   private void warnOnce(String warning) {

@@ -137,7 +137,15 @@ final class RefreshPass {
     Long lostAt = lostRowsAt.get(base);
     // If the base has lost no rows, a deadline in the past checks once without waiting.
     long deadline = lostAt == null ? Long.MIN_VALUE : lostAt + ViewStops.INVALIDATION_MILLIS;
-    return !refresh.pollUntil(deadline, MaterializedView::isInvalid);
+    if (refresh.pollUntil(deadline, MaterializedView::isInvalid)) {
+      return false;
+    }
+    if (lostAt == null) {
+      return true;
+    }
+    // The server's verdict travels through the view's own WAL, which may lag.
+    db.requireApplied(refresh.view().name());
+    return !refresh.current().isInvalid();
   }
 
   /** Refreshes the changed buckets, if the view is still valid. */
