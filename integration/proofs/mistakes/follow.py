@@ -61,8 +61,8 @@ class Cure:
 
 def follow(
     cure: Cure, context: str, spark: Any, server: QuestDb, work: Path, log: Callable[[], str]
-) -> None:
-    """Raises unless the cure works in this context. ``log`` reads the driver's log."""
+) -> str:
+    """Raises unless the cure works in this context, and returns its message. ``log`` reads the driver's log."""
     job = prepared(cure, context, spark, server, work)
     message = _provoke(cure, job, log)
     job.neighbours.add()
@@ -73,6 +73,7 @@ def follow(
         verify(cure, job)
     except Exception as error:
         raise AssertionError(f"{failure(error) or error}\n  after: {message}") from error
+    return message
 
 
 def prepared(cure: Cure, context: str, spark: Any, server: QuestDb, work: Path) -> Job:

@@ -319,6 +319,9 @@ def test_a_table_without_the_catalogs_name(configured, server):
     assert_refused(error, UNSUPPORTED, "remove partitionBy", "remove addr")
     run_shown(error, df=rows, table="t")
     server.assert_rows("t", "id", IDS)
+    error = refusal(rows.writeTo("t").using("questdb-sf").createOrReplace)
+    assert_refused(error, UNSUPPORTED, "put questdb. before the table's name")
+    assert "append" not in str(error)
 
 
 def test_a_view_gets_sql_and_the_catalog_of_its_server(configured, server, old_rows):

@@ -10,7 +10,9 @@ import org.apache.spark.sql.connector.expressions.Transform;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.correction.Correction;
+import org.questdbsf.spark.internals.PlanLookup;
 import org.questdbsf.spark.internals.Streams;
+import org.questdbsf.spark.options.Cures;
 import org.questdbsf.spark.options.OptionDraft;
 import org.questdbsf.spark.options.OptionRules;
 
@@ -74,9 +76,17 @@ public final class CatalogCorrection {
 
   /**
    * Refuses a table in Spark's own catalog. Spark tells neither the table's name nor the write's
-   * mode and options, so the statement is the plainest one.
+   * options, so only an append gets a statement. Without its options, an overwrite could delete
+   * more than was meant.
    */
   public static SfException ofSparksCatalog(StructType schema, Transform[] partitioning) {
+    if (!PlanLookup.onlyCreates()) {
+      return OptionRules.unsupported(
+          "Cannot replace a QuestDB table through Spark's own catalog. Keep your call, with its"
+              + " mode and options, and put questdb. before the table's name. Leave out the options"
+              + " addr and table, and the credentials. "
+              + Cures.ADD_CATALOG);
+    }
     String text = OptionRules.catalog().detail();
     String kept = ", and keep your mode, partitioning and other options";
     try {

@@ -89,6 +89,17 @@ public final class PlanLookup {
         .orElse(false);
   }
 
+  /** Whether this thread's statement is known to create its table, and never to replace one. */
+  public static boolean onlyCreates() {
+    return Hook.STATEMENT
+        .attempt(
+            () -> {
+              QueryExecution running = running(SparkSession.active());
+              return running != null && running.logical().nodeName().startsWith("Create");
+            })
+        .orElse(false);
+  }
+
   /** The reads of this thread's statement, with the filters that Spark has pushed into them. */
   public static Optional<List<QuestDbRead>> scans() {
     return Hook.STATEMENT

@@ -149,7 +149,7 @@ public final class ForeignOptions {
         byHand(
             OTHER,
             "expireAfterSeconds retention retention.ms",
-            "use create_table=on with a ttl such as 30 DAYS"),
+            "use create_table=on, and set ttl to the same period, as a number of HOURS or DAYS"),
         new ForeignOption(
             DELTA,
             "mergeSchema",
@@ -234,7 +234,14 @@ public final class ForeignOptions {
         byHand(
             OTHER,
             "sessionInitStatement prepareQuery preActions postActions",
-            "remove it, and run its SQL in QuestDB"),
+            "remove it. If its SQL deletes the rows that this write loads again, use"
+                + " mode(\"overwrite\") with allow_truncate=on, and set replaceWhere to the same"
+                + " condition. Run other SQL with questdb_sf.spark.execute"),
+        byHand(
+            OTHER,
+            "datePartition replaceUsing replaceOn",
+            "in its place, set replaceWhere to a condition that matches the same rows. Without"
+                + " either option, an overwrite deletes all rows of the table"),
         byHand(
             OTHER,
             "timestampFormat dateFormat timestamp.string.format",
@@ -256,7 +263,8 @@ public final class ForeignOptions {
         new ForeignOption(
             OTHER,
             "numPartitions minPartitions",
-            "a read has tasks, and a write has max_lanes, whose default is usually sufficient",
+            "for a read, use tasks. To limit the connections of a write, set max_connections, or"
+                + " call coalesce(n) on its DataFrame",
             ForeignOptions::tasks),
         renamed(JDBC, "pushDownPredicate", "pushdown"),
         needless(
@@ -266,7 +274,8 @@ public final class ForeignOptions {
         byHand(
             OTHER,
             "customSchema schemaHints preferTimestampNTZ",
-            "remove it, and give the columns and their types to the reader's schema(...)"),
+            "remove it, and name the columns that need another type in column_types. The other"
+                + " columns keep their types"),
         needless(
             OTHER,
             "inferSchema sampleSize header sql.inferSchema.*",

@@ -151,6 +151,9 @@ public final class OptionDraft {
       omitsUnknown = true;
       doubtConnection();
       note("remove '%s' if the statement can do without it.".formatted(Escaping.value(key)));
+      if (use != Use.READ) {
+        note("if an unknown option limits an overwrite, set replaceWhere in its place.");
+      }
     } else if (key.length() >= MIN_MISTYPED_LENGTH
         && EditDistance.between(ForeignOption.squeezed(key), ForeignOption.squeezed(nearest))
             <= 1) {

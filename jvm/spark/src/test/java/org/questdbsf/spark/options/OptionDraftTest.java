@@ -126,7 +126,16 @@ class OptionDraftTest {
   void noStatementLeavesOutWhatDecidesTheRows() {
     for (String key :
         List.of(
-            "versionAsOf", "branch", "mode", "pipeline", "operationType", "txnAppId", "sslcert")) {
+            "versionAsOf",
+            "datePartition",
+            "replaceUsing",
+            "preactions",
+            "branch",
+            "mode",
+            "pipeline",
+            "operationType",
+            "txnAppId",
+            "sslcert")) {
       OptionDraft draft = new OptionDraft(Map.of(key, "x"), OptionDraft.Use.BATCH);
       assertFalse(shown(draft).contains("run:"), key);
     }

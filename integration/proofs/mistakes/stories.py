@@ -1,0 +1,203 @@
+"""Trials of advice that takes more than an edit of one job. Each returns the messages that it has followed."""
+
+from __future__ import annotations
+
+import re
+import uuid
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from questdb_sf.spark import execute
+from tests.harness.database import QuestDb
+
+DAYS = 6
+"""Of January 2026, each with the value 1 at noon for the tickers 0 and 1."""
+
+
+@dataclass
+class Scene:
+    spark: Any
+    server: QuestDb
+    table: str
+    log: Callable[[], str]
+
+    @property
+    def name(self) -> str:
+        return f"cures_{self.server.port}.{self.table}"
+
+    def sql(self, statement: str) -> list[Any]:
+        """Runs a statement in QuestDB, with ``{}`` for the table."""
+        text = statement.replace("{}", self.table)
+        return list(execute(self.spark, text, addr=self.server.addr).collect())
+
+    def rows(self, *days: int, value: int = 1) -> Any:
+        stamps = ", ".join(f"TIMESTAMP '2026-01-{day:02} 12:00:00Z'" for day in days)
+        return self.spark.range(2).selectExpr(f"explode(array({stamps})) ts", "id", f"{value}L v")
+
+    def save(self, rows: Any, mode: str, **options: str) -> None:
+        writer = rows.write.format("questdb-sf").mode(mode)
+        writer.save(self.table, addr=self.server.addr, timestamp="ts", **options)
+
+    def reload(self, rows: Any, **options: str) -> None:
+        self.save(rows, "overwrite", allow_truncate="on", **options)
+
+    def view(self, bucket: str) -> None:
+        query = f"SELECT ts, sum(v) v FROM {self.table} SAMPLE BY {bucket}"
+        self.sql(f"CREATE MATERIALIZED VIEW {self.table}_v AS ({query})")
+        assert self.total("{}_v") == 2 * DAYS
+
+    def total(self, source: str) -> int:
+        return int(self.sql(f"SELECT sum(v) FROM {source}")[0][0])
+
+    def assert_days(self, *totals: int) -> None:
+        found = [row[1] for row in self.sql("SELECT ts, sum(v) FROM {} SAMPLE BY 1d")]
+        assert found == list(totals), f"the days have {found}"
+
+    def warning(self, words: str) -> str:
+        lines = [line for line in self.log().splitlines() if self.table in line and words in line]
+        assert lines, f"nothing says {words}"
+        return lines[-1]
+
+    def paste(self, message: str) -> None:
+        for statement in message.rpartition(" run: ")[2].split("; "):
+            self.sql(statement)
+
+
+def error_of(action: Callable[[], object]) -> str:
+    try:
+        action()
+    except Exception as error:
+        return str(error)
+    raise AssertionError("it has succeeded")
+
+
+SECOND_DAY = "ts >= '2026-01-02 00:00:00Z' AND ts < '2026-01-03 00:00:00Z'"
+
+
+def _replaces_second_day(option: str, value: str, mode: str) -> Callable[[Scene], str]:
+    def story(scene: Scene) -> str:
+        rows = scene.rows(2, value=5)
+        message = error_of(lambda: scene.save(rows, mode, **{option: value}))
+        assert "set replaceWhere" in message and 'mode("overwrite").option' not in message, message
+        scene.reload(rows, replaceWhere=SECOND_DAY)
+        scene.assert_days(2, 10, 2, 2, 2, 2)
+        return message
+
+    return story
+
+
+def _condition_in_append(scene: Scene) -> str:
+    rows, options = scene.rows(2, value=5), {"replaceWhere": SECOND_DAY}
+    first = error_of(lambda: scene.save(rows, "append", **options))
+    second = error_of(lambda: scene.save(rows, "overwrite", **options))
+    scene.reload(rows, **options)
+    scene.assert_days(2, 10, 2, 2, 2, 2)
+    return first + second
+
+
+def _condition_and_dynamic_mode(scene: Scene) -> str:
+    rows = scene.rows(2, value=5).where("id = 0")
+    options = {"replaceWhere": SECOND_DAY + " AND id = 0"}
+    message = error_of(lambda: scene.reload(rows, partitionOverwriteMode="dynamic", **options))
+    scene.reload(rows, **options)
+    scene.assert_days(2, 6, 2, 2, 2, 2)
+    return message
+
+
+def _replace_without_catalog(scene: Scene) -> str:
+    rows = scene.rows(1, value=5)
+    message = error_of(rows.writeTo(scene.table).using("questdb-sf").createOrReplace)
+    assert "append" not in message, message
+    rows.writeTo(scene.name).using("questdb-sf").createOrReplace()
+    scene.assert_days(10)
+    return message
+
+
+def _custom_schema(scene: Scene) -> str:
+    def read(**options: str) -> Any:
+        return scene.spark.read.load(scene.table, "questdb-sf", addr=scene.server.addr, **options)
+
+    message = error_of(lambda: read(customSchema="v INT"))
+    frame = read(**{re.findall(r"another type in (\w+)", message)[0]: "v INT"})
+    assert frame.dtypes == [("ts", "timestamp"), ("id", "bigint"), ("v", "int")], frame.dtypes
+    return message
+
+
+def _retention(scene: Scene) -> str:
+    scene.sql("DROP TABLE {}")
+    message = error_of(lambda: scene.save(scene.rows(1), "append", expireAfterSeconds="7776000"))
+    scene.save(scene.rows(1, 31), "append", create_table="on", ttl="90 DAYS")
+    assert scene.total("{}") == 4
+    return message
+
+
+def _kept_days(scene: Scene) -> str:
+    scene.sql("DROP TABLE {}")
+    scene.save(scene.rows(1, 2, 3, 4, 5), "append", create_table="on", partition_by="MONTH")
+    rows = scene.rows(2, 4, value=5)
+    scene.reload(rows, partitionOverwriteMode="dynamic")
+    message = scene.warning("kept the old rows of days")
+    scene.reload(rows, replaceWhere=message.rpartition("this condition: ")[2])
+    scene.assert_days(2, 10, 10, 2)
+    return message
+
+
+def _stopped_view(scene: Scene) -> str:
+    scene.view("1d")
+    scene.sql("ALTER TABLE {} DROP PARTITION LIST '2026-01-01'")
+    message = scene.warning("takes no new rows")
+    scene.paste(message)
+    scene.save(scene.rows(7, value=5), "append")
+    assert scene.total("{}_v") == 20
+    assert scene.total(re.findall(r"CREATE TABLE (\S+)", message)[0]) == 2 * DAYS
+    return message
+
+
+def _short_ttl(scene: Scene) -> str:
+    scene.view("1M")
+    scene.sql("ALTER TABLE {} SET TTL 7 DAYS")
+    message = scene.warning("TTL")
+    scene.paste(message)
+    for day in (20, 31):
+        scene.save(scene.rows(day), "append")
+    assert scene.total("{}_v") == 2 * DAYS + 4
+    return message
+
+
+def _retention_by_delete(scene: Scene) -> str:
+    scene.view("1d")
+    scene.spark.sql(f"DELETE FROM {scene.name} WHERE ts < '2026-01-02 00:00:00Z'")
+    message = scene.warning("SET TTL")
+    scene.sql("ALTER TABLE {} SET TTL 1 DAY")
+    scene.save(scene.rows(7), "append")
+    assert scene.total("{}_v") + scene.total("{}_v_saved_history") == 2 * DAYS + 2
+    return message
+
+
+ALL: dict[str, Callable[[Scene], str]] = {
+    "preactions": _replaces_second_day("preactions", f"DELETE FROM t WHERE {SECOND_DAY}", "append"),
+    "datePartition": _replaces_second_day("datePartition", "20260102", "overwrite"),
+    "replaceUsing": _replaces_second_day("replaceUsing", "ts", "overwrite"),
+    "an unknown option of an overwrite": _replaces_second_day("onlyThatDay", "2", "overwrite"),
+    "replaceWhere in an append": _condition_in_append,
+    "replaceWhere with the dynamic mode": _condition_and_dynamic_mode,
+    "createOrReplace without the catalog": _replace_without_catalog,
+    "customSchema": _custom_schema,
+    "MongoDB's retention": _retention,
+    "days that a dynamic overwrite keeps": _kept_days,
+    "a stopped view": _stopped_view,
+    "a TTL below a view's bucket": _short_ttl,
+    "retention by DELETE": _retention_by_delete,
+}
+
+
+def tell(name: str, spark: Any, server: QuestDb, _: Path, log: Callable[[], str]) -> str:
+    """Runs a story on a new table with :data:`DAYS`."""
+    scene = Scene(spark, server, f"story_{uuid.uuid4().hex[:8]}", log)
+    catalog = "spark.sql.catalog." + scene.name.partition(".")[0]
+    spark.conf.set(f"{catalog}.addr", server.addr)
+    spark.conf.set(catalog, "org.questdbsf.spark.QuestDbCatalog")
+    scene.save(scene.rows(*range(1, DAYS + 1)), "append", create_table="on")
+    return ALL[name](scene)
