@@ -27,8 +27,8 @@ class ViewBucketsTest {
   void aBucketEndsWhereTheNextBegins(String query, Instant start, Instant end) {
     ViewBuckets buckets = new ViewBuckets(null, null, query);
     assertEquals(TimeRanges.of(start, end), buckets.at(start));
-    assertFalse(buckets.isInsideBucket(end, start));
-    assertTrue(buckets.isInsideBucket(end.minusMillis(1), start));
-    assertTrue(buckets.isInsideBucket(end.plusMillis(1), start));
+    assertFalse(buckets.length().isInsideBucket(end, start));
+    assertTrue(buckets.length().isInsideBucket(end.minusMillis(1), start));
+    assertTrue(buckets.length().isInsideBucket(end.plusMillis(1), start));
   }
 }
