@@ -41,7 +41,8 @@ def valid_views(statement: str, run: Run) -> Answer:
             run, f"SELECT base_table_name FROM materialized_views() WHERE view_name = '{view}'"
         )
         held = rows_of(run, f"SELECT name FROM table_partitions('{base}')")
-        return run(statement if any(first <= day <= last for [day] in held) else "SELECT 1")
+        is_reached = any(first[: len(name)] <= name <= last for [name] in held)  # days or months
+        return run(statement if is_reached else "SELECT 1")
     drop = re.fullmatch(r'ALTER TABLE "(\w+)" DROP PARTITION WHERE (.*)', statement)
     if not drop:
         return run(statement)

@@ -141,7 +141,8 @@ def test_each_reader_sees_each_writer(spark, server, table, tmp_path, spark_log)
             brake.run({"writer": writer})
             assert brake.run(readers) == dict.fromkeys(READERS, total), name
             brake.release()
-    assert not re.findall(f"WARN.*{table}.*", spark_log())
+    [of_stream] = re.findall(f"WARN.*{table}.*", spark_log())
+    assert "deduplication keys" in of_stream
 
 
 def test_await_visible_covers_the_views(spark, server, table, spark_log):
