@@ -4,6 +4,7 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableEntry;
 import org.questdbsf.metadata.WalMetadata;
@@ -47,6 +48,7 @@ final class LoggedChange {
   private Status before;
 
   private long succeeded = -1;
+  private boolean isBehindBacklog;
 
   private LoggedChange(StatementText statement, Endpoint host, String name) {
     this.statement = statement;
@@ -62,6 +64,11 @@ final class LoggedChange {
       change.prepare(sql);
     }
     return change;
+  }
+
+  /** Whether the table had earlier transactions to apply when the statement was sent. */
+  boolean isBehindBacklog() {
+    return isBehindBacklog;
   }
 
   private boolean mayFailLater() {
@@ -82,6 +89,7 @@ final class LoggedChange {
         wait.pause();
         seen = status(sql, table).orElse(before);
       }
+      isBehindBacklog = seen.applied() < before.logged();
       succeeded = Math.min(seen.applied(), WalMetadata.lastSucceeded(sql, host, table.name()));
     } catch (SqlFailure | SfException e) {
       before = null;
@@ -92,12 +100,13 @@ final class LoggedChange {
    * Returns at once if there is no such table, or it has no WAL.
    *
    * @param updated the number in the response to an UPDATE
-   * @param limitMillis how long the table may apply nothing; 0 for no limit
+   * @param timeoutMillis how long the table may apply nothing. It gets at least a minute, because a
+   *     timeout that suits a write's acknowledgements can be far shorter than an UPDATE
    * @param clean removes secrets from the server's text
    * @return TABLE_SUSPENDED or ROWS_NOT_VISIBLE, unless the statement is applied
    */
   Optional<SfException> await(
-      SqlOverHttp sql, long updated, long limitMillis, UnaryOperator<String> clean)
+      SqlOverHttp sql, long updated, long timeoutMillis, UnaryOperator<String> clean)
       throws SqlFailure, InterruptedException {
     TableEntry table = TableCache.of(sql, host).entry(name).orElse(null);
     Status now = table == null ? null : status(sql, table).orElse(null);
@@ -114,6 +123,7 @@ final class LoggedChange {
       last = updated;
     }
     boolean needsEvidence = mayFailLater() && first <= last;
+    long limitMillis = Math.max(timeoutMillis, ServerTables.TIMEOUT_MILLIS);
     Wait wait = Wait.every(sql.context().clock(), PAUSE_MILLIS).atMost(limitMillis);
     while (now != null && now.applied() <= last) {
       boolean counted = now.applied() == last;

@@ -113,11 +113,18 @@ record PartitionChange(String table, Action action, List<String> list) {
     return Optional.of(new Listing(unit, partitions));
   }
 
-  /** The warning, if the server has left something undone. */
-  Optional<String> skipped(Listing before, Listing after) {
+  /**
+   * The warning, if the server has left something undone.
+   *
+   * @param isOutdated whether the table applied other transactions between {@code before} and the
+   *     statement, which may have added partitions
+   */
+  Optional<String> skipped(Listing before, boolean isOutdated, Listing after) {
     if (list.isEmpty() || action == Action.FORCE_DROP) {
-      return before.partitions.keySet().stream()
-              .anyMatch(name -> changed(before.partitions.get(name), after.partitions.get(name)))
+      return isOutdated
+              || before.partitions.keySet().stream()
+                  .anyMatch(
+                      name -> changed(before.partitions.get(name), after.partitions.get(name)))
           ? Optional.empty()
           : warning("no partition was " + action.done);
     }
@@ -134,7 +141,7 @@ record PartitionChange(String table, Action action, List<String> list) {
       }
     }
     List<String> findings = new ArrayList<>();
-    if (!missing.isEmpty()) {
+    if (!missing.isEmpty() && !isOutdated) {
       findings.add("not found: " + names(missing));
     }
     if (!unchanged.isEmpty()) {

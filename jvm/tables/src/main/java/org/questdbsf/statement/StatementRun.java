@@ -92,10 +92,12 @@ public final class StatementRun {
               }
               return send(host);
             });
+    boolean isApplied = true;
     for (LoggedChange change : answer.changes) {
-      awaitApplied(answer, change);
+      isApplied &= awaitApplied(answer, change);
     }
-    Optional<String> skipped = answer.partitions.flatMap(before -> skipped(before, answer.host));
+    Optional<String> skipped =
+        isApplied ? answer.partitions.flatMap(before -> skipped(before, answer)) : Optional.empty();
     skipped.ifPresent(warnings);
     views.after(servers.sql(), answer.host, waitsForWal);
     return StatementResult.of(answer.result, skipped.isPresent());
@@ -141,10 +143,13 @@ public final class StatementRun {
     return false;
   }
 
-  private Optional<String> skipped(Listing before, Endpoint host) {
+  private Optional<String> skipped(Listing before, Answer answer) {
+    boolean isOutdated = answer.changes.stream().anyMatch(LoggedChange::isBehindBacklog);
     PartitionChange change = PartitionChange.of(statement).orElseThrow();
     try {
-      return change.look(servers.sql(), host).flatMap(after -> change.skipped(before, after));
+      return change
+          .look(servers.sql(), answer.host)
+          .flatMap(after -> change.skipped(before, isOutdated, after));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return Optional.empty();
@@ -159,7 +164,8 @@ public final class StatementRun {
     }
   }
 
-  private void awaitApplied(Answer answer, LoggedChange change) {
+  /** Returns false if this user cannot see the WAL's progress. */
+  private boolean awaitApplied(Answer answer, LoggedChange change) {
     Optional<SfException> failure;
     try {
       failure =
@@ -175,12 +181,13 @@ public final class StatementRun {
                           text -> clean(text, on)));
     } catch (SfException e) {
       if (e.getCause() instanceof SqlFailure cause && cause.isDenied()) {
-        return; // this user cannot see the WAL's progress
+        return false;
       }
       throw new SfException(ErrorCode.ROWS_NOT_VISIBLE, LoggedChange.ACCEPTED + e.detail());
     }
     if (failure.isPresent()) {
       throw failure.get();
     }
+    return true;
   }
 }

@@ -31,7 +31,10 @@ final class StatementViews {
    * Call this before a statement that waits is sent. Nothing shows the end of a range's refresh.
    */
   void before(SqlOverHttp sql, Endpoint host) throws SqlFailure, InterruptedException {
-    if (words.get(0).equals("refresh") && !changed().isEmpty() && !words.contains("range")) {
+    boolean isIncremental = words.get(words.size() - 1).equals("incremental");
+    if (words.get(0).equals("refresh")
+        && !changed().isEmpty()
+        && (isFullRefresh() || isIncremental)) {
       refresh =
           RequestedRefresh.prepare(sql, host, changed().get(0), isFullRefresh(), warnings)
               .orElse(null);

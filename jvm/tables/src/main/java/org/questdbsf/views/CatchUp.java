@@ -80,14 +80,36 @@ public final class CatchUp {
       if (!pending.equals(before)) {
         wait.extend();
       }
-      if (pending.isEmpty() || patience.isOver(pending, wait)) {
+      if (!pending.isEmpty()) {
+        if (patience.isOver(pending, wait)) {
+          break;
+        }
+        wait.pause();
+      }
+      if (!relist() && pending.isEmpty()) {
         break;
       }
-      wait.pause();
-      views = views.withBases(wanted).isEmpty() ? views : ViewList.of(sql, host);
     }
     pending.keySet().forEach(name -> lags.putIfAbsent(name, slow(name)));
     return List.copyOf(lags.values());
+  }
+
+  /**
+   * Lists the views again, and returns whether one must be awaited from the start. A full refresh
+   * empties a view through its WAL, so that goal may have been reached after an outdated listing.
+   */
+  private boolean relist() throws SqlFailure, InterruptedException {
+    List<MaterializedView> earlier = views.withBases(wanted);
+    views = earlier.isEmpty() ? views : ViewList.of(sql, host);
+    boolean isAnyEmptied = false;
+    for (MaterializedView old : earlier) {
+      if (views.find(old.name()).filter(now -> now.appliedTxn() < old.appliedTxn()).isPresent()) {
+        goals.remove(Names.fold(old.name()));
+        reached.remove(Names.fold(old.name()));
+        isAnyEmptied = true;
+      }
+    }
+    return isAnyEmptied;
   }
 
   /** The WALs are read after the views, so a view's WAL has the refresh that the listing shows. */
@@ -145,7 +167,11 @@ public final class CatchUp {
     String base = Names.fold(view.base());
     if (!view.immediate() || isDeferred(view)) {
       if (views.withBases(List.of(view.name())).stream().anyMatch(this::isBehindBase)) {
-        lag(view.name(), Cause.NOT_DUE, notDue(view));
+        if (logs.get(Names.fold(view.name())).suspended()) {
+          lag(view.name(), Cause.SUSPENDED, suspended(view.name(), true));
+        } else {
+          lag(view.name(), Cause.NOT_DUE, notDue(view));
+        }
       }
       return true;
     }
@@ -207,8 +233,10 @@ public final class CatchUp {
       message = behindWithBase(view);
     } else {
       message =
-          "Materialized view '%s' has not yet been refreshed with the latest rows of '%s'. Check materialized_views()."
-              .formatted(table, view.base());
+          ("Materialized view '%s' has not yet been refreshed with the latest rows of '%s'. If"
+                  + " materialized_views() shows no refresh in progress, start one with REFRESH"
+                  + " MATERIALIZED VIEW %s INCREMENTAL.")
+              .formatted(table, view.base(), identifier(table));
     }
     return new Lag(table, Cause.SLOW, message);
   }
@@ -218,7 +246,7 @@ public final class CatchUp {
         .formatted(view.name(), view.base());
   }
 
-  private static String suspended(String name, boolean isView) {
+  static String suspended(String name, boolean isView) {
     return ("%s '%s' is suspended, so it does not show its latest changes. Fix the cause that"
             + " wal_tables() shows, then run ALTER %s %s RESUME WAL.")
         .formatted(

@@ -38,12 +38,16 @@ public record LenientWait(SqlOverHttp sql, Endpoint host, Consumer<String> warni
   /** Waits as {@link CatchUp} describes, and warns of each lag that it returns. */
   public List<Lag> await(ViewList views, Collection<String> names, BooleanSupplier isTimeOver)
       throws SqlFailure, InterruptedException {
-    List<Lag> lags =
-        new CatchUp(sql, host, views, names)
-            .await(
-                (positions, since) -> isStandstill(positions, since) || isTimeOver.getAsBoolean());
+    List<Lag> lags = awaitSilently(views, names, isTimeOver);
     warnOf(lags, views);
     return lags;
+  }
+
+  /** Leaves the warnings to the caller, so that none that is given once is used up. */
+  List<Lag> awaitSilently(ViewList views, Collection<String> names, BooleanSupplier isTimeOver)
+      throws SqlFailure, InterruptedException {
+    return new CatchUp(sql, host, views, names)
+        .await((positions, since) -> isStandstill(positions, since) || isTimeOver.getAsBoolean());
   }
 
   private boolean isStandstill(Object positions, Wait sinceProgress) {

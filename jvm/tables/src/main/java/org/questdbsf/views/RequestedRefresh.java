@@ -29,25 +29,34 @@ public record RequestedRefresh(MaterializedView before, long goal, boolean isFul
       return Optional.empty();
     }
     new LenientWait(sql, host, warnings).await(views, List.of(base));
-    long goal = applied(sql, host, base);
+    WalMetadata.Status log = status(sql, host, base);
+    long goal = log == null ? 0 : log.applied();
     return ViewList.of(sql, host).find(name).map(view -> new RequestedRefresh(view, goal, isFull));
   }
 
-  /** Waits until the refresh has ended or failed. Returns false after a minute without progress. */
-  boolean await(SqlOverHttp sql, Endpoint host) throws SqlFailure, InterruptedException {
+  /**
+   * Waits until the refresh has ended or failed. Returns a warning if the view is suspended, or
+   * after a minute without progress.
+   */
+  Optional<String> await(SqlOverHttp sql, Endpoint host) throws SqlFailure, InterruptedException {
     Wait wait = Wait.doubling(sql.context().clock(), 5, 100).atMost(ServerTables.TIMEOUT_MILLIS);
     long applied = -1;
     while (!ViewList.of(sql, host).find(before.name()).map(this::hasEnded).orElse(true)) {
-      long now = applied(sql, host, Names.fold(before.name()));
-      if (now != applied) {
+      WalMetadata.Status log = status(sql, host, Names.fold(before.name()));
+      long now = log == null ? 0 : log.applied();
+      if (log != null && log.suspended()) {
+        return Optional.of(CatchUp.suspended(before.name(), true));
+      } else if (now != applied) {
         wait.extend();
       } else if (wait.isOver()) {
-        return false;
+        return Optional.of(
+            "The refresh of materialized view '%s' has not ended yet. Check materialized_views()."
+                .formatted(before.name()));
       }
       applied = now;
       wait.pause();
     }
-    return true;
+    return Optional.empty();
   }
 
   private boolean hasEnded(MaterializedView now) {
@@ -55,9 +64,9 @@ public record RequestedRefresh(MaterializedView before, long goal, boolean isFul
     return !isUntouched && (now.isInvalid() || now.appliedTxn() >= goal);
   }
 
-  private static long applied(SqlOverHttp sql, Endpoint host, String name)
+  /** Null without a WAL. */
+  private static WalMetadata.Status status(SqlOverHttp sql, Endpoint host, String name)
       throws SqlFailure, InterruptedException {
-    WalMetadata.Status log = WalMetadata.statusOfSome(sql, host, List.of(name)).get(name);
-    return log == null ? 0 : log.applied();
+    return WalMetadata.statusOfSome(sql, host, List.of(name)).get(name);
   }
 }

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.questdbsf.metadata.ServerUnits;
 import org.questdbsf.metadata.Sql;
@@ -22,8 +23,12 @@ import org.questdbsf.qwp.Names;
 final class ShortTtl {
   private ShortTtl() {}
 
-  /** A warning for each such view among these. Sends no request for an empty list. */
-  static List<String> warnings(SqlOverHttp sql, Endpoint host, List<MaterializedView> views)
+  /**
+   * A warning for each such view among these. All warnings of a base advise the same TTL, so that
+   * following one does not undo another. Sends no request for an empty list.
+   */
+  static List<String> warnings(
+      SqlOverHttp sql, Endpoint host, ViewList all, List<MaterializedView> views)
       throws SqlFailure, InterruptedException {
     if (views.isEmpty()) {
       return List.of();
@@ -42,9 +47,19 @@ final class ShortTtl {
     for (List<Object> row : sql.query(host, query).rows()) {
       String base = (String) row.get(0);
       ChronoUnit unit = ServerUnits.parse((String) row.get(2), "the TTL of table '" + base + "'");
+      long ttl = (Long) row.get(1);
+      Predicate<MaterializedView> isOfBase =
+          view -> Names.fold(view.base()).equals(Names.fold(base));
+      long enough =
+          all.over(base).stream()
+              .filter(isOfBase)
+              .flatMap(view -> BucketLength.of(view.sql()).stream())
+              .mapToLong(bucket -> multipleThatCovers(ttl, unit, bucket))
+              .max()
+              .orElse(ttl);
       for (MaterializedView view : views) {
-        if (Names.fold(view.base()).equals(Names.fold(base))) {
-          warning(view, (Long) row.get(1), unit, (Boolean) row.get(3)).ifPresent(warnings::add);
+        if (isOfBase.test(view)) {
+          warning(view, ttl, enough, unit, (Boolean) row.get(3)).ifPresent(warnings::add);
         }
       }
     }
@@ -52,20 +67,16 @@ final class ShortTtl {
   }
 
   private static Optional<String> warning(
-      MaterializedView view, long ttl, ChronoUnit unit, boolean isOverView) {
+      MaterializedView view, long ttl, long enough, ChronoUnit unit, boolean isOverView) {
     BucketLength bucket = BucketLength.of(view.sql()).orElse(null);
-    if (bucket == null) {
-      return Optional.empty();
-    }
-    long enough = multipleThatCovers(ttl, unit, bucket);
-    if (enough == ttl) {
+    if (bucket == null || multipleThatCovers(ttl, unit, bucket) == ttl) {
       return Optional.empty();
     }
     return Optional.of(
         ("Materialized view '%s' has buckets of %s, but the TTL of '%s' is %s. QuestDB computes a"
-                + " bucket again for each new row, without the rows that have expired, so the"
-                + " view's aggregates lose them. To keep rows for a whole bucket, run: ALTER %s %s"
-                + " SET TTL %s %s")
+             + " bucket again for each new row, without the rows that have expired, so the view's"
+             + " aggregates lose them. To keep rows for the longest bucket, run: ALTER %s %s SET"
+             + " TTL %s %s")
             .formatted(
                 view.name(),
                 text(bucket.count(), bucket.unit()),

@@ -21,10 +21,11 @@ public final class ViewFaults {
   public static List<String> overTables(SqlOverHttp sql, Endpoint host, Collection<String> tables)
       throws SqlFailure, InterruptedException {
     Set<String> names = tables.stream().map(Names::fold).collect(Collectors.toSet());
+    ViewList all = ViewList.of(sql, host);
     List<MaterializedView> views =
-        ViewList.of(sql, host).withDependents(view -> names.contains(Names.fold(view.base())));
+        all.withDependents(view -> names.contains(Names.fold(view.base())));
     List<String> warnings = invalid(sql, host, views);
-    warnings.addAll(ShortTtl.warnings(sql, host, views));
+    warnings.addAll(ShortTtl.warnings(sql, host, all, views));
     return warnings;
   }
 

@@ -4,9 +4,11 @@ import static org.questdbsf.metadata.Sql.identifier;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import java.util.Set;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.net.sql.SqlResult;
 
 /**
  * Words the advice for a materialized view that needs a full refresh. Its first statement always
@@ -17,6 +19,9 @@ public final class ViewRestart {
   private static final int MAX_PREFIX_BYTES = 100;
 
   private static final int STAMP_DIGITS = "yyyyMMddHHmmssSSS".length();
+
+  /** These types hold the same values. */
+  private static final Set<String> TEXTS = Set.of("STRING", "SYMBOL", "VARCHAR");
 
   private ViewRestart() {}
 
@@ -44,10 +49,45 @@ public final class ViewRestart {
               + " query. To keep a copy of its rows first, run: %s")
           .formatted(error.get(), copy);
     }
+    Optional<String> changed = changedType(sql, host, view);
+    if (changed.isPresent()) {
+      return ("Its query now returns %s, so a full refresh may leave it empty or alter values. Drop"
+              + " the view, and create it again with the statement that SHOW CREATE MATERIALIZED"
+              + " VIEW prints. To keep a copy of its rows first, run: %s")
+          .formatted(changed.get(), copy);
+    }
     return ("A full refresh repairs it, but erases the rows that its base can no longer produce,"
             + " and those before a REFRESH LIMIT. To keep a copy and refresh it, run: %s; REFRESH"
             + " MATERIALIZED VIEW %s FULL")
         .formatted(copy, identifier(view.name()));
+  }
+
+  /** Whether the view's query still runs, and returns the types that the view stores. */
+  public static boolean isRefreshable(SqlOverHttp sql, Endpoint host, MaterializedView view)
+      throws InterruptedException {
+    return queryError(sql, host, view).isEmpty() && changedType(sql, host, view).isEmpty();
+  }
+
+  /** Names a column whose type differs from the query's, since a view keeps its first types. */
+  private static Optional<String> changedType(SqlOverHttp sql, Endpoint host, MaterializedView view)
+      throws InterruptedException {
+    SqlResult stored;
+    SqlResult computed;
+    try {
+      stored = sql.query(host, "SELECT * FROM " + identifier(view.name()) + " LIMIT 0");
+      computed = sql.query(host, "SELECT * FROM (" + view.sql() + "\n) LIMIT 0");
+    } catch (SqlFailure e) {
+      return Optional.empty();
+    }
+    for (int i = 0; i < Math.min(stored.types().size(), computed.types().size()); i++) {
+      String was = stored.types().get(i);
+      String now = computed.types().get(i);
+      if (!was.equals(now) && !(TEXTS.contains(was) && TEXTS.contains(now))) {
+        return Optional.of(
+            "%s for its %s column '%s'".formatted(now, was, stored.columns().get(i)));
+      }
+    }
+    return Optional.empty();
   }
 
   /** Why the server rejects the view's query; empty if it does not, or cannot be asked. */

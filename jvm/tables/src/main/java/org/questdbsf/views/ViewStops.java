@@ -36,28 +36,20 @@ public record ViewStops(SqlOverHttp sql, Endpoint host, Consumer<String> warning
     leniently(
         names,
         () -> {
-          List<MaterializedView> views = ViewList.ifAllowed(sql, host).withDependents(over(names));
+          ViewList all = ViewList.ifAllowed(sql, host);
+          List<MaterializedView> views = all.withDependents(over(names));
           for (MaterializedView view : views) {
             if (view.isInvalid()) {
               warnOnce(ViewRestart.warning(sql, host, view));
             }
           }
-          ShortTtl.warnings(sql, host, views).forEach(this::warnOnce);
+          ShortTtl.warnings(sql, host, all, views).forEach(this::warnOnce);
         });
   }
 
   /** Waits for a refresh that a statement has requested. */
   public void afterRefresh(RequestedRefresh refresh) {
-    String view = refresh.before().name();
-    leniently(
-        List.of(view),
-        () -> {
-          if (!refresh.await(sql, host)) {
-            warnings.accept(
-                "The refresh of materialized view '%s' has not ended yet. Check materialized_views()."
-                    .formatted(view));
-          }
-        });
+    leniently(List.of(refresh.before().name()), () -> refresh.await(sql, host).ifPresent(warnings));
   }
 
   /**
@@ -99,16 +91,18 @@ public record ViewStops(SqlOverHttp sql, Endpoint host, Consumer<String> warning
     }
   }
 
-  /** Returns false after a warning that a view is too slow to tell. */
+  /** Returns false after a warning that a view is suspended, or too slow to tell. */
   private boolean awaitViews(ViewList listed, Collection<String> names)
       throws SqlFailure, InterruptedException {
     List<String> views =
         listed.withDependents(over(names)).stream().map(MaterializedView::name).toList();
-    List<Lag> slow =
-        new LenientWait(sql, host, text -> {})
-            .await(listed, views).stream().filter(lag -> lag.cause() == Lag.Cause.SLOW).toList();
-    slow.forEach(lag -> warnings.accept(lag.message()));
-    return slow.isEmpty();
+    List<Lag> stuck =
+        new LenientWait(sql, host, warnings)
+            .awaitSilently(listed, views, () -> false).stream()
+                .filter(lag -> lag.cause() == Lag.Cause.SLOW || lag.cause() == Lag.Cause.SUSPENDED)
+                .toList();
+    stuck.forEach(lag -> warnings.accept(lag.message()));
+    return stuck.isEmpty();
   }
 
   private void warnOnce(String warning) {

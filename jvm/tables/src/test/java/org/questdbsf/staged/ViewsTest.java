@@ -77,6 +77,22 @@ class ViewsTest extends WithDays {
   }
 
   @Test
+  void aViewWhoseTypesHaveChangedIsNotEmptied() throws Exception {
+    create("");
+    sampledView("_v", "", "1h");
+    sql("ALTER TABLE {} ALTER COLUMN v TYPE DOUBLE");
+    assertTrueEventually(
+        () ->
+            "invalid"
+                .equals(
+                    value("SELECT view_status FROM materialized_views() WHERE view_name = '{}_v'")),
+        "the server has noticed");
+    prepared(new Replaced.Times(times(null, "2026-01-11T00:00:00Z"))).delete(false);
+    assertEquals(120L, sumOf("_v"));
+    assertWarned("DOUBLE for its LONG column 'v'");
+  }
+
+  @Test
   void eachRetentionAddsToOneTableOfSavedRows() throws Exception {
     create("");
     sampledView("_v", "", "1h");

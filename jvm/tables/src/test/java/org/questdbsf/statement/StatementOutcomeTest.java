@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fixture.SkippingClock;
 import org.questdbsf.fixture.SqlGateway;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.metadata.ServerTables;
@@ -35,6 +36,7 @@ class StatementOutcomeTest extends WithTestServer {
   private final SqlGateway gateway = new SqlGateway();
   private final List<String> warnings = new ArrayList<>();
   private String keys = "addr=" + gateway.endpoint() + ";";
+  private EngineContext context = EngineContext.shared();
 
   @BeforeEach
   void createTable() {
@@ -51,8 +53,7 @@ class StatementOutcomeTest extends WithTestServer {
 
   private StatementResult run(String sql) {
     SenderConfig config = SenderConfig.parse("ws::" + keys);
-    return StatementRun.run(
-        sql.replace("$t", table), config, EngineContext.shared(), false, warnings::add);
+    return StatementRun.run(sql.replace("$t", table), config, context, false, warnings::add);
   }
 
   private String fails(ErrorCode code, String sql) {
@@ -168,11 +169,23 @@ class StatementOutcomeTest extends WithTestServer {
   }
 
   @Test
-  void slowStatementIsNotCalledSuspended() {
-    keys += "ack_timeout_millis=500;";
-    gateway.rewrite = body -> body.replace("[[false,2,2]]", "[[false,1,2]]");
-    assertNames(
-        fails(ErrorCode.ROWS_NOT_VISIBLE, "UPDATE $t SET n = 1"), "500 ms (ack_timeout_millis)");
+  void slowStatementIsNotCalledSuspended() throws Exception {
+    SkippingClock clock = new SkippingClock();
+    try (EngineContext skipping = new EngineContext(clock, EngineContext.shared().disk())) {
+      context = skipping;
+      gateway.rewrite =
+          body -> {
+            clock.skipSeconds(body.contains("SELECT suspended") ? 25 : 0);
+            return body.replaceFirst("\\[\\[false,\\d,(\\d)]]", "[[false,1,$1]]");
+          };
+      String address = keys;
+      for (int millis : new int[] {500, 90_000}) {
+        keys = address + "ack_timeout_millis=" + millis + ";";
+        assertNames(
+            fails(ErrorCode.ROWS_NOT_VISIBLE, "UPDATE $t SET n = 1"),
+            Math.max(millis, 60_000) + " ms (ack_timeout_millis)");
+      }
+    }
   }
 
   private String warningOf(String clause) {
@@ -200,6 +213,30 @@ class StatementOutcomeTest extends WithTestServer {
             "DROP PARTITION WHERE ts > 0")) {
       assertEquals("", warningOf(done));
     }
+  }
+
+  @Test
+  void callsNoPartitionSkippedThatWasStillInTheWal() {
+    for (String which : List.of("LIST '2026-01-04'", "WHERE ts >= '2026-01-04'")) {
+      run("ALTER TABLE $t SUSPEND WAL");
+      feed();
+      gateway.rule =
+          statement -> {
+            if (statement.contains("DROP PARTITION")) {
+              server.sql("ALTER TABLE " + table + " RESUME WAL");
+            }
+            return null;
+          };
+      assertEquals("", warningOf("DROP PARTITION " + which));
+      assertEquals(List.of(List.of(3L)), run("SELECT count() FROM $t").rows());
+    }
+  }
+
+  @Test
+  void callsNoPartitionSkippedIfTheWalCannotBeSeen() {
+    run("ALTER TABLE $t SUSPEND WAL");
+    gateway.answer("wal_tables", SqlGateway.Answer.error(400, "Access denied"));
+    assertEquals("", warningOf("DROP PARTITION LIST '2026-01-01'"));
   }
 
   @Test

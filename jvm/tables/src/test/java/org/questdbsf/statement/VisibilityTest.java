@@ -179,6 +179,73 @@ class VisibilityTest extends WithTestServer {
   }
 
   @Test
+  void aStatementBeforeAReadDoesNotUseUpItsWarning() {
+    createView("_v", "REFRESH MANUAL DEFERRED", "", "1h");
+    gateway.rewrite = this::skipTime;
+    run("ALTER TABLE {} RESUME WAL");
+    assertWarnings();
+    sumOf("_v");
+    assertWarnings("'{}_v' lacks the latest changes");
+  }
+
+  /** Shortens the wait for a verdict that does not come. */
+  private String skipTime(String body) {
+    clock.skipSeconds(1);
+    return body;
+  }
+
+  @Test
+  void aRefreshThatCannotComeIsNotAwaited() {
+    createView("_v", "REFRESH MANUAL DEFERRED", "", "1h");
+    gateway.rewrite = this::skipTime;
+    gateway.answer("STATS", new SqlGateway.Answer(200, "{'ddl':'OK'}")); // only newer servers
+    run("REFRESH MATERIALIZED VIEW {}_v STATS");
+    assertWarnings();
+    sql("ALTER MATERIALIZED VIEW {}_v SUSPEND WAL");
+    for (String statement :
+        List.of("REFRESH MATERIALIZED VIEW {}_v INCREMENTAL", "{}_v", "UPDATE {} SET v = 2")) {
+      run(statement);
+      assertWarnings("'{}_v' is suspended");
+    }
+  }
+
+  @Test
+  void aFullRefreshThatBeginsDuringTheWaitIsAwaited() {
+    createView("_v", "", "", "1h");
+    assertEquals(1L, sumOf("_v"));
+    AtomicInteger listings = new AtomicInteger();
+    // After the first listing, the view is as a full refresh leaves it until its last commit.
+    gateway.restate =
+        query ->
+            query.contains("materialized_views")
+                    && List.of(2, 3).contains(listings.incrementAndGet())
+                ? query.replace("refresh_base_table_txn", "-1L")
+                : query;
+    assertEquals(1L, sumOf("_v"));
+    assertTrue(listings.get() > 3, listings::toString);
+    assertWarnings();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"DOUBLE", "DECIMAL(20,2)"})
+  void aViewWhoseTypesHaveChangedIsNotEmptiedByTheAdvice(String type) {
+    createView("_v", "", "", "1h");
+    assertEquals(1L, sumOf("_v"));
+    run("ALTER TABLE {} ALTER COLUMN v TYPE " + type);
+    assertTrue(warnings.get(0).contains("for its LONG column 'v'"), warnings::toString);
+    pasteAdvice();
+    assertEquals(1L, sumOf("_v"));
+  }
+
+  @Test
+  void theViewsOfATableAreAdvisedOneTtl() {
+    run("ALTER TABLE {} SET TTL 2 DAYS");
+    createView("_y", "", "", "1y");
+    createView("_m", "", "", "1M");
+    assertWarnings("SET TTL 366 DAYS", "SET TTL 366 DAYS");
+  }
+
+  @Test
   void aCurrentTableCostsOneRequestAndValuesNone() {
     server.awaitApplied(table);
     sumOf("");

@@ -12,6 +12,7 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.staged.server.Views.Change;
 import org.questdbsf.views.MaterializedView;
+import org.questdbsf.views.ViewRestart;
 
 /**
  * Decides which of a table's materialized views may be refreshed after one write, and keeps the
@@ -177,6 +178,9 @@ final class RefreshRules {
     if (change == Change.ADDS && !view.isInvalid()) {
       // Added rows need no full refresh of a valid view, so skip the search for history.
       return Optional.of("it may hold history");
+    }
+    if (view.isInvalid() && !ViewRestart.isRefreshable(db.sql(), db.host(), view)) {
+      return Optional.of("the columns that its query reads have changed");
     }
     TimeRanges deleted = change == Change.DELETES ? replaced : TimeRanges.none();
     if (history.hasFrozenRowsOutside(deleted)) {
