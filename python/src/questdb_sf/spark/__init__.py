@@ -29,8 +29,10 @@ from questdb_sf.spark._history import History, history
 from questdb_sf.spark._options import SinkOptions
 from questdb_sf.spark._parse import parse_messages
 from questdb_sf.spark._plan import PlannedColumn, WritePlan, plan
+from questdb_sf.spark._prepare import prepare
 from questdb_sf.spark._repair import Repair
 from questdb_sf.spark._session import FORMAT, PLUGIN, configure, jar_path
+from questdb_sf.spark._source import MessageSource
 from questdb_sf.spark._sql import execute
 
 __all__ = [
@@ -39,6 +41,7 @@ __all__ = [
     "Counters",
     "ExecutorCounters",
     "History",
+    "MessageSource",
     "PlannedColumn",
     "Registration",
     "Repair",
@@ -59,6 +62,7 @@ __all__ = [
     "on_event",
     "parse_messages",
     "plan",
+    "prepare",
     "watch",
 ]
 

@@ -106,10 +106,9 @@ final class TableDdl {
       return found;
     }
     String table = found.name();
-    String alter = "ALTER TABLE " + identifier(table) + " ADD COLUMN IF NOT EXISTS ";
     try {
-      for (TableSpec.Column column : rest) { // WAL tables accept only one column per statement
-        sql.query(endpoint, alter + definition(column));
+      for (TableSpec.Column column : rest) {
+        sql.query(endpoint, addition(table, column));
       }
       LOG.info("{} columns added to table '{}' on {}", rest.size(), table, endpoint);
       return TableCache.of(sql, endpoint).describe(spec.table()).orElse(found);
@@ -206,6 +205,11 @@ final class TableDdl {
         && column
             .sqlType()
             .equals(TableSpec.Column.of(column.name(), column.type(), column.origin()).sqlType());
+  }
+
+  /** The statement that adds a column. WAL tables accept only one column per statement. */
+  static String addition(String table, TableSpec.Column column) {
+    return "ALTER TABLE " + identifier(table) + " ADD COLUMN IF NOT EXISTS " + definition(column);
   }
 
   private static String definition(TableSpec.Column column) {

@@ -11,6 +11,7 @@ import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.metadata.RecordedType;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.QwpType;
 
 /**
@@ -93,6 +94,16 @@ public record TableSpec(
         case DECIMAL, GEOHASH, ARRAY -> ColumnType.find(sqlType);
         default -> Optional.of(ColumnType.of(type));
       };
+    }
+
+    /** A frame has no precision, so the server gives a new decimal column the wire type's. */
+    private Column asServerAdds() {
+      int digits = ColumnType.digits(type);
+      return values()
+          .filter(declared -> digits > 0)
+          .map(declared -> ColumnType.ofDecimal(digits, declared.scale()).ddl())
+          .map(ddl -> new Column(name, type, ddl, origin))
+          .orElse(this);
     }
 
     /** Whether a table column of this type takes at least some of the values. */
@@ -222,6 +233,14 @@ public record TableSpec(
   /** Whether the table must have deduplication keys, or is created with them. */
   public boolean expectsKeys() {
     return requireDedup || !dedupKeys.isEmpty() || !updateKeys.isEmpty();
+  }
+
+  /** The idempotent statements that add the columns which the rows would add to this table. */
+  public List<String> additionsTo(TableDescription found) {
+    return columns.stream()
+        .filter(column -> found.columnType(column.name()).isEmpty())
+        .map(column -> TableDdl.addition(found.name(), column.asServerAdds()))
+        .toList();
   }
 
   public static Builder builder(String table) {

@@ -303,6 +303,26 @@ final class StatementText {
     return names;
   }
 
+  /**
+   * The tokens in a form that ignores layout, comments, enclosing parentheses, and the case and
+   * quotes of names. Text literals stay as they are.
+   */
+  List<String> normalized() {
+    int last = tokens.size() - 1;
+    boolean enclosed =
+        last > 0
+            && tokens.get(0).text.equals("(")
+            && tokens.subList(1, last).stream().allMatch(token -> token.depth > 0);
+    return (enclosed ? tokens.subList(1, last) : tokens)
+        .stream()
+            .map(
+                token ->
+                    token.text.startsWith("'")
+                        ? token.text
+                        : token.unquoted().toLowerCase(Locale.ROOT))
+            .toList();
+  }
+
   /** Whether it has this keyword, given in lower case, at any depth. */
   boolean contains(String word) {
     return tokens.stream().anyMatch(token -> token.word().equals(word));

@@ -9,7 +9,7 @@
  * CREATE for it.
  *
  * <p>{@code StatementSources} first waits for what the statement reads, and {@code StatementViews}
- * then names the materialized views that it has stopped.
+ * then names the materialized views that it has stopped. {@code ViewSetup} creates a job's views.
  *
  * <p>Must not depend on: anything that only writes use.
  */

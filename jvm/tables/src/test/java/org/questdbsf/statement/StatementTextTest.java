@@ -2,6 +2,7 @@ package org.questdbsf.statement;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -28,6 +29,22 @@ class StatementTextTest {
       SfException error = assertThrows(SfException.class, () -> new StatementText(sql), sql);
       assertEquals(ErrorCode.CONFIG_INVALID_VALUE, error.code());
     }
+  }
+
+  @Test
+  void normalizesLayoutAndNamesButNotLiterals() {
+    List<String> query = new StatementText("SELECT at FROM t WHERE (a = 'x y')").normalized();
+    for (String same :
+        List.of(
+            "select \"at\"\n  from T /* c */ where(a='x y');",
+            "( SELECT at FROM t WHERE (a = 'x y') )")) {
+      assertEquals(query, new StatementText(same).normalized(), same);
+    }
+    for (String other : List.of("'X y'", "'x  y'", "\"x y\"")) {
+      String sql = "SELECT at FROM t WHERE (a = " + other + ")";
+      assertNotEquals(query, new StatementText(sql).normalized(), other);
+    }
+    assertEquals(7, new StatementText("(a) union (b)").normalized().size());
   }
 
   @Test

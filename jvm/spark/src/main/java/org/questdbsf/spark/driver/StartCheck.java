@@ -94,6 +94,8 @@ public final class StartCheck {
   private String tableState = PlanPreview.UNKNOWN;
   private String note = "no server was asked";
   private TableDescription live;
+  private TableDescription admitted; // the table after any creation
+  private boolean postponed;
   private boolean staged;
   private long number; // of the run; 0 for a preview
   private RowPlan plan;
@@ -185,6 +187,28 @@ public final class StartCheck {
     return new PlanPreview(options, plan, tableState, note, ddl, warnings);
   }
 
+  /**
+   * The result of {@link #createTable}.
+   *
+   * @param outage why no server has checked the table; null if one has
+   * @param outageMillis how long the write would wait for a server; 0 for no limit
+   * @param newColumns the statements that add the columns which the rows would add
+   */
+  record Setup(@Nullable String outage, long outageMillis, List<String> newColumns) {}
+
+  /**
+   * Checks and creates the table as {@link #run} does, and records the types of its new columns.
+   *
+   * @throws SfException if a check fails
+   */
+  Setup createTable() throws InterruptedException {
+    check(SparkRules.impliedBy(options), Reach.TABLE);
+    return new Setup(
+        server == null || postponed ? note : null,
+        config.reconnectMaxDurationMillis(),
+        admitted == null ? List.of() : spec.additionsTo(admitted));
+  }
+
   /** After {@link #run}: what is wrong with the keys of a stream in update mode, if anything is. */
   public Optional<String> keysWarning(StreamPlan stream) {
     List<String> keys = inFrame(options.list(SfOption.UPDATE_KEYS));
@@ -248,6 +272,8 @@ public final class StartCheck {
   private enum Reach {
     NONE,
     READ,
+    /** Creates the table, but does not begin a write. */
+    TABLE,
     CREATE
   }
 
@@ -520,11 +546,12 @@ public final class StartCheck {
       if (!tableState.equals(PlanPreview.MISSING)) {
         TableCompatibility.verifyRows(server, spec, live);
       }
-      OnMissingTable onMissing = reach == Reach.CREATE ? onMissing() : OnMissingTable.FAIL;
+      OnMissingTable onMissing = reach == Reach.READ ? OnMissingTable.FAIL : onMissing();
       TableCheck check = tableCheck(SenderSettings.table(options, plan, spec.table(), onMissing));
       // Tasks cannot ask about old rows if they write to a staging table, or store in an outage.
       boolean expires = live != null && live.ttl().isPresent();
       check.admitAsOfRun(server, staged || expires && options.commitOn().onDisk());
+      admitted = check.facts(spec.table()).orElse(null);
       long nowMicros = TimeUnit.MILLISECONDS.toMicros(EngineContext.shared().clock().epochMillis());
       times =
           new LaneSettings.Times(
@@ -540,6 +567,7 @@ public final class StartCheck {
     if (denied.terminal()) {
       throw denied.error();
     }
+    postponed = true;
     tableState = PlanPreview.UNKNOWN;
     note = denied.getMessage();
     warnings.add(note + " The check is repeated before rows are sent.");
