@@ -14,7 +14,7 @@ from pyspark.sql import SparkSession
 from pyspark.sql import functions as sf
 from pyspark.sql.streaming import StreamingQueryListener
 
-from questdb_sf.spark import await_visible, check_files, configure, parse_messages
+from questdb_sf.spark import Repair, await_visible, check_files, configure, parse_messages
 
 parser = argparse.ArgumentParser(description=__doc__)
 source = parser.add_mutually_exclusive_group(required=True)
@@ -24,6 +24,7 @@ parser.add_argument("--topic", default="rides")
 parser.add_argument("--addr", default=os.environ.get("QUESTDB_ADDR", "localhost:9000"))
 parser.add_argument("--state", required=True, help="a directory for checkpoints and dead letters")
 parser.add_argument("--once", action="store_true", help="stop after the messages that are there")
+parser.add_argument("--repair", metavar="ALERT_FILE", help="restore lost rides, and stop")
 parser.add_argument("options", nargs="*", metavar="KEY=VALUE", help="options for both streams")
 arguments = parser.parse_args()
 
@@ -68,6 +69,18 @@ else:
     messages = spark.readStream.options(maxFilesPerTrigger=10, **reading).text(arguments.files)
     rides |= {"exactly_once": "on"}  # a line has no key, so the sink gives each row an id
 
+if arguments.repair:  # reads the messages of the lost micro-batches as a batch
+    options = rides | {"addr": arguments.addr, "create_table": "on"}
+    options |= dict(option.split("=", 1) for option in arguments.options)
+    checkpoint = f"{arguments.state}/checkpoints/{rides['table']}"
+    repair = Repair(spark, checkpoint, arguments.repair, options)
+    reader = spark.read.options(**reading)
+    if arguments.brokers:
+        reader = reader.format("kafka").options(**repair.kafka_options())
+        messages = reader.load().select(messages.columns)
+    else:
+        messages = repair.read(reader.format("text"), repair.files())
+
 # Only a lone, well-formed heartbeat is skipped. A plain != would also drop malformed messages without a
 # dead letter, and get_json_object overlooks a second message in the same line.
 alone = "json_array_length('[' || string(value) || ']') <=> 1"
@@ -75,6 +88,10 @@ heartbeat = "get_json_object(string(value), '$.type') <=> 'heartbeat'"
 # Both functions parse the message, so a search for the word or for an escape comes first.
 suspect = "contains(string(value), 'heartbeat') OR contains(string(value), chr(92))"
 messages = messages.where(f"NOT (({suspect}) AND {heartbeat} AND {alone})")
+
+if arguments.repair:
+    repair.write(messages)
+    sys.exit()
 
 bars = (
     parse_messages(messages, rides)

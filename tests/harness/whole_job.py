@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import ast
 import json
 import sys
 from pathlib import Path
@@ -49,15 +48,9 @@ class Job:
         self._execute(self._completion)
 
     def repair(self, alarm_file: Path) -> None:
-        """Repairs ``rides`` with the copy of the script that the page describes."""
-        statements = []
-        for statement in map(ast.unparse, ast.parse(self._script).body):
-            if statement.startswith("bars ="):
-                break
-            statements.append(statement)
-            if "readStream" in statement:
-                statements.append(block(PAGE, "Repair"))
-        self._execute("\n".join([*statements, "repair.write(messages)"]), alarm_file=alarm_file)
+        with pytest.raises(SystemExit) as ended:
+            self._execute(self._script, "--repair", str(alarm_file))
+        assert ended.value.code is None
 
     def lose_and_repair(self, survivors: str) -> None:
         """Loses all bars and the rides that do not meet a condition, and repairs from the first batch."""
@@ -79,7 +72,7 @@ class Job:
         assert self._server.sql("SELECT fare FROM rides") == [[fare] for fare in fares]
         assert self._server.sql("SELECT open, close, rides FROM ride_bars") == bars
 
-    def _execute(self, program: str, **names: Any) -> None:
+    def _execute(self, program: str, *more: str) -> None:
         with pytest.MonkeyPatch.context() as patch:
-            patch.setattr(sys, "argv", ["whole_job.py", *self._arguments])
-            exec(program, names)
+            patch.setattr(sys, "argv", ["whole_job.py", *self._arguments, *more])
+            exec(program, {})

@@ -64,6 +64,7 @@ def test_the_names_of_each_release_work_with_and_without_their_folder(capsys, re
 @pytest.mark.parametrize(
     ("name", "headings"),
     [
+        ("job-changes", ["Add a field", "Skip expired offsets", "Repair the tables"]),
         ("rerunning", ["Overwrite and delete"]),
         (
             "writing",

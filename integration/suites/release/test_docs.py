@@ -73,6 +73,7 @@ def test_the_pages_build_without_a_warning(tmp_path: Path) -> None:
         check=False,
     )
     assert done.returncode == 0, done.stderr
+    assert 'href="job.html"' in (tmp_path / "html/job-changes.html").read_text()
 
 
 def test_every_block_is_run() -> None:
@@ -83,11 +84,10 @@ def test_every_block_is_run() -> None:
         "docs/catalog.md": 1,
         "docs/batch-writes.md": 3,  # test_delta.py runs the script and the query
         "docs/tutorial.md": 4,  # test_first_job.py
-        "docs/job.md": 2,  # test_first_job.py and `make clusters`
-        "docs/job-changes.md": 2,
-        "docs/aggregating.md": 4,  # test_examples.py, test_sources.py and `make clusters`
+        "docs/job.md": 4,  # test_first_job.py and `make clusters`
+        "docs/aggregating.md": 3,  # test_examples.py, test_sources.py and `make clusters`
         "docs/testing.md": 2,
-        "docs/kafka.md": 5,  # `make clusters` runs the commands of these pages.
+        "docs/kafka.md": 6,  # `make clusters` runs the commands of these pages.
         "docs/cloud.md": 3,
         "docs/losses.md": 3,
         "docs/deployment.md": 4,

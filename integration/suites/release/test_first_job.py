@@ -5,21 +5,20 @@ from __future__ import annotations
 import json
 import re
 import sys
-from functools import partial
-from pathlib import Path
+import textwrap
 from typing import Any
 
 import pytest
 
 from questdb_sf import dead_letters
+from questdb_sf.errors import DeliveryError
 from tests.harness.pages import ANY_BLOCK, MISTAKE, block
 from tests.harness.server import REPOSITORY
-from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.spark
 
 SCRIPT = (REPOSITORY / "examples/first_job.py").read_text(encoding="utf-8")
-PAGE, CHANGES = REPOSITORY / "docs/job.md", REPOSITORY / "docs/job-changes.md"
+PAGE = REPOSITORY / "docs/job.md"
 START, FEBRUARY = 1_767_225_600, 31 * 86_400
 MINUTES = f"""SELECT "at"::LONG / 1000000 - {START} AS second, city, open, high, low, close, rides
     FROM ride_minutes ORDER BY second, rides"""
@@ -29,18 +28,15 @@ def ride(second: int, fare: Any, city: str | None = "Lyon", **more: Any) -> str:
     return json.dumps({"at": START + second, "city": city, "fare": fare, **more})
 
 
-def run(script: str = SCRIPT, **names: Any) -> dict[str, Any]:
+def run(script: str = SCRIPT) -> dict[str, Any]:
+    names: dict[str, Any] = {"__name__": "__main__"}
     exec(script, names)
     return names
 
 
-def repair(script: str, alarm_file: Path) -> None:
-    """Runs the copy of the script that the page describes."""
-    source, mark, filters = script.partition("while (planned")[0].partition("# Skip only")
-    run(
-        f"{source}{block(CHANGES, 'Repair')}{mark}{filters}repair.write(messages)",
-        alarm_file=alarm_file,
-    )
+def test_the_job_has_at_most_40_lines_of_code():
+    code = SCRIPT.split('"""', 2)[2]
+    assert len(re.findall(r"^ *[^#\s]", code, re.MULTILINE)) <= 40
 
 
 def test_the_tutorial_gives_the_rows_that_it_shows(spark, server, tmp_path):
@@ -54,8 +50,8 @@ def test_the_tutorial_gives_the_rows_that_it_shows(spark, server, tmp_path):
     for rides, messages in ((2, first), (3, late)):
         (tmp_path / f"rides-in/{rides}.json").write_text(messages)
         run(program.replace("localhost:9000", server.addr))
-        current = partial(server.sql, f"SELECT * FROM ride_minutes WHERE rides = {rides}")
-        (row,) = eventually("a current view", current)
+        (row,) = server.sql("SELECT * FROM ride_minutes")
+        assert row[-1] == rides
         assert f"| {' | '.join(map(str, row))} |" in page
 
 
@@ -69,6 +65,8 @@ def test_the_view_follows_late_input_a_repeated_batch_a_repair_and_a_replay(
     monkeypatch.setattr(sys, "argv", [str(places.get(word, word)) for word in words])
     incoming.mkdir()
 
+    skip = textwrap.indent(block(REPOSITORY / "docs/kafka.md", "heartbeat"), "    ")
+    filtered = SCRIPT.replace("    if repair:\n", f"{skip}    if repair:\n")
     run()
     assert server.sql(MINUTES) == []
     assert server.sql("SELECT partitionBy FROM tables() WHERE table_name = 'rides'") == [["MONTH"]]
@@ -77,7 +75,7 @@ def test_the_view_follows_late_input_a_repeated_batch_a_repair_and_a_replay(
     bad = [ride(0, "1,5"), heartbeat + ride(0, 7)]
     good = [ride(FEBRUARY, 2), ride(5, 3), ride(5, 3), ride(9, 8), ride(10, None), ride(6, 1, None)]
     (incoming / "1").write_text("\n".join([*good, heartbeat, *bad]))
-    run()
+    run(filtered)
     no_city, newest = [0, None, 1, 1, 1, 1, 1], [FEBRUARY, "Lyon", 2, 2, 2, 2, 1]
     assert server.sql(MINUTES) == [no_city, [0, "Lyon", 3, 8, 3, 8, 4], newest]
 
@@ -85,44 +83,52 @@ def test_the_view_follows_late_input_a_repeated_batch_a_repair_and_a_replay(
         file.unlink()
     late = [ride(1, None), ride(2, 4), ride(59, 5, tip=1)]
     (incoming / "2").write_text("\n".join(late))
-    with_tip = SCRIPT.replace("fare DOUBLE", "fare DOUBLE, tip DOUBLE")
-    job = run(with_tip)
+    with_tip = filtered.replace("fare DOUBLE", "fare DOUBLE, tip DOUBLE")
+    tips = '"tips": "SELECT at, sum(tip) tip FROM rides SAMPLE BY 1d", '
+    run(with_tip.replace("VIEWS = {", f"VIEWS = {{{tips}"))
     assert server.sql(MINUTES) == [no_city, [0, "Lyon", 4, 8, 3, 5, 7], newest]
-    assert server.sql("SELECT sum(tip) FROM rides") == [[1]]
+    assert server.sql("SELECT sum(tip) FROM tips") == [[1]]
     letters = dead_letters.find(state / "letters")
     saved = [letter["row"]["value"] for file in letters for letter in dead_letters.show(file)]
     assert sorted(saved) == sorted(bad)
 
     # As after a restored backup, the view is valid and matches a table that lacks a ride.
-    server.sql("DROP MATERIALIZED VIEW ride_minutes")
+    for view in ("ride_minutes", "tips"):
+        server.sql(f"DROP MATERIALIZED VIEW {view}")
     server.sql("ALTER TABLE rides DROP PARTITION LIST '2026-02'")
     server.await_applied("rides")
-    server.sql(f"CREATE MATERIALIZED VIEW ride_minutes AS ({job['views']['ride_minutes']})")
-    job["await_view"]("ride_minutes")
+    run(with_tip)
     assert newest not in server.sql(MINUTES)
     alarm_file = tmp_path / "lost.json"
     alarm_file.write_text(json.dumps({"batch": 0, "offsets": [None]}))
-    repair(with_tip, alarm_file)
+    with monkeypatch.context() as patch:
+        patch.setattr(sys, "argv", [*sys.argv, "--repair", str(alarm_file)])
+        run(with_tip)
 
     for file in (state / "letters").glob("*.jsonl"):
         file.write_text(file.read_text().replace("1,5", "1.5"))
     outcomes = dead_letters.replay(state / "letters", server.addr)
     assert sum(len(outcome.left) for outcome in outcomes) == 1, outcomes
     server.await_applied("rides")
-    job = run(with_tip.replace("views = {", f"views = {{{block(CHANGES, 'ride_days')}"))
+    run(with_tip.replace("VIEWS = {", f"VIEWS = {{{block(PAGE, 'ride_days')}"))
     assert server.sql(MINUTES) == [no_city, [0, "Lyon", 1.5, 8, 1.5, 5, 8], newest]
     assert server.sql("SELECT total FROM ride_days ORDER BY total") == [[1], [2], [24.5]]
     assert MISTAKE.findall(spark_log()) == []
 
-    server.sql("ALTER MATERIALIZED VIEW ride_days SET REFRESH MANUAL")
-    server.await_applied("ride_days")
-    server.sql("INSERT INTO rides SELECT * FROM rides")
-    server.await_applied("rides")
-    with monkeypatch.context() as impatient:
-        impatient.setitem(job, "range", lambda _: range(2))
-        with pytest.raises(SystemExit, match="ride_days has not caught up"):
-            job["await_view"]("ride_days")
-    server.sql("ALTER TABLE rides DROP COLUMN fare")
-    server.await_applied("rides")
-    with pytest.raises(SystemExit, match="ride_minutes is invalid"):
-        job["await_view"]("ride_minutes")
+    # The page's batch work leaves the stream's rows alone, and the views follow it.
+    history = "VALUES (TIMESTAMP '2025-06-01 12:00:00', 'Lyon', 4D), (TIMESTAMP '2025-07-01 12:00:00', 'Nice', 9D)"
+    spark.sql(history).toDF("at", "city", "fare").write.parquet(str(tmp_path / "history"))
+    work = block(PAGE, "DELETE FROM").replace("localhost:9000", server.addr)
+    for folder in ("history", "minutes"):
+        work = work.replace(f'"{folder}"', repr(str(tmp_path / folder)))
+    work = work.replace(
+        "catalog=", 'catalog_name="of_job", catalog='
+    )  # the session outlives this test
+    run(work.replace("questdb.", "of_job."))
+    totals = "SELECT city, sum(total) FROM ride_days WHERE city != NULL ORDER BY city"
+    assert server.sql(totals) == [["Lyon", 34.5], ["Rhone", 34.5]]
+    assert spark.read.csv(str(tmp_path / "minutes"), header=True).count() == 7
+
+    (incoming / "2").write_text(ride(3, 1))
+    with pytest.raises(DeliveryError, match="rides-in/2"):
+        run(with_tip)

@@ -13,7 +13,11 @@ from questdb_sf._text.output import aligned, say
 from questdb_sf.errors import ConfigError, ErrorCode
 
 _PACKAGE = Path(__file__).resolve().parents[1]
-_FORMER_NAMES = {"rerunning": ("overwriting",), "writing": ("batch-writes", "streaming-writes")}
+_FORMER_NAMES = {
+    "job-changes": ("job",),
+    "rerunning": ("overwriting",),
+    "writing": ("batch-writes", "streaming-writes"),
+}
 """Names that messages and scripts still use, with the pages that now have their subjects."""
 
 
