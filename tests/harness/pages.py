@@ -20,6 +20,7 @@ _REPORT_FAILURES = """trap 'echo "failed with $?: $BASH_COMMAND" >&2' ERR"""
 _FAILURE = re.compile(r"^failed with (\d+): (.*)$", re.MULTILINE)
 MISTAKE = re.compile(
     r"same (?:time and )?deduplication keys.*|new keys that no field reads.*|applies to no column.*"
+    r"|A clock change (?:repeats|skips).*|of a batch were blank.*|read from this table.*"
 )
 """Finds the sink's warnings of mistakes that fail no write. No example may draw one."""
 _PROMPT = Path(__file__).with_name("prompt.py")

@@ -9,6 +9,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from pyspark.sql.functions import expr, lit
+
 from questdb_sf.spark import execute
 from tests.harness.database import QuestDb
 
@@ -22,6 +24,7 @@ class Scene:
     server: QuestDb
     table: str
     log: Callable[[], str]
+    work: Path
 
     @property
     def name(self) -> str:
@@ -42,6 +45,27 @@ class Scene:
 
     def reload(self, rows: Any, **options: str) -> None:
         self.save(rows, "overwrite", allow_truncate="on", **options)
+
+    def read(self) -> Any:
+        return self.spark.read.load(self.table, "questdb-sf", addr=self.server.addr)
+
+    def stream(self, rows: Any) -> Any:
+        """Returns the rows as a stream of one micro-batch."""
+        folder = str(self.work / uuid.uuid4().hex)
+        rows.write.parquet(folder)
+        return self.spark.readStream.schema(rows.schema).parquet(folder)
+
+    def run(self, stream: Any, **options: str) -> None:
+        writer = stream.writeStream.format("questdb-sf").trigger(availableNow=True)
+        writer.options(addr=self.server.addr, table=self.table, timestamp="ts", **options)
+        writer.start(checkpointLocation=str(self.work / uuid.uuid4().hex)).awaitTermination()
+
+    def give_ids(self) -> None:
+        """Lets a stream with ``exactly_once`` write the table instead, with a TTL and a view."""
+        self.sql("DROP TABLE {}")
+        days = self.stream(self.rows(*range(1, DAYS + 1)))
+        self.run(days, create_table="on", exactly_once="on", ttl="90 DAYS")
+        self.view("1d")
 
     def view(self, bucket: str) -> None:
         query = f"SELECT ts, sum(v) v FROM {self.table} SAMPLE BY {bucket}"
@@ -176,6 +200,82 @@ def _retention_by_delete(scene: Scene) -> str:
     return message
 
 
+def _backfill_without_ids(scene: Scene) -> str:
+    scene.give_ids()
+    rows = scene.rows(2, value=5)
+    message = error_of(lambda: scene.save(rows, "append"))
+    for _ in range(2):
+        scene.reload(rows, replaceWhere=SECOND_DAY)
+    scene.save(scene.rows(3).selectExpr("*", "uuid() sf_row_id"), "append", atomic="on")
+    scene.run(scene.stream(scene.rows(4)), exactly_once="on")
+    scene.assert_days(2, 10, 4, 4, 2, 2)
+    assert scene.total("{}_v") == 24
+    return message
+
+
+def _copied_ids(scene: Scene) -> str:
+    scene.give_ids()
+    day = scene.read().where(SECOND_DAY)
+    scene.save(day.withColumn("v", lit(5)), "append")
+    message = scene.warning("was read from this table")
+    scene.assert_days(2, 10, 2, 2, 2, 2)
+    derived = day.withColumn("id", day.id + 2).withColumn("sf_row_id", expr("uuid()"))
+    scene.save(derived, "append", atomic="on")
+    scene.assert_days(2, 20, 2, 2, 2, 2)
+    joined = scene.stream(scene.rows(3, value=3)).join(scene.read().drop("v"), ["ts", "id"])
+    scene.run(joined)
+    message += scene.warning("was read from this table")
+    scene.run(joined.drop("sf_row_id"), exactly_once="on")
+    scene.assert_days(2, 20, 12, 2, 2, 2)
+    assert scene.total("{}_v") == 40
+    return message
+
+
+def _repeated_ids(scene: Scene) -> str:
+    scene.give_ids()
+    source = scene.read().where(SECOND_DAY).localCheckpoint()
+    split = source.withColumn("v", expr("explode(array(2L, 3L))"))
+    scene.reload(split, replaceWhere=SECOND_DAY)
+    message = scene.warning(f"2 new rows were not stored in table '{scene.table}'")
+    scene.reload(split.drop("sf_row_id"), replaceWhere=SECOND_DAY)
+    scene.assert_days(2, 10, 2, 2, 2, 2)
+    scene.save(split.withColumn("sf_row_id", expr("uuid()")), "append", atomic="on")
+    scene.assert_days(2, 20, 2, 2, 2, 2)
+    assert scene.total("{}_v") == 30
+    return message
+
+
+def _derived_overwrite(scene: Scene) -> str:
+    scene.give_ids()
+    derived = scene.read().where("id = 0").withColumn("id", lit(2))
+    message = error_of(lambda: scene.reload(derived, replaceWhere="id = 2"))
+    for _ in range(2):
+        scene.reload(derived.drop("sf_row_id"), replaceWhere="id = 2")
+    scene.assert_days(*DAYS * [3])
+    assert scene.total("{}_v") == 3 * DAYS
+    return message
+
+
+def _repeated_hour(scene: Scene) -> str:
+    scene.sql("DROP TABLE {}")
+    spark = scene.spark.newSession()
+
+    def load(kind: str, *times: str, **options: str) -> None:
+        lines = [(f'{{"ts": "2026-04-05 {time}", "id": 0, "v": 1}}',) for time in times]
+        options |= {"json_column": "value", "json_schema": f"ts {kind}, id LONG, v LONG"}
+        feed = spark.createDataFrame(lines, "value STRING")
+        scene.save(feed, "append", create_table="on", dedup_keys="id", **options)
+
+    load("TIMESTAMP_NTZ", "01:30", "02:30", "02:30", "03:30", ntz_zone="Australia/Sydney")
+    message = scene.warning("A clock change repeats")
+    spark.conf.set("spark.sql.session.timeZone", re.findall(r"timeZone to ([\w/]+)", message)[0])
+    load("TIMESTAMP", "01:30", "02:30+11:00", "02:30+10:00", "03:30")
+    hours = scene.sql("SELECT hour(ts) FROM {}")
+    assert [row[0] for row in hours] == [14, 15, 16, 17], hours
+    assert "is ambiguous" in error_of(lambda: load("TIMESTAMP", "02:30"))
+    return message
+
+
 ALL: dict[str, Callable[[Scene], str]] = {
     "preactions": _replaces_second_day("preactions", f"DELETE FROM t WHERE {SECOND_DAY}", "append"),
     "datePartition": _replaces_second_day("datePartition", "20260102", "overwrite"),
@@ -190,12 +290,17 @@ ALL: dict[str, Callable[[Scene], str]] = {
     "a stopped view": _stopped_view,
     "a TTL below a view's bucket": _short_ttl,
     "retention by DELETE": _retention_by_delete,
+    "a backfill without row IDs": _backfill_without_ids,
+    "an append of copied row IDs": _copied_ids,
+    "repeated row IDs": _repeated_ids,
+    "derived rows in a selective overwrite": _derived_overwrite,
+    "a repeated hour": _repeated_hour,
 }
 
 
-def tell(name: str, spark: Any, server: QuestDb, _: Path, log: Callable[[], str]) -> str:
+def tell(name: str, spark: Any, server: QuestDb, work: Path, log: Callable[[], str]) -> str:
     """Runs a story on a new table with :data:`DAYS`."""
-    scene = Scene(spark, server, f"story_{uuid.uuid4().hex[:8]}", log)
+    scene = Scene(spark, server, f"story_{uuid.uuid4().hex[:8]}", log, work)
     catalog = "spark.sql.catalog." + scene.name.partition(".")[0]
     spark.conf.set(f"{catalog}.addr", server.addr)
     spark.conf.set(catalog, "org.questdbsf.spark.QuestDbCatalog")

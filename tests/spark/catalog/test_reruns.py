@@ -552,3 +552,18 @@ def test_a_delete_obeys_the_limit_for_an_outage(spark, days):
         delete = pool.submit(spark.sql, f"DELETE FROM {days.name} WHERE {THIRD}")
         assert "CONNECT_FAILED" in str(delete.exception(timeout=45))
     assert days.sums() == [24] * 5
+
+
+def test_speculation_alone_does_not_fail_repeated_keys_without_the_hidden_column(spark, days):
+    days.create(rest="DEDUP UPSERT KEYS(ts, v)")
+    days.server.sql(f"ALTER TABLE {days.table} ADD COLUMN _staged_row LONG")
+    days.server.await_applied(days.table)
+    rows = spark.range(8, numPartitions=2).selectExpr("TIMESTAMP '2026-01-03' ts", "id % 2 v")
+    conf = spark._jsc.sc().conf()  # The scheduler has read it already, so it starts no copy.
+    conf.set("spark.speculation", "true")
+    try:
+        where = {"addr": days.server.addr, "timestamp": "ts", "allow_truncate": "on"}
+        rows.write.save(days.table, "questdb-sf", "overwrite", **where)
+    finally:
+        conf.remove("spark.speculation")
+    assert days.server.sql(f"SELECT v FROM {days.table} ORDER BY v") == [[0], [1]]

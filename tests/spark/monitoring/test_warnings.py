@@ -227,6 +227,48 @@ def test_a_zone_applies_once_the_field_has_none(spark, server, table, options, w
     assert stored(server, table, "ts") == [[at()], ["2026-01-01T15:00:00.000000Z"]]
 
 
+def test_blank_input_and_a_clock_change_warn(spark, server, table, options, warned):
+    options |= {"json_column": "value", "json_schema": "ts TIMESTAMP_NTZ", "json_rows": "$"}
+    options |= {"ntz_zone": "Australia/Sydney"}
+    twice = '[{"ts": "2026-04-05 02:30"}]'
+
+    def lines(*texts):
+        return spark.createDataFrame([(text,) for text in texts], "value STRING")
+
+    append(lines(None), options)
+    append(lines("", "[]"), options)
+    assert warned() == []
+    for _ in range(2):
+        append(lines("", twice), options)
+    append(lines(" ", None), options)
+    repeated, blank = warned()
+    assert "from 2026-04-05T02:00 to 2026-04-05T03:00 in Australia/Sydney" in repeated
+    assert "blank (1)" in blank
+    with pytest.raises(Exception, match=r"VALUE_INVALID.*blank, so it would remove 2 rows"):
+        lines("").write.save(None, "questdb-sf", "overwrite", allow_truncate="on", **options)
+    assert stored(server, table, "hour(ts)") == [[15], [15]]
+
+
+def test_an_append_warns_if_its_row_ids_come_from_its_table(
+    spark, server, table, options, trades, warned
+):
+    append(trades.selectExpr("*", "uuid() sf_row_id"), options, dedup_keys="sf_row_id")
+    del options["create_table"]
+    read = spark.read.load(table, "questdb-sf", addr=server.addr).where("id = 0")
+    ids = read.selectExpr("id", "sf_row_id old")
+    append(read.drop("sf_row_id").join(ids, "id").withColumnRenamed("old", "sf_row_id"), options)
+    append(spark.createDataFrame(read.collect(), read.schema), options)
+    assert stored(server, table, "id") == ALL
+    for renewed in ("uuid()", "md5(sf_row_id)"):
+        append(read.selectExpr("ts", "pair", "100L id", f"{renewed} sf_row_id"), options)
+    traced, untraced = warned()
+    assert "sf_row_id was read" in traced
+    assert "sf_row_id may have been read" in untraced
+    assert stored(server, table, "id") == [*ALL, [100], [100]]
+    append(trades.selectExpr("*", "'copied' sf_row_id"), options)
+    assert "fill the column sf_row_id with uuid()" in warned()[2]
+
+
 def test_units_and_nulls_apply_once_their_columns_have_the_type(
     spark, server, table, options, warned
 ):

@@ -197,7 +197,8 @@ class OptionFields:
     ntz_zone: str | None = None
     """Time zone used to convert TimestampNTZ values. A column with a recorded type keeps its
     recorded time zone. A timestamp in a daylight saving gap is rejected, and an ambiguous
-    timestamp resolves to the earlier instant. Default: UTC.
+    timestamp resolves to the earlier instant, with a warning if it is the designated timestamp.
+    Default: UTC.
     """
 
     record_types: bool | None = None

@@ -9,6 +9,8 @@ import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoField;
+import java.util.Optional;
+import org.questdbsf.convert.ClockChange;
 import org.questdbsf.convert.TextLength;
 import org.questdbsf.metadata.RecordedType;
 
@@ -90,9 +92,26 @@ public final class RecordedCast implements Serializable {
     }
     if (zone.getRules().getValidOffsets(wall).isEmpty()) {
       throw invalid(
-          "wall-clock time %s does not exist in %s: a clock change skips it".formatted(wall, zone));
+          "wall-clock time %s does not exist in %s: a clock change skips it; check the time zone, or use a timestamp with its offset"
+              .formatted(wall, zone));
     }
     return withDigits(wall.atZone(zone).toInstant());
+  }
+
+  /** The clock change that makes {@link #ofInstant} merge or reject this time, if any. */
+  public Optional<ClockChange> changeOfInstant(Instant time) {
+    if (!type.isWallClock() || zone.getRules().equals(session.getRules())) {
+      return Optional.empty();
+    }
+    LocalDateTime wall = LocalDateTime.ofInstant(time, session);
+    return ClockChange.at(wall, session)
+        .map(ClockChange::inSession)
+        .or(() -> changeOfWallClock(wall));
+  }
+
+  /** The clock change that makes {@link #ofWallClock} merge or reject this time, if any. */
+  public Optional<ClockChange> changeOfWallClock(LocalDateTime wall) {
+    return type.isWallClock() ? ClockChange.at(wall, zone) : Optional.empty();
   }
 
   private Instant withDigits(Instant time) {

@@ -253,6 +253,17 @@ public final class SchemaMatch {
       return "'%s' is a DEDUP key of the table, and %s has no null; give it a value"
           .formatted(key, table.typeOf(key));
     }
+    if (Names.fold(key).equals(TableSpec.ROW_ID)) {
+      return "the rows lack 'sf_row_id', a DEDUP key of the table, so rows with equal timestamps"
+          + " would replace each other; "
+          + (spec.isPlain()
+              ? "give each row a new random UUID in that column"
+              : "to backfill a period that the stream has not written, set replaceWhere to the"
+                    + " rows' own time range in an overwrite with allow_truncate=on, which gives"
+                    + " IDs, and deletes all stored rows of that range. To add rows beside stored"
+                    + " ones, fill the column with uuid() and set atomic=on, or set exactly_once=on"
+                    + " in a stream. Keep the table's keys, which its stream needs");
+    }
     return ("the rows lack '%s', a DEDUP key of the table, so rows that differ only in it would"
             + " replace each other; give them that column, or change the table's keys")
         .formatted(key);
@@ -436,9 +447,16 @@ public final class SchemaMatch {
   private UnaryOperator<Instant> cast(StoredColumn column) {
     RecordedCast cast = casts.get(Names.fold(column.name()));
     ValueKind kind = ValueKind.of(column.type());
-    return cast != null && (kind == ValueKind.TIME || kind == ValueKind.TEXT)
-        ? cast::ofInstant
-        : null;
+    if (cast == null || (kind != ValueKind.TIME && kind != ValueKind.TEXT)) {
+      return null;
+    }
+    if (!column.name().isEmpty()) {
+      return cast::ofInstant;
+    }
+    return time -> {
+      cast.changeOfInstant(time).ifPresent(AmbiguousTimes.loggedFor(spec.table()));
+      return cast.ofInstant(time);
+    };
   }
 
   private Step step(StoredColumn column, Origin origin, int rows, long keptFrom) {

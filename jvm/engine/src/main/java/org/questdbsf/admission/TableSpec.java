@@ -12,6 +12,7 @@ import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 
 /**
@@ -58,7 +59,7 @@ public record TableSpec(
   public static final String DESIGNATED = "";
 
   /** The column by which {@code exactly_once} identifies each row. */
-  public static final String ROW_ID = "sf_row_id";
+  public static final String ROW_ID = Names.ROW_ID;
 
   /**
    * A column that the rows carry.

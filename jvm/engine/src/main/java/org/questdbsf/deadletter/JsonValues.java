@@ -12,8 +12,10 @@ import java.time.ZoneOffset;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.questdbsf.admission.RecordedCast;
+import org.questdbsf.convert.ClockChange;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.convert.NestedLists;
 import org.questdbsf.convert.SpelledNumbers;
@@ -33,13 +35,15 @@ import org.questdbsf.qwp.encode.ColumnBuffer;
  *
  * @param cast null unless the column has a recorded Spark type
  * @param fractions null unless the column is the designated timestamp
+ * @param onChange takes the clock change that repeats or skips the value
  */
 record JsonValues(
     ColumnConverter converter,
     ColumnBuffer out,
     ZoneId zone,
     RecordedCast cast,
-    FractionalTimes fractions) {
+    FractionalTimes fractions,
+    Consumer<ClockChange> onChange) {
 
   private static final Pattern WHOLE = Pattern.compile("-?\\d+");
   private static final Pattern BASE64_OF_16_OR_32 = Pattern.compile(".{22}==|.{43}=");
@@ -152,8 +156,7 @@ record JsonValues(
       throw invalid("value " + text + " is not a time; set one");
     } else if (cast != null) {
       converter.putTime(
-          cast.ofInstant(ColumnConverter.instantOfText(text.getBytes(StandardCharsets.UTF_8))),
-          out);
+          castInstant(ColumnConverter.instantOfText(text.getBytes(StandardCharsets.UTF_8))), out);
     } else if (kind.equals("BINARY")) {
       converter.putBinary(base64(text), out);
     } else if ((kind.equals("FLOAT") || kind.equals("DOUBLE"))
@@ -175,15 +178,22 @@ record JsonValues(
     }
     if (parser.offset() != null) {
       Instant time = wall.toInstant(parser.offset());
-      return cast == null ? time : cast.ofInstant(time);
+      return cast == null ? time : castInstant(time);
     }
     if (cast != null && cast.isLocal()) {
+      cast.changeOfWallClock(wall).ifPresent(onChange);
       return cast.ofWallClock(wall);
     }
     return text.contains(":") || text.contains("T") ? inZone(wall) : wall.toInstant(ZoneOffset.UTC);
   }
 
+  private Instant castInstant(Instant time) {
+    cast.changeOfInstant(time).ifPresent(onChange);
+    return cast.ofInstant(time);
+  }
+
   private Instant inZone(LocalDateTime wallClock) {
+    ClockChange.at(wallClock, zone).ifPresent(onChange);
     if (zone.getRules().getValidOffsets(wallClock).isEmpty()) {
       throw invalid("time %s does not exist in %s; correct it".formatted(wallClock, zone));
     }

@@ -7,11 +7,14 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.questdbsf.admission.AmbiguousTimes;
 import org.questdbsf.admission.ColumnRules;
 import org.questdbsf.admission.RecordedCast;
 import org.questdbsf.admission.RetentionFloor;
 import org.questdbsf.admission.TableRules;
 import org.questdbsf.admission.TypeChange;
+import org.questdbsf.convert.ClockChange;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.convert.ValueKind;
@@ -142,7 +145,8 @@ final class LetterEncoder {
     ColumnRules rules = table.column(column);
     RecordedCast cast = rules.cast(letter.session());
     FractionalTimes fractions = isTime ? new FractionalTimes(field, letter.rules()) : null;
-    new JsonValues(converter, out, letter.zone(), cast, fractions)
+    Consumer<ClockChange> onChange = isTime ? AmbiguousTimes.loggedFor(name()) : change -> {};
+    new JsonValues(converter, out, letter.zone(), cast, fractions, onChange)
         .put(value, letter.types().get(field));
     if (rules.under(letter.rules()).holdsDays() && out.hasValue()) {
       rules.checkDay(out.microsAt(block.rows()));

@@ -8,6 +8,9 @@ import org.questdbsf.error.SfException;
 
 /** Validates table and column names by QuestDB's rules ({@code TableUtils.isValid*Name}). */
 public final class Names {
+  /** The column by which {@code exactly_once} identifies each row. */
+  public static final String ROW_ID = "sf_row_id";
+
   private static final String IN_TABLES = "?,'\"\\/:)(+*%~\u007f\ufeff";
   private static final String IN_COLUMNS = IN_TABLES + "-.";
 

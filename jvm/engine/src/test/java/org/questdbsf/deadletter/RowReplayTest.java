@@ -13,6 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.questdbsf.fixture.Logs;
 import org.questdbsf.fixture.SqlGateway;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.net.JsonString;
@@ -108,6 +109,20 @@ class RowReplayTest extends WithTestServer {
     assertEquals(
         List.of("[AP8=, 0, %s, [0.1, null], %s]".formatted(TIME, TIME)),
         stored("base64(b, 9), s, t, a, ts"));
+  }
+
+  @Test
+  void anAmbiguousDesignatedTimestampWarnsOnce() throws Exception {
+    create("v LONG", "");
+    String letter =
+        """
+        {"timestamp": "ts", "ntz_zone": "Europe/Paris", "row": {"v": 1, "ts": "2024-10-27T02:30"}}
+        """;
+    String flags = "{\"table\": \"%s\"}".formatted(table);
+    String log = Logs.of(() -> send(server.port(), flags, letter, letter));
+    assertEquals(
+        1, log.lines().filter(line -> line.contains("A clock change repeats")).count(), log);
+    assertEquals(List.of("[0]", "[0]"), stored("hour(ts)"));
   }
 
   /** No letter has the column {@code paid}. The value is tried in a JSON message and in a row. */

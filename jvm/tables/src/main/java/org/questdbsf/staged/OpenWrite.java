@@ -54,6 +54,6 @@ public final class OpenWrite {
     StagingCommit commit =
         new StagingCommit(scope.request(), staging, timedByServer, freshIds, maySwap);
     scope.finish(() -> commit.run(scope.context(), aim, sent, scope::retarget), commit::wholeTimes);
-    staging.expiryWarning().ifPresent(scope.context().notes());
+    staging.warnings().forEach(scope.context().notes());
   }
 }

@@ -7,6 +7,7 @@ import static org.questdbsf.fixture.Database.assertTrueEventually;
 import java.time.ZoneOffset;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -98,6 +99,40 @@ class CountingTest extends WithMeters {
     assertEquals(10L, value("SELECT ttlValue FROM tables() WHERE table_name = '{}'"));
     assertWarned("2 new rows were not stored in table '{}'");
     assertEquals(1, warnings.size(), warnings::toString);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"swap, true", "range, true", "rewrite, true", "dynamic, false", "atomic, false"})
+  void blankInputRemovesNoRow(String kind, boolean fails) throws Throwable {
+    open(kind, KEYS);
+    Executable blank = () -> write.commit(new Committed(List.of(0L), 0, 0, 0, false, true));
+    if (fails) {
+      assertRefused("all messages of its input are blank", blank);
+    } else {
+      blank.execute();
+    }
+    write.close();
+    assertSum(120);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 2", "3, 0"})
+  void rowsThatRepeatedIdsMergeAreCounted(int ids, int merged) throws Exception {
+    create("");
+    sql("ALTER TABLE {} ADD COLUMN sf_row_id UUID");
+    sql("ALTER TABLE {} DEDUP ENABLE UPSERT KEYS(ts, sf_row_id)");
+    write = prepared(new Replaced.Times(THIRD));
+    write.chooseNumbering(List.of("v", "sf_row_id"), false);
+    write.open();
+    server.sql(
+        ("INSERT INTO %s (ts, v, sf_row_id, _staged_row) SELECT '2026-01-12', 1, to_uuid(x %% %s,"
+                + " 1), x FROM long_sequence(3)")
+            .formatted(write.stagingName(), ids));
+    commit(3, 0);
+    assertSum(96 + ids);
+    assertEquals(
+        merged == 0 ? List.of() : List.of(merged + " new rows were not stored"),
+        warnings.stream().map(text -> text.split(" in table")[0]).toList());
   }
 
   @Test

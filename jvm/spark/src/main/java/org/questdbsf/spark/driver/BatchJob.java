@@ -29,6 +29,7 @@ import org.questdbsf.staged.ending.StagedFailure;
 import org.questdbsf.staged.ending.TargetState;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.rows.Committed;
+import org.questdbsf.staged.rows.Numbering;
 import org.slf4j.Logger;
 
 /**
@@ -258,14 +259,24 @@ public final class BatchJob {
   public void commitStaged(Committed sent) {
     try {
       run.settings().staged().checkSize(sent.bytes());
-      if (sent.hadRetries()) {
+      boolean speculates = context.conf().getBoolean("spark.speculation", false);
+      if (speculates || sent.hadRetries()) {
         awaitTasks(); // a speculative copy may still be sending
       }
-      staged.commit(sent);
+      staged.commit(speculates && mayHaveCopies(sent) ? sent.withRetries() : sent);
     } catch (InterruptedException | RuntimeException e) {
       stagedError = e;
       throw forSpark(e);
     }
+  }
+
+  /**
+   * Numbered rows are always filtered by their attempt, which costs little and does not depend on
+   * Spark's events. Rows without numbers cannot be, and a suspicion would fail their write.
+   */
+  private boolean mayHaveCopies(Committed sent) {
+    return run.settings().staged().numbering() != Numbering.NONE
+        || !watch.ranOnly(Set.copyOf(sent.tasks()));
   }
 
   private static RuntimeException forSpark(Exception e) {

@@ -102,6 +102,11 @@ public final class JobWatch extends SparkListener {
     }
   }
 
+  /** Whether the job has ended, and Spark's events have shown exactly these attempts. */
+  synchronized boolean ranOnly(Set<Long> committed) {
+    return tasksEnded.isDone() && attempts.keySet().equals(committed);
+  }
+
   private boolean isOwn(Properties ofJob) {
     return ofJob != null && id.equals(ofJob.get(PROPERTY));
   }

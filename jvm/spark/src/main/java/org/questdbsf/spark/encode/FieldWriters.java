@@ -37,7 +37,7 @@ public final class FieldWriters {
       return new JsonText(column.source(), converter);
     }
     if (column.cast() != null && column.target().isTime()) {
-      TimeWriters.InstantReader reader = TimeWriters.cast(kind, column.cast());
+      TimeWriters.InstantReader reader = TimeWriters.cast(kind, column.cast(), TimeWriters.IGNORED);
       return (row, i, out) -> converter.putTime(reader.read(row, i), out);
     }
     if (column.isUnchecked()) {

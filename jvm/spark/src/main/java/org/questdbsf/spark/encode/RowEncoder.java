@@ -2,12 +2,14 @@ package org.questdbsf.spark.encode;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.questdbsf.admission.ColumnRules;
 import org.questdbsf.admission.TypeChange;
+import org.questdbsf.convert.ClockChange;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.convert.ColumnRole;
 import org.questdbsf.convert.ColumnType;
@@ -40,6 +42,7 @@ public final class RowEncoder {
   private final ColumnConverter[] nullChecks; // null where a null needs no check
   private final LongReader designated;
   private LongSupplier rowNumbers;
+  private Consumer<ClockChange> clockChanges = TimeWriters.IGNORED;
 
   public RowEncoder(RowPlan plan, SfOptions options) {
     this.plan = plan;
@@ -58,7 +61,10 @@ public final class RowEncoder {
     }
     ColumnPlan time = plan.designated();
     this.designated =
-        time == null ? null : TimeWriters.designated(time, converter(time, rules), options);
+        time == null
+            ? null
+            : TimeWriters.designated(
+                time, converter(time, rules), options, change -> clockChanges.accept(change));
   }
 
   private static ColumnConverter converter(ColumnPlan column, ConversionRules rules) {
@@ -70,6 +76,11 @@ public final class RowEncoder {
   /** Sets the source of a staging table's hidden column, for the task that has the lane. */
   public void numberWith(LongSupplier numbers) {
     rowNumbers = numbers;
+  }
+
+  /** Sets who learns of ambiguous and skipped designated timestamps: the task that has the lane. */
+  public void reportClockChangesTo(Consumer<ClockChange> listener) {
+    clockChanges = listener;
   }
 
   public RowPlan plan() {

@@ -6,12 +6,14 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.LongUnaryOperator;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.catalyst.expressions.SpecializedGetters;
 import org.apache.spark.sql.catalyst.util.GenericArrayData;
 import org.apache.spark.sql.types.DecimalType;
 import org.questdbsf.admission.RecordedCast;
+import org.questdbsf.convert.ClockChange;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.message.FractionalTimes;
 import org.questdbsf.qwp.QwpType;
@@ -35,18 +37,22 @@ final class TimeWriters {
   private static final long MILLIS_IN_DAY = 86_400_000L;
   private static final long MICROS_IN_SECOND = 1_000_000;
 
+  /** For ordinary columns. Only the designated timestamp places a row, and is part of each key. */
+  static final Consumer<ClockChange> IGNORED = change -> {};
+
   private TimeWriters() {}
 
   static FieldWriter of(SparkType kind, ColumnConverter converter, SfOptions options) {
     if (kind == SparkType.TIME) {
       return (row, i, out) -> converter.putInteger(microsOfDay(row.getLong(i)), out);
     }
+    LongUnaryOperator inZone = wallClock(options, IGNORED);
     if (kind.isNanos()) {
-      InstantReader reader = instants(kind, options);
+      InstantReader reader = instants(kind, inZone);
       return (row, i, out) -> converter.putTime(reader.read(row, i), out);
     }
-    LongReader reader = longs(kind, options);
-    InstantReader fine = fine(kind, options);
+    LongReader reader = longs(kind, inZone);
+    InstantReader fine = fine(kind, inZone);
     QwpType unit = unit(kind);
     return (row, i, out) -> {
       if (withNanos(row, i) == null) {
@@ -67,11 +73,10 @@ final class TimeWriters {
   }
 
   /** Reads a time {@link #withNanos}. */
-  private static InstantReader fine(SparkType kind, SfOptions options) {
+  private static InstantReader fine(SparkType kind, LongUnaryOperator inZone) {
     if (kind != SparkType.TIMESTAMP_NTZ) {
       return TimeWriters::instant;
     }
-    LongUnaryOperator inZone = wallClock(options);
     return (row, i) -> {
       Instant wall = instant(row, i);
       long micros = wall.getEpochSecond() * MICROS_IN_SECOND;
@@ -85,9 +90,18 @@ final class TimeWriters {
     return fine != null ? fine : Instant.EPOCH.plus(row.getLong(i), ChronoUnit.MICROS);
   }
 
-  /** Reads the designated timestamp in the unit of its column. */
-  static LongReader designated(ColumnPlan column, ColumnConverter converter, SfOptions options) {
+  /**
+   * Reads the designated timestamp in the unit of its column.
+   *
+   * @param onChange takes the clock change that repeats or skips a row's local time
+   */
+  static LongReader designated(
+      ColumnPlan column,
+      ColumnConverter converter,
+      SfOptions options,
+      Consumer<ClockChange> onChange) {
     SparkType kind = SparkType.of(column.source());
+    LongUnaryOperator inZone = wallClock(options, onChange);
     if (kind.isFractionalTime()) {
       FractionalTimes times = new FractionalTimes(column.name(), SenderSettings.rules(options));
       if (column.source() instanceof DecimalType type) {
@@ -99,11 +113,11 @@ final class TimeWriters {
     }
     if (kind.isNanos() || column.cast() != null) {
       InstantReader reader =
-          column.cast() == null ? instants(kind, options) : cast(kind, column.cast());
+          column.cast() == null ? instants(kind, inZone) : cast(kind, column.cast(), onChange);
       return (row, i) -> converter.time(reader.read(row, i));
     }
-    LongReader reader = longs(kind, options);
-    InstantReader fine = fine(kind, options);
+    LongReader reader = longs(kind, inZone);
+    InstantReader fine = fine(kind, inZone);
     QwpType unit = unit(kind);
     return switch (kind) {
       case INT -> (row, i) -> converter.timeOfNumber(row.getInt(i));
@@ -146,13 +160,10 @@ final class TimeWriters {
     return kind == SparkType.DATE ? QwpType.DATE : QwpType.TIMESTAMP;
   }
 
-  private static LongReader longs(SparkType kind, SfOptions options) {
+  private static LongReader longs(SparkType kind, LongUnaryOperator inZone) {
     return switch (kind) {
       case DATE -> (row, i) -> row.getInt(i) * MILLIS_IN_DAY;
-      case TIMESTAMP_NTZ -> {
-        LongUnaryOperator instant = wallClock(options);
-        yield (row, i) -> instant.applyAsLong(row.getLong(i));
-      }
+      case TIMESTAMP_NTZ -> (row, i) -> inZone.applyAsLong(row.getLong(i));
       default -> (row, i) -> row.getLong(i);
     };
   }
@@ -163,12 +174,21 @@ final class TimeWriters {
   }
 
   /** Reads the times to store in a column whose recorded Spark type differs from theirs. */
-  static InstantReader cast(SparkType kind, RecordedCast to) {
+  static InstantReader cast(SparkType kind, RecordedCast to, Consumer<ClockChange> onChange) {
     InstantReader given = asInUtc(kind);
     return switch (kind) {
       case DATE, TIMESTAMP_NTZ, TIMESTAMP_NTZ_NANOS ->
-          (row, i) -> to.ofWallClock(LocalDateTime.ofInstant(given.read(row, i), ZoneOffset.UTC));
-      default -> (row, i) -> to.ofInstant(given.read(row, i));
+          (row, i) -> {
+            LocalDateTime wall = LocalDateTime.ofInstant(given.read(row, i), ZoneOffset.UTC);
+            to.changeOfWallClock(wall).ifPresent(onChange);
+            return to.ofWallClock(wall);
+          };
+      default ->
+          (row, i) -> {
+            Instant time = given.read(row, i);
+            to.changeOfInstant(time).ifPresent(onChange);
+            return to.ofInstant(time);
+          };
     };
   }
 
@@ -184,10 +204,10 @@ final class TimeWriters {
     };
   }
 
-  private static InstantReader instants(SparkType kind, SfOptions options) {
+  private static InstantReader instants(SparkType kind, LongUnaryOperator inZone) {
     NanosTimestamps.Getter getter = NanosTimestamps.getter(kind == SparkType.TIMESTAMP_NTZ_NANOS);
     LongUnaryOperator instant =
-        kind == SparkType.TIMESTAMP_NTZ_NANOS ? wallClock(options) : LongUnaryOperator.identity();
+        kind == SparkType.TIMESTAMP_NTZ_NANOS ? inZone : LongUnaryOperator.identity();
     return (row, i) -> {
       Object time = getter.get(row, i);
       long micros = instant.applyAsLong(NanosTimestamps.micros(time));
@@ -204,22 +224,26 @@ final class TimeWriters {
     return nanos / NANOS_IN_MICRO;
   }
 
-  private static LongUnaryOperator wallClock(SfOptions options) {
+  private static LongUnaryOperator wallClock(SfOptions options, Consumer<ClockChange> onChange) {
     ZoneId zone = ZoneId.of(options.get(SfOption.NTZ_ZONE));
     if (zone.getRules().isFixedOffset()) {
       long offset = zone.getRules().getOffset(Instant.EPOCH).getTotalSeconds() * MICROS_IN_SECOND;
       return wall -> minus(wall, offset);
     }
-    return wall -> toInstant(wall, zone);
+    return wall -> toInstant(wall, zone, onChange);
   }
 
-  private static long toInstant(long micros, ZoneId zone) {
+  private static long toInstant(long micros, ZoneId zone, Consumer<ClockChange> onChange) {
     long seconds = Math.floorDiv(micros, MICROS_IN_SECOND);
     LocalDateTime wall = LocalDateTime.ofEpochSecond(seconds, 0, ZoneOffset.UTC);
     List<ZoneOffset> offsets = zone.getRules().getValidOffsets(wall);
+    if (offsets.size() != 1) {
+      ClockChange.at(wall, zone).ifPresent(onChange);
+    }
     if (offsets.isEmpty()) {
       throw FieldWriters.invalid(
-          "wall-clock time %s does not exist in %s: a clock change skips it".formatted(wall, zone));
+          "wall-clock time %s does not exist in %s: a clock change skips it; check the time zone, or use a timestamp with its offset"
+              .formatted(wall, zone));
     }
     return minus(micros, offsets.get(0).getTotalSeconds() * MICROS_IN_SECOND);
   }

@@ -3,6 +3,7 @@ package org.questdbsf.spark.internals;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -23,6 +24,7 @@ import org.apache.spark.sql.util.CaseInsensitiveStringMap;
  * @param stream what is known if the write is a micro-batch
  * @param outdatedLengths the columns that a union has freed of their CHAR(n) or VARCHAR(n)
  * @param randomness traces the random columns, if Spark tells
+ * @param origins traces a column by its name
  */
 public record WritePlan(
     Answer byName,
@@ -30,11 +32,18 @@ public record WritePlan(
     Supplier<Optional<Dataset<?>>> rows,
     StreamPlan stream,
     Set<String> outdatedLengths,
-    Supplier<Optional<Randomness>> randomness) {
+    Supplier<Optional<Randomness>> randomness,
+    Function<String, ColumnOrigin> origins) {
 
   static WritePlan unknown(StreamPlan stream) {
     return new WritePlan(
-        Answer.UNKNOWN, Optional.empty(), Optional::empty, stream, Set.of(), Optional::empty);
+        Answer.UNKNOWN,
+        Optional.empty(),
+        Optional::empty,
+        stream,
+        Set.of(),
+        Optional::empty,
+        column -> ColumnOrigin.UNTRACED);
   }
 
   static WritePlan of(SparkSession session, V2WriteCommand command) {
@@ -50,7 +59,8 @@ public record WritePlan(
         () -> Hook.ROWS.attempt(rows),
         StreamPlan.unknown(),
         outdatedIn(query),
-        () -> randomnessOfBatch(session, query));
+        () -> randomnessOfBatch(session, query),
+        originsIn(query));
   }
 
   static WritePlan of(LogicalPlan query, StreamPlan stream) {
@@ -65,7 +75,13 @@ public record WritePlan(
         Optional::empty,
         stream,
         outdatedIn(query),
-        () -> Hook.WALK.attempt(() -> new Randomness(query, null)));
+        () -> Hook.WALK.attempt(() -> new Randomness(query, null)),
+        originsIn(query));
+  }
+
+  private static Function<String, ColumnOrigin> originsIn(LogicalPlan query) {
+    return column ->
+        Hook.WALK.attempt(() -> ColumnOrigin.of(query, column)).orElse(ColumnOrigin.UNTRACED);
   }
 
   /** Only a write in {@code foreachBatch} asks, whose stream may have made random columns too. */
@@ -88,7 +104,8 @@ public record WritePlan(
         stream,
         Stream.concat(outdatedLengths.stream(), other.outdatedLengths.stream())
             .collect(Collectors.toUnmodifiableSet()),
-        Optional::empty);
+        Optional::empty,
+        column -> origins.apply(column).and(other.origins.apply(column)));
   }
 
   /** What Spark tells the write, without the lengths that no longer hold. */

@@ -4,14 +4,17 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import javax.annotation.Nullable;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.unsafe.types.UTF8String;
+import org.questdbsf.convert.ClockChange;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.Names;
@@ -75,6 +78,8 @@ public final class TaskRows {
 
   /** The buffer of the table that the options name; null with {@code table_column}. */
   @Nullable private final TableBuffer onlyBuffer;
+
+  private final Set<ClockChange> clockChanges = new HashSet<>();
 
   private TableBuffer lastBuffer; // received the last row; null before the first
 
@@ -188,10 +193,21 @@ public final class TaskRows {
     this.framesSentBefore = sender.counters().framesSent();
     this.unsentBefore = lane.unsentRows();
     if (tableOrdinal < 0) {
-      this.onlyBuffer = new TableBuffer(lane.tables().binding(settings.plan().table(), settings));
+      this.onlyBuffer =
+          new TableBuffer(watched(lane.tables().binding(settings.plan().table(), settings)));
     } else {
       this.onlyBuffer = null;
     }
+  }
+
+  private RowEncoder.Binding watched(RowEncoder.Binding binding) {
+    binding.encoder().reportClockChangesTo(clockChanges::add);
+    return binding;
+  }
+
+  /** The clock changes that have repeated or skipped the designated timestamp of a row. */
+  public Set<ClockChange> clockChanges() {
+    return clockChanges;
   }
 
   /**
@@ -302,7 +318,7 @@ public final class TaskRows {
         throw fault;
       }
       publish(buffer);
-      buffer.use(current);
+      buffer.use(watched(current));
       current.encoder().numberWith(stagingRowIds);
       encode(row, buffer);
     }
@@ -364,7 +380,7 @@ public final class TaskRows {
               .formatted(Lane.MAX_TASK_TABLES, Lane.MAX_CONNECTION_TABLES));
     }
     UTF8String copy = name.copy(); // Spark reuses the memory of its rows
-    TableBuffer fresh = new TableBuffer(lane.tables().binding(table, settings));
+    TableBuffer fresh = new TableBuffer(watched(lane.tables().binding(table, settings)));
     byTable.put(copy, fresh);
     return fresh;
   }

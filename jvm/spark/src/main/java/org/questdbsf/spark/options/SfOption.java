@@ -164,7 +164,8 @@ public enum SfOption {
       "UTC",
       "Time zone used to convert TimestampNTZ values. A column with a recorded type keeps its"
           + " recorded time zone. A timestamp in a daylight saving gap is rejected, and an"
-          + " ambiguous timestamp resolves to the earlier instant."),
+          + " ambiguous timestamp resolves to the earlier instant, with a warning if it is the"
+          + " designated timestamp."),
   RECORD_TYPES(
       bool(),
       "on",

@@ -48,13 +48,14 @@ public final class IdleOptions {
         && columns.stream().noneMatch(column -> local.contains(SparkType.of(column.source())))) {
       String cure =
           options.isSet(SfOption.JSON_COLUMN)
-              ? "A TIMESTAMP field without an offset is read in the session's time zone, %s. To use ntz_zone, declare the field TIMESTAMP_NTZ in json_schema"
+              ? "A TIMESTAMP field without an offset is read in the session's time zone, %s. For another zone, set spark.sql.session.timeZone"
                   .formatted(settings.recorded().session())
-              : "To use ntz_zone, read the local timestamps from their source as TIMESTAMP_NTZ";
+              : "If Spark has parsed local times in the wrong zone, set spark.sql.session.timeZone."
+                  + " Only a timestamp with its offset is safe at a clock change";
       warn(
           SfOption.NTZ_ZONE,
           options.get(SfOption.NTZ_ZONE),
-          "none is a TIMESTAMP_NTZ. %s; rows that are already stored keep their timestamps. Otherwise remove the option."
+          "none is a TIMESTAMP_NTZ. %s; rows that are already stored keep their timestamps. Remove the option."
               .formatted(cure));
     }
   }

@@ -19,6 +19,9 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.SourceTables;
 import org.questdbsf.read.TableVersion;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.LruMap;
+import org.questdbsf.runtime.PerContext;
 import org.questdbsf.spark.internals.PlanLookup;
 import org.questdbsf.spark.internals.QuestDbRead;
 import org.questdbsf.spark.internals.Sessions;
@@ -56,6 +59,8 @@ public final class OwnReads {
   /** In {@link #PROPERTY}, for a plan whose reads are unknown. */
   private static final String ANY_SOURCE = "any;";
 
+  private static final int MAX_ID_READS = 64;
+
   /** A read; {@code seen} is null unless it is planned already, as that of an RDD or a cache is. */
   private record Read(ReadSource source, ConnectSettings servers, TableVersion seen) {
     static Read of(QuestDbRead reading) {
@@ -72,6 +77,10 @@ public final class OwnReads {
       return new Read(table.source(), table.servers(), null);
     }
   }
+
+  /** The latest reads of this driver that have returned row IDs. */
+  private static final PerContext<Map<String, Read>> OF_IDS =
+      PerContext.of(() -> Collections.synchronizedMap(new LruMap<>(MAX_ID_READS)));
 
   private final Optional<List<Read>> own; // empty if the plan's reads are unknown
 
@@ -90,6 +99,28 @@ public final class OwnReads {
                         .distinct()
                         .filter(read -> isOwn(read, table, target.get()))
                         .toList());
+  }
+
+  /** Whether one of these reads reaches the target of a write. The arguments are as above. */
+  public static boolean isAmong(
+      List<QuestDbRead> reads, String table, Supplier<ConnectSettings> target) {
+    return reads.stream().map(Read::of).anyMatch(read -> isOwn(read, table, target.get()));
+  }
+
+  /** Notes that a scan returns row IDs, which may come back by a way that no plan shows. */
+  static void noteIdsOf(ReadTable table) {
+    OF_IDS
+        .in(EngineContext.shared())
+        .put(
+            table.servers().endpoints() + table.source().from(),
+            new Read(table.source(), table.servers(), null));
+  }
+
+  /** Whether this driver has read row IDs from a table. Asks only about reads that name it. */
+  public static boolean hasReadIds(String table, Supplier<ConnectSettings> target) {
+    return Stream.of(OF_IDS.in(EngineContext.shared()).values().toArray(new Read[0]))
+        .filter(read -> Names.fold(read.source().from()).contains(Names.fold(table)))
+        .anyMatch(read -> isOwn(read, table, target.get()));
   }
 
   /** False only if there is known to be none. */

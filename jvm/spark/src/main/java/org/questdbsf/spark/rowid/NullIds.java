@@ -116,13 +116,9 @@ public final class NullIds {
       return;
     }
     LaneSettings settings = run.settings();
-    boolean mayBeKey =
-        settings.times() == null // the driver has not seen the table
-            || isAmong(settings.keys())
-            || isAmong(settings.options().list(SfOption.DEDUP_KEYS));
     String target = settings.options().target();
     String writer = Objects.requireNonNullElse(Streams.current(), run.queryId());
-    if (mayBeKey
+    if (mayBeKey(settings)
         && EngineContext.shared().warnOnce().isFirst(NullIds.class, List.of(writer, target))) {
       QueryRegistry.shared()
           .warn(
@@ -135,6 +131,13 @@ public final class NullIds {
                       + " with exactly_once=on.")
                   .formatted(target, rows));
     }
+  }
+
+  /** False if the column is known to be no deduplication key of a write's table. */
+  public static boolean mayBeKey(LaneSettings settings) {
+    return settings.times() == null // the driver has not seen the table
+        || isAmong(settings.keys())
+        || isAmong(settings.options().list(SfOption.DEDUP_KEYS));
   }
 
   /** Takes a row, which may end before the column. The result is valid until the next call. */

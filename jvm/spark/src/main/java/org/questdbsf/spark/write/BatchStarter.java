@@ -44,6 +44,7 @@ record BatchStarter(
     List<String> warnings = new ArrayList<>(checked.warnings());
     if (appends) {
       warnings.addAll(check.foreachBatchWarnings(request.plan(), request.schema()));
+      CopiedIds.warning(request, checked.settings()).ifPresent(warnings::add);
     }
     run.warnAtStart(warnings);
     run.among(claims, new RowIdClaims.Write(options, request.schema(), request.plan()));

@@ -28,6 +28,10 @@ record Collisions(double rows, double replaced, long found, Table example) imple
     Set<String> foldedKeys() {
       return keys.stream().map(Names::fold).collect(Collectors.toSet());
     }
+
+    boolean hasRowIds() {
+      return foldedKeys().contains(Names.ROW_ID);
+    }
   }
 
   Collisions plus(Collisions other) {

@@ -35,8 +35,12 @@ final class KeySample {
   /** A difference deep within a long value may be missed, which never gives a false alarm. */
   private static final int MAX_VALUE_PARTS = 32;
 
-  /** A table with the hash of its keys, which is null if its rows are not compared. */
-  record Target(Collisions.Table table, ValueHash keys, long seed) {}
+  /**
+   * A table with the hash of its keys, which is null if its rows are not compared.
+   *
+   * @param id the position of {@code sf_row_id} in a row if that is a key, or -1
+   */
+  record Target(Collisions.Table table, ValueHash keys, long seed, int id) {}
 
   private record Probe(long values, double weight) {}
 
@@ -70,7 +74,8 @@ final class KeySample {
 
   void add(Target target, InternalRow row, long time) {
     double weight = rows == nextProbe ? planNextProbe() : 0;
-    if (target.keys != null) {
+    boolean lacksId = target.id >= 0 && row.isNullAt(target.id); // which has its own warning
+    if (target.keys != null && !lacksId) {
       long key = target.keys.of(row, ValueHash.mix(target.seed, time));
       if (has(keyFilter, key)) {
         compare(target.table, row, key);
@@ -137,19 +142,23 @@ final class KeySample {
   /** Prepares for the rows of a table. */
   Target target(Collisions.Table table) {
     long seed = Names.fold(table.name()).chars().asLongStream().reduce(0, ValueHash::mix);
-    return new Target(table, hash(table.foldedKeys()), seed);
+    int id =
+        plan.columns().stream()
+            .filter(one -> table.hasRowIds() && Names.fold(one.name()).equals(TableSpec.ROW_ID))
+            .mapToInt(ColumnPlan::ordinal)
+            .findFirst()
+            .orElse(-1);
+    return new Target(table, hash(table.foldedKeys()), seed, id);
   }
 
-  /** Null without keys, if one is the row's id, or if the rows lack one and so are refused. */
+  /** Null without keys, or if the rows lack one and so are refused. */
   private ValueHash hash(Set<String> folded) {
     List<ColumnPlan> columns =
         plan.columns().stream()
             .filter(one -> one.ordinal() != RowPlan.ROW_NUMBER)
             .filter(one -> folded.contains(Names.fold(one.name())))
             .toList();
-    return folded.contains(TableSpec.ROW_ID) || columns.size() + 1 != folded.size()
-        ? null
-        : new ValueHash(columns, Integer.MAX_VALUE);
+    return columns.size() + 1 != folded.size() ? null : new ValueHash(columns, Integer.MAX_VALUE);
   }
 
   private static boolean has(long[] filter, long hash) {

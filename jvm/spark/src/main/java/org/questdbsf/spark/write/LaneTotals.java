@@ -2,9 +2,12 @@ package org.questdbsf.spark.write;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.questdbsf.admission.TextColumn;
+import org.questdbsf.convert.ClockChange;
 import org.questdbsf.spark.lane.Lane;
 import org.questdbsf.spark.lane.TaskRows;
 import org.questdbsf.spark.lane.TaskTextColumns;
@@ -18,6 +21,7 @@ final class LaneTotals {
   private final List<TaskReport.Part> parts = new ArrayList<>();
   private final Map<String, Boolean> tables = new HashMap<>();
   private final List<TextColumn> textColumns = new ArrayList<>();
+  private final Set<ClockChange> clockChanges = new HashSet<>();
   private final SentRows sent;
   private long unsent;
   private long rowsInParts;
@@ -31,6 +35,7 @@ final class LaneTotals {
   /** Takes a lane's rows after their commit, and the task's count of rows in all lanes. */
   void addCommitted(TaskRows rows, long written) {
     textColumns.addAll(TaskTextColumns.of(rows, settings));
+    clockChanges.addAll(rows.clockChanges());
     rows.moveSentRowsTo(sent);
     unsent += rows.unsentRows();
     if (settings.staged() == null) {
@@ -56,6 +61,10 @@ final class LaneTotals {
 
   List<TextColumn> textColumns() {
     return textColumns;
+  }
+
+  Set<ClockChange> clockChanges() {
+    return clockChanges;
   }
 
   SentRows sent() {

@@ -28,6 +28,7 @@ final class MessageInput implements RowInput {
   private final RowErrorPolicy errors;
   private long tombstones;
   private long blanks;
+  private long others;
 
   /** Passes each row of a message through {@code withId} before the row is encoded. */
   MessageInput(
@@ -67,6 +68,7 @@ final class MessageInput implements RowInput {
       blanks += messages.isNull(row) ? 0 : 1;
       return;
     }
+    others++;
     int count;
     try {
       count = messages.parse(row, message);
@@ -138,6 +140,11 @@ final class MessageInput implements RowInput {
   @Override
   public long blanks() {
     return blanks;
+  }
+
+  @Override
+  public long messages() {
+    return others;
   }
 
   @Override

@@ -5,10 +5,12 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.admission.TextColumn;
+import org.questdbsf.convert.ClockChange;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.LruMap;
@@ -24,9 +26,9 @@ import org.questdbsf.spark.plan.LaneSettings;
 
 /**
  * Warns, once each, of mistakes with which a write still succeeds: keys that are not unique, new
- * keys in JSON messages, numbers stored as text, and options that apply to no column. One watch on
- * the driver serves all batches that a stream writes to a table, also in {@code foreachBatch}, and
- * another all batch writes to that table. Thread-safe.
+ * keys in JSON messages, blank input, ambiguous local times, numbers stored as text, and options
+ * that apply to no column. One watch on the driver serves all batches that a stream writes to a
+ * table, also in {@code foreachBatch}, and another all batch writes to that table. Thread-safe.
  */
 final class MistakeWatch {
   /** An evicted watch forgets earlier batches, and may repeat a warning. */
@@ -82,6 +84,18 @@ final class MistakeWatch {
     return TextWarnings.of(settings, ofTasks, this::isFirst);
   }
 
+  /** Takes the clock changes that a batch has met, and returns a warning if any is new. */
+  Optional<String> addClockChanges(LaneSettings settings, Set<ClockChange> changes) {
+    return ClockWarning.of(
+        changes.stream().filter(this::isFirst).toList(),
+        settings.options().isSet(SfOption.JSON_COLUMN));
+  }
+
+  /** Whether a wholly blank batch needs a warning: each batch write does, and a stream once. */
+  boolean isNewBlankInput() {
+    return writer.stream == null || isFirst(InputSummary.class);
+  }
+
   private boolean isFirst(Object subject) {
     return EngineContext.shared().warnOnce().isFirst(MistakeWatch.class, List.of(writer, subject));
   }
@@ -112,6 +126,12 @@ final class MistakeWatch {
 
   private static String describe(LaneSettings settings, Collisions many) {
     Collisions.Table table = many.example();
+    if (table.hasRowIds()) {
+      return ("About %s%% of a task's rows are lost, because another row has the same deduplication"
+                  + " keys (%s) and different values, as when several rows are derived from one. To"
+                  + " keep them all, %s.")
+          .formatted(many.percent(), String.join(", ", table.keys()), CopiedIds.renewal(settings));
+    }
     boolean json = settings.options().isSet(SfOption.JSON_COLUMN);
     return ("About %s%% of a task's rows are lost, because another row has the same deduplication"
             + " keys (%s) and different values. If they are different events, make a column"

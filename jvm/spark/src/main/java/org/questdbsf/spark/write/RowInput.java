@@ -30,6 +30,11 @@ sealed interface RowInput permits PlainInput, MessageInput {
     return 0;
   }
 
+  /** How many messages were neither null nor blank. */
+  default long messages() {
+    return 0;
+  }
+
   /** What the messages have shown; null without {@code json_column}. */
   @Nullable
   default FieldWatch.Seen fieldsSeen() {

@@ -112,6 +112,7 @@ final class SfBatchWrite implements BatchWrite {
   }
 
   private void committed(List<SfCommitMessage> messages) {
+    SfCommitMessage.warnIfBlank(registry, run, messages);
     NullIds.warn(run, results.nullIds());
     messages.forEach(message -> run.wrote(message.tables().keySet()));
     SfCommitMessage.checkDuplicates(run, results.job(), messages);

@@ -6,7 +6,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.apache.spark.SparkEnv;
 import org.apache.spark.TaskContext;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.questdbsf.admission.TextColumn;
@@ -52,6 +51,7 @@ record SfCommitMessage(
     FieldWatch.Seen fields,
     Collisions collisions,
     List<TextColumn> textColumns,
+    InputSummary input,
     int sources,
     LetterLimit.Tally tally,
     Placement placement,
@@ -68,6 +68,7 @@ record SfCommitMessage(
       FieldWatch.Seen fields,
       Collisions collisions,
       List<TextColumn> textColumns,
+      InputSummary input,
       int sources) {
     TaskContext task = TaskContext.get();
     return new SfCommitMessage(
@@ -79,6 +80,7 @@ record SfCommitMessage(
         fields,
         collisions,
         textColumns,
+        input,
         sources,
         null,
         null,
@@ -95,6 +97,7 @@ record SfCommitMessage(
         fields,
         collisions,
         textColumns,
+        input,
         sources,
         counted,
         placement,
@@ -111,6 +114,7 @@ record SfCommitMessage(
         fields,
         collisions,
         textColumns,
+        input,
         sources,
         tally,
         found,
@@ -127,6 +131,7 @@ record SfCommitMessage(
         fields,
         collisions,
         textColumns,
+        input,
         sources,
         tally,
         placement,
@@ -165,12 +170,32 @@ record SfCommitMessage(
     }
     List<Collisions> collisions = messages.stream().map(SfCommitMessage::collisions).toList();
     warnings.addAll(MistakeWatch.of(run).add(run.settings(), collisions, seen, warnings));
+    MistakeWatch.of(run)
+        .addClockChanges(run.settings(), inputOf(messages).clockChanges())
+        .ifPresent(warnings::add);
     BadMessages.warning(run.settings(), messages).ifPresent(warnings::add);
     warnings.forEach(warning -> registry.warn(run, run.options().target() + ": " + warning));
     List<TextColumn> texts = messages.stream().flatMap(one -> one.textColumns.stream()).toList();
     MistakeWatch.of(run)
         .addTextColumns(run.settings(), texts)
         .forEach(warning -> registry.warn(run, warning));
+  }
+
+  private static InputSummary inputOf(List<SfCommitMessage> messages) {
+    return messages.stream()
+        .map(SfCommitMessage::input)
+        .reduce(InputSummary.NONE, InputSummary::plus);
+  }
+
+  /** Warns of a batch that has succeeded with blank messages alone, once for a stream. */
+  static void warnIfBlank(QueryRegistry registry, WriteRun run, List<SfCommitMessage> messages) {
+    InputSummary input = inputOf(messages);
+    if (input.isWhollyBlank() && MistakeWatch.of(run).isNewBlankInput()) {
+      registry.warn(
+          run,
+          "%s: All messages of a batch were blank (%s), so it has written no rows. Check the export or the feed that fills json_column."
+              .formatted(run.options().target(), input.blanks()));
+    }
   }
 
   /** The table's keys without its time. If its server does not tell, those of the options count. */
@@ -219,7 +244,7 @@ record SfCommitMessage(
     long rows = 0;
     long bytes = 0;
     long dropped = 0;
-    boolean repeated = SparkEnv.get().conf().getBoolean("spark.speculation", false);
+    boolean repeated = false;
     for (SfCommitMessage own : messages) {
       TaskReport report = own.report();
       tasks.add(own.taskId);
@@ -228,7 +253,7 @@ record SfCommitMessage(
       dropped += own.unsent;
       repeated |= own.retried || report.snapshot().metrics().get(SfMetric.FRAMES_REPLAYED) > 0;
     }
-    return new Committed(tasks, rows, bytes, dropped, repeated);
+    return new Committed(tasks, rows, bytes, dropped, repeated, inputOf(messages).isWhollyBlank());
   }
 
   /** Warns of the possible duplicates of a batch. Call it only when all tasks have committed. */

@@ -66,6 +66,7 @@ record SfStreamingWrite(
     SfCommitMessage.removeRepeatedLetters(run.settings(), epochId, messages, Set.of());
     SfCommitMessage.watchFields(QueryRegistry.shared(), run, messages);
     SfCommitMessage.settle(run, messages);
+    SfCommitMessage.warnIfBlank(QueryRegistry.shared(), run, messages);
     NullIds.warn(run, results.nullIds());
     SfCommitMessage.checkDuplicates(run, results.job(), messages);
     end(messages);

@@ -45,6 +45,8 @@ record StreamStarter(WriteRequest request, WriteChecks checks) {
     run.warnAtStart(checked.warnings());
     run.begin();
     check.keysWarning(request.plan().stream()).ifPresent(warning -> registry.warn(run, warning));
+    CopiedIds.warning(request, checked.settings())
+        .ifPresent(warning -> registry.warn(run, warning));
     run.openGate(table.session()).watch();
     QuestDbTab.show(request.context(), registry);
     return run;

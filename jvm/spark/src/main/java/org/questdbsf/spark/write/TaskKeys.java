@@ -12,6 +12,7 @@ import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan;
+import org.questdbsf.spark.rowid.NullIds;
 
 /**
  * Shows the rows that a task has encoded to its {@link KeySample}, with the keys of their tables.
@@ -66,7 +67,10 @@ final class TaskKeys {
     KeySample.Target target = targets.get(rows.lastBinding());
     if (target == null) {
       String table = settings.forUser(rows.lastBinding().block().table());
-      target = sample.target(new Collisions.Table(table, List.copyOf(keys(rows))));
+      List<String> keys = List.copyOf(keys(rows));
+      // The commit of a staged write counts repeated row IDs exactly.
+      boolean isCounted = settings.staged() != null && NullIds.isAmong(keys);
+      target = sample.target(new Collisions.Table(table, isCounted ? List.of() : keys));
       targets.put(rows.lastBinding(), target);
     }
     return target;

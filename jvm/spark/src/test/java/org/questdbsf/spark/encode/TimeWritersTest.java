@@ -7,19 +7,30 @@ import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeSet;
+import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.questdbsf.admission.RecordedCast;
+import org.questdbsf.convert.ClockChange;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.decode.DecodedColumn;
 import org.questdbsf.spark.Errors;
 import org.questdbsf.spark.Trip;
+import org.questdbsf.spark.plan.SparkType;
 
 /** Writes every time type and reads it back. */
 class TimeWritersTest {
@@ -93,6 +104,55 @@ class TimeWritersTest {
     assertEquals(
         twice - 7200L * 1_000_000,
         new Trip("n timestamp_ntz", "ntz_zone", "Europe/Paris").add(twice).readOne().getLong(0));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "Australia/Sydney, 2026-04-05T01:59:59.999999,",
+    "Australia/Sydney, 2026-04-05T02:00, repeats the local times from 2026-04-05T02:00 to"
+        + " 2026-04-05T03:00",
+    "Australia/Sydney, 2026-04-05T03:00,",
+    "Australia/Lord_Howe, 2026-04-05T01:45, misplaced by 30 minutes",
+    "Australia/Sydney, 2026-10-04T02:30, skips the local times from 2026-10-04T02:00 to"
+        + " 2026-10-04T03:00",
+    "+10:00, 2026-04-05T02:30,"
+  })
+  void onlyTheDesignatedTimestampReportsItsClockChange(
+      String zone, LocalDateTime time, String words) {
+    long micros = ChronoUnit.MICROS.between(Instant.EPOCH, time.toInstant(ZoneOffset.UTC));
+    long noon = 43_200_000_000L;
+    Trip trip =
+        new Trip("ts timestamp_ntz, other timestamp_ntz", "timestamp", "ts", "ntz_zone", zone);
+    Set<ClockChange> seen = new HashSet<>();
+    trip.encoder.reportClockChangesTo(seen::add);
+    if (words != null && words.startsWith("skips")) {
+      Errors.of(ErrorCode.VALUE_INVALID, () -> trip.add(micros, noon), "skips it");
+    } else {
+      trip.add(noon, micros);
+      assertEquals(Set.of(), seen);
+      trip.add(micros, noon);
+    }
+    assertEquals(words == null ? 0 : 1, seen.size());
+    seen.forEach(change -> Errors.says(change.describe(), words, zone));
+  }
+
+  /** An instant is cast to the session's local time, and that is stored in the column's zone. */
+  @ParameterizedTest
+  @CsvSource({
+    "Australia/Sydney, Australia/Sydney, 2026-04-04T16:30:00Z,",
+    "UTC, Australia/Sydney, 2026-04-04T16:30:00Z, true",
+    "Australia/Sydney, UTC, 2026-04-05T02:30:00Z, false",
+    "Australia/Sydney, UTC, 2026-04-04T16:30:00Z,"
+  })
+  void castsReportTheClockChangeOfEitherZone(
+      String column, ZoneId session, Instant time, Boolean ofSession) {
+    List<Boolean> seen = new ArrayList<>();
+    RecordedCast cast = new RecordedCast(new RecordedType("TIMESTAMP_NTZ", column), session);
+    TimeWriters.cast(SparkType.TIMESTAMP, cast, change -> seen.add(change.ofSession()))
+        .read(
+            new GenericInternalRow(new Object[] {ChronoUnit.MICROS.between(Instant.EPOCH, time)}),
+            0);
+    assertEquals(ofSession == null ? List.of() : List.of(ofSession), seen);
   }
 
   @Test

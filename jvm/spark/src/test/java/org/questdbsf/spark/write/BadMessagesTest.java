@@ -115,7 +115,9 @@ class BadMessagesTest {
     LetterLimit.Tally tally = LetterLimit.of(settings, attempt).end(messages.size(), rows);
     letters.commit();
     return List.of(
-        SfCommitMessage.of(null, 0, 0, Map.of(), null, Collisions.NONE, List.of(), 1).with(tally));
+        SfCommitMessage.of(
+                null, 0, 0, Map.of(), null, Collisions.NONE, List.of(), InputSummary.NONE, 1)
+            .with(tally));
   }
 
   private void assertOnlyWarns(List<Message> messages) {

@@ -28,6 +28,7 @@ import org.questdbsf.spark.TestSpark;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.internals.Answer;
+import org.questdbsf.spark.internals.ColumnOrigin;
 import org.questdbsf.spark.internals.StreamPlan;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.options.SfOptions;
@@ -80,7 +81,8 @@ class SfTableTest {
                 Optional::empty,
                 append,
                 Set.of(),
-                Optional::empty))
+                Optional::empty,
+                column -> ColumnOrigin.UNTRACED))
         .build();
   }
 

@@ -153,6 +153,7 @@ final class OverwriteCommit {
           Plan.of(aim, facts), /* locked= */ null, /* upsert= */ null, /* rewrite= */ null);
     }
     LockedTimes locked = LockedTimes.take(context, removed, rows);
+    staging.requireInputToRemove(locked.oldRowCount());
     context.steps().accept("comparing the new rows with the table");
     staging.checks(rows).requireOtherRowsKeepKeys(removed);
     boolean hasOldRows = locked.oldRowCount() > 0;

@@ -11,8 +11,20 @@ import java.util.List;
  * @param dropped how many of the {@code rows} their senders have dropped, as into dead letters
  * @param hadRetries whether a task was retried or a batch of rows was resent, so that duplicates
  *     may be staged or still arrive
+ * @param wasBlank whether the tasks got blank messages and no others, as from a failed export
  */
-public record Committed(List<Long> tasks, long rows, long bytes, long dropped, boolean hadRetries) {
+public record Committed(
+    List<Long> tasks, long rows, long bytes, long dropped, boolean hadRetries, boolean wasBlank) {
   /** No task has run. */
   public static final Committed NONE = new Committed(List.of(), 0, 0, 0, false);
+
+  /** For input that was not blank. */
+  public Committed(List<Long> tasks, long rows, long bytes, long dropped, boolean hadRetries) {
+    this(tasks, rows, bytes, dropped, hadRetries, /* wasBlank= */ false);
+  }
+
+  /** The same totals, if another attempt of a task may have sent rows too. */
+  public Committed withRetries() {
+    return new Committed(tasks, rows, bytes, dropped, /* hadRetries= */ true, wasBlank);
+  }
 }

@@ -78,8 +78,11 @@ public record RowChecks(
               "%s new rows have the deduplication keys %s of rows that do not match the condition %s, and the table keeps only one row for each key"
                   .formatted(shared, table.dedupKeys(), replaced.filter().shown()))
           .advising(
-              "Leave those new rows out, or name the old ones in the condition if they should be"
-                  + " replaced.");
+              RepeatedIds.areKeyOf(table)
+                  ? "If the new rows are derived from those, drop the column sf_row_id, so that"
+                      + " each new row gets its own ID. Keep the condition."
+                  : "Leave those new rows out, or name the old ones in the condition if they should"
+                      + " be replaced.");
     }
   }
 

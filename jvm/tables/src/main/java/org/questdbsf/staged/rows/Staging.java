@@ -12,6 +12,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
@@ -83,6 +85,12 @@ public final class Staging {
 
   /** How many valid rows {@link #awaitRows} has removed for their age. */
   private long expiredRows;
+
+  /** See {@link Committed#wasBlank}. Set by {@link #awaitRows}. */
+  private boolean inputWasBlank;
+
+  /** Null before {@link #awaitRows}, and unless the row ID is a key. */
+  private RepeatedIds repeatedIds;
 
   /** Null before {@link #finish}. */
   private FinishedTable finished;
@@ -189,6 +197,8 @@ public final class Staging {
     span = found.span();
     NewRows rows = validRows(sent, committed, found);
     requireCountMatches(sent, rows.count());
+    inputWasBlank = sent.wasBlank();
+    final long merged = sent.rows() - sent.dropped() - rows.count();
     rows = removeExpired(rows);
     if (expiredRows > 0) {
       span = StagedAttempts.read(db, asFilled, isNumbered(), committed).span();
@@ -202,6 +212,12 @@ public final class Staging {
       rows = rows.withUniqueKeys();
     } else {
       new KeyWinners(db, asCreated, asFilled, rows).resolve(span, target.keepsFirstRowPerKey());
+    }
+    if (RepeatedIds.areKeyOf(asCreated)) {
+      repeatedIds =
+          rows.keysMayRepeat()
+              ? RepeatedIds.count(keys(rows), span)
+              : new RepeatedIds(merged, true);
     }
     needsCopy = !rows.attempts().isEmpty() || rows.keysMayRepeat();
     return rows;
@@ -278,8 +294,14 @@ public final class Staging {
     return rows.without(expired, left);
   }
 
-  /** Says how many rows {@link #awaitRows} has removed for their age, if it has removed any. */
-  public Optional<String> expiryWarning() {
+  /** Says which of the valid rows the target does not keep. Call this after the commit. */
+  public List<String> warnings() {
+    Optional<String> ofIds =
+        Optional.ofNullable(repeatedIds).flatMap(ids -> ids.warning(target.name()));
+    return Stream.concat(expiryWarning().stream(), ofIds.stream()).toList();
+  }
+
+  private Optional<String> expiryWarning() {
     if (expiredRows == 0) {
       return Optional.empty();
     }
@@ -298,6 +320,17 @@ public final class Staging {
     long transactions = bytes / TRANSACTION_BYTES + 1;
     long step = rows / transactions + 1;
     return db.slices(asFilled, span, rows, step).stream().skip(1).map(TimeRanges::start).toList();
+  }
+
+  /** Rejects a write that would remove so many old rows, if its input was wholly blank. */
+  public void requireInputToRemove(long oldRows) {
+    if (inputWasBlank && oldRows > 0) {
+      throw Obstacle.of(
+              ErrorCode.VALUE_INVALID,
+              "all messages of its input are blank, so it would remove %s rows and write none"
+                  .formatted(oldRows))
+          .advising("Check the export or the feed that fills json_column.");
+    }
   }
 
   public boolean isNumbered() {
