@@ -212,7 +212,7 @@ def test_the_pages_with_spark(reader: Reader, server: ServerProcess, tmp_path: P
     in_shell = reader.run(["bash", "-eu", "-c", block(DOCS / "catalog.md", "questdb-sf sql")])
     assert "SYMBOL" in in_shell.stdout
     counts = {"events": 1000, "readings": 100, "watched": 10, "stored": 5, "nightly": 5}
-    for table, count in {**counts, "log": 20, "prices": 3, "orders": 1}.items():
+    for table, count in {**counts, "log": 30, "prices": 3, "orders": 1}.items():
         server.assert_count(table, count)
     for table, rest in (("even", 0), ("odd", 1)):
         server.assert_count(table, 100)  # 50 rows in each language, under other row IDs

@@ -132,7 +132,7 @@ class CountingTest extends WithMeters {
     assertSum(96 + ids);
     assertEquals(
         merged == 0 ? List.of() : List.of(merged + " new rows were not stored"),
-        warnings.stream().map(text -> text.split(" in table")[0]).toList());
+        warnings.stream().map(text -> text.split(" in table", 2)[0]).toList());
   }
 
   @Test
