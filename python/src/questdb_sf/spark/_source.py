@@ -52,9 +52,9 @@ class MessageSource:
             )
         self._spark, self._topic = spark, topic
         self._files = os.fspath(files) if files else None
-        safe = {"kafka.bootstrap.servers": brokers, "kafka.isolation.level": "read_committed"}
-        self._options: dict[str, Any] = {"maxFileAge": "36500d"} if files else safe
-        self._options |= options or {}
+        kafka = {"kafka.bootstrap.servers": brokers, "kafka.isolation.level": "read_committed"}
+        defaults = {"maxFileAge": "36500d"} if files else kafka
+        self._options: dict[str, Any] = {**defaults, **(options or {})}
 
     def with_keys(self, options: Mapping[str, Any]) -> dict[str, Any]:
         """Returns the options of a write, with the defaults that store each message once.
