@@ -179,6 +179,20 @@ def _stopped_view(scene: Scene) -> str:
     return message
 
 
+def _view_of_other_types(scene: Scene) -> str:
+    scene.view("1d")
+    scene.sql("ALTER TABLE {} ALTER COLUMN v TYPE DOUBLE")
+    message = scene.warning("takes no new rows")
+    scene.paste(message)
+    definition = scene.sql("SHOW CREATE MATERIALIZED VIEW {}_v")[0][0]
+    scene.sql("DROP MATERIALIZED VIEW {}_v")
+    scene.sql(definition)
+    scene.save(scene.rows(7, value=5), "append")
+    assert scene.total("{}_v") == 2 * DAYS + 10
+    assert scene.total(re.findall(r"CREATE TABLE (\S+)", message)[0]) == 2 * DAYS
+    return message
+
+
 def _short_ttl(scene: Scene) -> str:
     scene.view("1M")
     scene.sql("ALTER TABLE {} SET TTL 7 DAYS")
@@ -288,6 +302,7 @@ ALL: dict[str, Callable[[Scene], str]] = {
     "MongoDB's retention": _retention,
     "days that a dynamic overwrite keeps": _kept_days,
     "a stopped view": _stopped_view,
+    "a view whose types have changed": _view_of_other_types,
     "a TTL below a view's bucket": _short_ttl,
     "retention by DELETE": _retention_by_delete,
     "a backfill without row IDs": _backfill_without_ids,

@@ -51,9 +51,9 @@ public final class ViewRestart {
     }
     Optional<String> changed = changedType(sql, host, view);
     if (changed.isPresent()) {
-      return ("Its query now returns %s, so a full refresh may leave it empty or alter values. Drop"
-              + " the view, and create it again with the statement that SHOW CREATE MATERIALIZED"
-              + " VIEW prints. To keep a copy of its rows first, run: %s")
+      return ("Its query now returns %s, so a full refresh may leave it empty or alter values. Copy"
+              + " its rows, and save the result of SHOW CREATE MATERIALIZED VIEW. Then drop the"
+              + " view, and create it again. To make the copy, run: %s")
           .formatted(changed.get(), copy);
     }
     return ("A full refresh repairs it, but erases the rows that its base can no longer produce,"
