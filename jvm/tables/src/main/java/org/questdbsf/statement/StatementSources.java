@@ -48,7 +48,7 @@ record StatementSources(StatementText statement, Consumer<String> warnings) {
   /**
    * Call this before the statement is sent. Costs one request if it reads only current tables.
    *
-   * @throws SfException QUERY_FAILED if it would copy rows from a source that is only slow
+   * @throws SfException QUERY_FAILED if it would copy rows from a table that is only slow
    */
   void await(SqlOverHttp sql, Endpoint host, StatementViews views)
       throws SqlFailure, InterruptedException {
@@ -91,8 +91,10 @@ record StatementSources(StatementText statement, Consumer<String> warnings) {
         new CatchUp(sql, host, views, sources.inDoubt())
             .await((positions, idle) -> idle.millis() >= ServerTables.TIMEOUT_MILLIS);
     List<Lag> slow = lags.stream().filter(lag -> lag.cause() == Lag.Cause.SLOW).toList();
-    if (slow.isEmpty()) {
+    // A view may never catch up: QuestDB can stop one and still list it as valid.
+    if (slow.stream().allMatch(lag -> views.find(lag.name()).isPresent())) {
       lenient.warnOf(lags, views);
+      return List.of();
     }
     return slow;
   }

@@ -140,6 +140,18 @@ class VisibilityTest extends WithTestServer {
   }
 
   @Test
+  void aViewThatStaysBehindIsCopiedWithAWarning() {
+    createView("_v", "", "", "1h");
+    assertEquals(1L, sumOf("_v"));
+    hold("MATERIALIZED VIEW {}_v", 25, () -> {});
+    addRow();
+    server.awaitApplied(table);
+    run("CREATE TABLE {}_new AS (SELECT * FROM {}_v)");
+    assertWarnings("'{}_v' has not yet been refreshed");
+    assertEquals(1L, sumOf("_new"));
+  }
+
+  @Test
   void aQueryWarnsAfterAMinuteAndTheNextDoesNotWaitAgain() {
     createView("_v", "", "", "1h");
     assertEquals(1L, sumOf("_v"));
