@@ -66,6 +66,8 @@ BARS = {
         Bar("catch_up_vs_batch", "Catching up on 1,000 micro-batches, against one write", 0.7),
         Bar("far_catch_up_vs_stream", "Catching up at 80 ms, against 5 micro-batches a second", 1),
         Bar("once_vs_keys", "A stream with exactly_once, against one with keys", 0.714),
+        Bar("warm_keys_vs_by_hand", "The running job with keys, against one written by hand", 3),
+        Bar("warm_once_vs_by_hand", "The running job with exactly_once, against the same", 1.8),
         Bar("view_job_vs_by_hand", "The job with a view, against one written by hand", 1.5),
         Bar("job_vs_by_hand", "The job of two streams, against one written by hand", 1.5),
         Bar("kafka_shape_vs_java", "A stream from 32 tasks, against the Java client", 2.5),

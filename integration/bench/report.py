@@ -14,7 +14,7 @@ from importlib.metadata import version
 from pathlib import Path
 
 from integration.bench.bars import BARS, CPU, SHAPES
-from integration.bench.rounds import Comparison
+from integration.bench.rounds import Comparison, Cpu
 
 Results = Mapping[str, Comparison]
 
@@ -38,6 +38,10 @@ _TASKS = {
     "A stream from 32 tasks, until its rows are visible": {
         "kafka_shape_vs_java": f"{_JAVA} in Spark"
     },
+    "The running example job with keys, until its view is current": {
+        "warm_keys_vs_by_hand": "a job written by hand"
+    },
+    "The same with `exactly_once`": {"warm_once_vs_by_hand": "a job written by hand"},
     "The example job, from startup until its view is current": {
         "view_job_vs_by_hand": "a job written by hand"
     },
@@ -89,6 +93,7 @@ class Row:
     value: float
     spread: tuple[float, float]
     met: bool
+    cpu: tuple[Cpu, Cpu]
 
 
 def _figure(key: str, values: list[float]) -> str:
@@ -107,6 +112,7 @@ def rows_of(results: Results) -> dict[str, Row]:
             found.value,
             found.spread,
             BARS[key].met(found.value),
+            found.cpu,
         )
         for key, found in results.items()
     }
@@ -156,12 +162,21 @@ def for_users(rows: Mapping[str, Row]) -> str:
         if row.spread[0] <= 1 <= row.spread[1] or "1.0 times" in verdict:
             verdict = "about as fast"
         lines.append((task, row.ours, rivals[key], row.theirs, verdict))
-    cost = rows["spark_cpu_vs_server"]
     head = ("task", "questdb-sf", "compared with", "its figure", "questdb-sf is")
-    return (
-        f"{_markdown(head, lines)}\n\nA million rows of the stream from 32 tasks take"
-        f" {cost.ours.split()[0]} seconds of CPU time in Spark, and {cost.theirs.split()[0]} in the server."
-    )
+    return f"{_markdown(head, lines)}\n\n{_costs(rows)}"
+
+
+def _costs(rows: Mapping[str, Row]) -> str:
+    keys, by_hand = rows["warm_keys_vs_by_hand"].cpu
+    tasks = rows["spark_cpu_vs_server"]
+    costs = {
+        "The running example job with keys": keys,
+        "The same with `exactly_once`": rows["warm_once_vs_by_hand"].cpu[0],
+        "The job written by hand": by_hand,
+        "The stream from 32 tasks": Cpu(_number(tasks.ours), _number(tasks.theirs)),
+    }
+    lines = [(task, *(f"{seconds:.1f} s" for seconds in cpu)) for task, cpu in costs.items()]
+    return _markdown(("CPU time for a million rows", "Spark", "QuestDB"), lines)
 
 
 def setting(database: str | None, load: float) -> str:
@@ -198,11 +213,14 @@ def headlines(rows: Mapping[str, Row]) -> str:
             f"- {what} {rate:.1f} million rows/s. That is {_compared(rows[key], rivals[key])}, "
             "the closest alternative measured."
         )
-    job = rows["view_job_vs_by_hand"]
+    keys, once, cold = (rows[f"{key}_vs_by_hand"] for key in ("warm_keys", "warm_once", "view_job"))
     lines.append(
-        f"- [The example job](docs/job.md) stores {job.ours.split()[0]} JSON messages/s, "
-        f"timed from Spark's startup until its materialized view is current. That is {_compared(job, _BY_HAND)}, "
-        "which has no dead-letter queue and no exactly-once guarantee."
+        f"- Once it is running, [the example job](docs/job.md) stores {keys.ours.split()[0]} JSON messages/s "
+        f"with deduplication keys, timed until its materialized view is current. That is {_compared(keys, _BY_HAND)}, "
+        "which has no dead-letter queue and no exactly-once guarantee. "
+        f"With `exactly_once` it stores {once.ours.split()[0]} messages/s, which is {_compared(once, 'that job')}. "
+        f"Including Spark's startup, it then stores {cold.ours.split()[0]} messages/s, "
+        f"which is {_compared(cold, 'that job')}."
     )
     return "\n".join(lines)
 

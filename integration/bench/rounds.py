@@ -9,6 +9,7 @@ import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
+from typing import NamedTuple
 
 
 @dataclass(frozen=True)
@@ -19,6 +20,11 @@ class Sample:
     seconds: float
     cpu_seconds: float = 0
     server_cpu_seconds: float = 0
+
+    @property
+    def cpu_a_million(self) -> float:
+        """The contender's CPU seconds for a million rows."""
+        return 1e6 * self.cpu_seconds / self.rows
 
     @property
     def server_cpu_a_million(self) -> float:
@@ -88,17 +94,35 @@ def interleave(
     return samples
 
 
+class Cpu(NamedTuple):
+    """The median CPU seconds for a million rows."""
+
+    contender: float = 0
+    server: float = 0
+
+    @classmethod
+    def of(cls, samples: list[Sample]) -> Cpu:
+        """Sums up a contender's turns."""
+        return cls(
+            statistics.median(s.cpu_a_million for s in samples),
+            statistics.median(s.server_cpu_a_million for s in samples),
+        )
+
+
 @dataclass(frozen=True)
 class Comparison:
     """Our figure and the other's in each round: rows a second, milliseconds, CPU seconds or bytes."""
 
     ours: list[float]
     theirs: list[float]
+    cpu: tuple[Cpu, Cpu] = (Cpu(), Cpu())
+    """Ours and theirs, in a comparison of rates."""
 
     @classmethod
     def of_rates(cls, ours: list[Sample], theirs: list[Sample]) -> Comparison:
         """Compares rows a second."""
-        return cls(*([s.rows / s.seconds for s in side] for side in (ours, theirs)))
+        rates = ([s.rows / s.seconds for s in side] for side in (ours, theirs))
+        return cls(*rates, cpu=(Cpu.of(ours), Cpu.of(theirs)))
 
     @classmethod
     def of_times(cls, ours: list[Sample], theirs: list[Sample]) -> Comparison:

@@ -26,6 +26,7 @@ from integration.bench import (
     programs,
     reads,
     report,
+    running_job,
     senders,
     shapes,
     streams,
@@ -67,6 +68,7 @@ CASES: dict[Case, tuple[str, ...]] = {
     reads.read: ("read_vs_jdbc", "read_vs_released", "read_day_bytes"),
     reads.pushdown: ("group_vs_query", "join_bytes"),
     shapes.database: shapes.DATABASE_KEYS,
+    running_job.warm: ("warm_keys_vs_by_hand", "warm_once_vs_by_hand"),
     job.with_view: ("view_job_vs_by_hand",),
     job.whole: ("job_vs_by_hand",),
 }

@@ -21,13 +21,16 @@ _SMALL_ROWS = 100
 
 
 class Stream:
-    """A running query that is given one micro-batch at a time. ``change`` makes its rows from those."""
+    """A running query that is given one micro-batch at a time. ``change`` makes its rows from those.
+
+    ``sink`` is a format, or a function for ``foreachBatch``.
+    """
 
     def __init__(
         self,
         rig: Rig,
         like: Source,
-        sink: str,
+        sink: str | Callable[[Any, int], None],
         change: Callable[[Any], Any] = lambda frame: frame,
         /,
         **options: str,
@@ -39,7 +42,8 @@ class Stream:
         (self._home / "in").mkdir(parents=True)
         schema = rig.spark.read.parquet(str(like.directory)).schema
         frame = rig.spark.readStream.schema(schema).parquet(str(self._home / "in/*"))
-        writer = change(frame).writeStream.format(sink).options(**options)
+        writer = change(frame).writeStream.options(**options)
+        writer = writer.foreachBatch(sink) if callable(sink) else writer.format(sink)
         self._query = writer.start(checkpointLocation=str(self._home / "checkpoint"))
 
     def run(self, data: Source) -> dict[str, Any]:

@@ -116,7 +116,7 @@ def large(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     results = {
         "server_cpu_32_vs_2": Comparison.of_server_cpu(many, samples["two"]),
         "spark_cpu_vs_server": Comparison(
-            [1e6 * s.cpu_seconds / s.rows for s in many], [s.server_cpu_a_million for s in many]
+            [s.cpu_a_million for s in many], [s.server_cpu_a_million for s in many]
         ),
     }
     if rivals:

@@ -50,6 +50,11 @@ def test_contenders_take_turns_and_the_warm_up_does_not_count() -> None:
     assert Comparison.of_rates(samples["a"], samples["b"]) == Comparison([4, 5], [3, 6])
 
 
+def test_a_comparison_of_rates_has_each_sides_cpu_time_for_a_million_rows() -> None:
+    ours = [Sample(500_000, 1, cpu, 0.25) for cpu in (1, 2, 9)]
+    assert Comparison.of_rates(ours, [Sample(2_000_000, 1, 6, 8)] * 3).cpu == ((4, 0.5), (3, 4))
+
+
 @pytest.mark.parametrize(("java", "lead"), [(3, 3), (5, 4)])
 def test_a_shape_is_compared_with_the_faster_client(java: int, lead: int) -> None:
     seconds = {"sink": 1, "released": 4, "java": java}
@@ -68,6 +73,7 @@ def test_a_rate_must_reach_its_bar_and_a_time_must_stay_below(tmp_path: Path) ->
         "database_vs_jdbc",
         "batch_vs_released",
         "books_vs_released",
+        "warm_keys_vs_by_hand",
         "kafka_shape_vs_java",
         "arrow_vs_released",
         "read_vs_jdbc",
@@ -80,15 +86,17 @@ def test_a_rate_must_reach_its_bar_and_a_time_must_stay_below(tmp_path: Path) ->
         "join_bytes",
     ]
     picture.draw(shown, tmp_path / "bench.svg")
-    assert (tmp_path / "bench.svg").read_text().count("missed") == 13
+    assert (tmp_path / "bench.svg").read_text().count("missed") == 14
 
 
 def test_the_readme_names_the_closest_rival_and_no_difference_within_the_spread() -> None:
     results = dict.fromkeys(BARS, Comparison([3e6], [1e6]))
     results["database_vs_released"] = Comparison([2e6], [1e6])
     results["read_vs_jdbc"] = Comparison([0.8e6, 0.9e6, 1.2e6, 1.3e6, 1.4e6], [1e6] * 5)
+    results["view_job_vs_by_hand"] = Comparison([60e3], [50e3])
     write, read, job = report.headlines(report.rows_of(results)).splitlines()
     assert "3,000,000 JSON messages/s" in job and "3.0 times as fast as a job" in job
+    assert "startup, it then stores 60,000 messages/s, which is 1.2 times as fast" in job
     assert "2.0 times as fast as QuestDB's Python client" in write
     assert "about as fast as Spark's JDBC source" in read
 
