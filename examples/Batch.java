@@ -1,17 +1,12 @@
-import java.net.URI;
-import java.net.URLEncoder;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import org.apache.spark.sql.SparkSession;
+import org.questdbsf.spark.driver.SfDelivery;
 import org.questdbsf.spark.driver.SfHandlers;
 import org.questdbsf.spark.driver.SfRegistration;
 
 /** Java: a batch write, with a handler that receives each error as it happens. */
 public final class Batch {
-  private static final String ADDR =
-      System.getenv().getOrDefault("QUESTDB_ADDR", "localhost:9000");
+  private static final String ADDR = System.getenv().getOrDefault("QUESTDB_ADDR", "localhost:9000");
 
   private Batch() {}
 
@@ -32,19 +27,9 @@ public final class Batch {
           .mode("append")
           .save(); // returns when the server has acknowledged all rows, or throws
     }
-    String answer = sql("SELECT count() FROM java_rides");
-    while (!answer.contains("[[1000]]")) {
-      Thread.sleep(100); // visible a moment after they are acknowledged
-      answer = sql("SELECT count() FROM java_rides");
-    }
-    System.out.println(answer);
+    SfDelivery.awaitVisible(spark, Duration.ofMinutes(5));
+    long rows = spark.read().format("questdb-sf").option("addr", ADDR).load("java_rides").count();
+    System.out.println(rows + " rows in java_rides");
     spark.stop();
-  }
-
-  private static String sql(String query) throws Exception {
-    String encoded = URLEncoder.encode(query, StandardCharsets.UTF_8);
-    URI uri = URI.create("http://" + ADDR + "/exec?query=" + encoded);
-    HttpRequest request = HttpRequest.newBuilder(uri).build();
-    return HttpClient.newHttpClient().send(request, BodyHandlers.ofString()).body();
   }
 }

@@ -1,27 +1,15 @@
 """A day-by-day backfill that is killed and resumes, leaving each row in the table once."""
 
-import json
 import os
 import tempfile
-import time
 from datetime import date, timedelta
 from pathlib import Path
-from urllib.parse import urlencode
-from urllib.request import urlopen
 
 from pyspark.sql import SparkSession
 
-from questdb_sf.spark import configure
+from questdb_sf.spark import await_visible, configure, execute
 
 addr = os.environ.get("QUESTDB_ADDR", "localhost:9000")
-
-
-def sql(query):
-    url = f"http://{addr}/exec?" + urlencode({"query": query})
-    with urlopen(url) as answer:
-        return json.load(answer)["dataset"]
-
-
 spark = configure(SparkSession.builder).getOrCreate()
 days = [date(2026, 1, 1) + timedelta(days=n) for n in range(5)]
 # In production, a file that outlives the job.
@@ -66,6 +54,5 @@ except KeyboardInterrupt as killed:
     print(killed)
 backfill()
 
-while sql("SELECT count() FROM backfill")[0][0] < 1000 * len(days):
-    time.sleep(0.1)  # visible a moment after they are acknowledged
-print(*sql("SELECT ts, count() FROM backfill SAMPLE BY 1d"), sep="\n")
+await_visible(spark, table="backfill")
+execute(spark, "SELECT ts, count() FROM backfill SAMPLE BY 1d", addr=addr).show()

@@ -1,27 +1,15 @@
 """Dead letters: rows that QuestDB cannot hold go to a directory. Spark reads, repairs and replays them."""
 
-import json
 import os
 import tempfile
-import time
-from urllib.parse import urlencode
-from urllib.request import urlopen
 
 from pyspark.sql import SparkSession
 from pyspark.sql.functions import trim
 from pyspark.sql.types import StringType, StructType
 
-from questdb_sf.spark import SinkOptions, configure
+from questdb_sf.spark import SinkOptions, await_visible, configure
 
 addr = os.environ.get("QUESTDB_ADDR", "localhost:9000")
-
-
-def sql(query):
-    url = f"http://{addr}/exec?" + urlencode({"query": query})
-    with urlopen(url) as answer:
-        return json.load(answer)["dataset"]
-
-
 spark = configure(SparkSession.builder).getOrCreate()
 
 # Every tenth address has a leading space, so it is not a valid IPV4.
@@ -57,7 +45,7 @@ repaired = letters.select("row.*").withColumn("client", trim("client"))
 replay = {**options, "on_row_error": "fail"}
 repaired.write.format("questdb-sf").options(**replay).mode("append").save()
 
-while (rows := sql("SELECT count() FROM requests")[0][0]) < 100:
-    time.sleep(0.1)  # visible a moment after they are acknowledged
-print(rows, "rows, among them those repaired:")
-print(*sql("SELECT id, client FROM requests WHERE id % 10 = 0 LIMIT 3"), sep="\n")
+await_visible(spark, table="requests")
+stored = spark.read.format("questdb-sf").load("requests", addr=addr)
+print(stored.count(), "rows, among them those repaired:")
+stored.where("id % 10 = 0").select("id", "client").show(3)

@@ -1,25 +1,13 @@
 """Many tables from one stream: a column names each row's table."""
 
-import json
 import os
 import tempfile
-import time
-from urllib.parse import urlencode
-from urllib.request import urlopen
 
 from pyspark.sql import SparkSession
 
-from questdb_sf.spark import configure
+from questdb_sf.spark import await_visible, configure, execute
 
 addr = os.environ.get("QUESTDB_ADDR", "localhost:9000")
-
-
-def sql(query):
-    url = f"http://{addr}/exec?" + urlencode({"query": query})
-    with urlopen(url) as answer:
-        return json.load(answer)["dataset"]
-
-
 spark = configure(SparkSession.builder).getOrCreate()
 readings = (
     spark.readStream.format("rate-micro-batch")
@@ -44,9 +32,8 @@ query = (
     .trigger(availableNow=True)  # stops when caught up; omit to keep running
     .start()
 )
-query.awaitTermination()
+await_visible(query)  # returns when the stream has ended and its rows can be queried
 
 for table in ("readings_oven", "readings_press", "readings_saw"):
-    while sql(f"SELECT count() FROM {table}")[0][0] < 200:
-        time.sleep(0.1)  # visible a moment after they are acknowledged
-    print(table, *sql(f"SELECT count(), min(number), max(number) FROM {table}")[0])
+    totals = execute(spark, f"SELECT count(), min(number), max(number) FROM {table}", addr=addr)
+    print(table, *totals.collect()[0])

@@ -1,18 +1,11 @@
 // Scala, for spark-shell: a stream that continues while QuestDB is down. Rows wait in SF_DIR, on the
 // executor's disk, and are sent as soon as a server takes them.
-import java.net.URLEncoder
-import java.net.http.{HttpClient, HttpRequest, HttpResponse}
 import java.nio.file.Files
+import java.time.Duration
 import org.apache.spark.sql.streaming.Trigger
+import org.questdbsf.spark.driver.SfDelivery
 
 val addr = sys.env.getOrElse("QUESTDB_ADDR", "localhost:9000")
-
-def count(table: String): Int = {
-  val query = URLEncoder.encode(s"SELECT count() FROM $table", "UTF-8")
-  val request = HttpRequest.newBuilder(new java.net.URI(s"http://$addr/exec?query=$query")).build()
-  val answer = HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString()).body()
-  """"dataset":\[\[(\d+)""".r.findFirstMatchIn(answer).map(_.group(1).toInt).getOrElse(0)
-}
 
 val readings = {
   spark.readStream.format("rate-micro-batch")
@@ -34,7 +27,7 @@ val query = {
     .trigger(Trigger.AvailableNow) // stops when caught up; omit to keep running
     .start()
 }
-query.awaitTermination()
+SfDelivery.awaitVisible(query, Duration.ofMinutes(5)) // fails if the rows are still on disk then
 
-while (count("scala_readings") < 1000) Thread.sleep(100) // sent and visible a moment after it ended
-println(s"${count("scala_readings")} rows in scala_readings")
+val stored = spark.read.format("questdb-sf").option("addr", addr).load("scala_readings")
+println(s"${stored.count()} rows in scala_readings")

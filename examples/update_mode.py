@@ -1,26 +1,14 @@
 """Update mode: a running count for each minute and city is one row, which later batches replace."""
 
-import json
 import os
 import tempfile
-import time
-from urllib.parse import urlencode
-from urllib.request import urlopen
 
 from pyspark.sql import SparkSession
 from pyspark.sql.functions import col, count, window
 
-from questdb_sf.spark import configure
+from questdb_sf.spark import await_visible, configure
 
 addr = os.environ.get("QUESTDB_ADDR", "localhost:9000")
-
-
-def sql(query):
-    url = f"http://{addr}/exec?" + urlencode({"query": query})
-    with urlopen(url) as answer:
-        return json.load(answer)["dataset"]
-
-
 builder = SparkSession.builder.config("spark.sql.shuffle.partitions", 2)
 spark = configure(builder).getOrCreate()
 
@@ -56,8 +44,6 @@ for batch in (1, 2, 3):  # the checkpoint makes one query of the three runs
         .trigger(availableNow=True)
         .start()
     )
-    query.awaitTermination()
-    while sql("SELECT sum(rides) FROM ride_counts")[0][0] != 300 * batch:
-        time.sleep(0.1)  # visible a moment after they are acknowledged
+    await_visible(query)
     print("after batch", batch)
-    print(*sql("SELECT ts, city, rides FROM ride_counts ORDER BY ts, city"), sep="\n")
+    spark.read.format("questdb-sf").load("ride_counts", addr=addr).orderBy("ts", "city").show()

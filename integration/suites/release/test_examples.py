@@ -110,7 +110,7 @@ def test_update_mode(
 ) -> None:
     example("update_mode.py", spark, server, monkeypatch)
     said = capsys.readouterr().out
-    assert said.index("'Lyon', 100]") < said.index("'Lyon', 200]"), "a later batch replaced it"
+    assert said.index("Lyon|  100|") < said.index("Lyon|  200|"), "a later batch replaced it"
     first, second = "2026-01-01T00:00:00.000000Z", "2026-01-01T00:01:00.000000Z"
     cities = ("Lyon", "Nice", "Paris")
     assert server.sql("SELECT ts, city, rides FROM ride_counts ORDER BY ts, city") == [
@@ -255,7 +255,7 @@ def test_scala_in_the_shell(
 @pytest.mark.nightly
 def test_java_from_source(reader: Reader, server: ServerProcess) -> None:
     done = reader.run(["bash", "-eu", "-c", block(PAGE, "Batch.java")])
-    assert '"dataset":[[1000]]' in done.stdout
+    assert "1000 rows in java_rides" in done.stdout
     assert server.count("java_rides") == 1000
 
 
