@@ -3,7 +3,9 @@
 import json
 import os
 import re
+import runpy
 import subprocess
+import sys
 
 import pytest
 from confluent_kafka import OFFSET_END, IsolationLevel, Producer, TopicPartition
@@ -156,6 +158,25 @@ def test_the_whole_job_is_exact_after_aborts_a_loss_and_expired_offsets(
     job.edit('"failOnDataLoss": True', '"failOnDataLoss": False')
     job.run()
     job.assert_tables([3, 3, 5, 7], [[3, 3, 2], [5, 7, 2]])
+
+
+def test_the_first_job_repairs_committed_messages(
+    brokers, send, kafka_spark, server, monkeypatch, tmp_path
+):
+    def run(*more):
+        places = ["--brokers", brokers, "--topic", "first", "--state", str(tmp_path)]
+        monkeypatch.setattr(sys, "argv", ["job", *places, "--addr", server.addr, "--once", *more])
+        runpy.run_path(str(REPOSITORY / "examples/first_job.py"), run_name="__main__")
+        server.await_applied("rides")
+        return server.sql('SELECT topic, "offset", fare FROM rides')
+
+    send("first", 0, [ride(1, 3), ride(1, 3), ride(60, 5)])
+    stored = run()
+    assert [fare for *_, fare in stored] == [3, 3, 5]
+    server.sql("DROP MATERIALIZED VIEW ride_minutes")
+    server.sql("TRUNCATE TABLE rides")
+    (tmp_path / "lost.json").write_text(json.dumps({"batch": 0, "offsets": [None]}))
+    assert sorted(run("--repair", str(tmp_path / "lost.json"))) == sorted(stored)
 
 
 def letter(offset, sent):
