@@ -50,6 +50,7 @@ WITH_SPARK = {
     DOCS / "store-and-forward.md": [],
     DOCS / "java-api.md": [],
     DOCS / "overwriting.md": [printed("overwriting.md")],
+    DOCS / "views.md": ["|36.0|"],
 }
 """What each page's examples print, in Python and in Scala. Later pages use the session of the quick start."""
 
