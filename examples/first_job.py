@@ -38,7 +38,7 @@ def main(args):
     writer = writer.trigger(availableNow=True) if args.once else writer
     query = writer.start(checkpointLocation=checkpoint)
     source.await_termination(query, checkpoint)  # fails if Spark skips a file
-    await_visible(query, views=True)
+    await_visible(query, views=VIEWS)
 
 
 if __name__ == "__main__":

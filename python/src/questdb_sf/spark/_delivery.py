@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Collection
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any
 
@@ -22,7 +23,7 @@ def await_visible(
     timeout: float | timedelta = 300,
     *,
     table: str | None = None,
-    views: bool = False,
+    views: bool | Collection[str] = False,
 ) -> None:
     """Waits until written rows can be queried in QuestDB, and raises if they cannot.
 
@@ -42,7 +43,8 @@ def await_visible(
         the rows of the application's batch writes; through Spark Connect, of that session's own.
     :param timeout: the longest wait, in seconds
     :param table: with a session, the one table whose writes count
-    :param views: whether to raise instead of warning if a materialized view stays behind
+    :param views: whether to raise instead of warning if a materialized view stays behind; or the names of the
+        only views for which to raise
     :raises ~questdb_sf.errors.DeliveryError: ``ROWS_NOT_VISIBLE`` with the write's health and its fix: after the
         timeout, or at once if waiting cannot help
     """
@@ -52,11 +54,7 @@ def await_visible(
             ErrorCode.CONFIG_INVALID_VALUE,
             f"await_visible: timeout must be a number of seconds above 0, but is {timeout!r}",
         )
-    if not isinstance(views, bool):
-        raise ConfigError(
-            ErrorCode.CONFIG_INVALID_VALUE,
-            f"await_visible: views must be True or False, but is {views!r}",
-        )
+    required = _required_views(views)
     given: Any = written
     is_stream = hasattr(type(given), "awaitTermination")
     if not (is_stream or hasattr(type(given), "readStream")):
@@ -71,13 +69,27 @@ def await_visible(
         )
     millis = math.ceil(min(1000 * seconds, _LONGEST_MILLIS))
     ask = _through_connect if is_connect(given) else _through_py4j
-    problem = ask(given, is_stream, table or "", millis, views)
+    problem = ask(given, is_stream, table or "", millis, required)
     if problem:
         code, _, message = problem.partition(": ")
         raise error_of(code, message)
 
 
-def _through_py4j(written: Any, is_stream: bool, table: str, millis: int, views: bool) -> str:
+def _required_views(views: object) -> str:
+    """The form that the JVM takes. No view has a comma or an asterisk in its name."""
+    if isinstance(views, bool):
+        return "*" if views else ""
+    if isinstance(views, Collection) and not isinstance(views, str):
+        names = [name for name in views if isinstance(name, str) and name]
+        if len(names) == len(views):
+            return ",".join(names)
+    raise ConfigError(
+        ErrorCode.CONFIG_INVALID_VALUE,
+        f"await_visible: views must be True, False or a list of names, but is {views!r}",
+    )
+
+
+def _through_py4j(written: Any, is_stream: bool, table: str, millis: int, views: str) -> str:
     from pyspark import SparkContext
 
     context = SparkContext._active_spark_context
@@ -92,13 +104,15 @@ def _through_py4j(written: Any, is_stream: bool, table: str, millis: int, views:
     return str(wait.problem("", table, millis, views))
 
 
-def _through_connect(written: Any, is_stream: bool, table: str, millis: int, views: bool) -> str:
+def _through_connect(written: Any, is_stream: bool, table: str, millis: int, views: str) -> str:
     """Spark computes a projection of a local row on the driver, while it optimizes the query."""
     spark = written._session if is_stream else written
-    call = f"'problem', :stream, :name, bigint(:millis){', true' if views else ''}"
+    call = f"'problem', :stream, :name, bigint(:millis){', :views' if views else ''}"
     statement = f"SELECT reflect('{_WAIT}', {call}) FROM VALUES (1)"
     arguments = {"stream": str(written.id) if is_stream else "", "name": table, "millis": millis}
-    problem = str(spark.sql(statement, arguments).collect()[0][0])
+    problem = str(
+        spark.sql(statement, arguments | ({"views": views} if views else {})).collect()[0][0]
+    )
     if not problem and is_stream and (error := written.exception()) is not None:
         cause = str(error).partition("\n")[0]  # it has failed before the sink knew of it
         return f"{ErrorCode.ROWS_NOT_VISIBLE}: stream {label(written)} has failed: {cause}"

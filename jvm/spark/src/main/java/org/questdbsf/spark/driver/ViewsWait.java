@@ -1,5 +1,6 @@
 package org.questdbsf.spark.driver;
 
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -30,8 +31,9 @@ import org.questdbsf.views.ViewList;
  *
  * @param time the caller's timeout
  * @param isRequired whether the caller fails if a view is behind, and so uses all its time
+ * @param names the only views that are required; empty for all views of the written tables
  */
-record ViewsWait(Wait time, boolean isRequired, Consumer<String> warnings) {
+record ViewsWait(Wait time, boolean isRequired, List<String> names, Consumer<String> warnings) {
   /** The tables whose views were behind at the end of a wait, and who has waited for them. */
   private static final PerContext<Map<OnServer, Caller>> BEHIND =
       PerContext.of(() -> Collections.synchronizedMap(new LruMap<>(256)));
@@ -93,10 +95,27 @@ record ViewsWait(Wait time, boolean isRequired, Consumer<String> warnings) {
         all.withDependents(view -> written.covers(view.base())).stream()
             .map(MaterializedView::name)
             .toList();
+    LenientWait lenient = new LenientWait(sql, host, warnings);
+    if (!isRequired) {
+      return describe(lenient.await(all, views, time::isOver));
+    }
+    List<String> required = names.isEmpty() ? views : names;
+    List<String> missing = required.stream().filter(name -> all.find(name).isEmpty()).toList();
+    if (!missing.isEmpty()) {
+      return "These are not materialized views on %s: %s. Correct the names in views."
+          .formatted(host, String.join(", ", missing));
+    }
     List<Lag> lags =
-        isRequired
-            ? new CatchUp(sql, host, all, views).await((positions, idle) -> time.isOver())
-            : new LenientWait(sql, host, warnings).await(all, views, time::isOver);
+        new CatchUp(sql, host, all, required).await((positions, idle) -> time.isOver());
+    List<String> others = new ArrayList<>(views);
+    all.withBases(required).forEach(view -> others.remove(view.name()));
+    if (lags.isEmpty() && !others.isEmpty()) {
+      lenient.await(ViewList.of(sql, host), others, time::isOver);
+    }
+    return describe(lags);
+  }
+
+  private static String describe(List<Lag> lags) {
     return lags.stream().map(Lag::message).collect(Collectors.joining("\n"));
   }
 }

@@ -78,6 +78,11 @@ public final class VisibilityWait {
   }
 
   VisibilityWait(QueryRegistry registry, Duration timeout, boolean needsViews) {
+    this(registry, timeout, needsViews, List.of());
+  }
+
+  private VisibilityWait(
+      QueryRegistry registry, Duration timeout, boolean needsViews, List<String> viewNames) {
     if (timeout.isNegative() || timeout.isZero()) {
       throw new SfException(
           ErrorCode.CONFIG_INVALID_VALUE,
@@ -87,13 +92,21 @@ public final class VisibilityWait {
     this.clock = registry.clock();
     this.timeoutMillis = Math.max(1, timeout.toMillis());
     this.wait = Wait.doubling(clock, 10, 250).atMost(timeoutMillis);
-    this.views = new ViewsWait(wait, needsViews, text -> warnings.accept(text));
+    this.views = new ViewsWait(wait, needsViews, viewNames, text -> warnings.accept(text));
+  }
+
+  /** Takes the arguments of {@link #problem(String, String, long, String)}. */
+  private static VisibilityWait of(long millis, String views) {
+    List<String> names =
+        views.isEmpty() || views.equals("*") ? List.of() : List.of(views.split(",", -1));
+    return new VisibilityWait(
+        QueryRegistry.shared(), Duration.ofMillis(millis), !views.isEmpty(), names);
   }
 
   /** For a Python client of Spark Connect, which may be of an earlier release. */
   public static String problem(String stream, String table, long millis)
       throws InterruptedException {
-    return problem(stream, table, millis, /* views= */ false);
+    return problem(stream, table, millis, /* views= */ "");
   }
 
   /**
@@ -101,17 +114,17 @@ public final class VisibilityWait {
    *
    * @param stream the stream's id, or no text for batch writes
    * @param table no text for all
+   * @param views the names of the required views, with commas between them, or * for all
    * @return the error's message, or no text if the rows are visible
    */
-  public static String problem(String stream, String table, long millis, boolean views)
+  public static String problem(String stream, String table, long millis, String views)
       throws InterruptedException {
     if (!"driver".equals(SparkEnv.get().executorId())) {
       return ErrorCode.SPARK_UNSUPPORTED
           + ": await_visible has run on an executor. Call it in the process of the driver.";
     }
     try {
-      VisibilityWait wait =
-          new VisibilityWait(QueryRegistry.shared(), Duration.ofMillis(millis), views);
+      VisibilityWait wait = of(millis, views);
       if (stream.isEmpty()) {
         wait.forBatches(SparkSession.active(), table.isEmpty() ? null : table);
       } else {
@@ -124,13 +137,12 @@ public final class VisibilityWait {
   }
 
   /**
-   * As {@link #problem(String, String, long, boolean)}, for a stream of which Python has a handle.
+   * As {@link #problem(String, String, long, String)}, for a stream of which Python has a handle.
    */
-  public static String problemOfStream(StreamingQuery query, long millis, boolean views)
+  public static String problemOfStream(StreamingQuery query, long millis, String views)
       throws InterruptedException {
     try {
-      new VisibilityWait(QueryRegistry.shared(), Duration.ofMillis(millis), views)
-          .forStream(query.id().toString(), Optional.of(query));
+      of(millis, views).forStream(query.id().toString(), Optional.of(query));
       return "";
     } catch (SfException e) {
       return e.getMessage();
@@ -366,7 +378,8 @@ public final class VisibilityWait {
         views.await(() -> sql(server), host, server).ifPresent(behind::add);
       }
       if (caller != null) {
-        ViewsWait.remember(server, caller, !behind.isEmpty());
+        // A wait for some views does not confirm the others.
+        ViewsWait.remember(server, caller, !behind.isEmpty() || !views.names().isEmpty());
       }
       if (views.isRequired() && !behind.isEmpty()) {
         throw new SfException(
