@@ -241,7 +241,8 @@ def test_blank_input_and_a_clock_change_warn(spark, server, table, options, warn
     for _ in range(2):
         append(lines("", twice), options)
     append(lines(" ", None), options)
-    repeated, blank = warned()
+    repeated, again, blank = warned()
+    assert again == repeated
     assert "from 2026-04-05T02:00 to 2026-04-05T03:00 in Australia/Sydney" in repeated
     assert "blank (1)" in blank
     with pytest.raises(Exception, match=r"VALUE_INVALID.*blank, so it would remove 2 rows"):

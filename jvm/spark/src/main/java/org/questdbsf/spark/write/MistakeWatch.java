@@ -87,13 +87,18 @@ final class MistakeWatch {
   /** Takes the clock changes that a batch has met, and returns a warning if any is new. */
   Optional<String> addClockChanges(LaneSettings settings, Set<ClockChange> changes) {
     return ClockWarning.of(
-        changes.stream().filter(this::isFirst).toList(),
+        changes.stream().filter(this::isFirstInWrite).toList(),
         settings.options().isSet(SfOption.JSON_COLUMN));
   }
 
   /** Whether a wholly blank batch needs a warning: each batch write does, and a stream once. */
   boolean isNewBlankInput() {
-    return writer.stream == null || isFirst(InputSummary.class);
+    return isFirstInWrite(InputSummary.class);
+  }
+
+  /** For a fault of the input. Each batch write has other input, and so must report its own. */
+  private boolean isFirstInWrite(Object subject) {
+    return writer.stream == null || isFirst(subject);
   }
 
   private boolean isFirst(Object subject) {
@@ -128,8 +133,8 @@ final class MistakeWatch {
     Collisions.Table table = many.example();
     if (table.hasRowIds()) {
       return ("About %s%% of a task's rows are lost, because another row has the same deduplication"
-                  + " keys (%s) and different values, as when several rows are derived from one. To"
-                  + " keep them all, %s.")
+              + " keys (%s) and different values, as when several rows are derived from one. To"
+              + " keep them all, %s.")
           .formatted(many.percent(), String.join(", ", table.keys()), CopiedIds.renewal(settings));
     }
     boolean json = settings.options().isSet(SfOption.JSON_COLUMN);
