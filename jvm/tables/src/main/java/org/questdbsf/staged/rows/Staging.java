@@ -327,8 +327,8 @@ public final class Staging {
     if (inputWasBlank && oldRows > 0) {
       throw Obstacle.of(
               ErrorCode.VALUE_INVALID,
-              "all messages of its input are blank, so it would remove %s rows and write none"
-                  .formatted(oldRows))
+              "all messages of its input are blank, so it would remove %s and write none"
+                  .formatted(oldRows == 1 ? "a row" : oldRows + " rows"))
           .advising("Check the export or the feed that fills json_column.");
     }
   }
