@@ -259,10 +259,10 @@ public final class SchemaMatch {
           + (spec.isPlain()
               ? "give each row a new random UUID in that column"
               : "to backfill a period that the stream has not written, set replaceWhere to the"
-                    + " rows' own time range in an overwrite with allow_truncate=on, which gives"
-                    + " IDs, and deletes all stored rows of that range. To add rows beside stored"
-                    + " ones, fill the column with uuid() and set atomic=on, or set exactly_once=on"
-                    + " in a stream. Keep the table's keys, which its stream needs");
+                  + " rows' own time range in an overwrite with allow_truncate=on, which gives"
+                  + " IDs, and deletes all stored rows of that range. To add rows beside stored"
+                  + " ones, fill the column with uuid() and set atomic=on, or set exactly_once=on"
+                  + " in a stream. Keep the table's keys, which its stream needs");
     }
     return ("the rows lack '%s', a DEDUP key of the table, so rows that differ only in it would"
             + " replace each other; give them that column, or change the table's keys")

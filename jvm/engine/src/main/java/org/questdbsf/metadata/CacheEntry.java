@@ -72,9 +72,8 @@ final class CacheEntry {
   long usedAt;
   boolean missing;
   String prefixed; // a question about a prefix, which joins a write's listing; null for none
-  Long
-      noPrefixedAt; // when no table had the prefix that was asked about; null if never with this
-                    // name
+  Long noPrefixedAt; // when no table had the prefix that was asked about; null if never with this
+  // name
   private String checksum;
   private TableState state = TableState.MISSING;
   private boolean changed;
