@@ -1,10 +1,12 @@
 """Reads, writes and the catalog behind a proxy that limits requests, or whose server restarts."""
 
+import contextlib
 import itertools
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from py4j.protocol import Py4JJavaError
 
 from tests.harness.gateway import Gateway
 from tests.harness.spark import Feed, end_writes
@@ -94,6 +96,25 @@ def test_a_stream_waits_for_the_table_that_it_joins(spark, read, gateway, table,
     eventually("the stream waits", lambda: len(gateway.requests) > 2)
     query.stop()
     assert query.exception() is None
+
+
+def test_a_stopped_stream_ends_its_wait_without_an_interrupt(spark, read, gateway, table, tmp_path):
+    stored, began = read(table=table), threading.Event()
+
+    def read_after_the_stop(batch, _):
+        began.set()
+        with contextlib.suppress(Py4JJavaError):  # takes the stop's only interrupt
+            spark._jvm.java.util.concurrent.Semaphore(0).acquire()
+        stored.collect()
+
+    answer(gateway, itertools.repeat(502))
+    feed = Feed(tmp_path / "feed", "id long")
+    feed.add([{"id": 2}])
+    query = feed.stream(spark).writeStream.foreachBatch(read_after_the_stop).start()
+    assert began.wait(PATIENCE_SECONDS)
+    gateway.requests.clear()
+    query.stop()
+    assert gateway.requests
 
 
 def test_a_slow_query_holds_up_no_write(spark, server, read, gateway, table):

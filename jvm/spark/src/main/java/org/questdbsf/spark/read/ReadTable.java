@@ -141,6 +141,9 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
     TaskContext task = TaskContext.get();
     String stream = task == null ? driverProperty(STREAM_ID) : task.getLocalProperty(STREAM_ID);
     Retry.Observer waits = stream == null ? null : ReadWait.observer(stream);
+    if (task == null && stream != null) {
+      waits = new StreamWait(stream, Thread.currentThread(), waits);
+    }
     return ReadServers.of(config, waits, () -> stopIfKilled(task), EngineContext.shared());
   }
 
