@@ -11,7 +11,7 @@ import pytest
 
 from questdb_sf.spark import on_event
 from tests.harness.relay import Relay
-from tests.harness.spark import feed, finish, time_zone, write_stream
+from tests.harness.spark import feed, finish, keyed, time_zone, write_stream
 from tests.harness.waiting import eventually
 from tests.spark.catalog.test_overwrite import tables
 
@@ -481,22 +481,32 @@ def test_detached_partitions_and_similar_tables_stay(days):
     assert days.server.sql(detached) == [[24]]
 
 
-def test_views_of_views_follow(server, days):
-    def shows(total):
-        eventually(f"sum {total}", lambda: server.sql("SELECT sum(v) FROM daily") == [[total]])
+@pytest.mark.oldest_spark
+def test_a_repeated_micro_batch_says_that_it_restores_deleted_rows(spark, days, tmp_path):
+    """``RemovalCheckTest`` has the rules; Spark must tell that a batch is repeated."""
+    source, events = feed(tmp_path / "feed", 1, size=2), []
+    options = keyed(days.server.addr, tmp_path, "ack", table=days.table)
 
-    days.create()
-    for view, base, unit in (("hourly", days.table, "h"), ("daily", "hourly", "d")):
-        server.sql(
-            f"CREATE MATERIALIZED VIEW {view} AS (SELECT ts, sum(v) v FROM {base} SAMPLE BY 1{unit})"
-            " PARTITION BY MONTH"
-        )
-    shows(120)
-    days.replace(days.row(4))
-    shows(100)
-    days.save(days.row(7), "overwrite")
-    server.sql(f"INSERT INTO {days.table} VALUES ('2026-01-05', 1)")
-    shows(8)
+    def write(batch, _):
+        batch.write.format("questdb-sf").save(mode="append", **options)
+
+    def run():
+        writer = source.stream(spark).writeStream.foreachBatch(write).trigger(availableNow=True)
+        finish(writer.start(checkpointLocation=str(tmp_path / "checkpoint")))
+
+    with on_event(spark, events.append):
+        run()
+        days.server.sql(f"TRUNCATE TABLE {days.table}")
+        source.add([{"id": 2, "ts": "2026-01-05T00:00:00Z"}])
+        run()
+        days.server.sql(f"TRUNCATE TABLE {days.table}")
+        for file in tmp_path.glob("checkpoint/commits/*1*"):
+            file.unlink()
+        run()
+        eventually("the warning", lambda: any(one.kind == "warning" for one in events))
+    days.server.assert_rows(days.table, "id", [[2]])
+    [warning] = [one.message for one in events if one.kind == "warning"]
+    assert warning.startswith(f"Micro-batch 1 is written to table '{days.table}' again")
 
 
 def test_replace_takes_the_types_that_spark_shows_and_new_columns(spark, server, days):

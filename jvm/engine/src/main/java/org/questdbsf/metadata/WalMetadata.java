@@ -146,6 +146,14 @@ public final class WalMetadata {
    */
   record History(long writes, boolean beganInThisProcess, long changes) {}
 
+  /**
+   * The end of a WAL.
+   *
+   * @param changes the schema changes and renames after the transaction that was asked for
+   * @param idleMillis the age of the last transaction, by the server's clock
+   */
+  public record Recent(long changes, long idleMillis) {}
+
   private WalMetadata() {}
 
   // wal_tables()
@@ -387,6 +395,18 @@ public final class WalMetadata {
             .formatted(last, transactions(table));
     List<Object> row = sql.lookUp(host, query, false).rows().get(0);
     return new History((Long) row.get(0), Boolean.TRUE.equals(row.get(1)), (Long) row.get(2));
+  }
+
+  /** Summarizes the end of a WAL that is not empty. */
+  public static Recent recent(SqlOverHttp sql, Endpoint host, String table, long id, long after)
+      throws SqlFailure, InterruptedException {
+    String query =
+        ("SELECT coalesce(changes, 0), coalesce((systimestamp()::long - newest) / 1000, 0) FROM"
+                + " (SELECT sum(CASE WHEN walId < 0 AND sequencerTxn > %s THEN 1 ELSE 0 END) changes,"
+                + " max(timestamp::long) newest FROM %s)")
+            .formatted(after, transactions(table, id));
+    List<Object> row = sql.lookUp(host, query, false).rows().get(0);
+    return new Recent((Long) row.get(0), (Long) row.get(1));
   }
 
   /** The question for so many {@link Early} transactions. */

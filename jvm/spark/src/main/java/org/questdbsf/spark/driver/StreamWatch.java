@@ -8,7 +8,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.annotation.Nullable;
@@ -27,6 +26,7 @@ import org.questdbsf.spark.internals.ui.QueryStatus;
 import org.questdbsf.spark.ledger.BatchStart;
 import org.questdbsf.spark.ledger.Findings;
 import org.questdbsf.spark.ledger.LedgerFiles;
+import org.questdbsf.spark.ledger.RemovalCheck;
 import org.questdbsf.spark.ledger.Scheduler;
 import org.questdbsf.spark.ledger.ServerAudits;
 import org.questdbsf.spark.ledger.StreamChecks;
@@ -65,6 +65,7 @@ final class StreamWatch {
   private final SparkContext context;
   private final QueryStatus status;
   @Nullable private final StreamChecks checks;
+  @Nullable private final RemovalCheck removals;
   private final Map<ServerWatch, Reconnects> servers = new ConcurrentHashMap<>();
   private final Map<List<Endpoint>, TargetWatch> tables = new ConcurrentHashMap<>();
   private volatile boolean batchRan;
@@ -78,12 +79,10 @@ final class StreamWatch {
     this.status = new QueryStatus(session, id);
     this.beganNanos = registry.clock().nanoTime();
     this.newest = first;
-    this.checks =
-        status
-            .query()
-            .flatMap(Streams::checkpoint)
-            .map(path -> newChecks(session, path))
-            .orElse(null);
+    Optional<LedgerFiles> files =
+        status.query().flatMap(Streams::checkpoint).map(path -> ledgerFiles(session, path));
+    this.checks = files.map(this::newChecks).orElse(null);
+    this.removals = files.map(this::newRemovalCheck).orElse(null);
     if (checks != null) {
       openLedger();
     }
@@ -102,27 +101,38 @@ final class StreamWatch {
       String warning =
           "Query %s keeps no ledger, because Spark does not expose its checkpoint location or the sink cannot open the checkpoint. Data loss on the server will not be detected; see questdb-sf manual losses."
               .formatted(QueryLabel.of(status.name(), id));
-      registry.loop.post(state -> state.warn(id, warning));
+      warn(warning);
     }
   }
 
   @Nullable
-  private StreamChecks newChecks(SparkSession session, String checkpoint) {
+  private LedgerFiles ledgerFiles(SparkSession session, String checkpoint) {
     try {
-      LedgerFiles files = new LedgerFiles(checkpoint, Sessions.hadoop(session));
-      Consumer<String> warnings = text -> registry.loop.post(state -> state.warn(id, text));
-      return new StreamChecks(
-          id,
-          files,
-          new ServerAudits(),
-          Scheduler.background("questdb-sf-ledger"),
-          registry.clock(),
-          warnings,
-          this::postFindings);
+      return new LedgerFiles(checkpoint, Sessions.hadoop(session));
     } catch (IOException | RuntimeException e) {
       LOG.warn("The checkpoint of query {} cannot be opened.", QueryLabel.of(status.name(), id), e);
       return null;
     }
+  }
+
+  private StreamChecks newChecks(LedgerFiles files) {
+    return new StreamChecks(
+        id,
+        files,
+        new ServerAudits(),
+        Scheduler.background("questdb-sf-ledger"),
+        registry.clock(),
+        this::warn,
+        this::postFindings);
+  }
+
+  private RemovalCheck newRemovalCheck(LedgerFiles files) {
+    return new RemovalCheck(
+        files, registry.clock(), () -> status.query().flatMap(Streams::triggerBegan), this::warn);
+  }
+
+  private void warn(String warning) {
+    registry.loop.post(state -> state.warn(id, warning));
   }
 
   private void postFindings() {
@@ -207,6 +217,18 @@ final class StreamWatch {
     batchRan = true;
     takeProgress();
     recordAttempt(run, null, null);
+  }
+
+  /** See {@link RemovalCheck}. */
+  void checkRemovals(WriteRun run, List<String> written) {
+    try {
+      if (removals != null && !run.replacesRows && !written.isEmpty()) {
+        ConnectSettings settings = run.settings().config().connectSettings();
+        removals.check(run.microBatch(context), settings, run.options().target(), written);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // Spark is stopping the stream
+    }
   }
 
   /** Call this on the stream's thread, with the write's rows if all its tasks have finished. */

@@ -211,6 +211,13 @@ public final class WriteRun {
     announceHooks();
   }
 
+  /** Call this before the tasks start, after any wait for the server. */
+  public void checkRemovals() {
+    if (watch != null) {
+      watch.checkRemovals(this, options().text(SfOption.TABLE).stream().toList());
+    }
+  }
+
   private void announceHooks() {
     HookWarnings.shared().announce(warning -> registry.warn(this, warning));
   }
@@ -253,6 +260,9 @@ public final class WriteRun {
             });
     if (!tablesOfBatch.isEmpty()) {
       watchTables();
+    }
+    if (watch != null && !options().isSet(SfOption.TABLE)) { // only now are the tables known
+      watch.checkRemovals(this, tablesOfBatch);
     }
     tablesOfBatch.clear();
     Accumulators.showOfDriver(context, SfCustomMetrics.byClass(gains, false));

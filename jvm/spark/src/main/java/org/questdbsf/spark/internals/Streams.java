@@ -168,6 +168,20 @@ public final class Streams {
         () -> (String) Scala.call(execution(stream), "resolvedCheckpointRoot"));
   }
 
+  /** When a stream's current trigger began, in epoch millis. */
+  public static Optional<Long> triggerBegan(StreamingQuery stream) {
+    String name = "currentTriggerStartTimestamp";
+    String inSpark3 = "org$apache$spark$sql$execution$streaming$ProgressReporter$$" + name;
+    return Hook.TRIGGER.attempt(
+        () -> {
+          Object running = execution(stream);
+          return (Long)
+              (Scala.has(running, inSpark3)
+                  ? Scala.call(running, inSpark3)
+                  : Scala.call(Scala.call(running, "getLatestExecutionContext"), name));
+        });
+  }
+
   /** Whether a stream is known to end when it has processed its input. */
   public static boolean endsByItself(StreamingQuery stream) {
     return trigger(stream)

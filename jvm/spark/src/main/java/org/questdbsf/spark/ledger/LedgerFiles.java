@@ -3,6 +3,7 @@ package org.questdbsf.spark.ledger;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -17,6 +18,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -27,6 +30,7 @@ import javax.annotation.Nullable;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
+import org.questdbsf.audit.StatementCount;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.slf4j.Logger;
@@ -45,6 +49,7 @@ import org.slf4j.Logger;
 public final class LedgerFiles implements LedgerStorage {
   private static final Logger LOG = EscapingLogger.of(LedgerFiles.class);
   private static final int FORMAT = 1;
+  private static final String STATEMENT_COUNTS = "statements.json";
   private static final int MAX_BYTES = 256 << 20;
   private static final Pattern PLANNED_AT = Pattern.compile("\"batchTimestampMs\":(\\d{1,18})");
 
@@ -243,6 +248,18 @@ public final class LedgerFiles implements LedgerStorage {
     String content = new String(json.writeValueAsBytes(ledger), UTF_8);
     String head = "{\"format\":%s,\"crc32c\":%s}".formatted(FORMAT, crc(content));
     write(copyName(ledger.sequence()), head + "\n" + content + "\n", createIfMissing);
+  }
+
+  /** Reads the file of the {@link RemovalCheck}. */
+  Map<String, StatementCount> loadStatementCounts() throws IOException {
+    try (InputStream in = files.open(new Path(folder, STATEMENT_COUNTS))) {
+      var type = new TypeReference<Map<String, StatementCount>>() {};
+      return Objects.requireNonNullElse(json.readValue(in.readNBytes(MAX_BYTES), type), Map.of());
+    }
+  }
+
+  void saveStatementCounts(Map<String, StatementCount> counts) throws IOException {
+    write(STATEMENT_COUNTS, json.writeValueAsString(counts) + "\n", /* createIfMissing= */ true);
   }
 
   @Override

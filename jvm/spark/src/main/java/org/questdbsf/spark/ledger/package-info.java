@@ -27,6 +27,8 @@
  *   <li>{@code Alarms} holds an {@code Alarm} for each loss.
  *   <li>The other two checks: {@code SuspensionPoller} polls tables until they are resumed, and
  *       {@code RowIdCheck} warns when a batch of {@code exactly_once} comes back with other rows.
+ *   <li>{@code RemovalCheck} warns when a repeated batch may bring back deleted rows. It alone runs
+ *       on the stream's thread, and has a file of its own.
  *   <li>{@code LedgerSync} loads and saves the ledger. {@code LedgerFiles} stores it, {@code
  *       LedgerCopies} knows which copy is due, and {@code StorageRetries} times its retries.
  * </ul>

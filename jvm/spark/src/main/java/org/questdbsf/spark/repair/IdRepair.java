@@ -20,6 +20,7 @@ import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.rowid.NullIds;
+import org.questdbsf.staged.recovery.UnfinishedRewrite;
 
 /**
  * Repairs one table of a stream with {@code exactly_once}. The rows go to a {@link Scratch} table,
@@ -137,6 +138,7 @@ final class IdRepair {
               .formatted(options.target(), inColumns(changed)));
     }
     if (found.timesToFill() > 0) {
+      requireNoGap(table);
       scratch.copy(missing.rows());
     }
   }
@@ -149,6 +151,16 @@ final class IdRepair {
     // A message's letter may hold rows of several tables, but their high halves differ.
     return new MissingRows.Letters(
         io.lettersOf(batches).ids(tableField == null ? table : null), refused);
+  }
+
+  /** The repair's rows get new ids, so a recovery would restore the survivors beside them. */
+  private void requireNoGap(TableDescription table) {
+    if (!io.server().run((sql, host) -> UnfinishedRewrite.warnings(sql, host, table)).isEmpty()) {
+      throw mismatch(
+          "an overwrite or a DELETE has not finished rewriting its partitions, and the repair would"
+              + " duplicate the rows that it has yet to restore. Run that statement again, and"
+              + " then the repair");
+    }
   }
 
   private void requireNoSurplus(MissingRows.Findings found) {

@@ -47,7 +47,7 @@ final class KeyRepair {
         io.write(rows, SaveMode.Append, scratch.options());
         copyMissing(rows, scratch, table);
       } else {
-        io.write(rows, SaveMode.Append, options);
+        io.restore(rows, options);
         io.server().awaitApplied(table.name());
       }
     }

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
@@ -20,6 +21,7 @@ import org.questdbsf.spark.options.DerivedOptions;
 import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.report.ReadWarning;
 
 /** Reads and writes with options that are derived from a stream's, and collects warnings. */
 final class RepairIo {
@@ -28,6 +30,7 @@ final class RepairIo {
   private final SparkSession session;
   private final Map<String, String> ofStream;
   private final Set<String> warnings = new LinkedHashSet<>();
+  private final Consumer<String> events = ReadWarning.ofStatement();
 
   RepairIo(SparkSession session, Map<String, String> ofStream) {
     this.session = session;
@@ -62,6 +65,18 @@ final class RepairIo {
 
   void write(Dataset<Row> rows, SaveMode mode, SfOptions options) {
     rows.write().format(FORMAT).mode(mode).options(DerivedOptions.encode(ofStream, options)).save();
+  }
+
+  /**
+   * Appends rows to the stream's table. The warning has no other condition, because a DELETE may
+   * have been lost together with the rows. It is no Python warning, which a program can turn into
+   * an error.
+   */
+  void restore(Dataset<Row> rows, SfOptions options) {
+    events.accept(
+        "The repair writes the stream's rows to %s again, and cannot tell lost rows from removed ones. Any that a DELETE or an overwrite has removed are stored again. If you have run such a statement since the first affected micro-batch, repeat it after the repair. It then applies to newer rows too."
+            .formatted(options.target()));
+    write(rows, SaveMode.Append, options);
   }
 
   /** The stream's own letters of some micro-batches. */

@@ -8,7 +8,6 @@ import java.util.stream.Stream;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
-import org.apache.spark.sql.SaveMode;
 import org.apache.spark.sql.functions;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
@@ -102,7 +101,7 @@ final class Scratch implements AutoCloseable {
 
   /** Appends rows that were read from here to the repaired table, and waits for them. */
   void copy(Dataset<Row> rows) {
-    io.write(rows, SaveMode.Append, forCopy());
+    io.restore(rows, forCopy());
     server.awaitApplied(table.name());
   }
 

@@ -127,7 +127,7 @@ public final class StreamRepair {
     if (batch.list(SfOption.DEDUP_KEYS).stream().anyMatch(variation::inColumn)) {
       throw wouldDouble("the rows get other keys whenever they are computed");
     }
-    io.write(rows, SaveMode.Append, batch);
+    io.restore(rows, batch);
     batch.text(SfOption.TABLE).ifPresent(io.server()::awaitApplied);
   }
 

@@ -70,6 +70,7 @@ final class SfBatchWrite implements BatchWrite {
     if (arrangement != null) {
       arrangement.random().warn(run);
     }
+    run.checkRemovals();
     ConnectionBudget budget = run.budget(info.numPartitions());
     long waited = run.gate() == null ? 0 : run.gate().waitedInVainMillis();
     SfWriterFactory factory =

@@ -41,6 +41,7 @@ record SfStreamingWrite(
             arrangement.random().warn(run);
           }
           run.gate().enter();
+          run.checkRemovals();
           ConnectionBudget budget = run.budget(info.numPartitions());
           SfWriterFactory factory =
               new SfWriterFactory(
