@@ -27,6 +27,10 @@ after it has followed an error's advice. ``operator_gaps`` counts those whose ta
 For ``compared_statements``, seeded overwrites and deletes with any condition must give the same table as the same
 operation on a DataFrame.
 
+Each of the ``lives`` takes one table through thirty steps of any kind. After each step, the table and its views must
+equal the model, or a message must have named the difference, and no warning may lack a cause. A wrong life is shrunk,
+and printed as a program. To try another release, put its ``questdb_sf`` on ``PYTHONPATH``.
+
 Last, a reader polls a day of ten million rows while each path replaces it.
 """
 
@@ -42,11 +46,14 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import ExitStack
 from functools import partial
 from pathlib import Path
+from typing import Any
 
 from integration.proofs.reruns.application import Application
 from integration.proofs.reruns.fault_sweep import DEPTHS, LOGS_TIMES, Selection, sweep
 from integration.proofs.reruns.generator import Generator
+from integration.proofs.reruns.life_plan import life_of
 from integration.proofs.reruns.live import Live
+from integration.proofs.reruns.lives import LAGGING_SERVER, Lives, figures, report
 from integration.proofs.reruns.operator_runs import operate, selected
 from integration.proofs.reruns.replays import AT_ONCE, replays
 from integration.proofs.reruns.sequence import Sequence
@@ -58,6 +65,7 @@ from integration.proofs.runner import Run, seeded
 from tests.harness import class_archives, servers
 from tests.harness.adaptive import KEEPS_LOGS, SavePoints
 from tests.harness.reports import say
+from tests.harness.spark import session, shared_settings
 from tests.harness.standalone import Standalone
 from tests.harness.waiting import eventually
 
@@ -74,6 +82,7 @@ SHORT_LIVED_SERVER = {
 LOGS_ONLY_ERRORS = {"QDB_LOG_W_STDOUT_LEVEL": "ERROR"}
 """A line for each statement costs a quarter of the server's time in the fault sweep."""
 MIN_FAULT_POINTS = 500
+LIVES = 100
 Round = tuple[str, list[Step]]
 """Who is killed, and the step at which each sequence's job then stands."""
 
@@ -222,6 +231,33 @@ def operated(work: Path, options: argparse.Namespace) -> dict[str, int]:
         return operate(server, work, options.operator_runs, _jar(options))
 
 
+def lived(work: Path, options: argparse.Namespace) -> dict[str, Any]:
+    numbers = options.life or range(options.lives)
+    if not numbers:
+        return {}
+    environment = SHORT_LIVED_SERVER | LOGS_ONLY_ERRORS | LAGGING_SERVER
+    settings = shared_settings() | {
+        "spark.ui.enabled": "false",
+        "spark.sql.shuffle.partitions": "2",
+        "spark.sql.artifact.isolation.enabled": "false",
+    }
+    with servers.new_server(work / "root", environment=environment) as server:
+        spark = session("lives", work, cores=8, settings=settings)
+        try:
+            lives, stories, began = Lives(spark, server, work), {}, time.monotonic()
+            with lives.running() as run:
+                told = run(life_of(options.seed, number) for number in numbers)
+                for number, story in zip(numbers, told, strict=True):
+                    stories[number] = story
+                    faults = ", ".join(sorted({fault.kind for fault in story.faults}))
+                    say(f"{time.monotonic() - began:.0f} s: life {number}: {faults or 'right'}")
+                found = figures(lives, list(stories.values()))
+                report(run, stories, options.life_shrinks)
+            return found
+        finally:
+            spark.stop()
+
+
 def _jar(options: argparse.Namespace) -> str:
     return str(options.fault_jar.resolve()) if options.fault_jar else ""
 
@@ -272,6 +308,12 @@ def arguments(parser: argparse.ArgumentParser) -> None:
         help="a pattern, such as 'keys: after the drop|SIGINT'; '.' also has the runs that are left out by default",
     )
     parser.add_argument("--only-operator", action="store_true", help="run only the operator")
+    parser.add_argument("--lives", type=int, default=LIVES)
+    parser.add_argument("--life", type=int, nargs="+", help="run only these lives of the seed")
+    parser.add_argument(
+        "--life-shrinks", type=int, default=1, help="how many kinds of faults to shrink"
+    )
+    parser.add_argument("--only-lives", action="store_true", help="run only the lives")
     parser.add_argument("--compared", type=int, default=200, help="statements with any condition")
     parser.add_argument("--polled-rows", type=int, default=10_000_000, help="of the timed day")
 
@@ -279,11 +321,11 @@ def arguments(parser: argparse.ArgumentParser) -> None:
 def obstacle(options: argparse.Namespace) -> str | None:
     if options.fault_jar and not options.fault_jar.is_file():
         return f"{options.fault_jar} is not a file"
-    if options.only_faults + options.only_operator + options.only_replays > 1:
-        return "choose one of --only-faults, --only-operator and --only-replays"
+    if options.only_faults + options.only_operator + options.only_replays + options.only_lives > 1:
+        return "choose one of --only-faults, --only-lives, --only-operator and --only-replays"
     if not any(selected(options.operator_runs)):
         return f"no run of the operator matches '{options.operator_runs}'"
-    if options.only_faults or options.only_operator:
+    if options.only_faults or options.only_operator or options.only_lives:
         return None
     if options.only_replays:
         if options.replays and any(re.search(options.steps, str(step)) for step in REPLAYS):
@@ -298,8 +340,15 @@ def prove(run: Run) -> None:
     options, verdict = run.options, run.verdict
     class_archives.use_in_children()
     verdict.add(dict.fromkeys(("sequences", "kills", "stalls", "replays", "views_like_10_4"), 0))
-    verdict.add({"fault_points": 0, "operator_runs": 0})
-    verdict.none_of(*WRONG, "fault_points_wrong", "operator_runs_wrong")
+    verdict.add({"fault_points": 0, "operator_runs": 0, "lives": 0})
+    verdict.none_of(*WRONG, "fault_points_wrong", "operator_runs_wrong", "lives_wrong")
+    if not (options.only_replays or options.only_faults or options.only_operator):
+        verdict.figures |= lived(run.work / "lives", options)
+        verdict.at_least({"step_pairs_share": 0.95} if verdict.figures["lives"] >= LIVES else {})
+        for warning in verdict.figures.pop("warnings_of_no_life", []):
+            verdict.fail(f"a warning that belongs to no life: {warning}")
+    if options.only_lives:
+        return
     if not (options.only_replays or options.only_faults):
         verdict.add(operated(run.work / "operator", options))
     if options.only_operator:

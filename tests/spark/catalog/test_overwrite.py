@@ -263,20 +263,3 @@ def test_dead_letters_name_the_table(spark: Any, server: ServerProcess, tmp_path
     (letter,) = dead_letters.find(tmp_path)
     assert list(letter.tables) == ["ow_letters"]
     assert "staging" not in letter.file.read_text()
-
-
-def test_materialized_views_follow(spark: Any, server: ServerProcess) -> None:
-    create(server, "ow_base")
-    server.sql(
-        "CREATE MATERIALIZED VIEW ow_view AS (SELECT ts, sum(id) total FROM ow_base SAMPLE BY 1h)"
-        " PARTITION BY DAY"
-    )
-
-    def shows(total: int) -> None:
-        eventually(f"sum {total}", lambda: server.sql("SELECT total FROM ow_view") == [[total]])
-
-    shows(3)
-    overwrite(server, "ow_base", spark.range(10, 12))
-    shows(21)
-    server.sql("INSERT INTO ow_base (id, ts) VALUES (100, 100)")
-    shows(121)
