@@ -16,6 +16,7 @@ from integration.bench.rounds import Comparison, Sample, check_rows, interleave,
 from tests.harness.server import REPOSITORY
 from tests.harness.waiting import eventually
 
+_FOLDER = "ride-messages"
 _FILES = 40
 _CITIES = 20
 _HEARTBEAT_EVERY = 1000
@@ -44,7 +45,7 @@ def write_messages(directory: Path, rides: int) -> None:
 def _run(rig: Rig, program: list[Path | str]) -> None:
     environment = os.environ | {"PYSPARK_PYTHON": sys.executable, "SPARK_LOCAL_IP": "127.0.0.1"}
     environment.pop("JDK_JAVA_OPTIONS", None)
-    places = ["--files", "messages", "--addr", rig.database.addr, "--state", rig.unique("state")]
+    places = ["--files", _FOLDER, "--addr", rig.database.addr, "--state", rig.unique("state")]
     command = [sys.executable, *program, *places]
     done = subprocess.run(
         command, cwd=rig.work, env=environment, capture_output=True, text=True, check=False
@@ -60,7 +61,7 @@ def _compare(
 
     ``wait`` returns when the aggregates are visible, and ``drop`` removes them.
     """
-    server, rides, files = rig.database, rig.effort.rows, rig.work / "messages"
+    server, rides, files = rig.database, rig.effort.rows, rig.work / _FOLDER
     if not files.exists():
         write_messages(files, rides)
     results = []

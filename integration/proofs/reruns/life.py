@@ -23,7 +23,7 @@ from integration.proofs.reruns.model import Row
 from tests.harness.database import QuestDb
 from tests.harness.waiting import eventually
 
-PATIENCE_SECONDS = 30
+PATIENCE_SECONDS = 15
 """For a refresh or an event, which only a wrong life waits out."""
 
 
@@ -52,7 +52,9 @@ class Diverged(Exception):
 
 
 class Life:
-    def __init__(self, server: QuestDb, scope: Scope, inbox: Inbox, table: str, story: Story) -> None:
+    def __init__(
+        self, server: QuestDb, scope: Scope, inbox: Inbox, table: str, story: Story
+    ) -> None:
         self._server, self._scope, self._inbox = server, scope, inbox
         self._table, self._story = table, story
         self._script = Script(story.design, table)
@@ -138,7 +140,9 @@ class Life:
         self._server.await_applied(self._table)
         rows = self._rows("")
         if Counter(rows) != model.table():
-            self._diverge(f"wrong rows after {move.kind}", _difference(model.table(), Counter(rows)))
+            self._diverge(
+                f"wrong rows after {move.kind}", _difference(model.table(), Counter(rows))
+            )
         for view in views:
             self._compare_view(view)
         settled = Counter(self._rows(source))
@@ -153,7 +157,9 @@ class Life:
         if by_execute:
             line = f"found = {sql.execute(query)}.collect()"
         else:
-            in_spark = query.replace("ts::long", "unix_micros(ts)").replace("FROM ", "FROM questdb.")
+            in_spark = query.replace("ts::long", "unix_micros(ts)").replace(
+                "FROM ", "FROM questdb."
+            )
             line = f"found = spark.sql({in_spark!r}).collect()"
         if error := self._run([line]):
             self._diverge("a read fails", error)
@@ -170,7 +176,10 @@ class Life:
     def _compare_view(self, view: str) -> None:
         """A view equals the model, or a message has named it. Even then it keeps its history."""
         model, name = self._script.model, f"{self._table}_{view}"
-        status = f"SELECT view_status, refresh_base_table_txn >= base_table_txn FROM materialized_views() WHERE view_name = '{name}'"
+        status = (
+            "SELECT view_status, refresh_base_table_txn >= base_table_txn FROM materialized_views()"
+            f" WHERE view_name = '{name}'"
+        )
         is_invalid = False
 
         def follows() -> bool:
@@ -193,12 +202,17 @@ class Life:
         else:
             if not is_named():
                 found = _difference(model.view(view) or Counter(), Counter(self._rows(view)))
-                self._fault(f"a view {'stops' if is_invalid else 'differs'} without a warning", f"{name}: {found}")
+                self._fault(
+                    f"a view {'stops' if is_invalid else 'differs'} without a warning",
+                    f"{name}: {found}",
+                )
                 self._named.add(view)
             model.stopped.add(view)
         self._script.invalid_views -= {view}
         self._script.invalid_views |= {view} if is_invalid else set()
-        if view == "hours" and (lost := model.aggregates(view, model.history) - Counter(self._rows(view))):
+        if view == "hours" and (
+            lost := model.aggregates(view, model.history) - Counter(self._rows(view))
+        ):
             self._diverge("a view loses its history", f"{name} lacks {sorted(lost)}")
 
     def _compare_form(self, move: Move, act: Act, rows: list[Row]) -> None:
@@ -259,4 +273,6 @@ def _within_patience(holds: Callable[[], bool]) -> bool:
 
 
 def _difference(wanted: Counter[Row], found: Counter[Row]) -> str:
-    return f"missing {list((wanted - found).elements())}, surplus {list((found - wanted).elements())}"
+    return (
+        f"missing {list((wanted - found).elements())}, surplus {list((found - wanted).elements())}"
+    )

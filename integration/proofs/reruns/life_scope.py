@@ -7,6 +7,7 @@ import tempfile
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -105,7 +106,7 @@ class Scope(ExitStack):
         context = self._spark.sparkContext
         context.setJobGroup(self._table, "a DELETE that is cancelled")
         try:
-            with self._after_drop(lambda: context.cancelJobGroup(self._table)):
+            with self._after_drop(cache(lambda: context.cancelJobGroup(self._table))):
                 yield
         finally:
             context.setLocalProperty("spark.jobGroup.id", None)
@@ -127,4 +128,6 @@ def standalone(table: str) -> dict[str, Any]:
     home = Path(tempfile.mkdtemp(prefix=table))
     print(f"Spark's log is in {home}.")
     server = stack.enter_context(servers.new_server(home / "root"))
-    return stack.enter_context(Scope(session(table, home), server, Restarts(server), home, table)).names
+    return stack.enter_context(
+        Scope(session(table, home), server, Restarts(server), home, table)
+    ).names

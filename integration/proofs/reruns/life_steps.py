@@ -50,7 +50,9 @@ class Script:
         """Creates the table with four days of rows, and streams a first micro-batch."""
         design, table = self._design, self._table
         self._execute(sql.create_table(design, table))
-        for _ in range(2):  # A second transaction puts rows with equal times out of the keys' order.
+        for _ in range(
+            2
+        ):  # A second transaction puts rows with equal times out of the keys' order.
             self._insert(self._new_rows(16, design.times(range(FIRST_LIVE_DAY + 1))))
         if design.has_parquet:
             self._convert()
@@ -93,8 +95,13 @@ class Script:
         more = [*self._null_columns(), *["uuid() sf_row_id"] * self._has_ids]
         query = sql.select(rows, more)
         if way == "local times":
-            rows = list({(self._design.local(row.ts).replace(fold=0), row.k): row for row in rows}.values())
-            query, options = sql.select(rows, more, self._design), f", ntz_zone={self._design.zone!r}"
+            rows = list(
+                {(self._design.local(row.ts).replace(fold=0), row.k): row for row in rows}.values()
+            )
+            query, options = (
+                sql.select(rows, more, self._design),
+                f", ntz_zone={self._design.zone!r}",
+            )
             self._require("clock change", any(map(self._is_ambiguous, rows)))
             rows = [row._replace(ts=self._occurrence(row, 0)) for row in rows]
         self._save_append(query, rows, options, is_atomic=way == "atomic" or self._has_ids)
@@ -147,6 +154,7 @@ class Script:
 
     def _run_stream(self) -> None:
         self._act.lines.append("run_stream()")
+        self._require("no keys", self._design.identity == "nothing")
         self._allow("omitted column", bool(self._added_columns))
         self._appended(self.model.batches[-1])
 

@@ -19,6 +19,7 @@ WARNINGS = {
     "Parquet": r"were Parquet, and may now have the native format",
     "copied IDs": r"The column sf_row_id .*read from this table",
     "clock change": r"A clock change repeats",
+    "no keys": r"No DEDUP UPSERT KEYS are known",
     "omitted column": r"The rows lack the columns",
     "repeated batch": r"Micro-batch \d+ is written to .* again",
     "repair": r"The repair writes the stream's rows",

@@ -91,12 +91,17 @@ def report(run: Runner, stories: dict[int, Story], shrinks: int) -> None:
     earliest: dict[str, tuple[int, int]] = {}
     for number, story in stories.items():
         for fault in story.faults:
-            earliest[fault.kind] = min(earliest.get(fault.kind, (sys.maxsize, 0)), (fault.steps, number))
+            earliest[fault.kind] = min(
+                earliest.get(fault.kind, (sys.maxsize, 0)), (fault.steps, number)
+            )
     for at, (kind, (_, number)) in enumerate(sorted(earliest.items(), key=lambda item: item[1])):
         story = shrunk(run, stories[number], kind) if at < shrinks else stories[number]
         fault = next(fault for fault in story.faults if fault.kind == kind)
         steps = ", ".join(story.kinds[: fault.steps])
-        say(f"WRONG life {number}: {kind}\n  {fault.detail}\n  {story.design}\n  {steps}", sys.stderr)
+        say(
+            f"WRONG life {number}: {kind}\n  {fault.detail}\n  {story.design}\n  {steps}",
+            sys.stderr,
+        )
         if at < shrinks:
             say("\n".join(["", *story.program, ""]), sys.stderr)
 

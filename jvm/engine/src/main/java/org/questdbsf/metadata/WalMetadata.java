@@ -366,23 +366,23 @@ public final class WalMetadata {
   }
 
   /**
-   * Whether a table is known to have had exactly one schema change since the first transaction of
-   * another table.
+   * How many schema changes a table has had since the first transaction of another table; -1 if
+   * unknown.
    */
-  public static boolean hasOneChangeSinceCreationOf(
+  public static long changesSinceCreationOf(
       SqlOverHttp sql, Endpoint host, TableDescription table, TableDescription other)
       throws SqlFailure, InterruptedException {
     List<List<Object>> first =
         sql.lookUp(host, commitsSql(other.name(), other.id()) + " LIMIT 1", true).rows();
     if (first.isEmpty() || (Long) first.get(0).get(0) != 1) {
-      return false;
+      return -1;
     }
     String query =
         ("SELECT max(cast(structureVersion AS long)) - max(CASE WHEN timestamp::long < %s THEN"
                 + " cast(structureVersion AS long) END) FROM %s")
             .formatted(first.get(0).get(1), transactions(table));
-    return sql.lookUp(host, query, true).rows().stream()
-        .anyMatch(row -> Long.valueOf(1).equals(row.get(0)));
+    List<List<Object>> rows = sql.lookUp(host, query, true).rows();
+    return !rows.isEmpty() && rows.get(0).get(0) instanceof Long changes ? changes : -1;
   }
 
   /** Summarizes a WAL that is not empty, and counts its writes up to transaction {@code last}. */
@@ -402,8 +402,8 @@ public final class WalMetadata {
       throws SqlFailure, InterruptedException {
     String query =
         ("SELECT coalesce(changes, 0), coalesce((systimestamp()::long - newest) / 1000, 0) FROM"
-                + " (SELECT sum(CASE WHEN walId < 0 AND sequencerTxn > %s THEN 1 ELSE 0 END) changes,"
-                + " max(timestamp::long) newest FROM %s)")
+             + " (SELECT sum(CASE WHEN walId < 0 AND sequencerTxn > %s THEN 1 ELSE 0 END) changes,"
+             + " max(timestamp::long) newest FROM %s)")
             .formatted(after, transactions(table, id));
     List<Object> row = sql.lookUp(host, query, false).rows().get(0);
     return new Recent((Long) row.get(0), (Long) row.get(1));

@@ -33,6 +33,11 @@ public record ReadSource(String name, String from, List<String> tables) implemen
     return new ReadSource(null, query.subquery(), query.tables());
   }
 
+  /** A statement that has run, for the tables that it has read. It cannot be read again. */
+  public static ReadSource ofStatement(String text) {
+    return new ReadSource(null, text, QueryText.namesIn(text));
+  }
+
   /** For messages. */
   @Override
   public String toString() {

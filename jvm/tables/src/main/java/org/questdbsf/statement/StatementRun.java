@@ -90,6 +90,7 @@ public final class StatementRun {
               if (waitsForWal) {
                 new StatementSources(statement, warnings).await(patient, host, views);
               }
+              new StatementHazards(statement, patient, host, warnings).check();
               return send(host);
             });
     boolean isApplied = true;

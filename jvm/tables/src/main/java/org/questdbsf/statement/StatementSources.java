@@ -11,6 +11,7 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.read.SourceTables;
+import org.questdbsf.staged.recovery.UnfinishedRewrite;
 import org.questdbsf.views.CatchUp;
 import org.questdbsf.views.Lag;
 import org.questdbsf.views.LenientWait;
@@ -80,6 +81,7 @@ record StatementSources(StatementText statement, Consumer<String> warnings) {
       throws SqlFailure, InterruptedException {
     String query = statement.sent().replaceFirst("(?i)^\\s*+copy\\b", "");
     SourceTables sources = SourceTables.ofStatement(query, sql, host);
+    UnfinishedRewrite.warningsOfMany(sql, host, List.copyOf(sources.staged())).forEach(warnings);
     ViewList views =
         sources.materialized().isEmpty() ? ViewList.none() : ViewList.ifAllowed(sql, host);
     LenientWait lenient = new LenientWait(sql, host, warnings);

@@ -296,16 +296,32 @@ final class StatementText {
     List<String> names = new ArrayList<>();
     for (int at = 0, end; at < outer.size(); at = end) {
       end = endOfName(outer, at);
-      String name =
-          outer.subList(at, end).stream().map(Token::unquoted).collect(Collectors.joining());
-      names.add(name.toLowerCase(Locale.ROOT).replaceFirst("^public\\.", ""));
+      names.add(foldedName(outer.subList(at, end)));
     }
     return names;
   }
 
+  /** As {@link #outerNames}, for what follows FROM or JOIN within at least so many parentheses. */
+  List<String> namesAfterFrom(int depth) {
+    List<String> names = new ArrayList<>();
+    for (int at = 1; at < tokens.size(); at++) {
+      Token before = tokens.get(at - 1);
+      boolean isName = !tokens.get(at).text.equals("(");
+      if (isName && before.depth >= depth && before.word().matches("from|join")) {
+        names.add(foldedName(tokens.subList(at, endOfName(tokens, at))));
+      }
+    }
+    return names.stream().distinct().toList();
+  }
+
+  private static String foldedName(List<Token> parts) {
+    String name = parts.stream().map(Token::unquoted).collect(Collectors.joining());
+    return name.toLowerCase(Locale.ROOT).replaceFirst("^public\\.", "");
+  }
+
   /**
    * The tokens in a form that ignores layout, comments, enclosing parentheses, and the case and
-   * quotes of names. Text literals stay as they are.
+   * quotes of names. Text literals stay as they are, and so does 1M, because 1m is a minute.
    */
   List<String> normalized() {
     int last = tokens.size() - 1;
@@ -317,7 +333,7 @@ final class StatementText {
         .stream()
             .map(
                 token ->
-                    token.text.startsWith("'")
+                    token.text.startsWith("'") || token.text.matches("\\d+M")
                         ? token.text
                         : token.unquoted().toLowerCase(Locale.ROOT))
             .toList();

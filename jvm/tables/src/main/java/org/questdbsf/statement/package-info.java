@@ -8,8 +8,9 @@
  * SqlCommand} is the program behind {@code questdb-sf sql}, and {@code Definition} prepares SHOW
  * CREATE for it.
  *
- * <p>{@code StatementSources} first waits for what the statement reads, and {@code StatementViews}
- * then names the materialized views that it has stopped. {@code ViewSetup} creates a job's views.
+ * <p>{@code StatementSources} first waits for what the statement reads, {@code StatementHazards}
+ * looks for forms that cost rows, and {@code StatementViews} then names the materialized views that
+ * it has stopped. {@code ViewSetup} creates a job's views.
  *
  * <p>Must not depend on: anything that only writes use.
  */

@@ -12,10 +12,19 @@ import java.util.regex.Pattern;
 
 /** The length of a materialized view's buckets, in the calendar of a time zone. */
 public record BucketLength(long count, ChronoUnit unit, ZoneId zone) {
-  /** Matches {@code SAMPLE BY 15m} or {@code timestamp_floor('15m'}. Captures count and unit. */
-  private static final Pattern BUCKET =
-      Pattern.compile(
-          "(?:(?i:\\bSAMPLE\\s+BY\\s+)|(?i:\\btimestamp_floor\\w*\\s*\\(\\s*'))(\\d{0,9})\\s*([UTsmhdwMy])\\b");
+  /** Captures the count and the unit of {@code 15m}. */
+  private static final String LENGTH = "(\\d{0,9})\\s*([UTsmhdwMy])\\b";
+
+  /** The last in a query, which is that of its outermost SELECT. */
+  private static final Pattern SAMPLE_BY =
+      Pattern.compile("(?s).*(?i:\\bSAMPLE\\s+BY\\s+)" + LENGTH);
+
+  private static final Pattern FLOOR =
+      Pattern.compile("(?i:\\btimestamp_floor\\w*\\s*\\(\\s*')" + LENGTH);
+
+  /** Captures a text, which may look like a comment. */
+  private static final Pattern TEXT_OR_COMMENT =
+      Pattern.compile("(?s)('[^']*+')|--[^\\n]*+|/\\*.*?\\*/");
 
   /** Captures the zone of {@code TIME ZONE 'z'}, or the fifth argument of timestamp_floor. */
   private static final Pattern ZONE =
@@ -23,9 +32,10 @@ public record BucketLength(long count, ChronoUnit unit, ZoneId zone) {
           "(?i)(?:\\bTIME\\s+ZONE|\\btimestamp_floor\\w*\\s*\\((?:[^,()]*,){4})\\s*'([^']+)'");
 
   /** Parses a view's query; empty if it shows no length. */
-  public static Optional<BucketLength> of(String sql) {
-    Matcher found = BUCKET.matcher(sql);
-    if (!found.find()) {
+  public static Optional<BucketLength> of(String query) {
+    String sql = TEXT_OR_COMMENT.matcher(query).replaceAll("$1 ");
+    Matcher found = SAMPLE_BY.matcher(sql);
+    if (!found.lookingAt() && !found.usePattern(FLOOR).find(0)) {
       return Optional.empty();
     }
     long count = found.group(1).isEmpty() ? 1 : Long.parseLong(found.group(1));

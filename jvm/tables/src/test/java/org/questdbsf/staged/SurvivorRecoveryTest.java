@@ -16,13 +16,16 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.SqlGateway.Answer;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.staged.ending.InterruptHoldTest;
 import org.questdbsf.staged.ending.StagedFailure;
 import org.questdbsf.staged.ending.TargetState;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.statement.StatementRun;
 
 /** A rewrite that fails after its drop loses no survivor. */
 class SurvivorRecoveryTest extends WithMeters {
@@ -194,6 +197,46 @@ class SurvivorRecoveryTest extends WithMeters {
     paste(message);
     deleteMeter();
     assertSum(ALL - 48 + 7);
+  }
+
+  @Test
+  void noStatementIsAdvisedThatNewKeysWouldSpoil() throws Exception {
+    createMeters("");
+    sql("INSERT INTO {} VALUES ('2026-01-10', 'c', 7, '5')");
+    failDelete();
+    sql("ALTER TABLE {} DEDUP ENABLE UPSERT KEYS(ts)");
+    paste(unfinished().get(0));
+    deleteMeter();
+    assertSum(ALL - 48 + 7);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"v, LONG", "note, VARCHAR"})
+  void aNameThatHasPassedToANewColumnIsNotTrusted(String name, String type) throws Exception {
+    createMeters("");
+    sql("UPDATE {} SET note = 'old'");
+    failDelete();
+    String rename = " RENAME COLUMN " + name + " TO renamed";
+    sql("ALTER TABLE {}" + rename);
+    sql("ALTER TABLE {} ADD COLUMN " + name + " " + type);
+    assertFalse(unfinished().get(0).contains(INSERT), unfinished().get(0));
+    Matcher advice = Pattern.compile("drop it in table '(\\w+)'").matcher(failedRerun());
+    assertTrue(advice.find());
+    server.sql("ALTER TABLE " + advice.group(1) + rename);
+    server.awaitApplied(advice.group(1));
+    deleteMeter();
+    assertEquals(240L - 48, value("SELECT count(renamed) FROM {}"));
+    assertEquals(0L, value("SELECT count(" + name + ") FROM {}"));
+  }
+
+  @Test
+  void aStatementThatReadsTheTableWarnsOfThem() throws Exception {
+    createMeters("");
+    failDelete();
+    SenderConfig config = SenderConfig.parse("ws::addr=" + gateway.endpoint() + ";");
+    warnings.clear();
+    StatementRun.run("SELECT v FROM " + table, config, EngineContext.shared(), true, warnings::add);
+    assertEquals(unfinished(), warnings);
   }
 
   @Test

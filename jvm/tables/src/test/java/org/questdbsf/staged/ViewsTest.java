@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.questdbsf.fixture.Database.assertTrueEventually;
 
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -13,6 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.questdbsf.fixture.SqlGateway;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.views.BucketLength;
 
 /** A materialized view follows its table, unless that would erase its history. */
 class ViewsTest extends WithDays {
@@ -140,6 +142,60 @@ class ViewsTest extends WithDays {
     sql("UPDATE {}_rates SET rate = 2");
     replaceThird("a");
     assertEquals(List.of(288L, List.of()), List.of(sumOf("_v"), warnings));
+  }
+
+  @Test
+  void aJoinedTableWithATtlIsHistory() throws Exception {
+    create("");
+    sql("CREATE TABLE {}_rates AS (SELECT ts, v rate FROM {}) TIMESTAMP(ts) PARTITION BY DAY WAL");
+    server.awaitApplied(table + "_rates");
+    createView(
+        "_v",
+        "WITH BASE {}",
+        "SELECT a.ts, sum(a.v * r.rate) v FROM {} a JOIN {}_rates r ON ts SAMPLE BY 1d");
+    sql("ALTER TABLE {}_rates SET TTL 2 DAYS");
+    server.awaitApplied(table + "_rates");
+    replaceThird("a");
+    assertEquals(24L, value("SELECT sum(v) FROM {}_v WHERE ts IN '2026-01-10'"));
+    assertWarned("it joins table '{}_rates'");
+  }
+
+  @Test
+  void rowsBeforeTheTtlOfABaseViewAreSaved() throws Exception {
+    create(KEYS);
+    sql(
+        "CREATE MATERIALIZED VIEW {}_v AS (SELECT ts, sum(v) v FROM {} SAMPLE BY 1h) PARTITION BY"
+            + " DAY");
+    sampledView("_w", "_v", "1d");
+    sql("ALTER MATERIALIZED VIEW {}_v SET TTL 1 DAY");
+    server.awaitApplied(table + "_v");
+    replaceThird("a");
+    assertWarned("older than the TTL of its base '{}_v'");
+    assertEquals(24L, sumOf("_w_saved_history"));
+  }
+
+  @Test
+  void aBucketWithOnlyTextsCanHaveHistory() throws Exception {
+    create(KEYS);
+    sql("UPDATE {} SET note = 'first' WHERE ts = '2026-01-10'");
+    sql("CREATE MATERIALIZED VIEW {}_v AS (SELECT ts, first(note) f FROM {} SAMPLE BY 1M)");
+    assertTrueEventually(() -> value("SELECT count() FROM {}_v").equals(1L), "the view is filled");
+    sql("ALTER TABLE {} SET TTL 3 DAYS");
+    replaceThird("a");
+    assertEquals("first", value("SELECT f FROM {}_v_saved_history"));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "SELECT ts, count_distinct(timestamp_floor('d', ts)) FROM t SAMPLE BY 1M",
+        "SELECT ts, max(v) FROM (SELECT ts, sum(v) v FROM t SAMPLE BY 1h) SAMPLE BY 1M",
+        "SELECT ts, '--' x, max(v) FROM t SAMPLE BY 1M /* it's not SAMPLE BY 1d */ -- SAMPLE BY 1h",
+        "SELECT timestamp_floor('M', ts) ts, max(v) FROM t"
+      })
+  void theLengthOfABucketIsThatOfTheOutermostQuery(String query) {
+    assertEquals(ChronoUnit.MONTHS, BucketLength.of(query).orElseThrow().unit());
   }
 
   @Test

@@ -8,6 +8,7 @@ import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -20,6 +21,8 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.SkippingClock;
 import org.questdbsf.fixture.SqlGateway;
 import org.questdbsf.fixture.WithTestServer;
+import org.questdbsf.metadata.RecordedType;
+import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.WalMetadata.Status;
 import org.questdbsf.metadata.WalMetadata.Suspension;
@@ -104,6 +107,49 @@ class StatementOutcomeTest extends WithTestServer {
         assertEquals(List.of(List.of((long) fed.get())), run("SELECT sum(n) FROM $t").rows(), sql);
       }
     }
+  }
+
+  @Test
+  void updateWithASubqueryOfAnotherTableIsNotSent() {
+    run("ALTER TABLE $t ADD COLUMN k SYMBOL");
+    run("UPDATE $t SET k = raw");
+    run("CREATE TABLE $t_chosen AS (SELECT '7'::SYMBOL k FROM long_sequence(1))");
+    String update = "UPDATE $t SET n = 1 WHERE k IN (%s)";
+    String error = fails(ErrorCode.QUERY_FAILED, update.formatted("SELECT k FROM $t_chosen"));
+    assertNames(error, "was not sent");
+    run(update.formatted("'7'"));
+    run("UPDATE $t SET n = n + 1 WHERE extract(day FROM ts) = 1");
+    assertEquals(List.of(List.of(2L)), run("SELECT sum(n) FROM $t").rows());
+  }
+
+  @Test
+  void insertWarnsIfItsRowsShareTheirIds() {
+    String insert = "INSERT INTO $t_ids (ts, n%s) SELECT 0::TIMESTAMP, n%s FROM $t";
+    run(
+        "CREATE TABLE $t_ids (ts TIMESTAMP, n LONG, sf_row_id UUID) TIMESTAMP(ts) PARTITION BY DAY"
+            + " WAL DEDUP UPSERT KEYS(ts, sf_row_id)");
+    run(insert.formatted(", sf_row_id", ", rnd_uuid4()"));
+    run("INSERT INTO $t (ts, n) SELECT ts, n FROM $t");
+    assertEquals(List.of(), warnings);
+    assertEquals(List.of(List.of(3L)), run("SELECT count() FROM $t_ids").rows());
+    run(insert.formatted("", ""));
+    run("INSERT INTO $t_ids SELECT ts, n + 1, sf_row_id FROM $t_ids");
+    assertEquals(2, warnings.size(), warnings::toString);
+    assertNames(warnings.get(0), "no sf_row_id", "rnd_uuid4()");
+    assertNames(warnings.get(1), "may copy sf_row_id");
+  }
+
+  @Test
+  void copyOrRenameWarnsThatItLosesARecordedType() {
+    ServerTables tables = new ServerTables(SenderConfig.parse("ws::" + keys).connectSettings());
+    run("ALTER TABLE $t ADD COLUMN due TIMESTAMP");
+    RecordedTypes.record(tables, table, Map.of("due", new RecordedType("DATE", "UTC")));
+    run("ALTER TABLE $t RENAME COLUMN n TO m");
+    assertEquals(List.of(), warnings);
+    run("CREATE TABLE $t_copy AS (SELECT * FROM $t)");
+    run("ALTER TABLE $t RENAME COLUMN due TO paid");
+    assertEquals(2, warnings.size(), warnings::toString);
+    warnings.forEach(warning -> assertNames(warning, "recorded Spark types of the columns [due]"));
   }
 
   @Test

@@ -44,6 +44,9 @@ class StatementTextTest {
       String sql = "SELECT at FROM t WHERE (a = " + other + ")";
       assertNotEquals(query, new StatementText(sql).normalized(), other);
     }
+    assertNotEquals(
+        new StatementText("t SAMPLE BY 1m").normalized(),
+        new StatementText("t SAMPLE BY 1M").normalized());
     assertEquals(7, new StatementText("(a) union (b)").normalized().size());
   }
 

@@ -46,7 +46,8 @@ public enum Hook {
   TRIGGER(
       STREAM,
       "A stream that ends by itself does not wait for its rows in sf_dir, and await_visible does"
-          + " not wait for its end. A repeated micro-batch restores deleted rows without a warning."),
+          + " not wait for its end. A repeated micro-batch restores deleted rows without a"
+          + " warning."),
   WALK(
       "A write is treated as if it read its own table, and shuffles its rows. A stream in update"
           + " mode counts as stateful."),

@@ -132,7 +132,8 @@ public final class RemovalCheck {
 
   private static boolean differ(
       Map<String, StatementCount> before, Map<String, StatementCount> now) {
-    return now.entrySet().stream().anyMatch(one -> !one.getValue().continues(before.get(one.getKey())));
+    return now.entrySet().stream()
+        .anyMatch(one -> !one.getValue().continues(before.get(one.getKey())));
   }
 
   private boolean shows(
@@ -148,9 +149,9 @@ public final class RemovalCheck {
   }
 
   private void warn(long batch, String target, Instant attempted) {
-      warnings.accept(
-          "Micro-batch %s is written to %s again, and rows may have been removed since its first attempt at %s. Any of its rows that a DELETE or an overwrite has removed are stored again. If you have run such a statement since then, repeat it when this micro-batch has finished. It then applies to newer rows too."
-              .formatted(batch, target, attempted));
+    warnings.accept(
+        "Micro-batch %s is written to %s again, and rows may have been removed since its first attempt at %s. Any of its rows that a DELETE or an overwrite has removed are stored again. If you have run such a statement since then, repeat it when this micro-batch has finished. It then applies to newer rows too."
+            .formatted(batch, target, attempted));
   }
 
   private void load() {

@@ -107,13 +107,11 @@ public final class OwnReads {
     return reads.stream().map(Read::of).anyMatch(read -> isOwn(read, table, target.get()));
   }
 
-  /** Notes that a scan returns row IDs, which may come back by a way that no plan shows. */
-  static void noteIdsOf(ReadTable table) {
+  /** Notes that a read returns row IDs, which may come back by a way that no plan shows. */
+  public static void noteIdsOf(ReadSource source, ConnectSettings servers) {
     OF_IDS
         .in(EngineContext.shared())
-        .put(
-            table.servers().endpoints() + table.source().from(),
-            new Read(table.source(), table.servers(), null));
+        .put(servers.endpoints() + source.from(), new Read(source, servers, null));
   }
 
   /** Whether this driver has read row IDs from a table. Asks only about reads that name it. */

@@ -1,14 +1,18 @@
 package org.questdbsf.spark.sql;
 
 import java.util.Map;
+import java.util.stream.Stream;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.Stable;
 import org.questdbsf.error.SfException;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.read.ReadSource;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
+import org.questdbsf.spark.read.OwnReads;
 import org.questdbsf.spark.read.ReadColumn;
 import org.questdbsf.spark.report.ReadWarning;
 import org.questdbsf.statement.StatementResult;
@@ -45,6 +49,10 @@ public final class SfSql {
             EngineContext.shared(),
             settings.on(ReadOption.WAIT_FOR_WAL),
             ReadWarning.ofStatement());
-    return ResultFrame.of(spark, result, ReadColumn.Nanos.of(settings.nanos()));
+    Dataset<Row> rows = ResultFrame.of(spark, result, ReadColumn.Nanos.of(settings.nanos()));
+    if (Stream.of(rows.columns()).anyMatch(Names.ROW_ID::equalsIgnoreCase)) {
+      OwnReads.noteIdsOf(ReadSource.ofStatement(sql), settings.connection().connectSettings());
+    }
+    return rows;
   }
 }

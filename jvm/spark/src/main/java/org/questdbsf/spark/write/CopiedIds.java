@@ -53,7 +53,8 @@ final class CopiedIds {
 
   private static String describe(LaneSettings settings, String verb) {
     return ("%s: The column sf_row_id %s read from this table, so each new row replaces the stored"
-            + " row with its timestamp and ID. That is right for a correction. To add derived rows"
+            + " row with its timestamp and ID. That is right for a correction, unless it"
+            + " changes the timestamp and so leaves the old row. To add derived rows"
             + " beside the stored ones, %s. Rows that were replaced by mistake must be restored"
             + " from their source.")
         .formatted(settings.options().target(), verb, renewal(settings));

@@ -2,7 +2,7 @@ package org.questdbsf.staged.recovery;
 
 import static org.questdbsf.staged.server.StagingSql.statement;
 
-import java.util.Map;
+import java.util.Optional;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.claim.Claim;
@@ -108,14 +108,19 @@ record Gap(StagedColumns columns, TimeRanges times, Cause cause) {
           false);
     }
 
-    static Cause possibleRename(StagedColumns columns) {
-      Map.Entry<String, String> names = columns.possibleRename().orElseThrow();
-      return because(
-          ("column '%s' is gone, and may have been renamed to '%s'. Rename or drop it in table"
-                  + " '\0' as you did in this table. The next overwrite or DELETE then restores the"
-                  + " rows.")
-              .formatted(names.getKey(), names.getValue()),
-          false);
+    /** Why it is unknown which column of the table takes which staged values. */
+    static Optional<Cause> ofColumns(StagedColumns columns) {
+      String fix =
+          "%s. Rename or drop it in table '\0' as you did in this table. The next overwrite or"
+              + " DELETE then restores the rows.";
+      String renamed = "column '%s' is gone, and may have been renamed to '%s'";
+      Optional<String> reason =
+          columns.hasReusedName()
+              ? Optional.of("one of their columns has lost its name to another")
+              : columns
+                  .possibleRename()
+                  .map(one -> renamed.formatted(one.getKey(), one.getValue()));
+      return reason.map(why -> because(fix.formatted(why), false));
     }
   }
 
@@ -137,8 +142,7 @@ record Gap(StagedColumns columns, TimeRanges times, Cause cause) {
   }
 
   private String advice() {
-    boolean isInDoubt = cause.allowsInsert() && columns.possibleRename().isPresent();
-    Cause shown = isInDoubt ? Cause.possibleRename(columns) : cause;
+    Cause shown = cause.allowsInsert() ? Cause.ofColumns(columns).orElse(cause) : cause;
     String text = shown.text().replace(Cause.STAGING, columns.staging().name());
     if (!shown.allowsInsert()) {
       return text;

@@ -25,7 +25,8 @@ import org.questdbsf.staged.server.TimeRanges;
  *
  * <p>A renamed column keeps its place, and an added one comes last. So a new name is a rename if it
  * stands before a column that both tables have. After the last such column, a rename looks like a
- * drop and an addition, unless the target's WAL shows only one schema change.
+ * drop and an addition, unless the target's WAL shows only one schema change. Any other order means
+ * that a name has passed to another column.
  */
 final class StagedColumns {
   /** In {@link #select}: 1 for a survivor, and 0 for a new row. */
@@ -45,11 +46,13 @@ final class StagedColumns {
   /** A column of the staging table, and one of the target that may be the same; or null. */
   private Map.Entry<String, String> possibleRename;
 
+  private boolean hasReusedName;
+
   static StagedColumns of(StagingSql db, TableDescription target, TableDescription staging)
       throws SqlFailure, InterruptedException {
     StagedColumns columns = new StagedColumns(target, staging);
     if (columns.possibleRename != null
-        && WalMetadata.hasOneChangeSinceCreationOf(db.sql(), db.host(), target, staging)) {
+        && WalMetadata.changesSinceCreationOf(db.sql(), db.host(), target, staging) == 1) {
       columns.sources.put(columns.possibleRename.getValue(), columns.possibleRename.getKey());
       columns.possibleRename = null;
     }
@@ -74,6 +77,7 @@ final class StagedColumns {
         continue;
       }
       List<String> gone = gone(staged.subList(Math.min(next, at), at));
+      hasReusedName |= at < next || unknown.size() > gone.size();
       for (int i = 0; gone.size() == unknown.size() && i < gone.size(); i++) {
         sources.put(unknown.get(i), gone.get(i));
       }
@@ -108,6 +112,11 @@ final class StagedColumns {
   /** A column that only the staging table has, and one that only the target has. */
   Optional<Map.Entry<String, String>> possibleRename() {
     return Optional.ofNullable(possibleRename);
+  }
+
+  /** Whether a name that both tables have may stand for different columns. */
+  boolean hasReusedName() {
+    return hasReusedName;
   }
 
   /** Whether rows are identified by their deduplication keys, and not by all their values. */

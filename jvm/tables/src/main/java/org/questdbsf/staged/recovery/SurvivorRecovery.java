@@ -356,8 +356,9 @@ final class SurvivorRecovery {
 
   /** Why the target cannot take the staged rows as they are. */
   private Optional<Gap.Cause> findObstacle() throws SqlFailure, InterruptedException {
-    if (columns.possibleRename().isPresent()) {
-      return Optional.of(Gap.Cause.possibleRename(columns));
+    Optional<Gap.Cause> ofColumns = Gap.Cause.ofColumns(columns);
+    if (ofColumns.isPresent()) {
+      return ofColumns;
     }
     Optional<String> inexact = columns.findInexact(db, claim.rows());
     if (inexact.isPresent()) {

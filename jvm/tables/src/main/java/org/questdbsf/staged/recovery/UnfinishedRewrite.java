@@ -7,6 +7,7 @@ import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -89,10 +90,24 @@ public final class UnfinishedRewrite {
         boolean hasSurvivors = columns.hasSurvivors(db, claim.rewritten().hull());
         Gap.Cause cause =
             isKept ? Gap.Cause.kept(hasSurvivors) : Gap.Cause.unfinished(hasSurvivors);
+        if (hasSurvivors && wouldMergeSurvivors(db, columns, claim)) {
+          cause = Gap.Cause.repeatedKeys(table);
+        }
         cause = claim.isSuperseded() ? Gap.Cause.superseded(claim) : cause;
         warnings.add(new Gap(columns, claim.rewritten(), cause).warning());
       }
     }
     return warnings;
+  }
+
+  /** Whether the table has got keys since, under which the advised INSERT would lose rows. */
+  private static boolean wouldMergeSurvivors(StagingSql db, StagedColumns columns, Claim claim)
+      throws SqlFailure, InterruptedException {
+    return columns.mayHaveStricterKeys()
+        && WalMetadata.changesSinceCreationOf(
+                db.sql(), db.host(), columns.target(), columns.staging())
+            != 0
+        && !new RowComparison(db, columns, claim.rows(), /* unwanted= */ null)
+            .keepsSurvivorsApart(claim.rewritten().hull());
   }
 }

@@ -157,7 +157,7 @@ final class RefreshRules {
     return new ViewHistory(db, view, db.require(view.name()), base.table(), timesWithRows);
   }
 
-  private boolean isDirectlyOverTable(MaterializedView view) {
+  boolean isDirectlyOverTable(MaterializedView view) {
     return view.base().equalsIgnoreCase(table);
   }
 
@@ -181,6 +181,10 @@ final class RefreshRules {
     }
     if (view.isInvalid() && !ViewRestart.isRefreshable(db.sql(), db.host(), view)) {
       return Optional.of("the columns that its query reads have changed");
+    }
+    Optional<String> joined = history.expiringJoinedTable();
+    if (joined.isPresent()) {
+      return joined.map("it joins table '%s', whose old rows may have expired"::formatted);
     }
     TimeRanges deleted = change == Change.DELETES ? replaced : TimeRanges.none();
     if (history.hasFrozenRowsOutside(deleted)) {

@@ -26,7 +26,7 @@ record SavedHistory(StagingSql db, TableDescription view) {
   /**
    * Adds the view's rows of these times, unless an earlier statement has saved them.
    *
-   * @param baseStart the time before which the base may have lost rows
+   * @param baseStart the time before which the base may have lost rows; null to save all rows
    * @return how many rows the view has in these times
    */
   long copyRows(TimeRanges times, Instant baseStart, Consumer<String> warnings)
@@ -36,7 +36,8 @@ record SavedHistory(StagingSql db, TableDescription view) {
       return 0;
     }
     TableDescription saved = prepareTable(warnings);
-    TimeRanges wanted = withoutPartialOldestBucket(times, saved, baseStart);
+    TimeRanges wanted =
+        baseStart == null ? times : withoutPartialOldestBucket(times, saved, baseStart);
     db.runAfterReplay(insertSql(wanted, saved));
     db.requireApplied(name());
     return rows;

@@ -6,7 +6,9 @@ import static org.questdbsf.staged.server.StagingSql.statement;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -129,6 +131,22 @@ record ViewHistory(
     return false;
   }
 
+  /** A joined table with a TTL, without whose expired rows a refresh gives other results. */
+  Optional<String> expiringJoinedTable() throws SqlFailure, InterruptedException {
+    if (!OTHER_TABLE.matcher(view.sql()).find()) {
+      return Optional.empty();
+    }
+    return db.rows("SELECT table_name FROM tables() WHERE ttlValue > 0").stream()
+        .map(row -> (String) row.get(0))
+        .filter(name -> !name.equalsIgnoreCase(base.name()) && isRead(name))
+        .findFirst();
+  }
+
+  private boolean isRead(String table) {
+    String source = "(?iU)\\b(FROM|JOIN)\\s+[\"']?" + Pattern.quote(table) + "(?!\\w)";
+    return Pattern.compile(source).matcher(view.sql()).find();
+  }
+
   /**
    * Whether the base has lost rows of a bucket. A difference alone does not prove that: the view
    * may lag, or a joined table may have changed.
@@ -157,8 +175,8 @@ record ViewHistory(
   }
 
   /**
-   * Compares a stored bucket with the view's query, by the number of rows and the sum of each
-   * numeric column.
+   * Compares a stored bucket with the view's query, by the number of rows, the sum of each numeric
+   * column, and a checksum of the texts, times and booleans.
    */
   private boolean differsFromRecomputed(Instant bucketStart)
       throws SqlFailure, InterruptedException {
@@ -204,6 +222,14 @@ record ViewHistory(
                 column -> column.getValue().matches("BYTE|SHORT|INT|LONG|FLOAT|DOUBLE|DECIMAL.*"))
             .map(column -> ", sum(cast(s.%s AS double))".formatted(identifier(column.getKey())))
             .collect(Collectors.joining());
+    List<String> hashed =
+        viewTable.columns().entrySet().stream()
+            .filter(
+                column ->
+                    column.getValue().matches("SYMBOL|STRING|VARCHAR|TIMESTAMP.*|DATE|BOOLEAN"))
+            .map(Map.Entry::getKey)
+            .toList();
+    sums += ", sum(cast(concat('0x', %s) AS long256))".formatted(Checksums.hash(viewTable, hashed));
     TimeRanges exactlyAtStart = TimeRanges.of(bucketStart, bucketStart.plus(1, ChronoUnit.MICROS));
     return "SELECT count()%s FROM %s s WHERE %s"
         .formatted(sums, source, exactlyAtStart.sql(viewTable));

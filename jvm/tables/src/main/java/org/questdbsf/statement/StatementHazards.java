@@ -1,0 +1,126 @@
+package org.questdbsf.statement;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.RecordedTypes;
+import org.questdbsf.metadata.TableCache;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
+
+/**
+ * Finds the statements that QuestDB accepts, but that lose or alter rows. Only statements of such a
+ * form cost a request.
+ */
+record StatementHazards(
+    StatementText statement, SqlOverHttp sql, Endpoint host, Consumer<String> warnings) {
+
+  /**
+   * Call this before the statement is sent.
+   *
+   * @throws SfException QUERY_FAILED if it would change other rows than it names
+   */
+  void check() throws SqlFailure, InterruptedException {
+    for (String target : statement.loggedIn()) {
+      if (statement.isUpdate()) {
+        rejectSubqueries(target);
+      } else if (statement.beginsWith("create")) {
+        for (String source : statement.namesAfterFrom(/* depth= */ 0)) {
+          warnOfLostTypes(source, null);
+        }
+      } else if (statement.isAlter() && statement.clause().indexOf("rename") == 0) {
+        warnOfLostTypes(target, statement.normalized());
+      } else if (statement.contains("insert") && !statement.contains("rnd_uuid4")) {
+        warnOfSharedIds(target);
+      }
+    }
+  }
+
+  /** When the server applies an UPDATE from the WAL, it takes each name for the updated table. */
+  private void rejectSubqueries(String target) throws SqlFailure, InterruptedException {
+    for (String source : statement.namesAfterFrom(/* depth= */ 1)) {
+      if (!source.equals(Names.fold(target))
+          && describe(source).isPresent()
+          && describe(target).filter(TableDescription::walEnabled).isPresent()) {
+        throw new SfException(
+            ErrorCode.QUERY_FAILED,
+            ("the UPDATE was not sent, because QuestDB would read table '%s' in place of '%s' in"
+                    + " its subquery, and change the wrong rows. Run the subquery first, and put"
+                    + " its values into the statement.")
+                .formatted(target, source));
+      }
+    }
+  }
+
+  private void warnOfSharedIds(String target) throws SqlFailure, InterruptedException {
+    boolean listsColumns = String.join(" ", statement.clause()).startsWith("( ) ");
+    boolean omitsIds = listsColumns && !statement.normalized().contains(Names.ROW_ID);
+    boolean readsTarget = statement.namesAfterFrom(/* depth= */ 0).contains(Names.fold(target));
+    if (!omitsIds && !readsTarget) {
+      return;
+    }
+    List<String> keys = describe(target).map(TableDescription::dedupKeys).orElse(List.of());
+    if (keys.stream().anyMatch(Names.ROW_ID::equalsIgnoreCase)) {
+      warnings.accept(
+          ("The INSERT into table '%s' %s. To add each row, list the column sf_row_id, and fill it"
+                  + " with rnd_uuid4(). Rows that were replaced by mistake must be restored from"
+                  + " their source.")
+              .formatted(
+                  target,
+                  omitsIds
+                      ? "gives its rows no sf_row_id, so those with the same timestamp replace each"
+                          + " other"
+                      : "may copy sf_row_id from that table, so a new row replaces the stored row"
+                          + " with its timestamp and ID"));
+    }
+  }
+
+  /** Takes the words that name the affected columns, or null for all. */
+  private void warnOfLostTypes(String table, List<String> named)
+      throws SqlFailure, InterruptedException {
+    List<String> columns;
+    try {
+      TableDescription found = describe(table).orElse(null);
+      if (found == null) {
+        return;
+      }
+      columns =
+          RecordedTypes.of(sql, host, found).entrySet().stream()
+              .filter(one -> one.getValue().isTime())
+              .map(one -> Names.fold(one.getKey()))
+              .filter(column -> named == null || named.contains(column))
+              .sorted()
+              .toList();
+    } catch (SqlFailure | SfException e) {
+      return; // a read of that table says why its types are unknown
+    }
+    if (!columns.isEmpty()) {
+      warnings.accept(
+          ("QuestDB's SQL does not carry over the recorded Spark types of the columns %s of table"
+                  + " '%s'. Spark reads a copied or renamed column as a plain timestamp, so its"
+                  + " dates and local times shift with the session's time zone, also in the"
+                  + " condition of a DELETE. To keep the types, run such a statement with"
+                  + " spark.sql and the catalog.")
+              .formatted(columns, table));
+    }
+  }
+
+  /** Empty also if this user cannot tell. The statement itself then reports what is wrong. */
+  private Optional<TableDescription> describe(String name) throws SqlFailure, InterruptedException {
+    try {
+      return TableCache.of(sql, host).describe(name);
+    } catch (SqlFailure e) {
+      if (!e.isOfServer() && !e.isNoSql() && !e.isDenied()) {
+        throw e; // an outage, after which the check begins again
+      }
+      return Optional.empty();
+    } catch (SfException e) {
+      return Optional.empty();
+    }
+  }
+}
