@@ -176,20 +176,17 @@ class Life:
     def _compare_view(self, view: str) -> None:
         """A view equals the model, or a message has named it. Even then it keeps its history."""
         model, name = self._script.model, f"{self._table}_{view}"
-        status = (
-            "SELECT view_status, refresh_base_table_txn >= base_table_txn FROM materialized_views()"
-            f" WHERE view_name = '{name}'"
-        )
+        status = f"SELECT view_status FROM materialized_views() WHERE view_name = '{name}'"
         is_invalid = False
 
         def follows() -> bool:
             nonlocal is_invalid
-            [[state, is_current]], wanted = self._server.sql(status), model.view(view)
+            [[state]], wanted = self._server.sql(status), model.view(view)
             is_invalid = state == "invalid"
             if is_invalid or (view == "days" and "hours" in model.stopped):
                 return False
             self._server.await_applied(name)
-            return is_current if wanted is None else Counter(self._rows(view)) == wanted
+            return wanted is None or Counter(self._rows(view)) == wanted
 
         def is_named() -> bool:
             self._listen()

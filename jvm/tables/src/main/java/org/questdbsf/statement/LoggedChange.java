@@ -161,7 +161,8 @@ final class LoggedChange {
       long last,
       UnaryOperator<String> clean)
       throws SqlFailure, InterruptedException {
-    SuspendedTable suspended = new SuspendedTable(statement, host, table.name(), stop, clean);
+    Suspension explained = SuspendedTable.explained(stop, sql, host, table.name());
+    SuspendedTable suspended = new SuspendedTable(statement, host, table.name(), explained, clean);
     if (before == null) {
       return suspended.waiting();
     }

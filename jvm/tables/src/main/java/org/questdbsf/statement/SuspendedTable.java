@@ -1,6 +1,7 @@
 package org.questdbsf.statement;
 
 import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -8,6 +9,8 @@ import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.WalMetadata.Status;
 import org.questdbsf.metadata.WalMetadata.Suspension;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
 
 /**
  * Decides whether a statement has suspended its table, and words the error.
@@ -36,6 +39,10 @@ record SuspendedTable(
   private static final Pattern LASTING =
       Pattern.compile("inconvertible |could not apply update|" + OF_SQL + "|" + OF_CONVERSION);
 
+  /** Captures the partition of a column's file. */
+  private static final Pattern OF_MISSING_FILE =
+      Pattern.compile("file does not exist: .*[/\\\\](\\d{4}[-\\dTW]*)[.\\d]*[/\\\\][^/\\\\]+$");
+
   private static final Pattern OF_RESOURCE =
       Pattern.compile(
           "(?i)could not|cannot (open|read|write|create|alloc)|space|memory|Unsafe|timeout"
@@ -50,6 +57,24 @@ record SuspendedTable(
    * @param last the highest
    */
   record Trace(Status before, long succeeded, long first, long last) {}
+
+  /** An UPDATE looks for the column files that a Parquet partition lacks, as if a disk failed. */
+  static Suspension explained(Suspension stop, SqlOverHttp sql, Endpoint host, String table)
+      throws SqlFailure, InterruptedException {
+    Matcher file = OF_MISSING_FILE.matcher(stop.message());
+    if (!file.find()) {
+      return stop;
+    }
+    String parquet =
+        "SELECT 1 FROM %s WHERE isParquet AND name = '%s'"
+            .formatted(Sql.call("table_partitions", table), file.group(1));
+    String reason =
+        "could not apply update to partition %s, which is Parquet. Only native partitions can be updated"
+            .formatted(file.group(1));
+    return sql.lookUp(host, parquet, true).rows().isEmpty()
+        ? stop
+        : new Suspension(stop.applied(), stop.logged(), "", reason);
+  }
 
   /** The number of the statement's transaction if that is the one that failed, or else -1. */
   long ownFailure(Trace trace) {

@@ -96,6 +96,15 @@ class ValidViewsTest extends WithDays {
   }
 
   @Test
+  void onAnOlderServerAValidViewThatIgnoresRefreshesGetsAFullOne() throws Exception {
+    gateway.rewrite = body -> body;
+    createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1h");
+    gateway.restate = query -> query.contains(" RANGE FROM ") ? "SELECT 1" : query;
+    commit(prepared(new Replaced.Times(THIRD)), "2026-01-12T09:00", 1, "b", 5);
+    assertEquals(List.of(101L, List.of()), List.of(sumOf("_v"), warnings));
+  }
+
+  @Test
   void retentionStillTakesTheRowsFromTheViewsAndSavesThem() throws Exception {
     createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1h");
     createView("_m", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1M");

@@ -110,6 +110,17 @@ class StatementOutcomeTest extends WithTestServer {
   }
 
   @Test
+  void updateOfAParquetPartitionIsSkippedByItsAdvice() {
+    run("ALTER TABLE $t CONVERT PARTITION TO PARQUET LIST '2026-01-02'");
+    String error = fails(ErrorCode.TABLE_SUSPENDED, "UPDATE $t SET n = n + 1");
+    assertNames(error, "partition 2026-01-02, which is Parquet");
+    run(advice(error));
+    run("ALTER TABLE $t CONVERT PARTITION TO NATIVE LIST '2026-01-02'");
+    run("UPDATE $t SET n = n + 1");
+    assertEquals(List.of(List.of(3L)), run("SELECT sum(n) FROM $t").rows());
+  }
+
+  @Test
   void updateWithASubqueryOfAnotherTableIsNotSent() {
     run("ALTER TABLE $t ADD COLUMN k SYMBOL");
     run("UPDATE $t SET k = raw");

@@ -188,6 +188,12 @@ final class RefreshPass {
     TimeRanges timesWithBasePartition = base.filled().and(baseSpan);
     TimeRanges changedBuckets = changedBuckets(view, baseSpan);
     TimeRanges refreshable = changedBuckets.and(baseSpan).minus(ViewBuckets.frozen(view));
+    TimeRanges reached = refreshable.and(timesWithBasePartition);
+    boolean shouldBeInvalid =
+        lostRowsAt.containsKey(Names.fold(view.base())) && !db.release().keepsViewsValid();
+    if (shouldBeInvalid && !reached.isEmpty() && !refresh.responds(reached)) {
+      return Outcome.NEEDS_FULL_REFRESH;
+    }
     Optional<ViewRefresh.FailedRanges> failed = refresh.ranges(refreshable, timesWithBasePartition);
     refresh.incremental();
     refreshedTimesByView.put(Names.fold(view.name()), changedBuckets);

@@ -132,6 +132,20 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
     return error.map(text -> new FailedRanges(times, text));
   }
 
+  /**
+   * Whether the server still refreshes the view. If an invalidation meets a running refresh, the
+   * view can stop and stay listed as valid, until its next full refresh.
+   *
+   * @param times some that may be refreshed, and for which the base has partitions
+   */
+  boolean responds(TimeRanges times) throws SqlFailure, InterruptedException {
+    MaterializedView before = current();
+    refresh(clause(lastMicrosecond(times)));
+    return pollUntil(
+        db.nowMillis() + INVALID_PATIENCE_MILLIS,
+        now -> !now.isInvalid() && refreshBeganBetween(before, now));
+  }
+
   private static TimeRanges lastMicrosecond(TimeRanges times) {
     return TimeRanges.of(times.end().minus(1, ChronoUnit.MICROS), times.end());
   }
