@@ -10,6 +10,7 @@ from typing import Any
 WARNINGS = {
     "stopped view": (
         r"[Vv]iew '\w+' (is invalid|may be invalid|may show old|can no longer|is behind, because)"
+        r"|has not yet been refreshed"
         r"|This change will stop|Materialized views of table '\w+' may be invalid"
     ),
     "short TTL": r"has buckets of",
@@ -22,7 +23,7 @@ WARNINGS = {
     "no keys": r"No DEDUP UPSERT KEYS are known",
     "omitted column": r"The rows lack the columns",
     "repeated batch": r"Micro-batch \d+ is written to .* again",
-    "repair": r"The repair writes the stream's rows",
+    "repair": r"The repair has written the stream's rows",
     "changed survivors": r"The surviving rows of .* differ",
     "replayed letters": r"Dead letters of the micro-batches .* were replayed",
     "skipped partitions": r"but skipped partitions",

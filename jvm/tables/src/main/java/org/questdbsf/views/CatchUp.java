@@ -234,8 +234,10 @@ public final class CatchUp {
     } else {
       message =
           ("Materialized view '%s' has not yet been refreshed with the latest rows of '%s'. If"
-                  + " materialized_views() shows no refresh in progress, start one with REFRESH"
-                  + " MATERIALIZED VIEW %s INCREMENTAL.")
+               + " materialized_views() shows no refresh in progress, start one with REFRESH"
+               + " MATERIALIZED VIEW %s INCREMENTAL. If that has no effect, QuestDB has stopped the"
+               + " view although it lists it as valid. Restart it as `questdb-sf manual views`"
+               + " shows.")
               .formatted(table, view.base(), identifier(table));
     }
     return new Lag(table, Cause.SLOW, message);

@@ -73,10 +73,10 @@ final class RepairIo {
    * an error.
    */
   void restore(Dataset<Row> rows, SfOptions options) {
-    events.accept(
-        "The repair writes the stream's rows to %s again, and cannot tell lost rows from removed ones. Any that a DELETE or an overwrite has removed are stored again. If you have run such a statement since the first affected micro-batch, repeat it after the repair. It then applies to newer rows too."
-            .formatted(options.target()));
     write(rows, SaveMode.Append, options);
+    events.accept(
+        "The repair has written the stream's rows to %s again, and cannot tell lost rows from removed ones. Any that a DELETE or an overwrite has removed are stored again. If you have run such a statement since the first affected micro-batch, repeat it now. It then applies to newer rows too."
+            .formatted(options.target()));
   }
 
   /** The stream's own letters of some micro-batches. */
