@@ -108,7 +108,16 @@ public final class OwnReads {
   }
 
   /** Notes that a read returns row IDs, which may come back by a way that no plan shows. */
-  public static void noteIdsOf(ReadSource source, ConnectSettings servers) {
+  static void noteIdsOf(ReadTable table) {
+    noteIds(table.source(), table.servers());
+  }
+
+  /** As {@link #noteIdsOf}, for a statement that has returned its rows to the driver. */
+  public static void noteIdsOfStatement(String sql, ConnectSettings servers) {
+    noteIds(ReadSource.ofStatement(sql), servers);
+  }
+
+  private static void noteIds(ReadSource source, ConnectSettings servers) {
     OF_IDS
         .in(EngineContext.shared())
         .put(servers.endpoints() + source.from(), new Read(source, servers, null));

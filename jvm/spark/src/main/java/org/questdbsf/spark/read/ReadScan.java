@@ -240,7 +240,7 @@ public final class ReadScan
   @Override
   public PartitionReaderFactory createReaderFactory() {
     if (Stream.of(readSchema().fieldNames()).anyMatch(Names.ROW_ID::equalsIgnoreCase)) {
-      OwnReads.noteIdsOf(table.source(), table.servers());
+      OwnReads.noteIdsOf(table);
     }
     Planned made = planned();
     CursorSettings settings =

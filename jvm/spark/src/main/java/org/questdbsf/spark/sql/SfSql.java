@@ -8,7 +8,6 @@ import org.apache.spark.sql.SparkSession;
 import org.questdbsf.Stable;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.read.ReadSource;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
@@ -51,7 +50,7 @@ public final class SfSql {
             ReadWarning.ofStatement());
     Dataset<Row> rows = ResultFrame.of(spark, result, ReadColumn.Nanos.of(settings.nanos()));
     if (Stream.of(rows.columns()).anyMatch(Names.ROW_ID::equalsIgnoreCase)) {
-      OwnReads.noteIdsOf(ReadSource.ofStatement(sql), settings.connection().connectSettings());
+      OwnReads.noteIdsOfStatement(sql, settings.connection().connectSettings());
     }
     return rows;
   }
