@@ -52,6 +52,9 @@ class Design:
     """``hours`` and ``months`` aggregate the table, and ``days`` aggregates ``hours``."""
     has_index: bool
     has_parquet: bool
+    stale_views: tuple[str, ...] = ()
+    """Views that cannot follow, so that writes must name them: ``joined`` has another base, and ``frozen`` has a
+    REFRESH LIMIT."""
 
     def midnight(self, day: int) -> int:
         """Returns the start of one of the six days."""
@@ -88,6 +91,7 @@ def life_of(seed: int, number: int, steps: int = STEPS) -> tuple[Design, list[Mo
         views=draw.choice([(), ("hours",), ("hours", "days"), ("hours", "days", "months")]),
         has_index=draw.random() < 0.5,
         has_parquet=draw.random() < 0.5,
+        stale_views={1: ("joined",), 4: ("frozen",)}.get(number % 7, ()),
     )
     kinds = draw.choices(list(KINDS), list(KINDS.values()), k=steps)
     last_days = (min(5, FIRST_LIVE_DAY + 5 * at // steps) for at in range(steps))

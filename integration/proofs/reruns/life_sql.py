@@ -81,6 +81,21 @@ def create_view(design: Design, table: str, view: str) -> str:
     )
 
 
+def create_stale_view(table: str, view: str) -> list[str]:
+    name = f"{table}_{view}"
+    if view == "frozen":
+        return [
+            f"CREATE MATERIALIZED VIEW {name} AS (SELECT ts, sum(n) n FROM {table} SAMPLE BY 1d)",
+            f"SELECT count() FROM {name}",
+            f"ALTER MATERIALIZED VIEW {name} SET REFRESH LIMIT 1 DAY",
+        ]
+    return [
+        f"CREATE TABLE {table}_base AS (SELECT ts, k FROM {table}) TIMESTAMP(ts) PARTITION BY YEAR WAL",
+        f"CREATE MATERIALIZED VIEW {name} WITH BASE {table}_base AS (SELECT b.ts, sum(t.n) n"
+        f" FROM {table}_base b JOIN {table} t ON k SAMPLE BY 1d)",
+    ]
+
+
 def insert(design: Design, table: str, rows: Iterable[Reading]) -> str:
     """In QuestDB's SQL."""
     name, value = (", sf_row_id", ", rnd_uuid4()") if design.identity == "ids" else ("", "")

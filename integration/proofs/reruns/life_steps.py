@@ -58,6 +58,8 @@ class Script:
             self._convert()
         for view in design.views:
             self._execute(sql.create_view(design, table, view))
+        for view in design.stale_views:
+            self._act.lines += map(sql.execute, sql.create_stale_view(table, view))
         self._add_batch(has_invalid_row=True)
         self._run_stream()
         self._act.only_appends = False
@@ -75,6 +77,7 @@ class Script:
         self._allow("stopped view", bool(self.model.stopped))
         self._allow("gap", self.model.gap is not None)
         self._allow("short TTL", self._has_short_ttl())
+        self._act.may |= set(self._design.stale_views)
 
     def _allow(self, warning: str, has_cause: bool = True) -> None:
         self._act.may |= {warning} if has_cause else set()
@@ -125,6 +128,7 @@ class Script:
     def _appended(self, rows: list[Reading], is_atomic: bool = False) -> None:
         self.model.write(rows)
         self._require("short TTL", self._has_short_ttl())
+        self._act.must |= set(self._design.stale_views if rows else ())
         if not is_atomic:  # An atomic append may restart the views itself.
             self._act.only_appends = True
             self._require("stopped view", bool(self.invalid_views))
@@ -178,7 +182,8 @@ class Script:
             if set(given) - set(missing) - set(self.model.rows):  # Some were corrected since.
                 act.error = "TABLE_MISMATCH.*differ from the given rows"
                 self._allow("changed survivors")
-            if missing and self.model.gap is not None:
+            gap_days = {row.ts // DAY for row in self.model.gap or []}
+            if missing and any(row.ts // DAY in gap_days for row in given):
                 act.error, act.must_fail = "TABLE_MISMATCH.*(not finished rewriting|differ)", True
             given = missing
         self._require("repair", bool(given))
@@ -273,6 +278,7 @@ class Script:
     def _replace(self, rows: list[Reading], removes: Condition) -> None:
         self._act.rewrites = bool(rows) or any(map(removes, self.model.rows))
         self._has_statement_since_batch |= self._act.rewrites
+        self._require("joined", self._act.rewrites and "joined" in self._design.stale_views)
         self.model.write(rows, removes)
         self._allow_warnings_of_rewrite()
 

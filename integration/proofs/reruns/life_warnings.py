@@ -8,6 +8,8 @@ from collections import defaultdict
 from typing import Any
 
 WARNINGS = {
+    "joined": r"view '\w+_joined' joins table",
+    "frozen": r"view '\w+_frozen'",
     "stopped view": (
         r"[Vv]iew '\w+' (is invalid|may be invalid|may show old|can no longer|is behind, because)"
         r"|has not yet been refreshed"

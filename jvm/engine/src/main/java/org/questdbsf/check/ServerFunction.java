@@ -39,7 +39,7 @@ enum ServerFunction {
       "materialized_views()",
       "SELECT view_name, base_table_name, view_status, invalidation_reason, view_sql,"
           + " refresh_base_table_txn, last_refresh_start_timestamp, last_refresh_finish_timestamp,"
-          + " refresh_type, period_length, refresh_limit, refresh_limit_unit FROM"
+          + " refresh_type, period_length, refresh_limit, refresh_limit_unit, base_table_txn FROM"
           + " materialized_views() LIMIT 1",
       "Overwrites, deletes and reads of materialized views need it"),
   VIEWS(

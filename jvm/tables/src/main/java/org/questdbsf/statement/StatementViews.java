@@ -50,7 +50,7 @@ final class StatementViews {
     if (mayStopViews()) {
       stops.afterChange(changed(), waits);
     } else {
-      stops.afterAddition(changed());
+      stops.afterAddition(changed(), /* changesRows= */ words.get(0).matches("insert|with"));
     }
   }
 

@@ -232,15 +232,18 @@ public final class CatchUp {
     } else if (pending.containsKey(Names.fold(view.base()))) {
       message = behindWithBase(view);
     } else {
-      message =
-          ("Materialized view '%s' has not yet been refreshed with the latest rows of '%s'. If"
-               + " materialized_views() shows no refresh in progress, start one with REFRESH"
-               + " MATERIALIZED VIEW %s INCREMENTAL. If that has no effect, QuestDB has stopped the"
-               + " view although it lists it as valid. Restart it as `questdb-sf manual views`"
-               + " shows.")
-              .formatted(table, view.base(), identifier(table));
+      message = notRefreshed(view);
     }
     return new Lag(table, Cause.SLOW, message);
+  }
+
+  static String notRefreshed(MaterializedView view) {
+    return ("Materialized view '%s' has not yet been refreshed with the latest rows of '%s'. If"
+            + " materialized_views() shows no refresh in progress, start one with REFRESH"
+            + " MATERIALIZED VIEW %s INCREMENTAL. If that has no effect, QuestDB has stopped the"
+            + " view although it lists it as valid. Restart it as `questdb-sf manual views`"
+            + " shows.")
+        .formatted(view.name(), view.base(), identifier(view.name()));
   }
 
   private static String behindWithBase(MaterializedView view) {

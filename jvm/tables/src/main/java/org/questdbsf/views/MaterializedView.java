@@ -5,6 +5,7 @@ import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerUnits;
 
@@ -21,6 +22,7 @@ import org.questdbsf.metadata.ServerUnits;
  * @param base the table or view from which this view is computed
  * @param whyInvalid the server's reason, or null
  * @param appliedTxn the last transaction of the base that the view has seen; negative if none
+ * @param baseTxn the last transaction that the base has applied
  * @param lastStart when the last refresh began; null if none has since the server started
  * @param lastFinish when the last refresh ended, or the view became invalid; may be null
  * @param immediate whether the server refreshes the view after each transaction
@@ -31,6 +33,7 @@ public record MaterializedView(
     boolean isInvalid,
     String whyInvalid,
     long appliedTxn,
+    long baseTxn,
     Object lastStart,
     Object lastFinish,
     boolean immediate,
@@ -40,8 +43,11 @@ public record MaterializedView(
       "SELECT view_name, base_table_name, view_status = 'invalid', invalidation_reason,"
           + " refresh_base_table_txn, last_refresh_start_timestamp, last_refresh_finish_timestamp,"
           + " refresh_type = 'immediate' AND period_length = 0, view_sql,"
-          + " cast(refresh_limit AS long), refresh_limit_unit, cast(now() AS long)"
-          + " FROM materialized_views()";
+          + " cast(refresh_limit AS long), refresh_limit_unit, cast(now() AS long),"
+          + " base_table_txn FROM materialized_views()";
+
+  private static final Pattern OTHER_TABLE =
+      Pattern.compile("(?i)\\bJOIN\\b|\\bIN\\s*\\(\\s*SELECT\\b");
 
   /** A REFRESH LIMIT, of 0 units if there is none, and the server's time at the listing. */
   public record RefreshLimit(long count, String unit, long nowMicros) {}
@@ -54,6 +60,7 @@ public record MaterializedView(
         (Boolean) row.get(2),
         (String) row.get(3),
         row.get(4) instanceof Long txn ? txn : -1,
+        row.get(12) instanceof Long txn ? txn : -1,
         row.get(5),
         row.get(6),
         (Boolean) row.get(7),
@@ -62,6 +69,24 @@ public record MaterializedView(
             row.get(9) instanceof Long count ? count : 0,
             (String) row.get(10),
             (Long) row.get(11)));
+  }
+
+  /** Whether its query may read another table besides the base. */
+  public boolean mayJoin() {
+    return OTHER_TABLE.matcher(sql).find();
+  }
+
+  /** Whether its query reads this table, which is not its base. */
+  public boolean joins(String table) {
+    String source = "(?iU)\\b(FROM|JOIN)\\s+[\"']?" + Pattern.quote(table) + "(?!\\w)";
+    return mayJoin()
+        && !table.equalsIgnoreCase(base)
+        && Pattern.compile(source).matcher(sql).find();
+  }
+
+  /** The server's time at the listing. */
+  Instant listedAt() {
+    return Instant.EPOCH.plus(limit.nowMicros, ChronoUnit.MICROS);
   }
 
   /**
@@ -74,7 +99,6 @@ public record MaterializedView(
       return Optional.empty();
     }
     ChronoUnit unit = ServerUnits.parse(limit.unit, "the REFRESH LIMIT of view '" + name + "'");
-    Instant now = Instant.EPOCH.plus(limit.nowMicros, ChronoUnit.MICROS);
-    return Optional.of(now.atOffset(ZoneOffset.UTC).minus(limit.count, unit).toInstant());
+    return Optional.of(listedAt().atOffset(ZoneOffset.UTC).minus(limit.count, unit).toInstant());
   }
 }

@@ -6,14 +6,8 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
-import org.questdbsf.metadata.ServerUnits;
+import java.util.Map;
 import org.questdbsf.metadata.Sql;
-import org.questdbsf.net.Endpoint;
-import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 
 /**
@@ -25,55 +19,41 @@ final class ShortTtl {
 
   /**
    * A warning for each such view among these. All warnings of a base advise the same TTL, so that
-   * following one does not undo another. Sends no request for an empty list.
+   * following one does not undo another.
    */
   static List<String> warnings(
-      SqlOverHttp sql, Endpoint host, ViewList all, List<MaterializedView> views)
-      throws SqlFailure, InterruptedException {
-    if (views.isEmpty()) {
-      return List.of();
-    }
-    String query =
-        views.stream()
-            .map(view -> Sql.literal(Names.fold(view.base())))
-            .distinct()
-            .collect(
-                Collectors.joining(
-                    ", ",
-                    "SELECT table_name, cast(ttlValue AS long), ttlUnit, table_type = 'M' FROM"
-                        + " tables() WHERE ttlValue > 0 AND lower(table_name) IN (",
-                    ")"));
+      ViewList all, List<MaterializedView> views, Map<String, Retention> retentions) {
     List<String> warnings = new ArrayList<>();
-    for (List<Object> row : sql.query(host, query).rows()) {
-      String base = (String) row.get(0);
-      ChronoUnit unit = ServerUnits.parse((String) row.get(2), "the TTL of table '" + base + "'");
-      long ttl = (Long) row.get(1);
-      Predicate<MaterializedView> isOfBase =
-          view -> Names.fold(view.base()).equals(Names.fold(base));
-      long enough =
-          all.over(base).stream()
-              .filter(isOfBase)
-              .flatMap(view -> BucketLength.of(view.sql()).stream())
-              .mapToLong(bucket -> multipleThatCovers(ttl, unit, bucket))
-              .max()
-              .orElse(ttl);
-      for (MaterializedView view : views) {
-        if (isOfBase.test(view)) {
-          warning(view, ttl, enough, unit, (Boolean) row.get(3)).ifPresent(warnings::add);
-        }
+    for (MaterializedView view : views) {
+      Retention base = retentions.get(Names.fold(view.base()));
+      if (base != null && affects(view, base)) {
+        warnings.add(warning(view, base, ttlForAllViews(all, base)));
       }
     }
     return warnings;
   }
 
-  private static Optional<String> warning(
-      MaterializedView view, long ttl, long enough, ChronoUnit unit, boolean isOverView) {
-    BucketLength bucket = BucketLength.of(view.sql()).orElse(null);
-    if (bucket == null || multipleThatCovers(ttl, unit, bucket) == ttl) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        ("Materialized view '%s' has buckets of %s, but the TTL of '%s' is %s. QuestDB computes a"
+  static boolean affects(MaterializedView view, Retention base) {
+    return base.ttl() > 0 && ttlFor(view, base) > base.ttl();
+  }
+
+  private static long ttlFor(MaterializedView view, Retention base) {
+    return BucketLength.of(view.sql())
+        .map(bucket -> multipleThatCovers(base.ttl(), base.unit(), bucket))
+        .orElse(base.ttl());
+  }
+
+  private static long ttlForAllViews(ViewList all, Retention base) {
+    return all.over(base.name()).stream()
+        .filter(view -> Names.fold(view.base()).equals(Names.fold(base.name())))
+        .mapToLong(view -> ttlFor(view, base))
+        .max()
+        .orElse(base.ttl());
+  }
+
+  private static String warning(MaterializedView view, Retention base, long enough) {
+    BucketLength bucket = BucketLength.of(view.sql()).orElseThrow();
+    return         ("Materialized view '%s' has buckets of %s, but the TTL of '%s' is %s. QuestDB computes a"
              + " bucket again for each new row, without the rows that have expired, so the view's"
              + " aggregates lose them. To keep rows for the longest bucket, run: ALTER %s %s SET"
              + " TTL %s %s")
@@ -81,11 +61,11 @@ final class ShortTtl {
                 view.name(),
                 text(bucket.count(), bucket.unit()),
                 view.base(),
-                text(ttl, unit),
-                isOverView ? "MATERIALIZED VIEW" : "TABLE",
+                text(base.ttl(), base.unit()),
+                base.isView() ? "MATERIALIZED VIEW" : "TABLE",
                 Sql.identifier(view.base()),
                 enough,
-                unit.name()));
+                base.unit().name());
   }
 
   /** A TTL must be a multiple of the partition size, which any multiple of the present one is. */

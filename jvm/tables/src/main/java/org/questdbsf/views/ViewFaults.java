@@ -3,29 +3,31 @@ package org.questdbsf.views;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Set;
-import java.util.stream.Collectors;
+import org.questdbsf.metadata.Sql;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.qwp.Names;
 
 /** Warns of the materialized views that do not follow new rows. Waits for nothing. */
 public final class ViewFaults {
   private ViewFaults() {}
 
-  /**
-   * For a write: the views of these tables that are invalid, or whose buckets outlast a TTL. Costs
-   * one request if the tables have no views.
-   */
-  public static List<String> overTables(SqlOverHttp sql, Endpoint host, Collection<String> tables)
-      throws SqlFailure, InterruptedException {
-    Set<String> names = tables.stream().map(Names::fold).collect(Collectors.toSet());
-    ViewList all = ViewList.of(sql, host);
-    List<MaterializedView> views =
-        all.withDependents(view -> names.contains(Names.fold(view.base())));
-    List<String> warnings = invalid(sql, host, views);
-    warnings.addAll(ShortTtl.warnings(sql, host, all, views));
+  /** For a change of these tables: the views that join one of them, and have another base. */
+  public static List<String> joining(ViewList all, Collection<String> tables) {
+    List<String> warnings = new ArrayList<>();
+    for (MaterializedView view : all.withDependents(MaterializedView::mayJoin)) {
+      for (String table : tables) {
+        if (!view.isInvalid() && view.joins(table) && !all.over(table).contains(view)) {
+          warnings.add(
+              ("Materialized view '%s' joins table '%s', but QuestDB refreshes it only for new rows"
+                      + " of its base '%s'. So the buckets that it has computed do not show this"
+                      + " change. If they must, choose a period for which both tables still have"
+                      + " their rows, and run: REFRESH MATERIALIZED VIEW %s RANGE FROM 'START' TO"
+                      + " 'END'")
+                  .formatted(view.name(), table, view.base(), Sql.identifier(view.name())));
+        }
+      }
+    }
     return warnings;
   }
 
@@ -36,7 +38,7 @@ public final class ViewFaults {
     return invalid(sql, host, all.withBases(views));
   }
 
-  private static List<String> invalid(SqlOverHttp sql, Endpoint host, List<MaterializedView> views)
+  static List<String> invalid(SqlOverHttp sql, Endpoint host, List<MaterializedView> views)
       throws InterruptedException {
     List<String> warnings = new ArrayList<>();
     for (MaterializedView view : views) {

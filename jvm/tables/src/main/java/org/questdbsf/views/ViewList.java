@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -18,20 +19,18 @@ import org.questdbsf.qwp.Names;
 public final class ViewList {
   private final Map<String, MaterializedView> byName = new LinkedHashMap<>();
 
-  private ViewList(List<List<Object>> rows) {
-    rows.stream()
-        .map(MaterializedView::of)
-        .forEach(view -> byName.put(Names.fold(view.name()), view));
+  private ViewList(Stream<MaterializedView> views) {
+    views.forEach(view -> byName.put(Names.fold(view.name()), view));
   }
 
   public static ViewList none() {
-    return new ViewList(List.of());
+    return new ViewList(Stream.of());
   }
 
   /** Lists the views, with one request. */
   public static ViewList of(SqlOverHttp sql, Endpoint host)
       throws SqlFailure, InterruptedException {
-    return new ViewList(sql.query(host, MaterializedView.LIST).rows());
+    return new ViewList(sql.query(host, MaterializedView.LIST).rows().stream().map(MaterializedView::of));
   }
 
   /** As {@link #of}, but a user who may not list views sees none. */
@@ -49,6 +48,12 @@ public final class ViewList {
 
   public Optional<MaterializedView> find(String name) {
     return Optional.ofNullable(byName.get(Names.fold(name)));
+  }
+
+  /** Leaves out some views, whose names are in lower case. */
+  ViewList without(Set<String> names) {
+    return new ViewList(
+        byName.values().stream().filter(view -> !names.contains(Names.fold(view.name()))));
   }
 
   /** The views of a table at any depth, each after its base. */

@@ -31,8 +31,9 @@ public record ViewStops(SqlOverHttp sql, Endpoint host, Consumer<String> warning
    * once in this process.
    *
    * @param names the tables and views that the statement has changed or created
+   * @param changesRows false for a statement that only defines or configures them
    */
-  public void afterAddition(Collection<String> names) {
+  public void afterAddition(Collection<String> names, boolean changesRows) {
     leniently(
         names,
         () -> {
@@ -43,7 +44,10 @@ public record ViewStops(SqlOverHttp sql, Endpoint host, Consumer<String> warning
               warnOnce(ViewRestart.warning(sql, host, view));
             }
           }
-          ShortTtl.warnings(sql, host, all, views).forEach(this::warnOnce);
+          ShortTtl.warnings(all, views, Retention.of(sql, host, views)).forEach(this::warnOnce);
+          if (changesRows) {
+            ViewFaults.joining(all, names).forEach(this::warnOnce);
+          }
         });
   }
 
@@ -89,6 +93,7 @@ public record ViewStops(SqlOverHttp sql, Endpoint host, Consumer<String> warning
         warnings.accept(ViewRestart.warning(sql, host, view));
       }
     }
+    ViewFaults.joining(listed.without(stopped), names).forEach(warnings);
   }
 
   /** Returns false after a warning that a view is suspended, or too slow to tell. */

@@ -19,11 +19,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.SqlGateway.Answer;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.staged.ending.InterruptHoldTest;
 import org.questdbsf.staged.ending.StagedFailure;
 import org.questdbsf.staged.ending.TargetState;
+import org.questdbsf.staged.recovery.UnfinishedRewrite;
 import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.statement.StatementRun;
 
@@ -225,8 +229,34 @@ class SurvivorRecoveryTest extends WithMeters {
     server.sql("ALTER TABLE " + advice.group(1) + rename);
     server.awaitApplied(advice.group(1));
     deleteMeter();
+    assertFalse(warnings.toString().contains("altered several times"), warnings::toString);
     assertEquals(240L - 48, value("SELECT count(renamed) FROM {}"));
     assertEquals(0L, value("SELECT count(" + name + ") FROM {}"));
+  }
+
+  @Test
+  void theValuesOfALastColumnThatWasAddedAgainAreNamed() throws Exception {
+    createMeters("");
+    failDelete();
+    sql("ALTER TABLE {} DROP COLUMN note");
+    sql("ALTER TABLE {} ADD COLUMN note VARCHAR");
+    deleteMeter();
+    assertWarned("the restored rows have the dropped column's values");
+  }
+
+  @Test
+  void onlyRowsOfTheirPartitionsOverlapThem() throws Exception {
+    createMeters("");
+    failDelete();
+    SqlOverHttp client = gateway.client("", EngineContext.shared());
+    TableDescription meters = new StagingSql(client, gateway.endpoint(), 60_000).require(table);
+    sql("CREATE TABLE {}_other (LIKE {})");
+    for (String day : List.of("2026-03-01", "2026-01-10")) {
+      sql("INSERT INTO {}_other (ts) VALUES ('" + day + "')");
+      assertEquals(
+          day.equals("2026-01-10"),
+          UnfinishedRewrite.overlaps(client, gateway.endpoint(), meters, table + "_other"));
+    }
   }
 
   @Test

@@ -7,6 +7,7 @@ import java.util.concurrent.TimeUnit;
 import javax.annotation.Nullable;
 import org.questdbsf.admission.TableDigests;
 import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.metadata.ReadOnlyPartitions;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -48,10 +49,13 @@ public final class BatchLookup {
     this.began = this.silentUntil = clock.nanoTime();
   }
 
-  /** Takes the tables of a micro-batch's tasks; see {@link TableDigests#lookUp}. */
-  public synchronized void wrote(List<Map<String, Boolean>> tasks) {
+  /** Takes the tables of a micro-batch's tasks, each with the time of its oldest row. */
+  public synchronized void wrote(List<Map<String, Long>> tasks) {
+    long horizon = ReadOnlyPartitions.horizon(clock);
     Map<String, Boolean> all = new HashMap<>();
-    tasks.forEach(task -> task.forEach((name, old) -> all.merge(name, old, Boolean::logicalOr)));
+    for (Map<String, Long> task : tasks) {
+      task.forEach((name, oldest) -> all.merge(name, oldest < horizon, Boolean::logicalOr));
+    }
     tables = all.isEmpty() ? tables : all;
   }
 

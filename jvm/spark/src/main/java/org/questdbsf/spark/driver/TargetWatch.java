@@ -2,9 +2,9 @@ package org.questdbsf.spark.driver;
 
 import java.util.Collection;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -23,7 +23,7 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.LruMap;
 import org.questdbsf.spark.ledger.Scheduler;
 import org.questdbsf.staged.recovery.UnfinishedRewrite;
-import org.questdbsf.views.ViewFaults;
+import org.questdbsf.views.ViewWatch;
 import org.slf4j.Logger;
 
 /**
@@ -45,7 +45,7 @@ final class TargetWatch {
   private final Scheduler scheduler;
   private final Clock clock;
   private final Consumer<String> warnings;
-  private final Set<String> given = new HashSet<>();
+  private final ViewWatch views;
   private final Set<String> seen = Collections.newSetFromMap(new LruMap<>(MAX_SEEN));
   private Set<String> written = new LinkedHashSet<>();
   private ConnectSettings settings;
@@ -61,6 +61,7 @@ final class TargetWatch {
     this.scheduler = scheduler;
     this.clock = clock;
     this.warnings = warnings;
+    this.views = new ViewWatch(clock, warnings);
     this.notBefore = clock.nanoTime();
   }
 
@@ -93,6 +94,11 @@ final class TargetWatch {
       earlierLook = look;
       look = scheduler.schedule(this::look, millisToNextLook());
     }
+  }
+
+  /** See {@link ViewWatch#wrote}. */
+  void tookRows(Map<String, Long> oldest) {
+    views.wrote(oldest);
   }
 
   private long millisToNextLook() {
@@ -147,7 +153,7 @@ final class TargetWatch {
         UnfinishedRewrite.warningsOfMany(sql, host, unseen).forEach(warnings);
         seen.addAll(unseen);
       }
-      ViewFaults.overTables(sql, host, tables).stream().filter(given::add).forEach(warnings);
+      views.look(sql, host, tables);
     } catch (SqlFailure e) {
       LOG.debug("Cannot check the written tables on {}: {}", host, e.describe());
       if (e.isPermanent() || e.isDenied() || e.isRefusedLogin()) {

@@ -1,8 +1,9 @@
 package org.questdbsf.spark.driver;
 
-import java.util.ArrayList;
-import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.BiConsumer;
@@ -76,7 +77,7 @@ public final class WriteRun {
   private final QueryRegistry registry;
   private final WriteSpec.Lanes lanes;
   private final BatchLookup lookup;
-  private final List<String> tablesOfBatch = new ArrayList<>();
+  private final Map<String, Long> oldestOfBatch = new HashMap<>(); // microseconds, by table
   private volatile LaneSettings settings;
   @Nullable private volatile OutageGate gate;
   @Nullable private BatchPlace place;
@@ -170,9 +171,10 @@ public final class WriteRun {
       ownTables = TargetWatch.of(registry, queryId());
     }
     TargetWatch tables = watch == null ? ownTables : watch.tablesOn(settings.config().endpoints());
+    tables.tookRows(oldestOfBatch);
     tables.wrote(
         settings.config().connectSettings(),
-        options().text(SfOption.TABLE).map(List::of).orElse(tablesOfBatch),
+        options().text(SfOption.TABLE).map(Set::of).orElse(oldestOfBatch.keySet()),
         keepsSqlConnection,
         /* looksForGaps= */ options().text(SfOption.TABLE).isEmpty());
   }
@@ -240,9 +242,9 @@ public final class WriteRun {
     post((driver, write) -> driver.orders().settled(settings, settled));
   }
 
-  /** Records the tables that a task has written to. */
-  public void wrote(Collection<String> tables) {
-    tablesOfBatch.addAll(tables);
+  /** Records the tables that a task has written to, each with the time of its oldest row. */
+  public void wrote(Map<String, Long> tables) {
+    tables.forEach((table, oldest) -> oldestOfBatch.merge(table, oldest, Math::min));
   }
 
   /** Records the row ids of a batch whose tasks have all committed. */
@@ -252,6 +254,7 @@ public final class WriteRun {
 
   /** Merges the reports of a batch's tasks, and shows the query's gains in the SQL tab. */
   public void commit(SparkContext context, List<TaskReport> reports) {
+    List<String> tablesOfBatch = List.copyOf(oldestOfBatch.keySet());
     MetricValues gains =
         ask(
             (driver, write) -> {
@@ -264,7 +267,7 @@ public final class WriteRun {
     if (watch != null && !options().isSet(SfOption.TABLE)) { // only now are the tables known
       watch.checkRemovals(this, tablesOfBatch);
     }
-    tablesOfBatch.clear();
+    oldestOfBatch.clear();
     Accumulators.showOfDriver(context, SfCustomMetrics.byClass(gains, false));
     announceHooks();
     if (watch != null) {

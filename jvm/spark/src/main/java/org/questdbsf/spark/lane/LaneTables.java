@@ -392,7 +392,7 @@ final class LaneTables {
     encoders.values().retainAll(inUse);
   }
 
-  boolean isOld(long micros) {
+  private boolean isOld(long micros) {
     return check.known().isOld(micros);
   }
 

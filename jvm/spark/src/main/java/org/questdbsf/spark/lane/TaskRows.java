@@ -123,8 +123,8 @@ public final class TaskRows {
     /** This block's share of {@link TaskRows#bufferedBytes}. */
     long bufferedBytes;
 
-    /** Whether a row was older than about an hour, so that its partition might be read-only. */
-    boolean hasOldRows;
+    /** The earliest designated time among the published rows. */
+    long oldestMicros = Long.MAX_VALUE;
 
     TableBuffer(RowEncoder.Binding binding) {
       use(binding);
@@ -161,10 +161,6 @@ public final class TaskRows {
       }
       lastCheckRow = rows;
       nextCheckRow = (int) (rows + Math.max(1, rowsUntilCheck));
-    }
-
-    void noteOldRows(LaneTables tables) {
-      hasOldRows = hasOldRows || tables.isOld(block.oldestMicros(0, block.rows()));
     }
 
     void resetAfterPublish() {
@@ -439,7 +435,7 @@ public final class TaskRows {
     }
     RowRange rowRange = new RowRange(task, buffer.block.table(), buffer.firstRow, buffer.lastRow);
     lane.tables().saveSpecs(); // a later process needs the columns to send a log on disk
-    buffer.noteOldRows(lane.tables());
+    buffer.oldestMicros = Math.min(buffer.oldestMicros, buffer.block.oldestMicros(0, rows));
     if (lacksKeys(buffer.block.table())) {
       buffer.keylessRows += rows; // first, because a failure may leave some of them in the log
     }
@@ -499,14 +495,14 @@ public final class TaskRows {
     return bytes;
   }
 
-  /** The tables of this task by their lower-case names, and whether each has got old rows. */
-  public Map<String, Boolean> tables() {
+  /** The tables of this task by their lower-case names, each with its oldest row's time in microseconds. */
+  public Map<String, Long> tables() {
     return buffers().stream()
         .collect(
             Collectors.toMap(
                 buffer -> Names.fold(buffer.block.table()),
-                buffer -> buffer.hasOldRows,
-                Boolean::logicalOr));
+                buffer -> buffer.oldestMicros,
+                Math::min));
   }
 
   private Collection<TableBuffer> buffers() {

@@ -20,7 +20,6 @@ import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.rowid.NullIds;
-import org.questdbsf.staged.recovery.UnfinishedRewrite;
 
 /**
  * Repairs one table of a stream with {@code exactly_once}. The rows go to a {@link Scratch} table,
@@ -138,7 +137,7 @@ final class IdRepair {
               .formatted(options.target(), inColumns(changed)));
     }
     if (found.timesToFill() > 0) {
-      requireNoGap(table);
+      requireNoGap(scratch);
       scratch.copy(missing.rows());
     }
   }
@@ -154,8 +153,8 @@ final class IdRepair {
   }
 
   /** The repair's rows get new ids, so a recovery would restore the survivors beside them. */
-  private void requireNoGap(TableDescription table) {
-    if (!io.server().run((sql, host) -> UnfinishedRewrite.warnings(sql, host, table)).isEmpty()) {
+  private void requireNoGap(Scratch scratch) {
+    if (scratch.overlapsUnfinishedRewrite()) {
       throw mismatch(
           "an overwrite or a DELETE has not finished rewriting its partitions, and the repair would"
               + " duplicate the rows that it has yet to restore. Run that statement again, and"

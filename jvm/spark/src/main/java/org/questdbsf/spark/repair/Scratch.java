@@ -19,6 +19,7 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
+import org.questdbsf.staged.recovery.UnfinishedRewrite;
 import org.slf4j.Logger;
 
 /**
@@ -97,6 +98,10 @@ final class Scratch implements AutoCloseable {
     return table.columns().keySet().stream()
         .filter(column -> column.equals(time) || filled.contains(Names.fold(column)))
         .toList();
+  }
+
+  boolean overlapsUnfinishedRewrite() {
+    return server.run((sql, host) -> UnfinishedRewrite.overlaps(sql, host, table, name));
   }
 
   /** Appends rows that were read from here to the repaired table, and waits for them. */

@@ -19,7 +19,7 @@ import org.questdbsf.spark.report.TaskReport;
 final class LaneTotals {
   private final LaneSettings settings;
   private final List<TaskReport.Part> parts = new ArrayList<>();
-  private final Map<String, Boolean> tables = new HashMap<>();
+  private final Map<String, Long> tables = new HashMap<>();
   private final List<TextColumn> textColumns = new ArrayList<>();
   private final Set<ClockChange> clockChanges = new HashSet<>();
   private final SentRows sent;
@@ -39,7 +39,7 @@ final class LaneTotals {
     rows.moveSentRowsTo(sent);
     unsent += rows.unsentRows();
     if (settings.staged() == null) {
-      rows.tables().forEach((table, old) -> tables.merge(table, old, Boolean::logicalOr));
+      rows.tables().forEach((table, oldest) -> tables.merge(table, oldest, Math::min));
     }
     if (rows.lastFsn() >= 0) {
       Lane lane = rows.lane();
@@ -55,7 +55,7 @@ final class LaneTotals {
   }
 
   /** As {@link TaskRows#tables}; empty for a staged write. */
-  Map<String, Boolean> tables() {
+  Map<String, Long> tables() {
     return tables;
   }
 

@@ -115,7 +115,7 @@ final class SfBatchWrite implements BatchWrite {
   private void committed(List<SfCommitMessage> messages) {
     SfCommitMessage.warnIfBlank(registry, run, messages);
     NullIds.warn(run, results.nullIds());
-    messages.forEach(message -> run.wrote(message.tables().keySet()));
+    messages.forEach(message -> run.wrote(message.tables()));
     SfCommitMessage.checkDuplicates(run, results.job(), messages);
     job.committed(SfCommitMessage.reports(messages));
     afterCommit.run();

@@ -35,7 +35,7 @@ import org.slf4j.Logger;
  * What a task that has committed tells the driver, through {@link TaskResults}.
  *
  * @param unsent how many of its rows its lanes have dropped; exact only for lanes in memory
- * @param tables those that it has written to, and whether their rows were old
+ * @param tables those that it has written to, each with its oldest row's time in microseconds
  * @param fields null without {@code json_column}
  * @param sources how many tasks have made its rows; more than one after a shuffle by the sink
  * @param tally null unless the limit of dead letters is soft
@@ -47,7 +47,7 @@ record SfCommitMessage(
     long taskId,
     long unsent,
     boolean retried,
-    Map<String, Boolean> tables,
+    Map<String, Long> tables,
     FieldWatch.Seen fields,
     Collisions collisions,
     List<TextColumn> textColumns,
@@ -64,7 +64,7 @@ record SfCommitMessage(
       TaskReport report,
       long taskId,
       long unsent,
-      Map<String, Boolean> tables,
+      Map<String, Long> tables,
       FieldWatch.Seen fields,
       Collisions collisions,
       List<TextColumn> textColumns,

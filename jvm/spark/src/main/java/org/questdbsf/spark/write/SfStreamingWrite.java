@@ -79,7 +79,7 @@ record SfStreamingWrite(
     run.gate().leave();
     run.lookup().wrote(messages.stream().map(SfCommitMessage::tables).toList());
     List<TaskReport> reports = SfCommitMessage.reports(messages);
-    messages.forEach(message -> run.wrote(message.tables().keySet()));
+    messages.forEach(message -> run.wrote(message.tables()));
     run.commit(context, reports);
   }
 

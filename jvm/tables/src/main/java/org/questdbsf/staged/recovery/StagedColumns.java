@@ -119,6 +119,29 @@ final class StagedColumns {
     return hasReusedName;
   }
 
+  /**
+   * Whether the target has had two schema changes that its columns do not show. A last column that
+   * was dropped and added again looks like that, and so does one that was added and dropped.
+   */
+  boolean hasHiddenChanges(StagingSql db) throws SqlFailure, InterruptedException {
+    long added = target.columns().size() - sources.size();
+    long dropped = staging.columns().size() - (isNumbered ? 1 : 0) - sources.size();
+    long renamed = sources.keySet().stream().filter(name -> !name.equals(sources.get(name))).count();
+    long converted =
+        sources.keySet().stream()
+            .filter(name -> !target.columns().get(name).equals(stagedType(name)))
+            .count();
+    try {
+      long changes = WalMetadata.changesSinceCreationOf(db.sql(), db.host(), target, staging);
+      return changes >= added + dropped + renamed + converted + 2;
+    } catch (SqlFailure e) {
+      if (!e.isStatementError() && !e.isDenied()) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
   /** Whether rows are identified by their deduplication keys, and not by all their values. */
   boolean hasKeys() {
     return !target.dedupKeys().isEmpty() && sources.keySet().containsAll(target.dedupKeys());

@@ -137,6 +137,7 @@ final class SurvivorRecovery {
     Verdict before = inspect();
     if (!before.canInsert()) {
       warnOfOtherOrder(warnings);
+      warnOfOldValues(warnings);
       return before;
     }
     TimeRanges times = timesOf(this::takesRows);
@@ -144,6 +145,7 @@ final class SurvivorRecovery {
       insert(new RowCopy(db, claim.rows(), table, claimTable));
       compare();
       warnOfOtherOrder(warnings);
+      warnOfOldValues(warnings);
       warnings.accept(
           "An earlier write left table '%s' without rows %s; they were restored from table '%s'."
               .formatted(table.name(), times, columns.staging().name()));
@@ -165,6 +167,17 @@ final class SurvivorRecovery {
     }
     if (!reordered.isEmpty()) {
       warnings.accept(SurvivorOrder.warning(table, reordered));
+    }
+  }
+
+  private void warnOfOldValues(Consumer<String> warnings) throws SqlFailure, InterruptedException {
+    TimeRanges restored = timesOf(own -> isRewritten(own) && own.survivors() > 0 && !isEmpty(own));
+    if (wasDropped && !restored.isEmpty() && columns.hasHiddenChanges(db)) {
+      warnings.accept(
+          ("Table '%s' was altered several times while it lacked the rows %s. If you dropped a"
+                  + " column and added one of the same name, the restored rows have the dropped"
+                  + " column's values in it. In that case, set them to null with UPDATE.")
+              .formatted(table.name(), restored));
     }
   }
 

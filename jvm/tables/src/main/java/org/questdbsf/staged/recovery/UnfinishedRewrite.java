@@ -71,9 +71,27 @@ public final class UnfinishedRewrite {
   public static List<String> warnings(SqlOverHttp sql, Endpoint host, TableDescription table)
       throws SqlFailure, InterruptedException {
     StagingSql db = new StagingSql(sql, host, ServerTables.TIMEOUT_MILLIS);
+    return gaps(db, table).stream().map(Gap::warning).toList();
+  }
+
+  /** Whether another table has a row in a partition of this one that is being rewritten. */
+  public static boolean overlaps(
+      SqlOverHttp sql, Endpoint host, TableDescription table, String other)
+      throws SqlFailure, InterruptedException {
+    StagingSql db = new StagingSql(sql, host, ServerTables.TIMEOUT_MILLIS);
+    for (Gap gap : gaps(db, table)) {
+      if (db.count(db.require(other), gap.times()) > 0) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static List<Gap> gaps(StagingSql db, TableDescription table)
+      throws SqlFailure, InterruptedException {
     Set<String> tables =
-        StagingTables.listTargetAndTemporaryTables(sql, host, table.name()).keySet();
-    List<String> warnings = new ArrayList<>();
+        StagingTables.listTargetAndTemporaryTables(db.sql(), db.host(), table.name()).keySet();
+    List<Gap> gaps = new ArrayList<>();
     for (StagingTables write : StagingTables.groupByWrite(table.name(), tables)) {
       boolean isKept = tables.contains(write.keptClaimTable());
       String claimTable = isKept ? write.keptClaimTable() : write.claimIn(tables).orElse(null);
@@ -94,10 +112,10 @@ public final class UnfinishedRewrite {
           cause = Gap.Cause.repeatedKeys(table);
         }
         cause = claim.isSuperseded() ? Gap.Cause.superseded(claim) : cause;
-        warnings.add(new Gap(columns, claim.rewritten(), cause).warning());
+        gaps.add(new Gap(columns, claim.rewritten(), cause));
       }
     }
-    return warnings;
+    return gaps;
   }
 
   /** Whether the table has got keys since, under which the advised INSERT would lose rows. */

@@ -11,7 +11,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.questdbsf.metadata.PartitionUnit;
@@ -38,10 +37,6 @@ record ViewHistory(
     TableDescription viewTable,
     TableDescription base,
     TimeRanges baseRanges) {
-  /** Matches a query that may read another table besides the base. */
-  private static final Pattern OTHER_TABLE =
-      Pattern.compile("(?i)\\bJOIN\\b|\\bIN\\s*\\(\\s*SELECT\\b");
-
   /**
    * The most buckets to compute again. If more are in doubt, the view is assumed to have history.
    */
@@ -133,18 +128,13 @@ record ViewHistory(
 
   /** A joined table with a TTL, without whose expired rows a refresh gives other results. */
   Optional<String> expiringJoinedTable() throws SqlFailure, InterruptedException {
-    if (!OTHER_TABLE.matcher(view.sql()).find()) {
+    if (!view.mayJoin()) {
       return Optional.empty();
     }
     return db.rows("SELECT table_name FROM tables() WHERE ttlValue > 0").stream()
         .map(row -> (String) row.get(0))
-        .filter(name -> !name.equalsIgnoreCase(base.name()) && isRead(name))
+        .filter(view::joins)
         .findFirst();
-  }
-
-  private boolean isRead(String table) {
-    String source = "(?iU)\\b(FROM|JOIN)\\s+[\"']?" + Pattern.quote(table) + "(?!\\w)";
-    return Pattern.compile(source).matcher(view.sql()).find();
   }
 
   /**
@@ -158,8 +148,7 @@ record ViewHistory(
     if (view.isInvalid()) { // its base may have lost any partition, so assume a loss
       return true;
     }
-    boolean readsOnlyBase = !OTHER_TABLE.matcher(view.sql()).find();
-    if (readsOnlyBase && isViewUpToDate()) {
+    if (!view.mayJoin() && isViewUpToDate()) {
       return true;
     }
     // The cause is unknown, so assume a loss if rows of the base can have expired.

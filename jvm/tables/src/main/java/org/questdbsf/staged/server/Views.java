@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.views.MaterializedView;
+import org.questdbsf.views.ViewFaults;
 import org.questdbsf.views.ViewList;
 
 /**
@@ -40,7 +41,9 @@ public final class Views {
   private final String table;
   private final Consumer<String> warnings;
 
-  /** The views as last listed, each after its base; null until then. */
+  private ViewList all = ViewList.none();
+
+  /** The table's views as last listed, each after its base; null until then. */
   private List<MaterializedView> found;
 
   /**
@@ -56,7 +59,8 @@ public final class Views {
   }
 
   private List<MaterializedView> reloadViews() throws SqlFailure, InterruptedException {
-    found = ViewList.of(db.sql(), db.host()).over(table);
+    all = ViewList.of(db.sql(), db.host());
+    found = all.over(table);
     return found;
   }
 
@@ -134,6 +138,7 @@ public final class Views {
     if (!found.isEmpty() || hasLostRows) {
       refreshAll(pass, rebuildable);
     }
+    ViewFaults.joining(all, List.of(table)).forEach(warnings);
   }
 
   /**

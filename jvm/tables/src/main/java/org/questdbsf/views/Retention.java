@@ -1,0 +1,92 @@
+package org.questdbsf.views;
+
+import static org.questdbsf.metadata.Sql.identifier;
+
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.questdbsf.metadata.PartitionUnit;
+import org.questdbsf.metadata.ServerUnits;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
+
+/**
+ * How long a table or a materialized view keeps its rows.
+ *
+ * @param ttl in units; 0 if it has none
+ * @param time its designated timestamp
+ */
+record Retention(
+    String name, boolean isView, long ttl, ChronoUnit unit, String time, String partitionBy) {
+
+  /** Those of some views and their bases, by lower-case name. Sends nothing for an empty list. */
+  static Map<String, Retention> of(SqlOverHttp sql, Endpoint host, List<MaterializedView> views)
+      throws SqlFailure, InterruptedException {
+    if (views.isEmpty()) {
+      return Map.of();
+    }
+    String names =
+        views.stream()
+            .flatMap(view -> Stream.of(view.name(), view.base()))
+            .map(name -> Sql.literal(Names.fold(name)))
+            .distinct()
+            .collect(Collectors.joining(", "));
+    String query =
+        "SELECT table_name, table_type = 'M', cast(ttlValue AS long), ttlUnit, designatedTimestamp,"
+            + " partitionBy FROM tables() WHERE lower(table_name) IN (%s)".formatted(names);
+    Map<String, Retention> found = new HashMap<>();
+    for (List<Object> row : sql.query(host, query).rows()) {
+      found.put(Names.fold((String) row.get(0)), of(row));
+    }
+    return found;
+  }
+
+  private static Retention of(List<Object> row) {
+    String name = (String) row.get(0);
+    long ttl = row.get(2) instanceof Long count ? count : 0;
+    ChronoUnit unit =
+        ttl > 0
+            ? ServerUnits.parse((String) row.get(3), "the TTL of table '" + name + "'")
+            : ChronoUnit.HOURS;
+    return new Retention(
+        name, (Boolean) row.get(1), ttl, unit, (String) row.get(4), (String) row.get(5));
+  }
+
+  /** The start of the first partition that the TTL keeps; empty without a TTL, or without rows. */
+  Optional<Instant> keptFrom(SqlOverHttp sql, Endpoint host, Instant now)
+      throws SqlFailure, InterruptedException {
+    if (ttl <= 0) {
+      return Optional.empty();
+    }
+    return lastTime(sql, host, "")
+        .map(newest -> newest.isBefore(now) ? newest : now)
+        .map(from -> from.atOffset(ZoneOffset.UTC).minus(ttl, unit).toInstant())
+        .filter(Instant.EPOCH::isBefore)
+        .flatMap(cutoff -> PartitionUnit.find(partitionBy).map(size -> size.start(cutoff)));
+  }
+
+  /** The time of the last row before another time. */
+  Optional<Instant> lastBefore(SqlOverHttp sql, Endpoint host, Instant end)
+      throws SqlFailure, InterruptedException {
+    return lastTime(sql, host, " WHERE s.%s < '%s'".formatted(identifier(time), end));
+  }
+
+  private Optional<Instant> lastTime(SqlOverHttp sql, Endpoint host, String where)
+      throws SqlFailure, InterruptedException {
+    String query =
+        "SELECT cast(cast(t AS timestamp) AS long) FROM (SELECT s.%s t FROM %s s%s LIMIT -1)"
+            .formatted(identifier(time), identifier(name), where);
+    return sql.query(host, query).rows().stream()
+        .findFirst()
+        .map(row -> Instant.EPOCH.plus((Long) row.get(0), ChronoUnit.MICROS));
+  }
+}

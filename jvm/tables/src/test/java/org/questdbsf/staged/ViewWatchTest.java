@@ -1,0 +1,140 @@
+package org.questdbsf.staged;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.questdbsf.fixture.Database.assertTrueEventually;
+
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.questdbsf.config.SenderConfig;
+import org.questdbsf.fixture.ManualClock;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.statement.StatementRun;
+import org.questdbsf.views.ViewWatch;
+
+/** A write names each valid view that does not follow its rows. */
+class ViewWatchTest extends WithDays {
+  private final ManualClock clock = new ManualClock();
+  private final ViewWatch watch = new ViewWatch(clock, warnings::add);
+
+  private void look() throws Exception {
+    watch.look(
+        gateway.client("", EngineContext.shared()), gateway.endpoint(), Set.of(Names.fold(table)));
+  }
+
+  private void wrote(Instant oldest) {
+    watch.wrote(Map.of(Names.fold(table), ChronoUnit.MICROS.between(Instant.EPOCH, oldest)));
+  }
+
+  private void alterView(String change) {
+    sql("ALTER MATERIALIZED VIEW {}_v " + change);
+    server.awaitApplied(table + "_v");
+  }
+
+  private void assertHorizon(String horizon, String words) {
+    wrote(Instant.parse(horizon));
+    assertEquals(List.of(), warnings);
+    wrote(Instant.parse(horizon).minusSeconds(1));
+    wrote(Instant.parse(horizon).minusSeconds(2));
+    assertEquals(1, warnings.size(), warnings::toString);
+    assertWarned(words);
+  }
+
+  private String lastAdvice() {
+    return warnings.get(warnings.size() - 1).split("run: ")[1];
+  }
+
+  @Test
+  void aRowBeforeTheRefreshLimitIsNamedAlsoIfItPrecedesTheFirstLook() throws Exception {
+    create("");
+    createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1d");
+    alterView("SET REFRESH LIMIT 2 DAYS");
+    sql("INSERT INTO {} VALUES ('2026-01-11T05:00', 'b', 1000, '')");
+    wrote(Instant.parse("2026-01-11T05:00:00Z"));
+    look();
+    assertWarned("'{}_v' does not follow new rows before its REFRESH LIMIT");
+    sql(lastAdvice());
+    assertTrueEventually(() -> sumOf("_v").equals(1120L), "the view has the row");
+  }
+
+  @Test
+  void theRefreshLimitMovesWhileAStreamIsIdle() throws Exception {
+    create("");
+    createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1d");
+    alterView("SET REFRESH LIMIT 2 DAYS");
+    look();
+    wrote(Instant.now().minus(1, ChronoUnit.DAYS));
+    assertEquals(List.of(), warnings);
+    clock.passMillis(2 * 86_400_000L);
+    wrote(Instant.now().minus(1, ChronoUnit.DAYS));
+    assertWarned("REFRESH LIMIT");
+  }
+
+  @Test
+  void aRowInAPartlyExpiredBucketIsNamed() throws Exception {
+    create("");
+    createView(
+        "_v",
+        "",
+        "SELECT ts, sum(v) v FROM {} SAMPLE BY 1d ALIGN TO CALENDAR TIME ZONE 'Australia/Sydney'");
+    sql("ALTER TABLE {} SET TTL 2 DAYS");
+    look();
+    assertHorizon("2026-01-12T13:00:00Z", "'{}_v' may have wrong aggregates");
+  }
+
+  @Test
+  void aRowBeforeTheTtlOfABaseViewIsNamed() throws Exception {
+    create("");
+    sql(
+        "CREATE MATERIALIZED VIEW {}_v AS (SELECT ts, sum(v) v FROM {} SAMPLE BY 1h) PARTITION BY"
+            + " DAY");
+    createView("_w", "", "SELECT ts, sum(v) v FROM {}_v SAMPLE BY 1d");
+    alterView("SET TTL 1 DAY");
+    look();
+    assertHorizon("2026-01-13T00:00:00Z", "older than the TTL of '{}_v'");
+  }
+
+  @Test
+  void aViewThatIsListedAsValidAndStaysBehindIsNamed() throws Exception {
+    create("");
+    createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1d");
+    for (String stride : List.of("", "", " - 1", " - 1")) {
+      assertEquals(List.of(), warnings);
+      gateway.restate =
+          query -> query.replace("refresh_base_table_txn", "refresh_base_table_txn" + stride);
+      clock.passMillis(60_000);
+      look();
+    }
+    assertWarned("'{}_v' has not yet been refreshed");
+  }
+
+  @Test
+  void eachKindOfWriteNamesAViewThatJoinsItsTable() throws Exception {
+    create("");
+    sql("CREATE TABLE {}_base AS (SELECT ts FROM {}) TIMESTAMP(ts) PARTITION BY DAY WAL");
+    server.awaitApplied(table + "_base");
+    createView(
+        "_v",
+        "WITH BASE {}_base",
+        "SELECT a.ts, sum(r.v) v FROM {}_base a JOIN {} r ON ts SAMPLE BY 1d");
+    look();
+    replaceThird("a");
+    SenderConfig config = SenderConfig.parse("ws::addr=" + gateway.endpoint() + ";");
+    for (String statement :
+        List.of(
+            "ALTER TABLE {} ADD COLUMN more INT",
+            "INSERT INTO {} (ts, v) VALUES ('2026-01-10', 10)",
+            "UPDATE {} SET v = 20 WHERE v = 10")) {
+      StatementRun.run(
+          statement.replace("{}", table), config, EngineContext.shared(), true, warnings::add);
+    }
+    assertEquals(List.of(4, 1), List.of(warnings.size(), Set.copyOf(warnings).size()));
+    assertWarned("'{}_v' joins table '{}'");
+    sql(lastAdvice().replace("START", "2026-01-10").replace("END", "2026-01-15"));
+    assertTrueEventually(() -> sumOf("_v").equals(sumOf("")), "the view has the changes");
+  }
+}
