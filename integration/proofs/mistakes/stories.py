@@ -204,6 +204,21 @@ def _short_ttl(scene: Scene) -> str:
     return message
 
 
+def _backlog(scene: Scene) -> str:
+    scene.view("1d")
+    scene.sql("ALTER TABLE {} SET TTL 7 DAYS")
+    scene.save(scene.rows(7, 20).coalesce(1).sortWithinPartitions("ts"), "append")
+    message = scene.warning("load it in full")
+    for statement in ("DROP MATERIALIZED VIEW {}_v", "DROP TABLE {}"):
+        scene.sql(statement)
+    scene.save(scene.rows(*range(1, DAYS + 1)), "append", create_table="on")
+    scene.view("1d")
+    scene.save(scene.rows(7, 20), "append")
+    scene.sql("ALTER TABLE {} SET TTL 7 DAYS")
+    assert (scene.total("{}"), scene.total("{}_v")) == (2, 2 * DAYS + 4)
+    return message
+
+
 def _retention_by_delete(scene: Scene) -> str:
     scene.view("1d")
     scene.spark.sql(f"DELETE FROM {scene.name} WHERE ts < '2026-01-02 00:00:00Z'")
@@ -304,6 +319,7 @@ ALL: dict[str, Callable[[Scene], str]] = {
     "a stopped view": _stopped_view,
     "a view whose types have changed": _view_of_other_types,
     "a TTL below a view's bucket": _short_ttl,
+    "a backlog that outlasts a TTL": _backlog,
     "retention by DELETE": _retention_by_delete,
     "a backfill without row IDs": _backfill_without_ids,
     "an append of copied row IDs": _copied_ids,

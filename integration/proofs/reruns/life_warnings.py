@@ -25,7 +25,7 @@ WARNINGS = {
     "no keys": r"No DEDUP UPSERT KEYS are known",
     "omitted column": r"The rows lack the columns",
     "repeated batch": r"Micro-batch \d+ is written to .* again",
-    "repair": r"The repair has written the stream's rows",
+    "repair": r"The repair writes the stream's rows",
     "changed survivors": r"The surviving rows of .* differ",
     "replayed letters": r"Dead letters of the micro-batches .* were replayed",
     "skipped partitions": r"but skipped partitions",

@@ -4,16 +4,21 @@ from __future__ import annotations
 
 import io
 import json
+import os
+import signal
 from decimal import Decimal
 from pathlib import Path
 from typing import Any
 
 import pytest
+from py4j.protocol import Py4JError
 
 from questdb_sf import cli
 from questdb_sf.errors import ConfigError, DeliveryError
 from questdb_sf.spark import execute
+from tests.harness.gateway import Gateway
 from tests.harness.server import ServerProcess
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.spark
 
@@ -52,6 +57,23 @@ def test_a_job_changes_its_table_with_the_options_of_its_write(
     session.conf.set("spark.sql.catalog.other.addr", f"localhost:{server.port}")
     with pytest.raises(ConfigError, match="CONFIG_CONFLICT"):
         execute(session, "SELECT 1")
+
+
+def test_ctrl_c_ends_the_wait_for_the_server(spark: Any, server: ServerProcess, table: str) -> None:
+    def is_waiting() -> bool:
+        stacks = spark._jvm.Thread.getAllStackTraces().values()
+        return "CancellableSql" in spark._jvm.java.util.Arrays.deepToString(stacks.toArray())
+
+    def interrupt_once(request: str) -> int:
+        if len(gateway.requests) == 1:
+            os.kill(os.getpid(), signal.SIGINT)
+        return 503
+
+    with Gateway(server) as gateway:
+        gateway.status = interrupt_once
+        with pytest.raises((KeyboardInterrupt, Py4JError)):
+            execute(spark, f"CREATE TABLE {table} (n LONG)", addr=gateway.addr)
+        eventually("the JVM has left the call", lambda: not is_waiting())
 
 
 def test_the_command(

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import uuid
 from collections.abc import Mapping
+from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
 from questdb_sf._text import statements
@@ -76,7 +77,7 @@ def _through_py4j(spark: Any, sql: str, options: dict[str, str]) -> DataFrame:
     from py4j.protocol import Py4JJavaError
     from pyspark.sql import DataFrame
 
-    runner = connector(context_of(spark, "execute"), "sql.SfSql")
+    runner = connector(context_of(spark, "execute"), "sql.CancellableSql")()
     try:
         return DataFrame(runner.execute(spark._jsparkSession, sql, options), spark)
     except Py4JJavaError as error:
@@ -84,6 +85,10 @@ def _through_py4j(spark: Any, sql: str, options: dict[str, str]) -> DataFrame:
         if thrown.getClass().getName() != "org.questdbsf.error.SfException":
             raise
         raise error_of(thrown.code().name(), thrown.detail()) from None
+    except BaseException:  # Ctrl-C, which Py4J may report as an error of its own
+        with suppress(Exception):
+            runner.cancel()
+        raise
 
 
 def _through_connect(spark: Any, sql: str, options: dict[str, str]) -> DataFrame:

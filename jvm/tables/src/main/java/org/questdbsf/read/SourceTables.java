@@ -31,6 +31,8 @@ public final class SourceTables {
           + "') > 0 UNION ALL SELECT table_name, null, -2L, -2L FROM tables() WHERE table_type ="
           + " 'M' AND lower(table_name) IN %1$s";
 
+  private static final int MAX_LIST_CHARS = 100_000;
+
   // What stands for the transactions in the rows of the last two parts.
   private static final Long TEMPORARY = -1L;
   private static final Long MATERIALIZED = -2L;
@@ -69,9 +71,9 @@ public final class SourceTables {
     SourceTables all = new SourceTables();
     Set<String> open = new TreeSet<>(names);
     while (!open.isEmpty()) {
-      String query = BY_NAME.formatted(listOf(open));
-      open.forEach(table -> all.queries.put(table, ""));
-      for (List<Object> row : sql.query(host, query).rows()) {
+      Set<String> asked = firstOf(open);
+      asked.forEach(table -> all.queries.put(table, ""));
+      for (List<Object> row : sql.query(host, BY_NAME.formatted(listOf(asked))).rows()) {
         String found = (String) row.get(0);
         if (row.get(1) instanceof String view) {
           all.queries.put(Names.fold(found), view);
@@ -88,6 +90,20 @@ public final class SourceTables {
       open.removeAll(all.queries.keySet());
     }
     return all;
+  }
+
+  /** As many as fit into one statement. Each value of a long IN list may pass for a name. */
+  private static Set<String> firstOf(Set<String> names) {
+    Set<String> first = new TreeSet<>();
+    int length = 0;
+    for (String name : names) {
+      length += name.length() + "'', ".length();
+      if (length > MAX_LIST_CHARS && !first.isEmpty()) {
+        break;
+      }
+      first.add(name);
+    }
+    return first;
   }
 
   /** The {@link ReadSource#tables}, and those of every view among them. */

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.questdbsf.config.ConnectString;
@@ -30,10 +31,10 @@ import org.questdbsf.runtime.EngineContext;
  *
  * <p>The first line of input is {@code {"sql": TEXT, "several": BOOLEAN}}, and the answer is {@code
  * {"lines": [...]}}, the line of each statement in that text. Each further line of input runs the
- * next statement, so none starts after the caller has gone. Its answer is {@code {"columns":
- * [{"name", "type"}], "rows": [[]], "skipped": BOOLEAN, "definitions": [TEXT]}}, after any number
- * of {@code {"warning": TEXT}}. In place of any answer, {@code {"error": {"code", "message"}}} ends
- * the output.
+ * next statement, and the end of the input ends the process, so none is sent after the caller has
+ * gone. Its answer is {@code {"columns": [{"name", "type"}], "rows": [[]], "skipped": BOOLEAN,
+ * "definitions": [TEXT]}}, after any number of {@code {"warning": TEXT}}. In place of any answer,
+ * {@code {"error": {"code", "message"}}} ends the output.
  */
 public final class SqlCommand {
   private static final String WAIT_FOR_WAL = "wait_for_wal";
@@ -41,13 +42,14 @@ public final class SqlCommand {
   private SqlCommand() {}
 
   /** Runs the statements. The output has the outcome, and the exit status does not. */
-  public static void main(String[] args) throws IOException, JsonReader.MalformedJsonException {
+  public static void main(String[] args)
+      throws IOException, InterruptedException, JsonReader.MalformedJsonException {
     BufferedReader in =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
     Map<?, ?> request = (Map<?, ?>) JsonReader.read(in.readLine());
     try {
-      run((String) request.get("sql"), (Boolean) request.get("several"), in, out);
+      run((String) request.get("sql"), (Boolean) request.get("several"), turnsOf(in), out);
     } catch (SfException e) {
       out.println(
           "{\"error\":{\"code\":\"%s\",\"message\":%s}}"
@@ -56,8 +58,26 @@ public final class SqlCommand {
     System.exit(0);
   }
 
-  private static void run(String sql, boolean several, BufferedReader in, PrintStream out)
-      throws IOException {
+  /** Gives a permit for each further line, and ends the process with the input. */
+  private static Semaphore turnsOf(BufferedReader in) {
+    Semaphore turns = new Semaphore(0);
+    Thread reader =
+        new Thread(
+            () -> {
+              try {
+                in.lines().forEach(unused -> turns.release());
+              } finally {
+                Runtime.getRuntime().halt(0);
+              }
+            },
+            "questdb-sf-input");
+    reader.setDaemon(true);
+    reader.start();
+    return turns;
+  }
+
+  private static void run(String sql, boolean several, Semaphore turns, PrintStream out)
+      throws InterruptedException {
     ConnectString settings = ConnectString.of(ConnectString.inEnvironment(), Set.of(WAIT_FOR_WAL));
     SenderConfig config = SenderConfig.of(settings.values());
     String waits = settings.extras().getOrDefault(WAIT_FOR_WAL, "on");
@@ -68,9 +88,7 @@ public final class SqlCommand {
     List<StatementText> all = several ? StatementText.allOf(sql) : List.of(new StatementText(sql));
     out.println("{\"lines\":" + StatementText.lines(all) + "}");
     for (StatementText statement : all) {
-      if (in.readLine() == null) {
-        return;
-      }
+      turns.acquire();
       StatementResult result =
           StatementRun.run(statement, config, EngineContext.shared(), waitsForWal, warnings);
       out.println(

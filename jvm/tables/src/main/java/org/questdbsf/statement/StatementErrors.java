@@ -24,6 +24,9 @@ record StatementErrors(
           + " Check the table before you run it again, and use INSERT ATOMIC INTO to store all rows"
           + " or none";
 
+  private static final String STILL_RUNNING =
+      "It may still be running, so first wait until query_activity() no longer lists it. ";
+
   /** The server has stopped waiting, but the table's writer may still apply the change. */
   private static final String STILL_QUEUED = "Timeout expired on waiting for the async command";
 
@@ -85,9 +88,10 @@ record StatementErrors(
         statement.isQuery()
             ? "A query can be run again. If this repeats, it may be failing after its first row:"
                 + " run it with spark.read and the option query to see the server's error"
-            : statement.insertsInBatches()
-                ? PARTLY_STORED
-                : "Check whether it took effect before you run it again";
+            : STILL_RUNNING
+                + (statement.insertsInBatches()
+                    ? PARTLY_STORED
+                    : "Check whether it took effect before you run it again");
     return new SfException(
         ErrorCode.OUTCOME_UNKNOWN,
         "the statement was sent once, and its outcome is unknown: %s. %s."

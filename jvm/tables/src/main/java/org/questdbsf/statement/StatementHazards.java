@@ -6,12 +6,14 @@ import java.util.function.Consumer;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedTypes;
+import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.read.SourceTables;
 
 /**
  * Finds the statements that QuestDB accepts, but that lose or alter rows. Only statements of such a
@@ -30,7 +32,7 @@ record StatementHazards(
       if (statement.isUpdate()) {
         rejectSubqueries(target);
       } else if (statement.beginsWith("create")) {
-        for (String source : statement.namesAfterFrom(/* depth= */ 0)) {
+        for (String source : statement.namesAfterFrom()) {
           warnOfLostTypes(source, null);
         }
       } else if (statement.isAlter() && statement.clause().indexOf("rename") == 0) {
@@ -43,9 +45,8 @@ record StatementHazards(
 
   /** When the server applies an UPDATE from the WAL, it takes each name for the updated table. */
   private void rejectSubqueries(String target) throws SqlFailure, InterruptedException {
-    for (String source : statement.namesAfterFrom(/* depth= */ 1)) {
-      if (!source.equals(Names.fold(target))
-          && describe(source).isPresent()
+    for (String source : statement.namesInSubqueries()) {
+      if (readsOtherTable(source, target)
           && describe(target).filter(TableDescription::walEnabled).isPresent()) {
         throw new SfException(
             ErrorCode.QUERY_FAILED,
@@ -57,10 +58,29 @@ record StatementHazards(
     }
   }
 
+  /** The server expands a plain view, so its tables count. */
+  private boolean readsOtherTable(String source, String target)
+      throws SqlFailure, InterruptedException {
+    if (source.equals(Names.fold(target))) {
+      return false;
+    }
+    Optional<TableDescription> found = describe(source);
+    if (found.isEmpty() || found.get().kind() != TableDescription.Kind.VIEW) {
+      return found.isPresent();
+    }
+    for (String name : SourceTables.ofStatement(Sql.identifier(source), sql, host).names()) {
+      if (!name.equals(Names.fold(target))
+          && describe(name).filter(one -> one.kind() != TableDescription.Kind.VIEW).isPresent()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   private void warnOfSharedIds(String target) throws SqlFailure, InterruptedException {
     boolean listsColumns = String.join(" ", statement.clause()).startsWith("( ) ");
     boolean omitsIds = listsColumns && !statement.normalized().contains(Names.ROW_ID);
-    boolean readsTarget = statement.namesAfterFrom(/* depth= */ 0).contains(Names.fold(target));
+    boolean readsTarget = statement.namesAfterFrom().contains(Names.fold(target));
     if (!omitsIds && !readsTarget) {
       return;
     }

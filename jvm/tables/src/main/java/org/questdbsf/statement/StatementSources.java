@@ -3,10 +3,12 @@ package org.questdbsf.statement;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.TableCache;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -46,6 +48,8 @@ record StatementSources(StatementText statement, Consumer<String> warnings) {
           "update",
           "vacuum");
 
+  private static final Pattern NO_ROWS = Pattern.compile(" limit 0( \\)|$)");
+
   /**
    * Call this before the statement is sent. Costs one request if it reads only current tables.
    *
@@ -55,7 +59,11 @@ record StatementSources(StatementText statement, Consumer<String> warnings) {
       throws SqlFailure, InterruptedException {
     List<Lag> slow = List.of();
     try {
-      slow = hasSources() ? awaitOrFindSlow(sql, host) : slow;
+      if (hasSources()) {
+        slow = awaitOrFindSlow(sql, host);
+      } else if (statement.isUpdate()) { // it misses the rows that a rewrite has yet to restore
+        UnfinishedRewrite.warningsOfMany(sql, host, statement.loggedIn()).forEach(warnings);
+      }
       views.before(sql, host);
     } catch (SqlFailure e) {
       if (!e.isOfServer() && !e.isNoSql() && !e.isDenied()) {
@@ -85,7 +93,7 @@ record StatementSources(StatementText statement, Consumer<String> warnings) {
     ViewList views =
         sources.materialized().isEmpty() ? ViewList.none() : ViewList.ifAllowed(sql, host);
     LenientWait lenient = new LenientWait(sql, host, warnings);
-    if (!copiesRows()) {
+    if (!copiesRows() || copiesNothing(sql, host)) {
       lenient.await(views, sources.inDoubt());
       return List.of();
     }
@@ -99,6 +107,17 @@ record StatementSources(StatementText statement, Consumer<String> warnings) {
       return List.of();
     }
     return slow;
+  }
+
+  private boolean copiesNothing(SqlOverHttp sql, Endpoint host)
+      throws SqlFailure, InterruptedException {
+    if (statement.beginsWith("create", "table", "if", "not", "exists")
+        && TableCache.of(sql, host).describe(statement.loggedIn().get(0)).isPresent()) {
+      return true;
+    }
+    String words = String.join(" ", statement.normalized());
+    return words.lastIndexOf("select ") == words.indexOf("select ")
+        && NO_ROWS.matcher(words).find();
   }
 
   private void warnOfFailedLookup(String reason) {

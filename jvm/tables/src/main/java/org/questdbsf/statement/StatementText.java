@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -301,16 +302,39 @@ final class StatementText {
     return names;
   }
 
-  /** As {@link #outerNames}, for what follows FROM or JOIN within at least so many parentheses. */
-  List<String> namesAfterFrom(int depth) {
+  /** As {@link #outerNames}, for what follows FROM or JOIN at any depth. */
+  List<String> namesAfterFrom() {
     List<String> names = new ArrayList<>();
     for (int at = 1; at < tokens.size(); at++) {
       Token before = tokens.get(at - 1);
       boolean isName = !tokens.get(at).text.equals("(");
-      if (isName && before.depth >= depth && before.word().matches("from|join")) {
+      if (isName && before.word().matches("from|join")) {
         names.add(foldedName(tokens.subList(at, endOfName(tokens, at))));
       }
     }
+    return names.stream().distinct().toList();
+  }
+
+  /**
+   * As {@link #namesAfterFrom}, for the subqueries alone. Leaves out the argument of a function
+   * such as {@code extract}, and the names that WITH defines.
+   */
+  List<String> namesInSubqueries() {
+    List<String> all = normalized();
+    Set<Integer> selecting = new HashSet<>(); // the depths whose open parenthesis has a SELECT
+    List<String> names = new ArrayList<>();
+    for (int at = 0; at + 1 < tokens.size(); at++) {
+      Token token = tokens.get(at);
+      if (token.text.equals("(")) {
+        selecting.remove(token.depth + 1);
+      } else if (token.word().equals("select") && token.depth > 0) {
+        selecting.add(token.depth);
+      } else if (token.word().matches("from|join") && selecting.contains(token.depth)) {
+        names.add(foldedName(tokens.subList(at + 1, endOfName(tokens, at + 1))));
+      }
+    }
+    names.removeIf(
+        name -> name.equals("(") || Collections.indexOfSubList(all, List.of(name, "as", "(")) >= 0);
     return names.stream().distinct().toList();
   }
 

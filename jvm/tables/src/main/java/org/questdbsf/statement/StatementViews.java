@@ -7,7 +7,9 @@ import java.util.function.Consumer;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.views.LenientWait;
 import org.questdbsf.views.RequestedRefresh;
+import org.questdbsf.views.ViewList;
 import org.questdbsf.views.ViewStops;
 
 /** Follows what one statement does to materialized views. */
@@ -31,6 +33,9 @@ final class StatementViews {
    * Call this before a statement that waits is sent. Nothing shows the end of a range's refresh.
    */
   void before(SqlOverHttp sql, Endpoint host) throws SqlFailure, InterruptedException {
+    if (removesRows()) {
+      new LenientWait(sql, host, warnings).awaitViewsOver(ViewList.ifAllowed(sql, host), changed());
+    }
     boolean isIncremental = words.get(words.size() - 1).equals("incremental");
     if (words.get(0).equals("refresh")
         && !changed().isEmpty()
@@ -56,6 +61,17 @@ final class StatementViews {
 
   private boolean isFullRefresh() {
     return words.get(words.size() - 1).equals("full");
+  }
+
+  /** A full refresh counts too, because the end of a running refresh would pass for its own. */
+  private boolean removesRows() {
+    return switch (words.get(0)) {
+      case "truncate" -> true;
+      case "alter" ->
+          String.join(" ", statement.clause()).matches("(set ttl|(drop|detach) partition) .*");
+      case "refresh" -> isFullRefresh();
+      default -> statement.isUpdate();
+    };
   }
 
   private boolean mayStopViews() {

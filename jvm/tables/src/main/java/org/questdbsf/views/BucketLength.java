@@ -71,10 +71,16 @@ public record BucketLength(long count, ChronoUnit unit, ZoneId zone) {
     return start.atZone(zone).plus(count, unit).toInstant();
   }
 
-  /** Whether a time lies within a bucket rather than at its start, given any bucket's start. */
-  public boolean isInsideBucket(Instant time, Instant anyStart) {
+  /** The start of the bucket that has a time, given any bucket's start. */
+  Instant startOf(Instant time, Instant anyStart) {
     ZonedDateTime start = anyStart.atZone(zone);
     long buckets = unit.between(start, time.atZone(zone)) / count;
-    return !start.plus(buckets * count, unit).toInstant().equals(time);
+    Instant nearest = start.plus(buckets * count, unit).toInstant();
+    return nearest.isAfter(time) ? start.plus((buckets - 1) * count, unit).toInstant() : nearest;
+  }
+
+  /** Whether a time lies within a bucket rather than at its start, given any bucket's start. */
+  public boolean isInsideBucket(Instant time, Instant anyStart) {
+    return !startOf(time, anyStart).equals(time);
   }
 }

@@ -4,84 +4,88 @@ import static org.questdbsf.metadata.Sql.identifier;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 
 /**
- * The time before which a materialized view does not take a new row of its table correctly.
+ * Tells whether new rows are too old for a valid materialized view, without a further request.
  *
- * @param isFrozen whether the view's REFRESH LIMIT sets it. Otherwise the TTL of its base does.
+ * @param frozenBefore null without a REFRESH LIMIT
+ * @param base null unless it has a TTL that covers the view's buckets
+ * @param newestOfBase the epoch if the base has no rows
+ * @param anyBucket the start of a stored bucket, which shows how all are aligned; null if none
  */
-record Horizon(MaterializedView view, Instant time, boolean isFrozen) {
-  /** Those of one view. Sends requests only if its base has a TTL. */
-  static List<Horizon> of(
+record Horizon(
+    MaterializedView view,
+    Instant frozenBefore,
+    Retention base,
+    Instant newestOfBase,
+    Instant anyBucket) {
+  /** Sends requests only if the view's base has a TTL. */
+  static Horizon of(
       SqlOverHttp sql, Endpoint host, MaterializedView view, Map<String, Retention> retentions)
       throws SqlFailure, InterruptedException {
-    List<Horizon> found = new ArrayList<>();
-    if (view.isInvalid()) {
-      return found;
-    }
-    view.frozenBefore().ifPresent(time -> found.add(new Horizon(view, time, true)));
+    Instant frozenBefore = view.frozenBefore().orElse(null);
     Retention base = retentions.get(Names.fold(view.base()));
     Retention own = retentions.get(Names.fold(view.name()));
     try {
-      if (base != null && own != null && !ShortTtl.affects(view, base)) {
-        afterExpiry(sql, host, view, base, own)
-            .ifPresent(time -> found.add(new Horizon(view, time, false)));
+      if (base != null && own != null && base.ttl() > 0 && !ShortTtl.affects(view, base)) {
+        Instant newest = base.newest(sql, host).orElse(Instant.EPOCH);
+        return new Horizon(view, frozenBefore, base, newest, own.newest(sql, host).orElse(null));
       }
     } catch (SqlFailure e) {
       if (!e.isPermanent() && !e.isDenied()) { // a writer may not be allowed to read
         throw e;
       }
     }
-    return found;
-  }
-
-  /** The end of the last bucket whose source rows have expired, wholly or in part. */
-  private static Optional<Instant> afterExpiry(
-      SqlOverHttp sql, Endpoint host, MaterializedView view, Retention base, Retention own)
-      throws SqlFailure, InterruptedException {
-    Instant kept = base.keptFrom(sql, host, view.listedAt()).orElse(null);
-    if (kept == null) {
-      return Optional.empty();
-    }
-    Optional<Instant> partlyExpired =
-        own.lastBefore(sql, host, kept)
-            .flatMap(start -> BucketLength.of(view.sql()).map(length -> length.endOf(start)))
-            .filter(kept::isBefore);
-    // A row that is too old for its own table is an invalid record, and never reaches a view.
-    return partlyExpired.or(() -> Optional.of(kept).filter(unused -> base.isView()));
+    return new Horizon(view, frozenBefore, null, Instant.EPOCH, null);
   }
 
   /**
-   * The warning for a write, if its oldest row lies before this horizon.
+   * The warning for rows before the view's REFRESH LIMIT.
    *
-   * @param age how long ago the horizon was read
+   * @param age how long ago the view was listed
    */
-  Optional<String> warning(Instant oldest, Duration age) {
-    Instant end = isFrozen ? time.plus(age) : time;
-    if (!oldest.isBefore(end)) {
+  Optional<String> frozenWarning(TimeSpan rows, Duration age) {
+    return Optional.ofNullable(frozenBefore)
+        .map(listed -> listed.plus(age))
+        .filter(rows.oldest()::isBefore)
+        .map(
+            end ->
+                ("Materialized view '%s' does not follow new rows before its REFRESH LIMIT, and"
+                        + " this write has such rows. A stream reports this only once. To refresh"
+                        + " their times when they are visible, run: REFRESH MATERIALIZED VIEW %s"
+                        + " RANGE FROM '%s' TO '%s'")
+                    .formatted(view.name(), identifier(view.name()), rows.oldest(), end));
+  }
+
+  /**
+   * The warning for rows in a bucket that the base's TTL has cut, or cuts because of the others.
+   */
+  Optional<String> expiryWarning(TimeSpan rows, Duration age) {
+    if (base == null) {
       return Optional.empty();
     }
-    if (isFrozen) {
-      return Optional.of(
-          ("Materialized view '%s' does not follow new rows before its REFRESH LIMIT, and this"
-                  + " write has such rows. A stream reports this only once. To refresh their times"
-                  + " when they are visible, run: REFRESH MATERIALIZED VIEW %s RANGE FROM '%s' TO"
-                  + " '%s'")
-              .formatted(view.name(), identifier(view.name()), oldest, end));
-    }
-    return Optional.of(
-        ("Materialized view '%s' may have wrong aggregates from the bucket of %s up to %s. This"
-                + " write has rows of those times, so QuestDB computes their buckets again, without"
-                + " the rows that are older than the TTL of '%s'. A stream reports this only once."
-                + " To keep the aggregates of other old buckets, filter out rows of that age.")
-            .formatted(view.name(), oldest, end, view.base()));
+    Instant newest = rows.newest().isAfter(newestOfBase) ? rows.newest() : newestOfBase;
+    Instant bucket =
+        BucketLength.of(view.sql())
+            .filter(unused -> anyBucket != null)
+            .map(length -> length.startOf(rows.oldest(), anyBucket))
+            .orElse(rows.oldest());
+    return base.keptFrom(newest, view.listedAt().plus(age))
+        .filter(bucket::isBefore)
+        .map(
+            kept ->
+                ("Materialized view '%s' may have wrong aggregates in the buckets that begin from"
+                     + " %s to before %s. This write has rows for them, and QuestDB computes them"
+                     + " without the rows that the TTL of '%s' has removed by then. A stream"
+                     + " reports this only once. Filter out late rows of that age. For a backlog,"
+                     + " load it in full before you set the TTL.")
+                    .formatted(view.name(), bucket, kept, view.base()));
   }
 }

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -41,6 +42,22 @@ public record LenientWait(SqlOverHttp sql, Endpoint host, Consumer<String> warni
     List<Lag> lags = awaitSilently(views, names, isTimeOver);
     warnOf(lags, views);
     return lags;
+  }
+
+  /**
+   * Call this before rows are removed from these tables or views. A view that is behind would never
+   * count them, and a copy of its history would lack them. Warns only of a view that is too slow.
+   */
+  public void awaitViewsOver(ViewList all, Collection<String> names)
+      throws SqlFailure, InterruptedException {
+    List<String> views =
+        names.stream()
+            .flatMap(name -> Stream.concat(all.find(name).stream(), all.over(name).stream()))
+            .map(MaterializedView::name)
+            .toList();
+    awaitSilently(all, views, () -> false).stream()
+        .filter(lag -> lag.cause() == Lag.Cause.SLOW)
+        .forEach(lag -> warnings.accept(lag.message()));
   }
 
   /** Leaves the warnings to the caller, so that none that is given once is used up. */

@@ -61,30 +61,20 @@ record Retention(
         name, (Boolean) row.get(1), ttl, unit, (String) row.get(4), (String) row.get(5));
   }
 
-  /** The start of the first partition that the TTL keeps; empty without a TTL, or without rows. */
-  Optional<Instant> keptFrom(SqlOverHttp sql, Endpoint host, Instant now)
-      throws SqlFailure, InterruptedException {
-    if (ttl <= 0) {
-      return Optional.empty();
-    }
-    return lastTime(sql, host, "")
-        .map(newest -> newest.isBefore(now) ? newest : now)
-        .map(from -> from.atOffset(ZoneOffset.UTC).minus(ttl, unit).toInstant())
-        .filter(Instant.EPOCH::isBefore)
-        .flatMap(cutoff -> PartitionUnit.find(partitionBy).map(size -> size.start(cutoff)));
+  /** The start of the first partition that the TTL keeps, once the table has a row of this time. */
+  Optional<Instant> keptFrom(Instant newest, Instant now) {
+    Instant from = newest.isBefore(now) ? newest : now;
+    Instant cutoff = from.atOffset(ZoneOffset.UTC).minus(ttl, unit).toInstant();
+    return PartitionUnit.find(partitionBy)
+        .filter(unused -> cutoff.isAfter(Instant.EPOCH))
+        .map(size -> size.start(cutoff));
   }
 
-  /** The time of the last row before another time. */
-  Optional<Instant> lastBefore(SqlOverHttp sql, Endpoint host, Instant end)
-      throws SqlFailure, InterruptedException {
-    return lastTime(sql, host, " WHERE s.%s < '%s'".formatted(identifier(time), end));
-  }
-
-  private Optional<Instant> lastTime(SqlOverHttp sql, Endpoint host, String where)
-      throws SqlFailure, InterruptedException {
+  /** The time of the last row. */
+  Optional<Instant> newest(SqlOverHttp sql, Endpoint host) throws SqlFailure, InterruptedException {
     String query =
-        "SELECT cast(cast(t AS timestamp) AS long) FROM (SELECT s.%s t FROM %s s%s LIMIT -1)"
-            .formatted(identifier(time), identifier(name), where);
+        "SELECT cast(cast(t AS timestamp) AS long) FROM (SELECT s.%s t FROM %s s LIMIT -1)"
+            .formatted(identifier(time), identifier(name));
     return sql.query(host, query).rows().stream()
         .findFirst()
         .map(row -> Instant.EPOCH.plus((Long) row.get(0), ChronoUnit.MICROS));

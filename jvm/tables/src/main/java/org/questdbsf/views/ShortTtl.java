@@ -53,19 +53,19 @@ final class ShortTtl {
 
   private static String warning(MaterializedView view, Retention base, long enough) {
     BucketLength bucket = BucketLength.of(view.sql()).orElseThrow();
-    return         ("Materialized view '%s' has buckets of %s, but the TTL of '%s' is %s. QuestDB computes a"
-             + " bucket again for each new row, without the rows that have expired, so the view's"
-             + " aggregates lose them. To keep rows for the longest bucket, run: ALTER %s %s SET"
-             + " TTL %s %s")
-            .formatted(
-                view.name(),
-                text(bucket.count(), bucket.unit()),
-                view.base(),
-                text(base.ttl(), base.unit()),
-                base.isView() ? "MATERIALIZED VIEW" : "TABLE",
-                Sql.identifier(view.base()),
-                enough,
-                base.unit().name());
+    return ("Materialized view '%s' has buckets of %s, but the TTL of '%s' is %s. QuestDB computes"
+            + " a bucket again for each new row, without the rows that have expired, so the"
+            + " view's aggregates lose them. To keep rows for the longest bucket, run: ALTER %s"
+            + " %s SET TTL %s %s")
+        .formatted(
+            view.name(),
+            text(bucket.count(), bucket.unit()),
+            view.base(),
+            text(base.ttl(), base.unit()),
+            base.isView() ? "MATERIALIZED VIEW" : "TABLE",
+            Sql.identifier(view.base()),
+            enough,
+            base.unit().name());
   }
 
   /** A TTL must be a multiple of the partition size, which any multiple of the present one is. */

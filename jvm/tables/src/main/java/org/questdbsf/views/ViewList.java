@@ -30,7 +30,8 @@ public final class ViewList {
   /** Lists the views, with one request. */
   public static ViewList of(SqlOverHttp sql, Endpoint host)
       throws SqlFailure, InterruptedException {
-    return new ViewList(sql.query(host, MaterializedView.LIST).rows().stream().map(MaterializedView::of));
+    return new ViewList(
+        sql.query(host, MaterializedView.LIST).rows().stream().map(MaterializedView::of));
   }
 
   /** As {@link #of}, but a user who may not list views sees none. */

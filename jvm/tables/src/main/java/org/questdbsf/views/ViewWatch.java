@@ -1,18 +1,18 @@
 package org.questdbsf.views;
 
 import java.time.Duration;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -25,7 +25,7 @@ import org.questdbsf.runtime.LruMap;
  * for nothing. Thread-safe. Table names are in lower case.
  *
  * <p>Rows are compared with the {@link Horizon}s of the look before them. A later look would blame
- * a backfill for the expiry that its own newer rows have caused.
+ * them for what has expired since the views took them.
  */
 public final class ViewWatch {
   private static final int MAX_TABLES = 10_000;
@@ -39,7 +39,7 @@ public final class ViewWatch {
   private final Consumer<String> warnings;
   private final Set<Object> given = new HashSet<>();
   private final Map<String, Look> looks = new LruMap<>(MAX_TABLES);
-  private final Map<String, Long> oldestBeforeFirstLook = new LruMap<>(MAX_TABLES);
+  private final Map<String, TimeSpan> beforeFirstLook = new LruMap<>(MAX_TABLES);
   private final Map<String, Standstill> standstills = new HashMap<>();
 
   public ViewWatch(Clock clock, Consumer<String> warnings) {
@@ -47,9 +47,9 @@ public final class ViewWatch {
     this.warnings = warnings;
   }
 
-  /** Takes the time of the oldest new row of each table, in microseconds. Sends nothing. */
-  public synchronized void wrote(Map<String, Long> oldest) {
-    oldest.forEach(this::compare);
+  /** Takes the times of the rows that one batch has written to each table. Sends nothing. */
+  public synchronized void wrote(Map<String, TimeSpan> rows) {
+    rows.forEach(this::compare);
   }
 
   /** Checks the views of these tables. Costs one request if they have none. */
@@ -66,9 +66,10 @@ public final class ViewWatch {
     Map<String, List<Horizon>> horizons = new HashMap<>();
     for (MaterializedView view : views) {
       String table = Names.fold(all.withBases(List.of(view.name())).get(0).base());
-      horizons
-          .computeIfAbsent(table, unused -> new ArrayList<>())
-          .addAll(Horizon.of(sql, host, view, retentions));
+      if (!view.isInvalid()) {
+        Horizon horizon = Horizon.of(sql, host, view, retentions);
+        horizons.computeIfAbsent(table, unused -> new ArrayList<>()).add(horizon);
+      }
     }
     keep(tables, horizons);
   }
@@ -76,25 +77,21 @@ public final class ViewWatch {
   private synchronized void keep(Collection<String> tables, Map<String, List<Horizon>> horizons) {
     for (String table : tables) {
       looks.put(table, new Look(horizons.getOrDefault(table, List.of()), clock.nanoTime()));
-      Long oldest = oldestBeforeFirstLook.remove(table);
-      if (oldest != null) {
-        compare(table, oldest);
-      }
+      compare(table, Objects.requireNonNullElse(beforeFirstLook.remove(table), TimeSpan.NONE));
     }
   }
 
-  private void compare(String table, long oldestMicros) {
+  private void compare(String table, TimeSpan rows) {
     Look look = looks.get(table);
     if (look == null) {
-      oldestBeforeFirstLook.merge(table, oldestMicros, Math::min);
-      return;
-    }
-    Instant oldest = Instant.EPOCH.plus(oldestMicros, ChronoUnit.MICROS);
-    Duration age = Duration.ofMillis(millisSince(look.nanos));
-    for (Horizon horizon : look.horizons) {
-      horizon
-          .warning(oldest, age)
-          .ifPresent(text -> warnOnce(List.of(horizon.view().name(), horizon.isFrozen()), text));
+      beforeFirstLook.merge(table, rows, TimeSpan::plus);
+    } else if (!rows.isEmpty()) {
+      Duration age = Duration.ofMillis(millisSince(look.nanos));
+      for (Horizon horizon : look.horizons) {
+        String view = horizon.view().name();
+        horizon.frozenWarning(rows, age).ifPresent(text -> warnOnce(List.of(view, "limit"), text));
+        horizon.expiryWarning(rows, age).ifPresent(text -> warnOnce(List.of(view, "TTL"), text));
+      }
     }
   }
 

@@ -234,6 +234,47 @@ class SurvivorRecoveryTest extends WithMeters {
     assertEquals(0L, value("SELECT count(" + name + ") FROM {}"));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"", KEYS})
+  void theStatementAlsoStoresTheNewRowsWhichAFeedWouldHide(String keys) throws Exception {
+    createMeters(keys);
+    fail(false, this::replaceLocalDay);
+    sql("INSERT INTO {} VALUES ('2026-01-11T05:30', 'c', 0, NULL)");
+    paste(unfinished().get(0));
+    assertEquals(AFTER, sumOf(""));
+    sql(
+        "INSERT INTO {} SELECT timestamp_sequence('2026-01-12T05:30', 1), 'c', 0, NULL FROM"
+            + " long_sequence(100)");
+    writeElsewhere();
+    assertSum(AFTER);
+  }
+
+  @Test
+  void aWholePartitionThatCannotBeFilledIsNamed() throws Exception {
+    createMeters("");
+    gateway.answer(insert(), REFUSAL);
+    assertRefused("may lack rows", () -> replaceThird("a"));
+    gateway.rule = statement -> null;
+    sql("INSERT INTO {} VALUES ('2026-01-12T05:30', 'c', 0, NULL)");
+    writeElsewhere();
+    assertWarned("an overwrite has not finished replacing them");
+    assertTrue(warnings.containsAll(unfinished()) && unfinished().size() == 1);
+    replaceThird("a");
+    assertSum(AFTER);
+  }
+
+  @Test
+  void aViewKeepsTheRowsThatHaveExpiredSinceTheFailure() throws Exception {
+    needsRealTime = true;
+    createMeters("");
+    createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1d");
+    fail(false, () -> delete(meter("a", TimeRanges.all())));
+    sql("ALTER TABLE {} SET TTL 2 DAYS");
+    writeElsewhere();
+    assertEquals(24L * 101, value("SELECT v FROM {}_v WHERE ts = '2026-01-10'"));
+    assertWarned("its base can no longer produce");
+  }
+
   @Test
   void theValuesOfALastColumnThatWasAddedAgainAreNamed() throws Exception {
     createMeters("");
@@ -259,13 +300,15 @@ class SurvivorRecoveryTest extends WithMeters {
     }
   }
 
-  @Test
-  void aStatementThatReadsTheTableWarnsOfThem() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"SELECT v FROM %s", "UPDATE %s SET v = 0"})
+  void aStatementThatReadsTheTableWarnsOfThem(String statement) throws Exception {
     createMeters("");
     failDelete();
     SenderConfig config = SenderConfig.parse("ws::addr=" + gateway.endpoint() + ";");
     warnings.clear();
-    StatementRun.run("SELECT v FROM " + table, config, EngineContext.shared(), true, warnings::add);
+    StatementRun.run(
+        statement.formatted(table), config, EngineContext.shared(), true, warnings::add);
     assertEquals(unfinished(), warnings);
   }
 

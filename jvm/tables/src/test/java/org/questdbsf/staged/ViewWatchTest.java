@@ -11,6 +11,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.fixture.ManualClock;
+import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.statement.StatementRun;
@@ -27,7 +28,15 @@ class ViewWatchTest extends WithDays {
   }
 
   private void wrote(Instant oldest) {
-    watch.wrote(Map.of(Names.fold(table), ChronoUnit.MICROS.between(Instant.EPOCH, oldest)));
+    wrote(oldest, oldest);
+  }
+
+  private void wrote(Instant oldest, Instant newest) {
+    watch.wrote(Map.of(Names.fold(table), new TimeSpan(micros(oldest), micros(newest))));
+  }
+
+  private static long micros(Instant time) {
+    return ChronoUnit.MICROS.between(Instant.EPOCH, time);
   }
 
   private void alterView(String change) {
@@ -87,6 +96,18 @@ class ViewWatchTest extends WithDays {
   }
 
   @Test
+  void aBatchThatExpiresItsOwnRowsIsNamed() throws Exception {
+    create("");
+    createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1h");
+    sql("ALTER TABLE {} SET TTL 7 DAYS");
+    look();
+    wrote(Instant.parse("2026-01-15T00:00:00Z"), Instant.parse("2026-01-22T23:00:00Z"));
+    assertEquals(List.of(), warnings);
+    wrote(Instant.parse("2026-01-15T00:00:00Z"), Instant.parse("2026-01-23T00:00:00Z"));
+    assertWarned("from 2026-01-15T00:00:00Z to before 2026-01-16T00:00:00Z");
+  }
+
+  @Test
   void aRowBeforeTheTtlOfABaseViewIsNamed() throws Exception {
     create("");
     sql(
@@ -95,7 +116,7 @@ class ViewWatchTest extends WithDays {
     createView("_w", "", "SELECT ts, sum(v) v FROM {}_v SAMPLE BY 1d");
     alterView("SET TTL 1 DAY");
     look();
-    assertHorizon("2026-01-13T00:00:00Z", "older than the TTL of '{}_v'");
+    assertHorizon("2026-01-13T00:00:00Z", "that the TTL of '{}_v' has removed");
   }
 
   @Test

@@ -7,6 +7,8 @@ import static org.questdbsf.fixture.Database.assertTrueEventually;
 
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -132,6 +134,23 @@ class ViewsTest extends WithDays {
   }
 
   @Test
+  void aDeleteSavesNoViewThatIsBehind() throws Exception {
+    create("");
+    sampledView("_v", "", "1d");
+    AtomicInteger lagging = new AtomicInteger(6);
+    AtomicBoolean wasEarly = new AtomicBoolean();
+    gateway.restate =
+        query -> {
+          wasEarly.compareAndSet(false, query.contains("_saved_history") && lagging.get() > 0);
+          return query.contains("materialized_views") && lagging.getAndDecrement() > 0
+              ? query.replace("refresh_base_table_txn", "0L")
+              : query;
+        };
+    prepared(new Replaced.Times(times(null, "2026-01-11T00:00:00Z"))).delete(true);
+    assertEquals(List.of(24L, false), List.of(sumOf("_v_saved_history"), wasEarly.get()));
+  }
+
+  @Test
   void aChangedJoinedTableIsNoHistory() throws Exception {
     create("");
     sql("CREATE TABLE {}_rates AS (SELECT 'a'::SYMBOL k, 1L rate FROM long_sequence(1))");
@@ -153,6 +172,10 @@ class ViewsTest extends WithDays {
         "_v",
         "WITH BASE {}",
         "SELECT a.ts, sum(a.v * r.rate) v FROM {} a JOIN {}_rates r ON ts SAMPLE BY 1d");
+    sql("ALTER TABLE {}_rates SET TTL 90 DAYS");
+    server.awaitApplied(table + "_rates");
+    replaceThird("a");
+    assertEquals(List.of(144L, List.of()), List.of(sumOf("_v"), warnings), "nothing has expired");
     sql("ALTER TABLE {}_rates SET TTL 2 DAYS");
     server.awaitApplied(table + "_rates");
     replaceThird("a");

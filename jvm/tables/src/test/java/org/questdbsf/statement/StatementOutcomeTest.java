@@ -130,6 +130,10 @@ class StatementOutcomeTest extends WithTestServer {
     assertNames(error, "was not sent");
     run(update.formatted("'7'"));
     run("UPDATE $t SET n = n + 1 WHERE extract(day FROM ts) = 1");
+    run("CREATE VIEW $t_own AS (SELECT k FROM $t)");
+    run("CREATE VIEW $t_other AS (SELECT k FROM $t_chosen)");
+    run("UPDATE $t SET n = n WHERE k IN (SELECT k FROM $t_own)");
+    fails(ErrorCode.QUERY_FAILED, update.formatted("SELECT k FROM $t_other"));
     assertEquals(List.of(List.of(2L)), run("SELECT sum(n) FROM $t").rows());
   }
 

@@ -101,4 +101,12 @@ class StatementTextTest {
     }
     assertFalse(new StatementText("SELECT user, token, password FROM t").hasSecret());
   }
+
+  @Test
+  void aSubqueryNamesOnlyItsTables() {
+    String update =
+        "WITH own AS (SELECT k FROM t) UPDATE t SET n = extract(hour FROM seen) WHERE k IN (SELECT"
+            + " k FROM own JOIN \"Other\" ON (k) WHERE extract(day FROM due) = 1)";
+    assertEquals(List.of("t", "other"), new StatementText(update).namesInSubqueries());
+  }
 }

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -137,6 +139,47 @@ class VisibilityTest extends WithTestServer {
     waits = false;
     run(copy);
     assertEquals(1L, sumOf(copy.startsWith("CREATE") ? "_new" : "_copy"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "CREATE TABLE {}_new AS (SELECT * FROM {} LIMIT 0)",
+        "CREATE TABLE IF NOT EXISTS {}_copy AS (SELECT * FROM {})"
+      })
+  void aCopyOfNoRowsNeedsNoCurrentTable(String copy) {
+    sql("CREATE TABLE {}_copy (LIKE {})");
+    server.awaitApplied(table);
+    hold("TABLE {}", 25, () -> {});
+    addRow();
+    run(copy);
+    assertWarnings("'{}' has not yet applied");
+  }
+
+  @Test
+  void aViewCountsRowsBeforeATtlRemovesThem() {
+    createView("_v", "", "", "1h");
+    assertEquals(1L, sumOf("_v"));
+    hold(
+        "TABLE {}",
+        0,
+        () -> {
+          if (polls.get() == 3) {
+            assertTrue(gateway.statements.stream().noneMatch(sent -> sent.contains("SET TTL")));
+            sql("ALTER TABLE {} RESUME WAL");
+          }
+        });
+    sql("INSERT INTO {} VALUES ('2026-01-11', 10), ('2026-01-20', 100)");
+    run("ALTER TABLE {} SET TTL 1 DAY");
+    assertEquals(List.of(100L, 111L), List.of(sumOf(""), sumOf("_v")));
+  }
+
+  @Test
+  void aLongListOfValuesIsLookedUpInParts() {
+    String values =
+        IntStream.range(0, 10_000).mapToObj("'%036d'"::formatted).collect(Collectors.joining(","));
+    assertEquals(List.of(), run("SELECT v FROM {} WHERE v::VARCHAR IN (" + values + ")"));
+    assertWarnings();
   }
 
   @Test

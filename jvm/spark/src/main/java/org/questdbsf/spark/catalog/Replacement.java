@@ -109,7 +109,7 @@ final class Replacement {
         error -> {
           if (error == null && !write.leavesGap()) { // otherwise the earlier failure still applies
             end.accept(null);
-          } else if (error instanceof StagedFailure failure) {
+          } else if (error instanceof StagedFailure failure && !failure.isRejection()) {
             end.accept(WriteFailure.ofDelete(failure));
           }
         };

@@ -8,6 +8,7 @@ import javax.annotation.Nullable;
 import org.questdbsf.admission.TableDigests;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.metadata.ReadOnlyPartitions;
+import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -49,12 +50,13 @@ public final class BatchLookup {
     this.began = this.silentUntil = clock.nanoTime();
   }
 
-  /** Takes the tables of a micro-batch's tasks, each with the time of its oldest row. */
-  public synchronized void wrote(List<Map<String, Long>> tasks) {
+  /** Takes the tables of a micro-batch's tasks, with the times of their rows. */
+  public synchronized void wrote(List<Map<String, TimeSpan>> tasks) {
     long horizon = ReadOnlyPartitions.horizon(clock);
     Map<String, Boolean> all = new HashMap<>();
-    for (Map<String, Long> task : tasks) {
-      task.forEach((name, oldest) -> all.merge(name, oldest < horizon, Boolean::logicalOr));
+    for (Map<String, TimeSpan> task : tasks) {
+      task.forEach(
+          (name, times) -> all.merge(name, times.oldestMicros() < horizon, Boolean::logicalOr));
     }
     tables = all.isEmpty() ? tables : all;
   }

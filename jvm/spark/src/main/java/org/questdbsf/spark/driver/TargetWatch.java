@@ -14,6 +14,7 @@ import java.util.function.Consumer;
 import javax.annotation.Nullable;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -97,8 +98,8 @@ final class TargetWatch {
   }
 
   /** See {@link ViewWatch#wrote}. */
-  void tookRows(Map<String, Long> oldest) {
-    views.wrote(oldest);
+  void tookRows(Map<String, TimeSpan> times) {
+    views.wrote(times);
   }
 
   private long millisToNextLook() {

@@ -4,7 +4,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.Map;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
@@ -16,6 +15,7 @@ import org.questdbsf.admission.TableDigests;
 import org.questdbsf.error.CauseKind;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.metadata.ServerLimits;
+import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.net.ConnectionLimit;
 import org.questdbsf.net.Endpoint;
@@ -77,7 +77,7 @@ public final class WriteRun {
   private final QueryRegistry registry;
   private final WriteSpec.Lanes lanes;
   private final BatchLookup lookup;
-  private final Map<String, Long> oldestOfBatch = new HashMap<>(); // microseconds, by table
+  private final Map<String, TimeSpan> timesOfBatch = new HashMap<>(); // by table
   private volatile LaneSettings settings;
   @Nullable private volatile OutageGate gate;
   @Nullable private BatchPlace place;
@@ -171,10 +171,10 @@ public final class WriteRun {
       ownTables = TargetWatch.of(registry, queryId());
     }
     TargetWatch tables = watch == null ? ownTables : watch.tablesOn(settings.config().endpoints());
-    tables.tookRows(oldestOfBatch);
+    tables.tookRows(timesOfBatch);
     tables.wrote(
         settings.config().connectSettings(),
-        options().text(SfOption.TABLE).map(Set::of).orElse(oldestOfBatch.keySet()),
+        options().text(SfOption.TABLE).map(Set::of).orElse(timesOfBatch.keySet()),
         keepsSqlConnection,
         /* looksForGaps= */ options().text(SfOption.TABLE).isEmpty());
   }
@@ -242,9 +242,9 @@ public final class WriteRun {
     post((driver, write) -> driver.orders().settled(settings, settled));
   }
 
-  /** Records the tables that a task has written to, each with the time of its oldest row. */
-  public void wrote(Map<String, Long> tables) {
-    tables.forEach((table, oldest) -> oldestOfBatch.merge(table, oldest, Math::min));
+  /** Records the tables that a task has written to, with the times of their rows. */
+  public void wrote(Map<String, TimeSpan> tables) {
+    tables.forEach((table, times) -> timesOfBatch.merge(table, times, TimeSpan::plus));
   }
 
   /** Records the row ids of a batch whose tasks have all committed. */
@@ -254,7 +254,7 @@ public final class WriteRun {
 
   /** Merges the reports of a batch's tasks, and shows the query's gains in the SQL tab. */
   public void commit(SparkContext context, List<TaskReport> reports) {
-    List<String> tablesOfBatch = List.copyOf(oldestOfBatch.keySet());
+    List<String> tablesOfBatch = List.copyOf(timesOfBatch.keySet());
     MetricValues gains =
         ask(
             (driver, write) -> {
@@ -267,7 +267,7 @@ public final class WriteRun {
     if (watch != null && !options().isSet(SfOption.TABLE)) { // only now are the tables known
       watch.checkRemovals(this, tablesOfBatch);
     }
-    oldestOfBatch.clear();
+    timesOfBatch.clear();
     Accumulators.showOfDriver(context, SfCustomMetrics.byClass(gains, false));
     announceHooks();
     if (watch != null) {

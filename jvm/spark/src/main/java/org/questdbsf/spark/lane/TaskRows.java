@@ -17,6 +17,7 @@ import org.apache.spark.unsafe.types.UTF8String;
 import org.questdbsf.convert.ClockChange;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.runtime.Clock;
@@ -123,8 +124,8 @@ public final class TaskRows {
     /** This block's share of {@link TaskRows#bufferedBytes}. */
     long bufferedBytes;
 
-    /** The earliest designated time among the published rows. */
-    long oldestMicros = Long.MAX_VALUE;
+    /** Of the published rows. */
+    TimeSpan times = TimeSpan.NONE;
 
     TableBuffer(RowEncoder.Binding binding) {
       use(binding);
@@ -161,6 +162,11 @@ public final class TaskRows {
       }
       lastCheckRow = rows;
       nextCheckRow = (int) (rows + Math.max(1, rowsUntilCheck));
+    }
+
+    void noteTimes() {
+      int rows = block.rows();
+      times = times.plus(new TimeSpan(block.oldestMicros(0, rows), block.newestMicros(0, rows)));
     }
 
     void resetAfterPublish() {
@@ -435,7 +441,7 @@ public final class TaskRows {
     }
     RowRange rowRange = new RowRange(task, buffer.block.table(), buffer.firstRow, buffer.lastRow);
     lane.tables().saveSpecs(); // a later process needs the columns to send a log on disk
-    buffer.oldestMicros = Math.min(buffer.oldestMicros, buffer.block.oldestMicros(0, rows));
+    buffer.noteTimes();
     if (lacksKeys(buffer.block.table())) {
       buffer.keylessRows += rows; // first, because a failure may leave some of them in the log
     }
@@ -495,14 +501,14 @@ public final class TaskRows {
     return bytes;
   }
 
-  /** The tables of this task by their lower-case names, each with its oldest row's time in microseconds. */
-  public Map<String, Long> tables() {
+  /** The tables of this task by their lower-case names, with the times of their rows. */
+  public Map<String, TimeSpan> tables() {
     return buffers().stream()
         .collect(
             Collectors.toMap(
                 buffer -> Names.fold(buffer.block.table()),
-                buffer -> buffer.oldestMicros,
-                Math::min));
+                buffer -> buffer.times,
+                TimeSpan::plus));
   }
 
   private Collection<TableBuffer> buffers() {

@@ -67,15 +67,19 @@ final class RepairIo {
     rows.write().format(FORMAT).mode(mode).options(DerivedOptions.encode(ofStream, options)).save();
   }
 
-  /**
-   * Appends rows to the stream's table. The warning has no other condition, because a DELETE may
-   * have been lost together with the rows. It is no Python warning, which a program can turn into
-   * an error.
-   */
+  /** Appends rows to the stream's table. If that fails halfway, a rerun writes all and warns. */
   void restore(Dataset<Row> rows, SfOptions options) {
     write(rows, SaveMode.Append, options);
+    warnOfRemovedRows(options);
+  }
+
+  /**
+   * The warning has no condition, because a DELETE may have been lost together with the rows. It is
+   * no Python warning, which a program can turn into an error.
+   */
+  void warnOfRemovedRows(SfOptions options) {
     events.accept(
-        "The repair has written the stream's rows to %s again, and cannot tell lost rows from removed ones. Any that a DELETE or an overwrite has removed are stored again. If you have run such a statement since the first affected micro-batch, repeat it now. It then applies to newer rows too."
+        "The repair writes the stream's rows to %s again, and cannot tell lost rows from removed ones. Any that a DELETE or an overwrite has removed are stored again. If you have run such a statement since the first affected micro-batch, repeat it after the repair. It then applies to newer rows too."
             .formatted(options.target()));
   }
 

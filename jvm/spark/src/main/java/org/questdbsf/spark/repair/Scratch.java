@@ -8,6 +8,7 @@ import java.util.stream.Stream;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
+import org.apache.spark.sql.SaveMode;
 import org.apache.spark.sql.functions;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
@@ -106,7 +107,8 @@ final class Scratch implements AutoCloseable {
 
   /** Appends rows that were read from here to the repaired table, and waits for them. */
   void copy(Dataset<Row> rows) {
-    io.restore(rows, forCopy());
+    io.warnOfRemovedRows(options); // first, since the rerun of a killed repair may find nothing
+    io.write(rows, SaveMode.Append, forCopy());
     server.awaitApplied(table.name());
   }
 

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import org.questdbsf.admission.TextColumn;
 import org.questdbsf.convert.ClockChange;
+import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.spark.lane.Lane;
 import org.questdbsf.spark.lane.TaskRows;
 import org.questdbsf.spark.lane.TaskTextColumns;
@@ -19,7 +20,7 @@ import org.questdbsf.spark.report.TaskReport;
 final class LaneTotals {
   private final LaneSettings settings;
   private final List<TaskReport.Part> parts = new ArrayList<>();
-  private final Map<String, Long> tables = new HashMap<>();
+  private final Map<String, TimeSpan> tables = new HashMap<>();
   private final List<TextColumn> textColumns = new ArrayList<>();
   private final Set<ClockChange> clockChanges = new HashSet<>();
   private final SentRows sent;
@@ -39,7 +40,7 @@ final class LaneTotals {
     rows.moveSentRowsTo(sent);
     unsent += rows.unsentRows();
     if (settings.staged() == null) {
-      rows.tables().forEach((table, oldest) -> tables.merge(table, oldest, Math::min));
+      rows.tables().forEach((table, times) -> tables.merge(table, times, TimeSpan::plus));
     }
     if (rows.lastFsn() >= 0) {
       Lane lane = rows.lane();
@@ -55,7 +56,7 @@ final class LaneTotals {
   }
 
   /** As {@link TaskRows#tables}; empty for a staged write. */
-  Map<String, Long> tables() {
+  Map<String, TimeSpan> tables() {
     return tables;
   }
 

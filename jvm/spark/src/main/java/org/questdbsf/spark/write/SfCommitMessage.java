@@ -12,6 +12,7 @@ import org.questdbsf.admission.TextColumn;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.deadletter.RepeatedLetters;
 import org.questdbsf.spark.driver.DuplicateCheck;
@@ -35,7 +36,7 @@ import org.slf4j.Logger;
  * What a task that has committed tells the driver, through {@link TaskResults}.
  *
  * @param unsent how many of its rows its lanes have dropped; exact only for lanes in memory
- * @param tables those that it has written to, each with its oldest row's time in microseconds
+ * @param tables those that it has written to, with the times of their rows
  * @param fields null without {@code json_column}
  * @param sources how many tasks have made its rows; more than one after a shuffle by the sink
  * @param tally null unless the limit of dead letters is soft
@@ -47,7 +48,7 @@ record SfCommitMessage(
     long taskId,
     long unsent,
     boolean retried,
-    Map<String, Long> tables,
+    Map<String, TimeSpan> tables,
     FieldWatch.Seen fields,
     Collisions collisions,
     List<TextColumn> textColumns,
@@ -64,7 +65,7 @@ record SfCommitMessage(
       TaskReport report,
       long taskId,
       long unsent,
-      Map<String, Long> tables,
+      Map<String, TimeSpan> tables,
       FieldWatch.Seen fields,
       Collisions collisions,
       List<TextColumn> textColumns,

@@ -48,10 +48,12 @@ public record Cleanup(
     } catch (SqlFailure | InterruptedException e) {
       StagingSql.keepInterrupt(e);
       LOG.warn(
-          "The staging table may be left on {} ({}). Run: {}",
+          "A temporary table may be left on {} ({}). Run: {}",
           db.host(),
           e.toString(),
-          statement("DROP TABLE IF EXISTS %s", names.staging()));
+          statement(
+              "DROP TABLE IF EXISTS %s",
+              ending.keepsTables() ? names.claimTable() : names.staging()));
     } finally {
       if (interrupted) {
         Thread.currentThread().interrupt();

@@ -136,7 +136,8 @@ public record Ending(
 
   private StagedFailure error() {
     Throwable cause = outcome.failure() instanceof Obstacle ? null : outcome.failure();
-    return new StagedFailure(code(), message(), cause, outcome.state(), advice());
+    boolean isRejection = outcome.state() == TargetState.UNCHANGED && ownAdvice().isPresent();
+    return new StagedFailure(code(), message(), cause, outcome.state(), advice(), isRejection);
   }
 
   private ErrorCode code() {

@@ -5,6 +5,7 @@ import static org.questdbsf.staged.server.StagingSql.statement;
 import java.util.Optional;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.request.Obstacle;
 import org.questdbsf.staged.server.TimeRanges;
@@ -12,8 +13,14 @@ import org.questdbsf.staged.server.TimeRanges;
 /**
  * Partitions of a table that may lack surviving rows, and all that is said about them. Reads,
  * appends and staged writes use the same words.
+ *
+ * @param staged the query for the rows that the advised statement restores
  */
-record Gap(StagedColumns columns, TimeRanges times, Cause cause) {
+record Gap(StagedColumns columns, TimeRanges times, Cause cause, String staged) {
+  Gap(StagedColumns columns, TimeRanges times, Cause cause) {
+    this(columns, times, cause, columns.selectSurvivors(times));
+  }
+
   /**
    * Why the rows are not back.
    *
@@ -144,14 +151,17 @@ record Gap(StagedColumns columns, TimeRanges times, Cause cause) {
   private String advice() {
     Cause shown = cause.allowsInsert() ? Cause.ofColumns(columns).orElse(cause) : cause;
     String text = shown.text().replace(Cause.STAGING, columns.staging().name());
+    if (columns.stagedKeys().stream().anyMatch(Names.ROW_ID::equalsIgnoreCase)) {
+      text += " Do not append them from their source: with new row IDs, they would be duplicated.";
+    }
     if (!shown.allowsInsert()) {
       return text;
     }
     String order = columns.sortsTies() ? ", perhaps in another order within a timestamp" : "";
-    return "%s This QuestDB statement is safe to repeat, and restores the rows that the table lacks%s: %s;"
+    return "%s This QuestDB statement is safe to repeat once it has ended, and restores the rows that the table lacks%s: %s;"
         .formatted(
             text,
             columns.hasKeys() ? order : ", unless it has other rows with the same timestamp",
-            RestoreStatement.of(columns, times));
+            RestoreStatement.of(columns, times, staged));
   }
 }

@@ -2,15 +2,24 @@ package org.questdbsf.staged.recovery;
 
 import static org.questdbsf.metadata.Sql.identifier;
 
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.WalMetadata;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.rows.NewRows;
+import org.questdbsf.staged.server.Partitions;
+import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 
 /**
- * The statement with which a user restores surviving rows. It may be run late, twice, or after a
+ * The statement with which a user restores the rows of a gap. It may be run late, twice, or after a
  * reload, so it leaves out the rows that are present or doubtful in the sense of {@link
  * RowComparison}. Only the target's rows of these times are held in memory, and a gap has few.
  */
@@ -26,7 +35,58 @@ final class RestoreStatement {
 
   private RestoreStatement() {}
 
-  static String of(StagedColumns columns, TimeRanges times) {
+  /**
+   * The query for the staged rows to restore. An overwrite's new rows belong to them where the drop
+   * has run: once the survivors are back, a recovery could no longer tell.
+   */
+  static String stagedRows(StagingSql db, StagedColumns columns, Claim claim)
+      throws SqlFailure, InterruptedException {
+    TimeRanges times = claim.rewritten();
+    String staged = "(%s) s WHERE ".formatted(columns.select(claim.rows(), times));
+    String anyNewRow = "SELECT 1 FROM %s%s = 0 LIMIT 1".formatted(staged, StagedColumns.SURVIVES);
+    TimeRanges dropped =
+        db.readAfterReplay(anyNewRow).isEmpty()
+            ? TimeRanges.none()
+            : findDropped(db, columns, times);
+    return dropped.isEmpty()
+        ? columns.selectSurvivors(times)
+        : "SELECT * FROM %s%s = 1 OR %s"
+            .formatted(staged, StagedColumns.SURVIVES, dropped.sql(columns.target()));
+  }
+
+  /** The partitions that lack their first survivor, and if there are any, the empty ones too. */
+  private static TimeRanges findDropped(StagingSql db, StagedColumns columns, TimeRanges times)
+      throws SqlFailure, InterruptedException {
+    TableDescription table = columns.target();
+    Partitions partitions = new Partitions(db, table);
+    String stored = "%s s WHERE %s".formatted(identifier(table.name()), times.sql(table));
+    Map<TimeRanges, Instant> present = firstRows(partitions, stored);
+    List<TimeRanges> dropped = new ArrayList<>();
+    firstRows(partitions, "(%s) s".formatted(columns.selectSurvivors(times)))
+        .forEach(
+            (partition, first) -> {
+              if (present.getOrDefault(partition, Instant.MAX).isAfter(first)) {
+                dropped.add(partition);
+              }
+            });
+    return dropped.isEmpty()
+        ? TimeRanges.none()
+        : times
+            .minus(TimeRanges.union(List.copyOf(present.keySet())))
+            .or(TimeRanges.union(dropped));
+  }
+
+  private static Map<TimeRanges, Instant> firstRows(Partitions partitions, String from)
+      throws SqlFailure, InterruptedException {
+    return partitions.db().spans(partitions.table(), from, partitions.grain()).stream()
+        .map(StagingSql.Span::first)
+        .collect(
+            Collectors.toMap(
+                partitions::partitionAt, time -> time, BinaryOperator.minBy(Instant::compareTo)));
+  }
+
+  /** Takes the query for the staged rows. */
+  static String of(StagedColumns columns, TimeRanges times, String staged) {
     TableDescription table = columns.target();
     String identity =
         "cast(%s AS long) _staged_time, %s _staged_hash"
@@ -48,7 +108,7 @@ final class RestoreStatement {
             names,
             stored,
             identity,
-            columns.selectSurvivors(times),
+            staged,
             (columns.hasKeys() ? MISSING : MISSING_WITHOUT_DOUBT)
                 .replaceAll("\\b(_hash|_time)\\b", "_staged$1"));
   }

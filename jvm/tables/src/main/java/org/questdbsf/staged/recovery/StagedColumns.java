@@ -126,7 +126,8 @@ final class StagedColumns {
   boolean hasHiddenChanges(StagingSql db) throws SqlFailure, InterruptedException {
     long added = target.columns().size() - sources.size();
     long dropped = staging.columns().size() - (isNumbered ? 1 : 0) - sources.size();
-    long renamed = sources.keySet().stream().filter(name -> !name.equals(sources.get(name))).count();
+    long renamed =
+        sources.keySet().stream().filter(name -> !name.equals(sources.get(name))).count();
     long converted =
         sources.keySet().stream()
             .filter(name -> !target.columns().get(name).equals(stagedType(name)))

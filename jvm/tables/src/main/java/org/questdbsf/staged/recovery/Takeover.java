@@ -158,8 +158,13 @@ record Takeover(
     }
     if (claim.isRewrite() && isSameTable) {
       restoreSurvivors(claim, table, renamedClaim);
-    } else if (claim.begun() && isSameTable && canFill(table, claim.rows())) {
-      restoreAndCleanUp(claim, table, renamedClaim);
+    } else if (claim.begun() && isSameTable) {
+      if (canFill(table, claim.rows())) {
+        restoreAndCleanUp(claim, table, renamedClaim);
+      }
+      if (db.find(deadWrite.staging()).isPresent() && db.awaitApplied(table.name())) {
+        UnfinishedRewrite.ofWholePartitions(db, table, claim).ifPresent(warnings);
+      }
     }
     if (isSameTable && !claim.rows().window().equals(TimeRanges.all())) {
       warnOfPartialOverwrite(claim.rows().window());

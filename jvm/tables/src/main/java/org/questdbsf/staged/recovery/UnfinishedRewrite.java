@@ -2,6 +2,7 @@ package org.questdbsf.staged.recovery;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
@@ -65,13 +66,21 @@ public final class UnfinishedRewrite {
 
   /**
    * Returns a warning for each write, dead or running, that is between dropping partitions and
-   * inserting their {@code Survivors} again. Changes nothing, and waits for no write. Without
-   * temporary tables of staged writes, this costs one query.
+   * inserting its rows. Changes nothing, and waits for no write. Without temporary tables of staged
+   * writes, this costs one query.
    */
   public static List<String> warnings(SqlOverHttp sql, Endpoint host, TableDescription table)
       throws SqlFailure, InterruptedException {
     StagingSql db = new StagingSql(sql, host, ServerTables.TIMEOUT_MILLIS);
-    return gaps(db, table).stream().map(Gap::warning).toList();
+    List<String> warnings = new ArrayList<>();
+    for (Begun write : begunWrites(db, table)) {
+      if (write.claim.isRewrite()) {
+        warnings.add(gapOf(db, table, write).warning());
+      } else {
+        ofWholePartitions(db, table, write.claim).ifPresent(warnings::add);
+      }
+    }
+    return warnings;
   }
 
   /** Whether another table has a row in a partition of this one that is being rewritten. */
@@ -79,19 +88,37 @@ public final class UnfinishedRewrite {
       SqlOverHttp sql, Endpoint host, TableDescription table, String other)
       throws SqlFailure, InterruptedException {
     StagingSql db = new StagingSql(sql, host, ServerTables.TIMEOUT_MILLIS);
-    for (Gap gap : gaps(db, table)) {
-      if (db.count(db.require(other), gap.times()) > 0) {
+    for (Begun write : begunWrites(db, table)) {
+      if (db.count(db.require(other), write.claim.rewritten()) > 0) {
         return true;
       }
     }
     return false;
   }
 
-  private static List<Gap> gaps(StagingSql db, TableDescription table)
+  /** The warning for an overwrite without survivors that has left fewer rows than it has staged. */
+  static Optional<String> ofWholePartitions(StagingSql db, TableDescription table, Claim claim)
+      throws SqlFailure, InterruptedException {
+    long present = db.countVisibleNow(table, claim.times());
+    if (present >= claim.rows().count() || present == claim.rowCountBefore()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        ("Table '%s' may lack rows %s, because an overwrite has not finished replacing them. Its"
+                + " new rows are in table '%s'. If that write has failed, run it again. If it"
+                + " computes its rows from those that it replaces, keep that table until you have"
+                + " copied the missing rows from it.")
+            .formatted(table.name(), claim.times(), claim.rows().staging()));
+  }
+
+  private record Begun(Claim claim, TableDescription staging, boolean isKept) {}
+
+  /** The writes that may have dropped partitions, and have rows to insert. */
+  private static List<Begun> begunWrites(StagingSql db, TableDescription table)
       throws SqlFailure, InterruptedException {
     Set<String> tables =
         StagingTables.listTargetAndTemporaryTables(db.sql(), db.host(), table.name()).keySet();
-    List<Gap> gaps = new ArrayList<>();
+    List<Begun> begun = new ArrayList<>();
     for (StagingTables write : StagingTables.groupByWrite(table.name(), tables)) {
       boolean isKept = tables.contains(write.keptClaimTable());
       String claimTable = isKept ? write.keptClaimTable() : write.claimIn(tables).orElse(null);
@@ -99,23 +126,30 @@ public final class UnfinishedRewrite {
         continue;
       }
       Claim claim = Claim.load(db, claimTable, write.staging()).orElse(null);
-      if (claim == null || !claim.isRewrite() || !claim.identity().equals(table.identity())) {
-        continue;
-      }
-      TableDescription staging = db.find(write.staging()).orElse(null);
-      if (staging != null) {
-        StagedColumns columns = StagedColumns.of(db, table, staging);
-        boolean hasSurvivors = columns.hasSurvivors(db, claim.rewritten().hull());
-        Gap.Cause cause =
-            isKept ? Gap.Cause.kept(hasSurvivors) : Gap.Cause.unfinished(hasSurvivors);
-        if (hasSurvivors && wouldMergeSurvivors(db, columns, claim)) {
-          cause = Gap.Cause.repeatedKeys(table);
-        }
-        cause = claim.isSuperseded() ? Gap.Cause.superseded(claim) : cause;
-        gaps.add(new Gap(columns, claim.rewritten(), cause));
+      if (claim != null
+          && (claim.isRewrite() || (claim.begun() && claim.rows().count() > 0))
+          && claim.identity().equals(table.identity())) {
+        db.find(write.staging()).ifPresent(staging -> begun.add(new Begun(claim, staging, isKept)));
       }
     }
-    return gaps;
+    return begun;
+  }
+
+  private static Gap gapOf(StagingSql db, TableDescription table, Begun write)
+      throws SqlFailure, InterruptedException {
+    Claim claim = write.claim;
+    StagedColumns columns = StagedColumns.of(db, table, write.staging);
+    boolean hasSurvivors = columns.hasSurvivors(db, claim.rewritten().hull());
+    Gap.Cause cause =
+        write.isKept ? Gap.Cause.kept(hasSurvivors) : Gap.Cause.unfinished(hasSurvivors);
+    if (hasSurvivors && wouldMergeSurvivors(db, columns, claim)) {
+      cause = Gap.Cause.repeatedKeys(table);
+    }
+    cause = claim.isSuperseded() ? Gap.Cause.superseded(claim) : cause;
+    return cause.allowsInsert() && Gap.Cause.ofColumns(columns).isEmpty()
+        ? new Gap(
+            columns, claim.rewritten(), cause, RestoreStatement.stagedRows(db, columns, claim))
+        : new Gap(columns, claim.rewritten(), cause);
   }
 
   /** Whether the table has got keys since, under which the advised INSERT would lose rows. */

@@ -189,6 +189,9 @@ final class RefreshPass {
     TimeRanges changedBuckets = changedBuckets(view, baseSpan);
     TimeRanges refreshable = changedBuckets.and(baseSpan).minus(ViewBuckets.frozen(view));
     TimeRanges reached = refreshable.and(timesWithBasePartition);
+    if (reached.isEmpty()) { // whole partitions are gone, so any other time must serve as the test
+      reached = timesWithBasePartition;
+    }
     boolean shouldBeInvalid =
         lostRowsAt.containsKey(Names.fold(view.base())) && !db.release().keepsViewsValid();
     if (shouldBeInvalid && !reached.isEmpty() && !refresh.responds(reached)) {

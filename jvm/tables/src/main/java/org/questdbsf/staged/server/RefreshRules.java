@@ -190,8 +190,12 @@ final class RefreshRules {
     if (history.hasFrozenRowsOutside(deleted)) {
       return Optional.of("it has rows before its REFRESH LIMIT");
     }
-    // The crashed write has removed its rows on purpose, so their buckets are not history.
-    TimeRanges ignored = isDirectlyOverTable(view) ? removedByCrashedWrite : TimeRanges.none();
+    // The crashed write has removed its rows on purpose, so their buckets are not history. But the
+    // TTL may have removed other rows of those times since.
+    TimeRanges ignored = TimeRanges.none();
+    if (isDirectlyOverTable(view) && !removedByCrashedWrite.isEmpty()) {
+      ignored = removedByCrashedWrite.minus(new Partitions(db, history.base()).expired());
+    }
     return history.existsOutside(ignored) ? Optional.of(REASON_HAS_HISTORY) : Optional.empty();
   }
 

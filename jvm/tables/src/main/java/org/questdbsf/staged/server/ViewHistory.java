@@ -126,15 +126,28 @@ record ViewHistory(
     return false;
   }
 
-  /** A joined table with a TTL, without whose expired rows a refresh gives other results. */
+  /** A joined table without whose expired rows a refresh may give other results. */
   Optional<String> expiringJoinedTable() throws SqlFailure, InterruptedException {
     if (!view.mayJoin()) {
       return Optional.empty();
     }
-    return db.rows("SELECT table_name FROM tables() WHERE ttlValue > 0").stream()
-        .map(row -> (String) row.get(0))
-        .filter(view::joins)
-        .findFirst();
+    for (List<Object> row : db.rows("SELECT table_name FROM tables() WHERE ttlValue > 0")) {
+      String name = (String) row.get(0);
+      if (view.joins(name) && mayHaveLostRows(db.require(name))) {
+        return Optional.of(name);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Whether its TTL has reached its first partition, or times that the view has. */
+  private boolean mayHaveLostRows(TableDescription joined) throws SqlFailure, InterruptedException {
+    Partitions partitions = new Partitions(db, joined);
+    TimeRanges filled = partitions.filled();
+    TimeRanges expired = partitions.expired();
+    return filled.isEmpty()
+        || expired.contains(filled.start().minusNanos(1))
+        || db.count(viewTable, expired) > 0;
   }
 
   /**

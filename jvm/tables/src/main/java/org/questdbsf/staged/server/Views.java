@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.views.LenientWait;
 import org.questdbsf.views.MaterializedView;
 import org.questdbsf.views.ViewFaults;
 import org.questdbsf.views.ViewList;
@@ -99,6 +100,10 @@ public final class Views {
    */
   public List<String> findRebuildable(Change how, TimeRanges times)
       throws SqlFailure, InterruptedException {
+    if (how == Change.DELETES && exist()) {
+      reloadViews();
+      new LenientWait(db.sql(), db.host(), warnings).awaitViewsOver(all, List.of(table));
+    }
     rules = new RefreshRules(db, table, how, times);
     List<String> rebuildable = classifyViews(/* removed= */ TimeRanges.none());
     for (MaterializedView view : found) {

@@ -1,0 +1,28 @@
+package org.questdbsf.metadata;
+
+import java.io.Serializable;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+
+/** The earliest and the latest designated timestamp of some rows. */
+public record TimeSpan(long oldestMicros, long newestMicros) implements Serializable {
+  /** Of no rows, or of rows that get the server's time. */
+  public static final TimeSpan NONE = new TimeSpan(Long.MAX_VALUE, Long.MIN_VALUE);
+
+  public TimeSpan plus(TimeSpan other) {
+    return new TimeSpan(
+        Math.min(oldestMicros, other.oldestMicros), Math.max(newestMicros, other.newestMicros));
+  }
+
+  public boolean isEmpty() {
+    return oldestMicros > newestMicros;
+  }
+
+  public Instant oldest() {
+    return Instant.EPOCH.plus(oldestMicros, ChronoUnit.MICROS);
+  }
+
+  public Instant newest() {
+    return Instant.EPOCH.plus(newestMicros, ChronoUnit.MICROS);
+  }
+}
