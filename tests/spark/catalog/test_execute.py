@@ -4,18 +4,17 @@ from __future__ import annotations
 
 import io
 import json
-import os
-import signal
+from concurrent.futures import ThreadPoolExecutor
 from decimal import Decimal
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from py4j.protocol import Py4JError
 
 from questdb_sf import cli
 from questdb_sf.errors import ConfigError, DeliveryError
-from questdb_sf.spark import execute
+from questdb_sf.spark import _sql, execute
 from tests.harness.gateway import Gateway
 from tests.harness.server import ServerProcess
 from tests.harness.waiting import eventually
@@ -44,10 +43,7 @@ def test_a_job_changes_its_table_with_the_options_of_its_write(
     execute(session, f"DROP TABLE {table}")
     assert [
         tuple(one) for one in found.selectExpr("unix_micros(ts)", "n", "price", "ns").collect()
-    ] == [
-        (1, 2**53 + 1, None, 5),
-        (2, None, Decimal("1.50"), 5),
-    ]
+    ] == [(1, 2**53 + 1, None, 5), (2, None, Decimal("1.50"), 5)]
 
     with pytest.raises(DeliveryError, match=r"QUERY_FAILED: .* line 2, column 1: "):
         execute(session, "SELECT\nnope FROM long_sequence(1)")
@@ -59,21 +55,24 @@ def test_a_job_changes_its_table_with_the_options_of_its_write(
         execute(session, "SELECT 1")
 
 
-def test_ctrl_c_ends_the_wait_for_the_server(spark: Any, server: ServerProcess, table: str) -> None:
-    def is_waiting() -> bool:
-        stacks = spark._jvm.Thread.getAllStackTraces().values()
-        return "CancellableSql" in spark._jvm.java.util.Arrays.deepToString(stacks.toArray())
+def test_ctrl_c_ends_the_wait_for_the_server(
+    spark: Any, server: ServerProcess, monkeypatch
+) -> None:
+    """A real signal would also cancel the jobs of the shared session, so Py4J's caller is left by hand."""
+    runner, calls = _sql.connector(spark.sparkContext, "sql.CancellableSql")(), []
 
-    def interrupt_once(request: str) -> int:
-        if len(gateway.requests) == 1:
-            os.kill(os.getpid(), signal.SIGINT)
-        return 503
+    def leave_the_call(*arguments: Any) -> None:
+        calls.append(pool.submit(runner.execute, *arguments))
+        eventually("the first request", lambda: gateway.requests)
+        raise KeyboardInterrupt
 
-    with Gateway(server) as gateway:
-        gateway.status = interrupt_once
-        with pytest.raises((KeyboardInterrupt, Py4JError)):
-            execute(spark, f"CREATE TABLE {table} (n LONG)", addr=gateway.addr)
-        eventually("the JVM has left the call", lambda: not is_waiting())
+    leaving = SimpleNamespace(execute=leave_the_call, cancel=runner.cancel)
+    monkeypatch.setattr(_sql, "connector", lambda *_: lambda: leaving)
+    with ThreadPoolExecutor(1) as pool, Gateway(server) as gateway:
+        gateway.status = lambda request: 503
+        with pytest.raises(KeyboardInterrupt):
+            execute(spark, "SELECT 1", addr=gateway.addr, reconnect_max_duration_millis=60_000)
+        assert "interrupted" in str(calls[0].exception(30))
 
 
 def test_the_command(

@@ -68,7 +68,8 @@ final class StatementViews {
     return switch (words.get(0)) {
       case "truncate" -> true;
       case "alter" ->
-          String.join(" ", statement.clause()).matches("(set ttl|(drop|detach) partition) .*");
+          String.join(" ", statement.clause())
+              .matches("(set\\sttl|(drop|detach)\\spartition)\\s.*");
       case "refresh" -> isFullRefresh();
       default -> statement.isUpdate();
     };

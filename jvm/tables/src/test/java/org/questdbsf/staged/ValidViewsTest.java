@@ -178,6 +178,7 @@ class ValidViewsTest extends WithDays {
     createLimitedView();
     keepRowsInFullRefresh(/* acceptsDrop= */ true);
     sql("ALTER TABLE {} SET TTL 3 DAYS"); // removes the first day, and leaves the view valid
+    sql("ALTER TABLE {} SET TTL 0 DAYS"); // otherwise that day would be history
     StagingSql db =
         new StagingSql(gateway.client("", EngineContext.shared()), gateway.endpoint(), 60_000);
     new Views(db, table, warnings::add)

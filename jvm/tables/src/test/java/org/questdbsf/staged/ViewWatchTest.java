@@ -2,6 +2,7 @@ package org.questdbsf.staged;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.questdbsf.fixture.Database.assertTrueEventually;
+import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -153,8 +154,8 @@ class ViewWatchTest extends WithDays {
       StatementRun.run(
           statement.replace("{}", table), config, EngineContext.shared(), true, warnings::add);
     }
-    assertEquals(List.of(4, 1), List.of(warnings.size(), Set.copyOf(warnings).size()));
-    assertWarned("'{}_v' joins table '{}'");
+    assertEquals(4, warnings.size(), warnings::toString);
+    warnings.forEach(warning -> assertNames(warning, table + "_v' joins table"));
     sql(lastAdvice().replace("START", "2026-01-10").replace("END", "2026-01-15"));
     assertTrueEventually(() -> sumOf("_v").equals(sumOf("")), "the view has the changes");
   }

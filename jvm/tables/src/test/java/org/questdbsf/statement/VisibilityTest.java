@@ -178,7 +178,9 @@ class VisibilityTest extends WithTestServer {
   void aLongListOfValuesIsLookedUpInParts() {
     String values =
         IntStream.range(0, 10_000).mapToObj("'%036d'"::formatted).collect(Collectors.joining(","));
-    assertEquals(List.of(), run("SELECT v FROM {} WHERE v::VARCHAR IN (" + values + ")"));
+    String query = "SELECT v FROM %s WHERE v::VARCHAR IN (%s)".formatted(table, values);
+    SenderConfig direct = SenderConfig.parse("ws::addr=127.0.0.1:" + server.port() + ";");
+    assertEquals(List.of(), StatementRun.run(query, direct, context, true, warnings::add).rows());
     assertWarnings();
   }
 

@@ -21,6 +21,7 @@ import org.questdbsf.net.ConnectionLimit;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.HostRound;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.internals.HookWarnings;
@@ -167,16 +168,29 @@ public final class WriteRun {
     if (replacesRows) {
       return;
     }
-    if (watch == null && ownTables == null) {
-      ownTables = TargetWatch.of(registry, queryId());
-    }
-    TargetWatch tables = watch == null ? ownTables : watch.tablesOn(settings.config().endpoints());
+    TargetWatch tables = targetWatch();
     tables.tookRows(timesOfBatch);
     tables.wrote(
         settings.config().connectSettings(),
         options().text(SfOption.TABLE).map(Set::of).orElse(timesOfBatch.keySet()),
         keepsSqlConnection,
         /* looksForGaps= */ options().text(SfOption.TABLE).isEmpty());
+  }
+
+  private TargetWatch targetWatch() {
+    if (watch == null && ownTables == null) {
+      ownTables = TargetWatch.of(registry, queryId());
+    }
+    return watch == null ? ownTables : watch.tablesOn(settings.config().endpoints());
+  }
+
+  /** Records the times of the rows that a staged write has stored. */
+  public void copiedFromStaging(TimeSpan times) {
+    if (!replacesRows) {
+      options()
+          .text(SfOption.TABLE)
+          .ifPresent(table -> targetWatch().tookRows(Map.of(Names.fold(table), times)));
+    }
   }
 
   /** Call this when a batch write ends, so that its last warnings come before its end. */

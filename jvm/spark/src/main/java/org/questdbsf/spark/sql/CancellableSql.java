@@ -14,6 +14,7 @@ public final class CancellableSql {
   @Nullable private Thread running;
   private boolean isCancelled;
 
+  /** As {@link SfSql#execute(SparkSession, String, Map)}. */
   public Dataset<Row> execute(SparkSession spark, String sql, Map<String, String> options) {
     begin();
     try {

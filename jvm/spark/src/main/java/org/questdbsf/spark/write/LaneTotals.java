@@ -39,9 +39,7 @@ final class LaneTotals {
     clockChanges.addAll(rows.clockChanges());
     rows.moveSentRowsTo(sent);
     unsent += rows.unsentRows();
-    if (settings.staged() == null) {
-      rows.tables().forEach((table, times) -> tables.merge(table, times, TimeSpan::plus));
-    }
+    rows.tables().forEach((table, times) -> tables.merge(table, times, TimeSpan::plus));
     if (rows.lastFsn() >= 0) {
       Lane lane = rows.lane();
       parts.add(
@@ -55,7 +53,7 @@ final class LaneTotals {
     return List.copyOf(parts);
   }
 
-  /** As {@link TaskRows#tables}; empty for a staged write. */
+  /** As {@link TaskRows#tables}. A staged write has only its staging table. */
   Map<String, TimeSpan> tables() {
     return tables;
   }

@@ -10,6 +10,7 @@ import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.spark.driver.BatchJob;
@@ -115,7 +116,14 @@ final class SfBatchWrite implements BatchWrite {
   private void committed(List<SfCommitMessage> messages) {
     SfCommitMessage.warnIfBlank(registry, run, messages);
     NullIds.warn(run, results.nullIds());
-    messages.forEach(message -> run.wrote(message.tables()));
+    if (staged == null) {
+      messages.forEach(message -> run.wrote(message.tables()));
+    } else {
+      run.copiedFromStaging(
+          messages.stream()
+              .flatMap(message -> message.tables().values().stream())
+              .reduce(TimeSpan.NONE, TimeSpan::plus));
+    }
     SfCommitMessage.checkDuplicates(run, results.job(), messages);
     job.committed(SfCommitMessage.reports(messages));
     afterCommit.run();

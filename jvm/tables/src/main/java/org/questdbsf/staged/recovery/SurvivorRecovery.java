@@ -176,7 +176,8 @@ final class SurvivorRecovery {
       warnings.accept(
           ("Table '%s' was altered several times while it lacked the rows %s. If you dropped a"
                   + " column and added one of the same name, the restored rows have the dropped"
-                  + " column's values in it. In that case, set them to null with UPDATE.")
+                  + " column's values in it. Only in that case, set them to null with UPDATE. Other"
+                  + " changes need no action.")
               .formatted(table.name(), restored));
     }
   }

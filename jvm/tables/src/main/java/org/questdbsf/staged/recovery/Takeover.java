@@ -162,7 +162,7 @@ record Takeover(
       if (canFill(table, claim.rows())) {
         restoreAndCleanUp(claim, table, renamedClaim);
       }
-      if (db.find(deadWrite.staging()).isPresent() && db.awaitApplied(table.name())) {
+      if (claim.rows().count() > 0 && db.awaitApplied(table.name())) {
         UnfinishedRewrite.ofWholePartitions(db, table, claim).ifPresent(warnings);
       }
     }

@@ -1,9 +1,12 @@
 package org.questdbsf.staged.recovery;
 
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
+import org.questdbsf.metadata.PartitionUnit;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableCache;
@@ -16,6 +19,7 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.request.StagingTables;
 import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.swap.SwapNames;
 
 /**
@@ -96,12 +100,19 @@ public final class UnfinishedRewrite {
     return false;
   }
 
-  /** The warning for an overwrite without survivors that has left fewer rows than it has staged. */
+  /** The warning for an overwrite without survivors, if it seems to have stopped after its drop. */
   static Optional<String> ofWholePartitions(StagingSql db, TableDescription table, Claim claim)
       throws SqlFailure, InterruptedException {
-    long present = db.countVisibleNow(table, claim.times());
-    if (present >= claim.rows().count() || present == claim.rowCountBefore()) {
-      return Optional.empty();
+    try {
+      if (db.countVisibleNow(table, claim.times()) == claim.rowCountBefore()
+          || !lacksNewRows(db, table, claim)) {
+        return Optional.empty();
+      }
+    } catch (SqlFailure e) {
+      if (!e.isStatementError() && !e.isDenied()) {
+        throw e;
+      }
+      return Optional.empty(); // a running write may have dropped its table
     }
     return Optional.of(
         ("Table '%s' may lack rows %s, because an overwrite has not finished replacing them. Its"
@@ -109,6 +120,27 @@ public final class UnfinishedRewrite {
                 + " computes its rows from those that it replaces, keep that table until you have"
                 + " copied the missing rows from it.")
             .formatted(table.name(), claim.times(), claim.rows().staging()));
+  }
+
+  /** Looks for the first and the last time, since a count would miss the rows that keys merge. */
+  private static boolean lacksNewRows(StagingSql db, TableDescription table, Claim claim)
+      throws SqlFailure, InterruptedException {
+    TableDescription staging = db.find(claim.rows().staging()).orElse(null);
+    if (staging == null || staging.designated().isEmpty()) {
+      return false;
+    }
+    List<TimeRanges> times =
+        db
+            .spans(
+                staging, claim.rows().stagingFromClause(staging, claim.times()), PartitionUnit.DAY)
+            .stream()
+            .flatMap(span -> Stream.of(span.first(), span.last()))
+            .sorted()
+            .map(time -> TimeRanges.of(time, time.plus(1, ChronoUnit.MICROS)))
+            .toList();
+    return !times.isEmpty()
+        && db.countEachVisibleNow(table, List.of(times.get(0), times.get(times.size() - 1)))
+            .contains(0L);
   }
 
   private record Begun(Claim claim, TableDescription staging, boolean isKept) {}

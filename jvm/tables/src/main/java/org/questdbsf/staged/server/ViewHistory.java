@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.questdbsf.metadata.PartitionUnit;
@@ -37,6 +38,8 @@ record ViewHistory(
     TableDescription viewTable,
     TableDescription base,
     TimeRanges baseRanges) {
+  private static final Pattern JOIN_BY_TIME = Pattern.compile("(?i)\\b(ASOF|LT|SPLICE)\\s+JOIN\\b");
+
   /**
    * The most buckets to compute again. If more are in doubt, the view is assumed to have history.
    */
@@ -140,14 +143,22 @@ record ViewHistory(
     return Optional.empty();
   }
 
-  /** Whether its TTL has reached its first partition, or times that the view has. */
+  /**
+   * Whether its TTL has reached its first partition, or times that the view has. A join by time
+   * also reads earlier rows, however old.
+   */
   private boolean mayHaveLostRows(TableDescription joined) throws SqlFailure, InterruptedException {
     Partitions partitions = new Partitions(db, joined);
     TimeRanges filled = partitions.filled();
     TimeRanges expired = partitions.expired();
     return filled.isEmpty()
         || expired.contains(filled.start().minusNanos(1))
-        || db.count(viewTable, expired) > 0;
+        || db.count(
+                viewTable,
+                JOIN_BY_TIME.matcher(view.sql()).find()
+                    ? TimeRanges.before(filled.start()).or(expired)
+                    : expired)
+            > 0;
   }
 
   /**
