@@ -325,7 +325,6 @@ class Script:
         key = self._draw.choice("abcd")
         self._change(f"UPDATE {self._table} SET n = n + 1 WHERE k = '{key}'")
         self.model.rows = [row._replace(n=row.n + (row.k == key)) for row in self.model.rows]
-        self._require("gap", bool(self.model.survivors_missing()))
         if self._design.has_parquet:
             self._act.error = "(?i)TABLE_SUSPENDED.*parquet"
 
@@ -341,6 +340,7 @@ class Script:
 
     def _change(self, statement: str) -> None:
         self._execute(statement)
+        self._require("gap", bool(self.model.survivors_missing()))
         self._has_statement_since_batch = True
         self._allow("stopped view", bool(self._design.views))
 

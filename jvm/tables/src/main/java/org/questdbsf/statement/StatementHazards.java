@@ -81,7 +81,8 @@ record StatementHazards(
     boolean listsColumns = String.join(" ", statement.clause()).startsWith("( ) ");
     boolean omitsIds = listsColumns && !statement.normalized().contains(Names.ROW_ID);
     boolean readsTarget = statement.namesAfterFrom().contains(Names.fold(target));
-    if (!omitsIds && !readsTarget) {
+    // The statement that restores a gap reads the target only to leave its rows out.
+    if ((!omitsIds && !readsTarget) || statement.contains("_staged_hash")) {
       return;
     }
     List<String> keys = describe(target).map(TableDescription::dedupKeys).orElse(List.of());

@@ -61,7 +61,7 @@ record StatementSources(StatementText statement, Consumer<String> warnings) {
     try {
       if (hasSources()) {
         slow = awaitOrFindSlow(sql, host);
-      } else if (statement.isUpdate()) { // it misses the rows that a rewrite has yet to restore
+      } else if (views.removesRows()) { // it misses the rows that a rewrite has yet to restore
         UnfinishedRewrite.warningsOfMany(sql, host, statement.loggedIn()).forEach(warnings);
       }
       views.before(sql, host);

@@ -64,7 +64,7 @@ final class StatementViews {
   }
 
   /** A full refresh counts too, because the end of a running refresh would pass for its own. */
-  private boolean removesRows() {
+  boolean removesRows() {
     return switch (words.get(0)) {
       case "truncate" -> true;
       case "alter" ->

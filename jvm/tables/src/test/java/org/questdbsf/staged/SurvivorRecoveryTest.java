@@ -240,13 +240,27 @@ class SurvivorRecoveryTest extends WithMeters {
     createMeters(keys);
     fail(false, this::replaceLocalDay);
     sql("INSERT INTO {} VALUES ('2026-01-11T05:30', 'c', 0, NULL)");
-    paste(unfinished().get(0));
+    String warning = unfinished().get(0);
+    paste(warning);
+    paste(warning);
     assertEquals(AFTER, sumOf(""));
     sql(
         "INSERT INTO {} SELECT timestamp_sequence('2026-01-12T05:30', 1), 'c', 0, NULL FROM"
             + " long_sequence(100)");
     writeElsewhere();
     assertSum(AFTER);
+  }
+
+  @Test
+  void theStatementAddsNoNewRowBesideTheOldOnes() throws Exception {
+    createMeters("");
+    sql("CREATE TABLE {}_old AS (SELECT * FROM {} WHERE ts IN '2026-01-11;2d')");
+    fail(
+        false,
+        () -> commit(prepared(new Replaced.Times(LOCAL_DAY)), "2026-01-12T05:30", 1, "c", 7));
+    sql("INSERT INTO {} SELECT * FROM {}_old WHERE ts < '2026-01-13'");
+    paste(unfinished().get(0));
+    assertEquals(ALL, sumOf(""));
   }
 
   @Test
@@ -301,7 +315,7 @@ class SurvivorRecoveryTest extends WithMeters {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"SELECT v FROM %s", "UPDATE %s SET v = 0"})
+  @ValueSource(strings = {"SELECT v FROM %s", "UPDATE %s SET v = 0", "TRUNCATE TABLE %s"})
   void aStatementThatReadsTheTableWarnsOfThem(String statement) throws Exception {
     createMeters("");
     failDelete();

@@ -8,17 +8,18 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.request.Obstacle;
+import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Partitions of a table that may lack surviving rows, and all that is said about them. Reads,
  * appends and staged writes use the same words.
  *
- * @param staged the query for the rows that the advised statement restores
+ * @param withNewRows see {@link RestoreStatement#of}
  */
-record Gap(StagedColumns columns, TimeRanges times, Cause cause, String staged) {
+record Gap(StagedColumns columns, TimeRanges times, Cause cause, NewRows withNewRows) {
   Gap(StagedColumns columns, TimeRanges times, Cause cause) {
-    this(columns, times, cause, columns.selectSurvivors(times));
+    this(columns, times, cause, /* withNewRows= */ null);
   }
 
   /**
@@ -162,6 +163,6 @@ record Gap(StagedColumns columns, TimeRanges times, Cause cause, String staged) 
         .formatted(
             text,
             columns.hasKeys() ? order : ", unless it has other rows with the same timestamp",
-            RestoreStatement.of(columns, times, staged));
+            RestoreStatement.of(columns, times, withNewRows));
   }
 }

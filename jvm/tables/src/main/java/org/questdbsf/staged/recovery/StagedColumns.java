@@ -179,6 +179,14 @@ final class StagedColumns {
         && !db.readAfterReplay("SELECT 1 FROM %s LIMIT 1".formatted(survivors(times))).isEmpty();
   }
 
+  /** Call this only for a staging table that has survivors, and so numbers its rows. */
+  boolean hasNewRows(StagingSql db, TimeRanges times) throws SqlFailure, InterruptedException {
+    String query =
+        "SELECT 1 FROM %s WHERE %s AND %s >= 0 LIMIT 1"
+            .formatted(identifier(staging.name()), times.sql(staging), Numbering.COLUMN);
+    return !db.readAfterReplay(query).isEmpty();
+  }
+
   /** As {@link #select}, for only the survivors. */
   String selectSurvivors(TimeRanges times) {
     return "SELECT %s FROM %s".formatted(values(), survivors(times));

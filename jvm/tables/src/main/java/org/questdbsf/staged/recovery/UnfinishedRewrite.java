@@ -178,10 +178,8 @@ public final class UnfinishedRewrite {
       cause = Gap.Cause.repeatedKeys(table);
     }
     cause = claim.isSuperseded() ? Gap.Cause.superseded(claim) : cause;
-    return cause.allowsInsert() && Gap.Cause.ofColumns(columns).isEmpty()
-        ? new Gap(
-            columns, claim.rewritten(), cause, RestoreStatement.stagedRows(db, columns, claim))
-        : new Gap(columns, claim.rewritten(), cause);
+    boolean hasNewRows = hasSurvivors && columns.hasNewRows(db, claim.rewritten());
+    return new Gap(columns, claim.rewritten(), cause, hasNewRows ? claim.rows() : null);
   }
 
   /** Whether the table has got keys since, under which the advised INSERT would lose rows. */
