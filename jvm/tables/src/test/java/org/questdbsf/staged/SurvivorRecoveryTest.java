@@ -264,6 +264,23 @@ class SurvivorRecoveryTest extends WithMeters {
   }
 
   @Test
+  void aDropThatWasCutShortIsNotBlamedOnAnotherWriterAlone() throws Exception {
+    createMeters("");
+    gateway.rule =
+        sent -> {
+          if (!sent.contains(DROP)) {
+            return null;
+          }
+          gateway.rule = later -> null;
+          sql("ALTER TABLE {} DROP PARTITION LIST '2026-01-10'");
+          return new Answer(504, "timeout");
+        };
+    assertRefused("a crash of the server may have cut it short", this::deleteMeter);
+    deleteMeter();
+    assertSum(ALL - 48);
+  }
+
+  @Test
   void aWholePartitionThatCannotBeFilledIsNamed() throws Exception {
     createMeters("");
     gateway.answer(insert(), REFUSAL);

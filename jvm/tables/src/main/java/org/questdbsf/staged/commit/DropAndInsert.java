@@ -132,6 +132,20 @@ final class DropAndInsert {
     return interference;
   }
 
+  /** After a drop without an answer, the changed rows need not be another writer's doing. */
+  private void checkGuard() throws SqlFailure, InterruptedException {
+    try {
+      drop.guard().check();
+    } catch (Obstacle e) {
+      if (!e.isConflict() || !removal.mayHaveRun()) {
+        throw e;
+      }
+      throw Obstacle.conflict(
+          "its drop got no answer, and a crash of the server may have cut it short. Otherwise, "
+              + e.detail());
+    }
+  }
+
   /**
    * Runs before each try to drop the partitions, and throws if another writer has changed the
    * watched times. Returns the deadline: the server's time until which the lock surely holds. DROP
@@ -141,7 +155,7 @@ final class DropAndInsert {
       throws SqlFailure, InterruptedException {
     for (boolean isFirstRound = true; ; isFirstRound = false) {
       long watchedRows = watch.start(drop.watched());
-      drop.guard().check();
+      checkGuard();
       requireAllStillStaged();
       watch.expectDropOf(drop.partitions());
       if (!removal.mayHaveRun()) {
