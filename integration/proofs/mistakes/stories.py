@@ -198,8 +198,8 @@ def _short_ttl(scene: Scene) -> str:
     scene.sql("ALTER TABLE {} SET TTL 7 DAYS")
     message = scene.warning("TTL")
     scene.paste(message)
-    for day in (20, 31):
-        scene.save(scene.rows(day), "append")
+    scene.save(scene.rows(20), "append")
+    scene.sql("INSERT INTO {} VALUES ('2026-01-31', 0, 1), ('2026-02-10', 0, 1)")
     assert scene.total("{}_v") == 2 * DAYS + 4
     return message
 

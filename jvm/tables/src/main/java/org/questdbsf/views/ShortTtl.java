@@ -34,19 +34,21 @@ final class ShortTtl {
   }
 
   static boolean affects(MaterializedView view, Retention base) {
-    return base.ttl() > 0 && ttlFor(view, base) > base.ttl();
+    return base.ttl() > 0 && ttlFor(/* buckets= */ 1, view, base) > base.ttl();
   }
 
-  private static long ttlFor(MaterializedView view, Retention base) {
+  private static long ttlFor(int buckets, MaterializedView view, Retention base) {
     return BucketLength.of(view.sql())
+        .map(one -> new BucketLength(buckets * one.count(), one.unit(), one.zone()))
         .map(bucket -> multipleThatCovers(base.ttl(), base.unit(), bucket))
         .orElse(base.ttl());
   }
 
+  /** A batch that ends in the next bucket must not expire the start of this one. */
   private static long ttlForAllViews(ViewList all, Retention base) {
     return all.over(base.name()).stream()
         .filter(view -> Names.fold(view.base()).equals(Names.fold(base.name())))
-        .mapToLong(view -> ttlFor(view, base))
+        .mapToLong(view -> ttlFor(/* buckets= */ 2, view, base))
         .max()
         .orElse(base.ttl());
   }
@@ -55,8 +57,8 @@ final class ShortTtl {
     BucketLength bucket = BucketLength.of(view.sql()).orElseThrow();
     return ("Materialized view '%s' has buckets of %s, but the TTL of '%s' is %s. QuestDB computes"
             + " a bucket again for each new row, without the rows that have expired, so the"
-            + " view's aggregates lose them. To keep rows for the longest bucket, run: ALTER %s"
-            + " %s SET TTL %s %s")
+            + " view's aggregates lose them. To keep rows for two of the longest buckets, run:"
+            + " ALTER %s %s SET TTL %s %s")
         .formatted(
             view.name(),
             text(bucket.count(), bucket.unit()),

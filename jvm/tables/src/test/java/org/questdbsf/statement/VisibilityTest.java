@@ -299,7 +299,7 @@ class VisibilityTest extends WithTestServer {
     run("ALTER TABLE {} SET TTL 2 DAYS");
     createView("_y", "", "", "1y");
     createView("_m", "", "", "1M");
-    assertWarnings("SET TTL 366 DAYS", "SET TTL 366 DAYS");
+    assertWarnings("SET TTL 732 DAYS", "SET TTL 732 DAYS");
   }
 
   @Test
@@ -354,10 +354,10 @@ class VisibilityTest extends WithTestServer {
 
   @ParameterizedTest
   @CsvSource({
-    "1M, 3 DAYS, 33 DAYS",
-    "1M, 30 DAYS, 60 DAYS",
-    "1y, 365 DAYS, 730 DAYS",
-    "7d, 48 HOURS, 8 DAYS",
+    "1M, 3 DAYS, 63 DAYS",
+    "1M, 30 DAYS, 90 DAYS",
+    "1y, 365 DAYS, 1095 DAYS",
+    "7d, 48 HOURS, 14 DAYS",
     "1M, 1 MONTH,",
     "1M, 31 DAYS,",
     "1d, 24 HOURS,"

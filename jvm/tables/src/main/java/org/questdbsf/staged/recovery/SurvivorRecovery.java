@@ -147,7 +147,7 @@ final class SurvivorRecovery {
       warnOfOtherOrder(warnings);
       warnOfOldValues(warnings);
       warnings.accept(
-          "An earlier write left table '%s' without rows %s; they were restored from table '%s'. If you have removed rows of these times on purpose since that write, remove them again."
+          "An earlier write left table '%s' without rows %s; they were restored from table '%s'. That includes any that you have removed on purpose since that write."
               .formatted(table.name(), times, columns.staging().name()));
       return verdict(
           staged.stream().anyMatch(this::takesRows) ? Gap.Cause.notStored() : /* obstacle= */ null);
