@@ -43,6 +43,8 @@ class Story:
     program: list[str] = field(default_factory=list)
     kinds: list[str] = field(default_factory=list)
     """Those of the steps that have run."""
+    error: str = ""
+    """That of the last step."""
     faults: list[Fault] = field(default_factory=list)
     warnings: Counter[str] = field(default_factory=Counter)
 
@@ -90,10 +92,11 @@ class Life:
         old, had_gap = copy.deepcopy(model), model.gap is not None
         act = plan(move)
         self._story.program += ["", f"# {move.kind}"]
-        self._heard = []
+        self._heard, self._story.error = [], ""
         if act.rewrites:
             self._named.clear()
         if error := self._run(act.lines):
+            self._story.error = error
             self._judge_error(move, act, error)
             if act.interrupted and model.gap is not None:  # Its error stands for the views too.
                 self._named |= set(model.design.views)
@@ -255,6 +258,7 @@ class Life:
         self._heard = []
 
     def _fault(self, kind: str, detail: str) -> None:
+        detail += f"\n  The step has raised {self._story.error}" * bool(self._story.error)
         self._story.faults.append(Fault(kind, detail, len(self._story.kinds)))
 
     def _diverge(self, kind: str, detail: str) -> None:

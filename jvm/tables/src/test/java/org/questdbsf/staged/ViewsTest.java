@@ -183,6 +183,25 @@ class ViewsTest extends WithDays {
     assertWarned("it joins table '{}_rates'");
   }
 
+  @ParameterizedTest
+  @CsvSource({"8 DAYS, 144, 0", "2 DAYS, 120, 2"})
+  void aJoinByTimeIsHistoryOnceItsFirstBucketIsAffected(String ttl, long sum, int warned)
+      throws Exception {
+    create("");
+    sql(
+        "CREATE TABLE {}_rates AS (SELECT timestamp_sequence('2026-01-01', 86400000000L) ts, 1L"
+            + " rate FROM long_sequence(14)) TIMESTAMP(ts) PARTITION BY DAY WAL");
+    server.awaitApplied(table + "_rates");
+    createView(
+        "_v",
+        "WITH BASE {}",
+        "SELECT a.ts, sum(a.v * r.rate) v FROM {} a ASOF JOIN {}_rates r SAMPLE BY 1d");
+    sql("ALTER TABLE {}_rates SET TTL " + ttl);
+    server.awaitApplied(table + "_rates");
+    replaceThird("a");
+    assertEquals(List.of(sum, warned), List.of(sumOf("_v"), warnings.size()), warnings::toString);
+  }
+
   @Test
   void rowsBeforeTheTtlOfABaseViewAreSaved() throws Exception {
     create(KEYS);

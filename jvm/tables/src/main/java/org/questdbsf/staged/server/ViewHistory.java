@@ -144,21 +144,20 @@ record ViewHistory(
   }
 
   /**
-   * Whether its TTL has reached its first partition, or times that the view has. A join by time
-   * also reads earlier rows, however old.
+   * In a join by time, expiry changes the view's first bucket before any other. In a join by keys
+   * it may change any, so it is enough that the TTL has reached the table's first partition.
    */
   private boolean mayHaveLostRows(TableDescription joined) throws SqlFailure, InterruptedException {
+    Optional<Instant> first = db.timeOfRow(viewTable, TimeRanges.all(), /* row= */ 0);
+    if (first.isEmpty()) {
+      return false;
+    }
     Partitions partitions = new Partitions(db, joined);
     TimeRanges filled = partitions.filled();
-    TimeRanges expired = partitions.expired();
-    return filled.isEmpty()
-        || expired.contains(filled.start().minusNanos(1))
-        || db.count(
-                viewTable,
-                JOIN_BY_TIME.matcher(view.sql()).find()
-                    ? TimeRanges.before(filled.start()).or(expired)
-                    : expired)
-            > 0;
+    boolean isExpiring =
+        filled.isEmpty() || partitions.expired().contains(filled.start().minusNanos(1));
+    return (isExpiring && !JOIN_BY_TIME.matcher(view.sql()).find())
+        || differsFromRecomputed(first.get());
   }
 
   /**
