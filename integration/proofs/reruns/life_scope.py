@@ -55,7 +55,7 @@ class Restarts:
 
 
 class Scope(ExitStack):
-    """Use it on one thread. The catalog ``relayed`` reaches the server through a gateway."""
+    """Use it on one thread. The catalogs ``relayed`` and ``impatient`` reach the server through a gateway."""
 
     def __init__(
         self, spark: Any, server: ServerProcess, restarts: Restarts, home: Path, table: str
@@ -66,10 +66,16 @@ class Scope(ExitStack):
         self._gateway.sql_error = "cut off"
         self._spark = spark.newSession()
         spark._jvm.SparkSession.setActiveSession(self._spark._jsparkSession)
-        for name, addr in (("questdb", server.addr), ("relayed", self._gateway.addr)):
+        relayed = self._gateway.addr
+        for name, addr in {
+            "questdb": server.addr,
+            "relayed": relayed,
+            "impatient": relayed,
+        }.items():
             self._spark.conf.set(f"spark.sql.catalog.{name}", "org.questdbsf.spark.QuestDbCatalog")
             self._spark.conf.set(f"spark.sql.catalog.{name}.addr", addr)
-        self._spark.conf.set("spark.sql.catalog.relayed.reconnect_max_duration_millis", "2000")
+        # This limit also shortens the grace period, so a cancelled DELETE must not have it.
+        self._spark.conf.set("spark.sql.catalog.impatient.reconnect_max_duration_millis", "2000")
         self.names = {
             **{"spark": self._spark, "addr": server.addr, "home": home},
             "feed": Feed(home / "feed", SCHEMA),

@@ -239,7 +239,8 @@ class Script:
         between = f"ts >= TIMESTAMP '{sql.iso(day * DAY)}' AND ts < TIMESTAMP '{sql.iso(day * DAY + DAY)}'"
         condition, removes = self._with_key(key, between, lambda row: row.ts // DAY == day)
         act, way = self._act, self._draw.choice(["cut_off", "cut_off", "cancelled"])
-        act.lines += [f"with {way}():", "    " + self._delete("relayed", condition)]
+        catalog = "relayed" if way == "cancelled" else "impatient"
+        act.lines += [f"with {way}():", "    " + self._delete(catalog, condition)]
         act.interrupted = self._has_statement_since_batch = True
         if way == "cancelled":
             act.error = "(?i)cancel|interrupt"
