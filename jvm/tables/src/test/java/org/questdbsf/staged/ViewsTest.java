@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.fixture.SqlGateway;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.server.TimeRanges;
@@ -200,6 +201,43 @@ class ViewsTest extends WithDays {
     server.awaitApplied(table + "_rates");
     replaceThird("a");
     assertEquals(List.of(sum, warned), List.of(sumOf("_v"), warnings.size()), warnings::toString);
+  }
+
+  private void joinRates(String join, String rows) throws InterruptedException {
+    create("");
+    sql(
+        "CREATE TABLE {}_rates (ts TIMESTAMP, k SYMBOL, rate LONG) TIMESTAMP(ts) PARTITION BY DAY"
+            + " WAL");
+    changeRates("INSERT INTO {}_rates VALUES " + rows);
+    sql(
+        "CREATE MATERIALIZED VIEW {}_v WITH BASE {} AS (SELECT a.ts, sum(a.v * r.rate) v FROM {} a "
+            + join
+            + " {}_rates r ON k SAMPLE BY 1d)");
+    assertTrueEventually(() -> value("SELECT count() FROM {}_v").equals(5L), "the view is filled");
+  }
+
+  private void changeRates(String statement) {
+    sql(statement);
+    server.awaitApplied(table + "_rates");
+  }
+
+  @Test
+  void aJoinByTimeIsHistoryAlthoughItsFirstBucketHadNoMatch() throws Exception {
+    joinRates("ASOF JOIN", "('2026-01-11', 'a', 1), ('2026-01-14', 'a', 1)");
+    changeRates("ALTER TABLE {}_rates SET TTL 1 DAY");
+    replaceThird("a");
+    assertEquals(24L, value("SELECT sum(v) FROM {}_v WHERE ts IN '2026-01-11'"));
+    assertWarned("it joins table '{}_rates'");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"JOIN", "ASOF JOIN"})
+  void aChangeOfAJoinedTableIsNotTakenForExpiry(String join) throws Exception {
+    joinRates(join, "('2026-01-10', 'a', 1)");
+    changeRates("ALTER TABLE {}_rates SET TTL 10 YEARS");
+    changeRates("UPDATE {}_rates SET rate = 2");
+    replaceThird("a");
+    assertEquals(List.of(288L, List.of()), List.of(sumOf("_v"), warnings));
   }
 
   @Test

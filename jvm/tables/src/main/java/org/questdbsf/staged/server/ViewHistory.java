@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -39,6 +40,7 @@ record ViewHistory(
     TableDescription base,
     TimeRanges baseRanges) {
   private static final Pattern JOIN_BY_TIME = Pattern.compile("(?i)\\b(ASOF|LT|SPLICE)\\s+JOIN\\b");
+  private static final Pattern JOIN = Pattern.compile("(?i)\\bJOIN\\b");
 
   /**
    * The most buckets to compute again. If more are in doubt, the view is assumed to have history.
@@ -144,8 +146,9 @@ record ViewHistory(
   }
 
   /**
-   * In a join by time, expiry changes the view's first bucket before any other. In a join by keys
-   * it may change any, so it is enough that the TTL has reached the table's first partition.
+   * Whether the TTL may have reached rows that the view has read, and the view differs from its
+   * query where those rows would count. A join by time reads them only up to the joined table's
+   * first row, so a feed's newest buckets need not be current.
    */
   private boolean mayHaveLostRows(TableDescription joined) throws SqlFailure, InterruptedException {
     Optional<Instant> first = db.timeOfRow(viewTable, TimeRanges.all(), /* row= */ 0);
@@ -154,10 +157,23 @@ record ViewHistory(
     }
     Partitions partitions = new Partitions(db, joined);
     TimeRanges filled = partitions.filled();
-    boolean isExpiring =
-        filled.isEmpty() || partitions.expired().contains(filled.start().minusNanos(1));
-    return (isExpiring && !JOIN_BY_TIME.matcher(view.sql()).find())
-        || differsFromRecomputed(first.get());
+    TimeRanges expired = partitions.expired();
+    Matcher byTime = JOIN_BY_TIME.matcher(view.sql());
+    boolean mayHaveReadExpired =
+        filled.isEmpty()
+            || expired.contains(filled.start().minusNanos(1))
+            || expired.contains(first.get())
+            || (byTime.find() && first.get().isBefore(filled.start()));
+    if (!mayHaveReadExpired) {
+      return false;
+    }
+    boolean joinsOnlyByTime = !JOIN.matcher(byTime.replaceAll("")).find();
+    TimeRanges affected =
+        db.timeOfRow(joined, TimeRanges.all(), /* row= */ 0)
+            .filter(unused -> joinsOnlyByTime)
+            .map(row -> TimeRanges.before(row.plus(1, ChronoUnit.MICROS)))
+            .orElse(TimeRanges.all());
+    return differsFromQuery(affected);
   }
 
   /**
@@ -192,17 +208,19 @@ record ViewHistory(
    */
   private boolean differsFromRecomputed(Instant bucketStart)
       throws SqlFailure, InterruptedException {
-    String storedSql = countAndSumsSql(identifier(viewTable.name()), bucketStart);
-    String recomputedSql = countAndSumsSql("(\n" + view.sql() + "\n)", bucketStart);
-    List<Object> stored = db.readAfterReplay(storedSql).get(0);
-    if (matches(stored, narrowedBaseSql(bucketStart) + recomputedSql)) {
+    TimeRanges start = TimeRanges.of(bucketStart, bucketStart.plus(1, ChronoUnit.MICROS));
+    if (matches(start, narrowedBaseSql(bucketStart))) {
       return false;
     }
     // Over a subquery, the server gives all buckets the zone's offset at the first row. After a
     // clock change, only the view's own query is right, which may read the whole base.
+    return buckets().length().zone().getRules().isFixedOffset() || differsFromQuery(start);
+  }
+
+  /** Compares the buckets that begin in some times. A query that the server rejects differs. */
+  private boolean differsFromQuery(TimeRanges starts) throws SqlFailure, InterruptedException {
     try {
-      return buckets().length().zone().getRules().isFixedOffset()
-          || !matches(stored, recomputedSql);
+      return !matches(starts, /* with= */ "");
     } catch (SqlFailure e) {
       if (!e.isStatementError()) {
         throw e;
@@ -211,9 +229,11 @@ record ViewHistory(
     }
   }
 
-  private boolean matches(List<Object> stored, String query)
-      throws SqlFailure, InterruptedException {
-    List<List<Object>> computed = db.readAfterReplay(query);
+  private boolean matches(TimeRanges starts, String with) throws SqlFailure, InterruptedException {
+    List<Object> stored =
+        db.readAfterReplay(countAndSumsSql(identifier(viewTable.name()), starts)).get(0);
+    List<List<Object>> computed =
+        db.readAfterReplay(with + countAndSumsSql("(\n" + view.sql() + "\n)", starts));
     return !computed.isEmpty() && rowsAreClose(stored, computed.get(0));
   }
 
@@ -227,7 +247,7 @@ record ViewHistory(
         + ") ";
   }
 
-  private String countAndSumsSql(String source, Instant bucketStart) {
+  private String countAndSumsSql(String source, TimeRanges starts) {
     String sums =
         viewTable.columns().entrySet().stream()
             .filter(
@@ -242,9 +262,7 @@ record ViewHistory(
             .map(Map.Entry::getKey)
             .toList();
     sums += ", sum(cast(concat('0x', %s) AS long256))".formatted(Checksums.hash(viewTable, hashed));
-    TimeRanges exactlyAtStart = TimeRanges.of(bucketStart, bucketStart.plus(1, ChronoUnit.MICROS));
-    return "SELECT count()%s FROM %s s WHERE %s"
-        .formatted(sums, source, exactlyAtStart.sql(viewTable));
+    return "SELECT count()%s FROM %s s WHERE %s".formatted(sums, source, starts.sql(viewTable));
   }
 
   private static boolean rowsAreClose(List<Object> one, List<Object> other) {
