@@ -13,6 +13,7 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.claim.HeartbeatWatch;
 import org.questdbsf.staged.request.Obstacle;
@@ -281,7 +282,8 @@ public final class Leftovers {
 
   /**
    * Refuses an append that may be the rerun of a dead append, if that one may have been committed
-   * and the rows would be doubled. If the rerun is harmless, drops the dead append's tables.
+   * and the rows would be doubled. If the rerun is harmless, drops the dead append's tables. Keys
+   * merge the rows only if they are the same again, which generated row IDs are not.
    *
    * @param serverTime whether the server assigns the timestamps, which then differ in a rerun
    */
@@ -294,8 +296,17 @@ public final class Leftovers {
       }
       long present = db.count(table, claim.times());
       boolean mayBeCommitted = present != claim.rowCountBefore();
-      boolean wouldDoubleRows = serverTime || table.dedupKeys().isEmpty();
-      if (mayBeCommitted && wouldDoubleRows) {
+      boolean mayMerge = !serverTime && !table.dedupKeys().isEmpty();
+      if (!mayBeCommitted || (mayMerge && append.rows().haveKeysOf(claim.rows(), db, table))) {
+        dropKeptTables(other);
+      } else if (mayMerge && table.dedupKeys().stream().noneMatch(Names.ROW_ID::equalsIgnoreCase)) {
+        warnings.accept(
+            ("An earlier atomic append of %s rows %s to table '%s' has an unknown outcome. This one"
+                    + " has as many rows, with other deduplication keys. If it repeats that append"
+                    + " with newly generated keys, the rows are duplicated. The earlier rows are in"
+                    + " table '%s'.")
+                .formatted(claim.rows().count(), claim.times(), table.name(), other.staging()));
+      } else {
         throw Obstacle.of(
                 ErrorCode.OUTCOME_UNKNOWN,
                 "an earlier atomic append of %s rows %s to table '%s' has an unknown outcome, and this one may repeat it. The table had %s rows in these times, and has %s now"
@@ -309,7 +320,6 @@ public final class Leftovers {
                 "Compare those rows with table '%s', and drop that table."
                     .formatted(other.staging()));
       }
-      dropKeptTables(other);
     }
   }
 
@@ -363,11 +373,28 @@ public final class Leftovers {
     Set<String> left = listOthersTables();
     left.removeAll(running);
     for (StagingTables other : StagingTables.groupByWrite(own.target(), Set.copyOf(left))) {
-      if (wasActive(other, left) || gaps.of(other).isPresent()) {
+      if (wasActive(other, left) || holdsMissingRows(other)) {
         left.removeIf(name -> name.startsWith(other.staging()));
       }
     }
     return left;
+  }
+
+  /** Such tables are no leftovers, and have a warning of their own. */
+  private boolean holdsMissingRows(StagingTables other) throws SqlFailure, InterruptedException {
+    Claim claim = keptClaims.get(other);
+    if (claim == null || claim.isRewrite() || !claim.begun()) {
+      return gaps.of(other).isPresent();
+    }
+    TableDescription table = db.find(own.target()).orElse(null);
+    Optional<String> warning =
+        table == null || !claim.identity().equals(table.identity())
+            ? Optional.empty()
+            : UnfinishedRewrite.ofWholePartitions(db, table, claim);
+    if (!compared.contains(other)) { // a takeover has warned already
+      warning.ifPresent(warnings);
+    }
+    return warning.isPresent();
   }
 
   /**

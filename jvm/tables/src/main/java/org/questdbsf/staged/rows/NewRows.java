@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.request.Obstacle;
+import org.questdbsf.staged.server.Checksums;
 import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
@@ -166,6 +167,28 @@ public record NewRows(
   public boolean areAllStillStaged(StagingSql db, TableDescription table)
       throws SqlFailure, InterruptedException {
     return db.countFrom(stagingFromClause(table, expired.not())) >= count;
+  }
+
+  /** Whether these rows are known to have the same deduplication keys as those of another write. */
+  public boolean haveKeysOf(NewRows other, StagingSql db, TableDescription table)
+      throws SqlFailure, InterruptedException {
+    try {
+      return keySum(db, table).equals(other.keySum(db, table));
+    } catch (SqlFailure e) {
+      if (!e.isStatementError()) { // as for a key that the table has got since
+        throw e;
+      }
+      return false;
+    }
+  }
+
+  private List<List<Object>> keySum(StagingSql db, TableDescription table)
+      throws SqlFailure, InterruptedException {
+    return db.readAfterReplay(
+        "SELECT sum(cast(concat('0x', %s) AS long256)) FROM %s"
+            .formatted(
+                Checksums.hash(table, table.dedupKeys()),
+                stagingFromClause(table, TimeRanges.all())));
   }
 
   /** Throws unless {@link #areAllStillStaged}. */

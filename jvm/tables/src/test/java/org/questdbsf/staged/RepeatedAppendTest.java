@@ -1,0 +1,68 @@
+package org.questdbsf.staged;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.fixture.SqlGateway.Answer;
+import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.staged.rows.Committed;
+
+/** After an unknown outcome, keys make the rerun of an append safe only if they are the same. */
+class RepeatedAppendTest extends WithMeters {
+  private static final Answer REFUSAL = Answer.error(400, "Access denied");
+
+  /** Appends three rows with the value 2, and this SQL in a key column. */
+  private void append(String column, String key) throws InterruptedException {
+    DrivenWrite write = prepared(new Replaced.None());
+    try {
+      write.chooseNumbering(List.of(column, "v"), false);
+      write.open();
+      server.sql(
+          "INSERT INTO %s (ts, %s, v, _staged_row) SELECT timestamp_sequence('2026-01-12', 1), %s, 2, x FROM long_sequence(3)"
+              .formatted(write.stagingName(), column, key));
+      write.commit(new Committed(List.of(0L), 3, 0, 0, false));
+    } finally {
+      write.close();
+    }
+  }
+
+  private void assertUnknown(String column, String key) {
+    assertEquals(
+        ErrorCode.OUTCOME_UNKNOWN,
+        assertThrows(SfException.class, () -> append(column, key)).code());
+  }
+
+  private void appendUnconfirmed(String column, String key) {
+    gateway.rule = sent -> wasSent(INSERT) && !sent.contains(INSERT) ? REFUSAL : null;
+    assertUnknown(column, key);
+    gateway.rule = sent -> null;
+  }
+
+  @Test
+  void otherKeysOfTheUserWarn() throws Exception {
+    create(KEYS);
+    appendUnconfirmed("k", "'b'");
+    append("k", "'c'");
+    assertWarned("with other deduplication keys");
+    warnings.clear();
+    append("k", "'b'");
+    assertSum(132);
+    assertFalse(warnings.toString().contains("unknown outcome"), warnings::toString);
+  }
+
+  @Test
+  void newRowIdsAreRejected() throws Exception {
+    create("");
+    sql("ALTER TABLE {} ADD COLUMN sf_row_id UUID");
+    sql("ALTER TABLE {} DEDUP ENABLE UPSERT KEYS(ts, sf_row_id)");
+    appendUnconfirmed("sf_row_id", "to_uuid(x, 1)");
+    assertUnknown("sf_row_id", "to_uuid(x, 2)");
+    append("sf_row_id", "to_uuid(x, 1)");
+    assertSum(126);
+  }
+}
