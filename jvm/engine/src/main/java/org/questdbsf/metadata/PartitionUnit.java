@@ -110,4 +110,14 @@ public enum PartitionUnit {
   public String stride() {
     return isMinutes() ? count + "m" : this == HOUR ? "h" : "d";
   }
+
+  /** As {@link #stride}, for the starts of the partitions themselves. */
+  public String wholeStride() {
+    return switch (unit) {
+      case WEEKS -> "w";
+      case MONTHS -> "M";
+      case YEARS -> "y";
+      default -> stride();
+    };
+  }
 }

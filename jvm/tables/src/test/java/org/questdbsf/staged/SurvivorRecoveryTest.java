@@ -264,6 +264,18 @@ class SurvivorRecoveryTest extends WithMeters {
   }
 
   @Test
+  void theStatementLeavesOutAPartitionThatHasItsOldRowsAgain() throws Exception {
+    createMeters("");
+    sql("CREATE TABLE {}_old AS (SELECT * FROM {} WHERE ts IN '2026-01-12')");
+    fail(
+        false,
+        () -> commit(prepared(new Replaced.Times(LOCAL_DAY)), "2026-01-11T23:30", 2, "c", 7));
+    sql("INSERT INTO {} SELECT * FROM {}_old");
+    paste(unfinished().get(0));
+    assertEquals(ALL - 101 + 7, sumOf(""));
+  }
+
+  @Test
   void aDropThatWasCutShortIsNotBlamedOnAnotherWriterAlone() throws Exception {
     createMeters("");
     gateway.rule =
@@ -280,16 +292,48 @@ class SurvivorRecoveryTest extends WithMeters {
     assertSum(ALL - 48);
   }
 
-  @Test
-  void aWholePartitionThatCannotBeFilledIsNamed() throws Exception {
+  private void failWholePartition() {
     createMeters("");
     gateway.answer(insert(), REFUSAL);
     assertRefused("may lack rows", () -> replaceThird("a"));
     gateway.rule = statement -> null;
-    sql("INSERT INTO {} VALUES ('2026-01-12T05:30', 'c', 0, NULL)");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "INSERT INTO {} VALUES ('2026-01-12T05:30', 'c', 0, NULL)",
+        "ALTER TABLE {} ADD COLUMN later INT",
+        "ALTER TABLE {} RENAME COLUMN k TO meter"
+      })
+  void aWholePartitionIsFilledAfterALaterChange(String change) throws Exception {
+    failWholePartition();
+    sql(change);
     writeElsewhere();
+    assertSum(AFTER);
+  }
+
+  @Test
+  void aNewRowThatALateOneMayHaveReplacedIsNamed() throws Exception {
+    failWholePartition();
+    sql("INSERT INTO {} VALUES ('2026-01-12T05:00', 'c', 0, NULL)");
+    writeElsewhere();
+    assertEquals(AFTER - 2, sumOf(""));
     assertWarned("an overwrite has not finished replacing them");
-    assertTrue(warnings.containsAll(unfinished()) && unfinished().size() == 1);
+  }
+
+  @Test
+  void aWholePartitionThatCannotBeFilledIsNamed() throws Exception {
+    failWholePartition();
+    sql(
+        "INSERT INTO {} SELECT timestamp_sequence('2026-01-12T05:30', 1), 'c', 0, NULL FROM"
+            + " long_sequence(50)");
+    for (int write = 0; write < 2; write++) {
+      warnings.clear();
+      writeElsewhere();
+      assertEquals(unfinished(), warnings);
+      assertWarned("an overwrite has not finished replacing them");
+    }
     replaceThird("a");
     assertSum(AFTER);
   }

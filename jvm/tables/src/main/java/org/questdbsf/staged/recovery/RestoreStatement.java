@@ -3,6 +3,7 @@ package org.questdbsf.staged.recovery;
 import static org.questdbsf.metadata.Sql.identifier;
 
 import java.util.stream.Collectors;
+import org.questdbsf.metadata.PartitionUnit;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.WalMetadata;
@@ -24,10 +25,16 @@ final class RestoreStatement {
           + " FROM _staged r JOIN _stored t ON r._hash = t._hash)) f ON r._time = f._time WHERE"
           + " t._hash IS NULL AND f._time IS NULL";
 
-  /** Before the drop, no survivor is missing, and the new rows must not join the old ones. */
+  /**
+   * The new rows must not join the old ones. No survivor is missing before the drop, or in a
+   * partition that has been reloaded.
+   */
   private static final String IF_DROPPED =
-      "SELECT m.* FROM (SELECT sum(%2$s) _staged_lost FROM (%1$s)) c CROSS JOIN (%1$s) m WHERE"
-          + " c._staged_lost > 0";
+      "SELECT m.* FROM (SELECT sum(%2$s) _staged_lost FROM (%1$s)) c CROSS JOIN (SELECT m.* FROM"
+          + " (%1$s) m LEFT JOIN (SELECT DISTINCT _staged_part FROM (SELECT _staged_part FROM"
+          + " _staged WHERE %2$s = 1 EXCEPT SELECT _staged_part FROM (%1$s) WHERE %2$s = 1)) w ON"
+          + " m._staged_part = w._staged_part WHERE w._staged_part IS NULL) m WHERE c._staged_lost"
+          + " > 0";
 
   private RestoreStatement() {}
 
@@ -39,9 +46,12 @@ final class RestoreStatement {
    */
   static String of(StagedColumns columns, TimeRanges times, NewRows withNewRows) {
     TableDescription table = columns.target();
+    String time = NewRows.columnSql(table.designated().orElseThrow());
     String identity =
-        "cast(%s AS long) _staged_time, %s _staged_hash"
-            .formatted(NewRows.columnSql(table.designated().orElseThrow()), columns.hash());
+        "cast(%s AS long) _staged_time, %s _staged_hash".formatted(time, columns.hash());
+    String partition =
+        ", cast(timestamp_floor('%s', %s) AS long) _staged_part"
+            .formatted(table.partitionUnit().orElse(PartitionUnit.DAY).wholeStride(), time);
     String stored =
         "SELECT %s FROM %s s WHERE %s"
             .formatted(identity, identifier(table.name()), times.sql(table));
@@ -61,7 +71,7 @@ final class RestoreStatement {
             identifier(table.name()),
             names,
             stored,
-            identity,
+            withNewRows == null ? identity : identity + partition,
             withNewRows == null
                 ? columns.selectSurvivors(times)
                 : columns.select(withNewRows, times),

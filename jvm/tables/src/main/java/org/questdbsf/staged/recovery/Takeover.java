@@ -158,7 +158,7 @@ record Takeover(
     }
     if (claim.isRewrite() && isSameTable) {
       restoreSurvivors(claim, table, renamedClaim);
-    } else if (claim.begun() && isSameTable) {
+    } else if (claim.begun() && isSameTable && !restoredBesideChanges(claim, table, renamedClaim)) {
       if (canFill(table, claim.rows())) {
         restoreAndCleanUp(claim, table, renamedClaim);
       }
@@ -210,6 +210,36 @@ record Takeover(
     } else if (!verdict.remainder().equals(claim)) {
       verdict.remainder().update(db, renamedClaim);
     }
+  }
+
+  /**
+   * An overwrite of whole partitions may find a late row in them, or an altered table. If they have
+   * shrunk, its drop has run, and its rows are restored like those of a rewrite.
+   */
+  private boolean restoredBesideChanges(Claim claim, TableDescription table, String renamedClaim)
+      throws SqlFailure, InterruptedException {
+    if (claim.rows().count() == 0) {
+      return false;
+    }
+    long rowsNow = db.count(table, claim.times());
+    if (rowsNow >= claim.rowCountBefore() || (rowsNow == 0 && canFill(table, claim.rows()))) {
+      return false;
+    }
+    Claim rewrite =
+        claim.asRewrite(
+            claim.times(), claim.rowCountBefore(), claim.rows(), claim.views(), claim.times());
+    SurvivorRecovery recovery = SurvivorRecovery.of(db, table, rewrite, removed).orElse(null);
+    if (recovery == null || !recovery.inspect().canInsert()) {
+      return false;
+    }
+    TimeRanges lacking = recovery.run(renamedClaim, warnings).remainder().times();
+    if (lacking.isEmpty()) {
+      db.dropWithRecordedTypes(deadWrite.backup());
+      db.dropWithRecordedTypes(deadWrite.staging());
+    } else {
+      warnings.accept(UnfinishedRewrite.wholePartitionsWarning(table, lacking, claim));
+    }
+    return true;
   }
 
   /** Copies the missing rows. Drops the staging and backup tables if all surely have arrived. */

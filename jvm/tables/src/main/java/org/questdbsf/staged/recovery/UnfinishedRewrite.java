@@ -114,12 +114,15 @@ public final class UnfinishedRewrite {
       }
       return Optional.empty(); // a running write may have dropped its table
     }
-    return Optional.of(
-        ("Table '%s' may lack rows %s, because an overwrite has not finished replacing them. Its"
-                + " new rows are in table '%s'. If that write has failed, run it again. If it"
-                + " computes its rows from those that it replaces, keep that table until you have"
-                + " copied the missing rows from it.")
-            .formatted(table.name(), claim.times(), claim.rows().staging()));
+    return Optional.of(wholePartitionsWarning(table, claim.times(), claim));
+  }
+
+  static String wholePartitionsWarning(TableDescription table, TimeRanges times, Claim claim) {
+    return ("Table '%s' may lack rows %s, because an overwrite has not finished replacing them. Its"
+            + " new rows are in table '%s'. If that write has failed, run it again. If it"
+            + " computes its rows from those that it replaces, keep that table until you have"
+            + " copied the missing rows from it.")
+        .formatted(table.name(), times, claim.rows().staging());
   }
 
   /** Looks for the first and the last time, since a count would miss the rows that keys merge. */
