@@ -35,6 +35,11 @@ def test_a_misplaced_secret_is_not_shown(line: str, capsys: pytest.CaptureFixtur
         assert "hunter2" not in "".join(capsys.readouterr())
 
 
+def test_an_existing_path_is_no_secret(tmp_path) -> None:
+    (folder := tmp_path / "coin=token=btc").mkdir()
+    assert cli.main(["slots", "list", str(folder)]) == 0
+
+
 def test_unknown_arguments_keep_their_names(capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["check", "host", "table", "--jsno", "password=x"]) == 2
     assert "unrecognized arguments: --jsno password=***" in capsys.readouterr().err

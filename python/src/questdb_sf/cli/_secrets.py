@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import os
 import re
 from collections.abc import Iterator, Sequence
 
@@ -31,7 +32,7 @@ def misplaced(options: argparse.Namespace) -> str | None:
     """The key of a secret that was taken for a table, a path or a statement, which output may repeat."""
     for name, given in vars(options).items():
         for value in given if isinstance(given, list) else [given]:
-            if name in _TAKE_SETTINGS or not isinstance(value, str):
+            if name in _TAKE_SETTINGS or not isinstance(value, str) or os.path.lexists(value):
                 continue
             first_word = "".join(value.split()[:1])  # SQL may compare a column named token
             if found := _SETTING.search(first_word):

@@ -38,7 +38,10 @@ final class NamesInQuery {
       String after = i + 1 == tokens.size() ? ")" : tokens.get(i + 1);
       if (token.equals("(")) {
         outer.push(amongTables);
-        amongTables = tableMayFollow || !isName(before) || BEFORE_SUBQUERY.contains(before);
+        boolean isListOfTexts = before.equals("in") && after.startsWith("'");
+        amongTables =
+            !isListOfTexts
+                && (tableMayFollow || !isName(before) || BEFORE_SUBQUERY.contains(before));
         tableMayFollow = amongTables;
       } else if (token.equals(")")) {
         amongTables = !outer.isEmpty() && outer.pop();

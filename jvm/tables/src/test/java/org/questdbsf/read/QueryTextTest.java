@@ -56,6 +56,7 @@ class QueryTextTest {
             "SELECT * FROM a x, \"public\".\"b\" y, (c) ASOF JOIN (d LIMIT 1)",
                 "a,public,b,c,asof,d",
             "WITH w AS (a WHERE k IN (b)) w UNION ALL c", "with,a,b,w,c",
+            "a WHERE k IN ('b', 'c')", "a",
             "DECLARE @t := trades SELECT price FROM @t", "declare,trades")
         .forEach(
             (text, tables) ->
