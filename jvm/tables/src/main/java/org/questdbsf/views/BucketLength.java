@@ -2,13 +2,17 @@ package org.questdbsf.views;
 
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.time.LocalTime;
+import java.time.Year;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
+import java.time.zone.ZoneOffsetTransition;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** The length of a materialized view's buckets, in the calendar of a time zone. */
 public record BucketLength(long count, ChronoUnit unit, ZoneId zone) {
@@ -64,6 +68,16 @@ public record BucketLength(long count, ChronoUnit unit, ZoneId zone) {
     } catch (DateTimeException e) { // QuestDB also knows abbreviations such as PST
       return Optional.empty();
     }
+  }
+
+  /** Whether buckets begin at midnight, in a zone whose clocks go back from or to that time. */
+  boolean mayBeginAtClockChange() {
+    return unit.isDateBased()
+        && zone.getRules().getTransitionRules().stream()
+            .map(rule -> rule.createTransition(Year.now(zone).getValue()))
+            .filter(ZoneOffsetTransition::isOverlap)
+            .flatMap(change -> Stream.of(change.getDateTimeBefore(), change.getDateTimeAfter()))
+            .anyMatch(time -> time.toLocalTime().equals(LocalTime.MIDNIGHT));
   }
 
   /** The end of the bucket that begins at a time. */

@@ -84,8 +84,8 @@ record Horizon(
                 ("Materialized view '%s' may have wrong aggregates in the buckets that begin from"
                      + " %s to before %s. This write has rows for them, and QuestDB computes them"
                      + " without the rows that the TTL of '%s' has removed by then. A stream"
-                     + " reports this only once. Give it a longer TTL, or filter out late rows of"
-                     + " that age. For a backlog, load it in full before you set the TTL.")
+                     + " reports this only once. Give the base a longer TTL, or filter out late"
+                     + " rows of that age. For a backlog, load it in full before you set the TTL.")
                     .formatted(view.name(), bucket, kept, view.base()));
   }
 }

@@ -3,6 +3,7 @@ package org.questdbsf.views;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -29,6 +30,19 @@ public final class ViewFaults {
       }
     }
     return warnings;
+  }
+
+  /** For a view's definition: QuestDB may loop in its refresh, which blocks all other views. */
+  static Optional<String> atMidnightChange(MaterializedView view) {
+    return BucketLength.of(view.sql())
+        .filter(BucketLength::mayBeginAtClockChange)
+        .map(
+            length ->
+                ("Materialized view '%s' has buckets that begin at midnight in %s, where clocks go"
+                        + " back at midnight. QuestDB may never finish its refresh at that change,"
+                        + " and then refreshes no other view. Use a view with hourly buckets in"
+                        + " UTC instead, and sum those to local days in your query.")
+                    .formatted(view.name(), length.zone()));
   }
 
   /** For a read that does not wait: the invalid ones among these views and their bases. */

@@ -43,6 +43,9 @@ public record ViewStops(SqlOverHttp sql, Endpoint host, Consumer<String> warning
             if (view.isInvalid()) {
               warnOnce(ViewRestart.warning(sql, host, view));
             }
+            if (!changesRows) {
+              ViewFaults.atMidnightChange(view).ifPresent(this::warnOnce);
+            }
           }
           ShortTtl.warnings(all, views, Retention.of(sql, host, views)).forEach(this::warnOnce);
           if (changesRows) {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -178,10 +179,30 @@ class VisibilityTest extends WithTestServer {
   void aLongListOfValuesIsLookedUpInParts() {
     String values =
         IntStream.range(0, 10_000).mapToObj("'%036d'"::formatted).collect(Collectors.joining(","));
-    String query = "SELECT v FROM %s WHERE v::VARCHAR IN (%s)".formatted(table, values);
+    String query = "SELECT v FROM %s WHERE v::VARCHAR IN (NULL, %s)".formatted(table, values);
     SenderConfig direct = SenderConfig.parse("ws::addr=127.0.0.1:" + server.port() + ";");
     assertEquals(List.of(), StatementRun.run(query, direct, context, true, warnings::add).rows());
     assertWarnings();
+  }
+
+  @Test
+  void aValueThatNamesAStuckTableIsNotAwaited() {
+    hold("TABLE {}", 25, () -> {});
+    addRow();
+    assertEquals(1, run("SELECT writerTxn FROM wal_tables() WHERE name IN ('{}', 'other')").size());
+    assertWarnings();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "1d, America/Santiago, 1",
+    "1M, America/Havana, 1",
+    "1h, Africa/Cairo, 0",
+    "1d, Europe/Paris, 0"
+  })
+  void aBucketThatMayBeginAtAClockChangeWarns(String bucket, String zone, int warned) {
+    createView("_v", "", "", bucket + " ALIGN TO CALENDAR TIME ZONE '" + zone + "'");
+    assertWarnings(Collections.nCopies(warned, "go back at midnight").toArray(String[]::new));
   }
 
   @Test
