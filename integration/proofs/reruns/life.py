@@ -68,7 +68,7 @@ class Life:
         self._before: tuple[list[Row], set[str]] | None = None
         """The rows in their order and the Parquet partitions, if they were read after the last step."""
 
-    def live(self) -> None:
+    def live(self, is_stopped: Callable[[], bool]) -> None:
         story = self._story
         story.program += [
             "from integration.proofs.reruns.life_scope import standalone",
@@ -78,6 +78,8 @@ class Life:
             self._run(sql.preamble(story.design, self._table).splitlines())
             self._step(Move("set up", 0, 0), lambda _: self._script.set_up())
             for move in story.moves:
+                if is_stopped():
+                    return
                 story.kinds.append(move.kind)
                 self._step(move, self._script.step)
             self._compare(story.moves[-1] if story.moves else Move("set up", 0, 0), Act())

@@ -17,15 +17,22 @@ from tests.harness.gateway import Gateway
 from tests.harness.server import ServerProcess
 from tests.harness.spark import Feed, session
 
+AT_ONCE = 16
+_DROP = 'ALTER TABLE "{}" DROP PARTITION'
+
 
 class Restarts:
-    """Restarts a shared server once every running life waits for that, so that none gets a restart unasked."""
+    """Restarts a shared server once every life waits for that, so that none gets a restart unasked.
+
+    A life that waits gives its turn to another. The cores thus stay busy, and one restart serves many lives.
+    """
 
     def __init__(self, server: ServerProcess) -> None:
         self.count = 0
         self._server = server
         self._changed = threading.Condition()
         self._running = self._waiting = 0
+        self._turns = threading.Semaphore(AT_ONCE)
 
     @contextmanager
     def life(self) -> Iterator[Callable[[], None]]:
@@ -33,18 +40,23 @@ class Restarts:
         with self._changed:
             self._running += 1
         try:
-            yield self._wait
+            with self._turns:
+                yield self._wait
         finally:
             with self._changed:
                 self._running -= 1
                 self._restart_if_due()
 
     def _wait(self) -> None:
-        with self._changed:
-            seen = self.count
-            self._waiting += 1
-            self._restart_if_due()
-            self._changed.wait_for(lambda: self.count > seen)
+        self._turns.release()
+        try:
+            with self._changed:
+                seen = self.count
+                self._waiting += 1
+                self._restart_if_due()
+                self._changed.wait_for(lambda: self.count > seen)
+        finally:
+            self._turns.acquire()
 
     def _restart_if_due(self) -> None:
         if 0 < self._waiting == self._running:
@@ -61,6 +73,7 @@ class Scope(ExitStack):
         self, spark: Any, server: ServerProcess, restarts: Restarts, home: Path, table: str
     ) -> None:
         super().__init__()
+        restart = self.enter_context(restarts.life())
         self._server, self._table = server, table
         self._gateway = self.enter_context(Gateway(server))
         self._gateway.sql_error = "cut off"
@@ -79,20 +92,22 @@ class Scope(ExitStack):
         self.names = {
             **{"spark": self._spark, "addr": server.addr, "home": home},
             "feed": Feed(home / "feed", SCHEMA),
-            "restart_server": self.enter_context(restarts.life()),
+            "restart_server": restart,
             **{"cut_off": self._cut_off, "cancelled": self._cancelled},
+            **{"answer_lost": self._answer_lost, "failing": _failing},
+            "impatient": {"addr": relayed, "reconnect_max_duration_millis": "2000"},
             "drop_staging_tables": self._drop_staging,
         }
 
     @contextmanager
-    def _after_drop(self, status: Callable[[], int | None]) -> Iterator[None]:
-        drop, has_dropped = f'ALTER TABLE "{self._table}" DROP PARTITION', False
+    def _after(self, statement: str, status: Callable[[], int | None]) -> Iterator[None]:
+        words, was_sent = statement.format(self._table), False
 
         def see(request: str) -> int | None:
-            nonlocal has_dropped
-            if has_dropped:
+            nonlocal was_sent
+            if was_sent:
                 return status()
-            has_dropped = drop in request
+            was_sent = words in request
             return None
 
         self._gateway.status = see
@@ -104,7 +119,13 @@ class Scope(ExitStack):
     @contextmanager
     def _cut_off(self) -> Iterator[None]:
         """Rejects every request after the drop, which leaves the tables of a killed driver."""
-        with self._after_drop(lambda: 400):
+        with self._after(_DROP, lambda: 400):
+            yield
+
+    @contextmanager
+    def _answer_lost(self) -> Iterator[None]:
+        """Rejects every request after the insert, so that a write cannot confirm it."""
+        with self._after('INSERT ATOMIC INTO "{}"', lambda: 400):
             yield
 
     @contextmanager
@@ -112,7 +133,7 @@ class Scope(ExitStack):
         context = self._spark.sparkContext
         context.setJobGroup(self._table, "a DELETE that is cancelled")
         try:
-            with self._after_drop(cache(lambda: context.cancelJobGroup(self._table))):
+            with self._after(_DROP, cache(lambda: context.cancelJobGroup(self._table))):
                 yield
         finally:
             context.setLocalProperty("spark.jobGroup.id", None)
@@ -125,6 +146,17 @@ class Scope(ExitStack):
     def _drop_staging(self) -> None:
         for name in self.staging_tables():
             self._server.sql(f"DROP TABLE {name}")
+
+
+@contextmanager
+def _failing(words: str) -> Iterator[None]:
+    try:
+        yield
+    except Exception as error:
+        if words not in str(error):
+            raise
+    else:
+        raise AssertionError(f"the write has succeeded, and must fail with: {words}")
 
 
 def standalone(table: str) -> dict[str, Any]:

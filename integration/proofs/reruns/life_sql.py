@@ -22,7 +22,7 @@ sink = options | {{"timestamp": "ts", "exactly_once": {once!r}}}
 sink |= {{"on_row_error": "dead_letter", "dead_letter_dir": str(home / "letters")}}
 
 def save(query, mode, **more):
-    spark.sql(query).write.format("questdb-sf").save(mode=mode, **options, **more)
+    spark.sql(query).write.format("questdb-sf").save(mode=mode, **options | more)
 
 def run_stream():
     writer = feed.stream(spark).writeStream.format("questdb-sf").trigger(availableNow=True)

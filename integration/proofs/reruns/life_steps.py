@@ -231,13 +231,55 @@ class Script:
         return f"spark.sql({statement!r})"
 
     def _interrupt_step(self) -> None:
+        ways = [*[self._interrupt_delete] * 3, self._interrupt_overwrite, self._interrupt_append]
+        self._draw.choice(ways)()
+
+    def _interrupt_overwrite(self) -> None:
+        """Cuts an overwrite of a whole partition off after its drop. A late row precedes the recovery."""
+        day = self._draw.choice(self._days)
+        first, *times = self._design.times([day])
+        self._insert(self._new_rows(3, times, "d"))
+        self._recover()
+        rows, (condition, removes) = self._new_rows(2, times, "abc"), self._in_partition(first)
+        query = sql.select(rows, self._null_columns())
+        self._act.lines += [
+            "with failing('may lack rows'), cut_off():",
+            f"    save({query!r}, 'overwrite', replaceWhere={condition!r}, **impatient)",
+        ]
+        self._replace(rows, removes)
+        self._insert(self._new_rows(1, [first]))
+        self._act.lines.append(self._delete("questdb", "k = 'nobody'"))
+        self._require("gap")
+        self._allow("stopped view", bool(self._design.views))
+
+    def _interrupt_append(self) -> None:
+        """Repeats an atomic append whose outcome is unknown. Only the same keys make that safe."""
+        self._recover()
+        rows = self._new_rows(3)
+        query = sql.select(rows, [*self._null_columns(), *["uuid() sf_row_id"] * self._has_ids])
+        save = f"save({query!r}, 'append', atomic='on'"
+        self._act.lines += [
+            "with failing('OUTCOME_UNKNOWN'), answer_lost():",
+            f"    {save}, **impatient)",
+        ]
+        if self._design.identity == "keys":
+            self._act.lines.append(f"{save})")
+        else:
+            self._act.lines += [
+                "with failing('OUTCOME_UNKNOWN'):",
+                f"    {save})",
+                "drop_staging_tables()",
+            ]
+        self._has_statement_since_batch = True
+        self.model.write(rows)
+
+    def _interrupt_delete(self) -> None:
         """Cancels a DELETE or cuts it off, just after it has dropped a partition that has survivors."""
         time, key = self._draw.choice(self._times()), self._draw.choice("abc")
         self._insert(self._new_rows(2, [time], key + "d"))
         self._recover()
         day = time // DAY
-        between = f"ts >= TIMESTAMP '{sql.iso(day * DAY)}' AND ts < TIMESTAMP '{sql.iso(day * DAY + DAY)}'"
-        condition, removes = self._with_key(key, between, lambda row: row.ts // DAY == day)
+        condition, removes = self._with_key(key, *self._in_partition(time))
         act, way = self._act, self._draw.choice(["cut_off", "cut_off", "cancelled"])
         catalog = "relayed" if way == "cancelled" else "impatient"
         act.lines += [f"with {way}():", "    " + self._delete(catalog, condition)]
@@ -411,6 +453,12 @@ class Script:
     def _on_day(self, time: int) -> tuple[str, Condition]:
         date = self._date(time)
         return f"to_date(ts) = '{date}'", lambda row: self._date(row.ts) == date
+
+    @staticmethod
+    def _in_partition(time: int) -> tuple[str, Condition]:
+        start = time // DAY * DAY
+        between = f"ts >= TIMESTAMP '{sql.iso(start)}' AND ts < TIMESTAMP '{sql.iso(start + DAY)}'"
+        return between, lambda row: start <= row.ts < start + DAY
 
     @staticmethod
     def _with_key(key: str, condition: str, holds: Condition) -> tuple[str, Condition]:

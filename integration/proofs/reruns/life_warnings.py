@@ -17,7 +17,7 @@ WARNINGS = {
     ),
     "short TTL": r"has buckets of",
     "saved history": r"so they were saved in table|makes QuestDB refresh the bucket",
-    "gap": r"has not finished rewriting|An earlier write left table",
+    "gap": r"has not finished (rewriting|replacing)|An earlier write left table",
     "order": r"may be in another order",
     "Parquet": r"were Parquet, and may now have the native format",
     "copied IDs": r"The column sf_row_id .*read from this table",

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import itertools
 import sys
+import threading
 import warnings
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
@@ -24,7 +25,7 @@ from questdb_sf.spark import on_event
 from tests.harness.reports import say
 from tests.harness.server import ServerProcess
 
-AT_ONCE = 16
+BEGUN_AT_ONCE = 100
 LAGGING_SERVER = {
     f"QDB_{pool}_WORKER_SLEEP_TIMEOUT": "100" for pool in ("WAL_APPLY", "MAT_VIEW_REFRESH")
 }
@@ -38,7 +39,7 @@ class Lives:
 
     def __init__(self, spark: Any, server: ServerProcess, work: Path) -> None:
         self._spark, self._server, self._work = spark, server, work
-        self._numbers = itertools.count()
+        self._numbers, self._stopped = itertools.count(), threading.Event()
         self.inbox, self.restarts = Inbox(), Restarts(server)
 
     @contextmanager
@@ -46,15 +47,18 @@ class Lives:
         with (
             on_event(self._spark, self.inbox.on_event, queue=10_000),
             warnings.catch_warnings(action="always"),
-            ThreadPoolExecutor(AT_ONCE) as pool,
+            ThreadPoolExecutor(BEGUN_AT_ONCE) as pool,
         ):
             warnings.showwarning = self.inbox.on_python_warning
-            yield lambda plans: pool.map(self._live, plans)
+            try:
+                yield lambda plans: pool.map(self._live, plans)
+            finally:
+                self._stopped.set()  # After Ctrl-C, the pool would wait for whole lives.
 
     def _live(self, plan: Plan) -> Story:
         table, story = f"life{next(self._numbers):05}", Story(*plan)
         with Scope(self._spark, self._server, self.restarts, self._work / table, table) as scope:
-            Life(self._server, scope, self.inbox, table, story).live()
+            Life(self._server, scope, self.inbox, table, story).live(self._stopped.is_set)
             self._drop(table)
         return story
 
