@@ -244,17 +244,17 @@ class Script:
         query = sql.select(rows, self._null_columns())
         self._act.lines += [
             "with failing('may lack rows'), cut_off():",
-            f"    save({query!r}, 'overwrite', replaceWhere={condition!r}, **impatient)",
+            f"    save({query!r}, 'overwrite', replaceWhere={condition!r}, allow_truncate='on', **impatient)",
         ]
         self._replace(rows, removes)
         self._insert(self._new_rows(1, [first]))
-        self._act.lines.append(self._delete("questdb", "k = 'nobody'"))
+        self._recover_by_delete()
         self._require("gap")
         self._allow("stopped view", bool(self._design.views))
 
     def _interrupt_append(self) -> None:
         """Repeats an atomic append whose outcome is unknown. Only the same keys make that safe."""
-        self._recover()
+        self._recover_by_delete()
         rows = self._new_rows(3)
         query = sql.select(rows, [*self._null_columns(), *["uuid() sf_row_id"] * self._has_ids])
         save = f"save({query!r}, 'append', atomic='on'"
@@ -342,6 +342,10 @@ class Script:
         self.model.close_gap()
         self._allow_warnings_of_rewrite()
 
+    def _recover_by_delete(self) -> None:
+        self._recover()
+        self._act.lines.append(self._delete("questdb", "k = 'nobody'"))
+
     # Statements
 
     def _execute_step(self) -> None:
@@ -397,8 +401,7 @@ class Script:
     def _alter_step(self) -> None:
         """Changes a column that holds only nulls."""
         if self._has_altered_in_gap and self.model.gap is not None:
-            self._recover()  # After a second change, the connector may not know the survivors' columns.
-            self._act.lines.append(self._delete("questdb", "k = 'nobody'"))
+            self._recover_by_delete()  # After a second change, the survivors' columns may be unknown.
         columns, new = self._added_columns, f"added{next(self._numbers)}"
         way = self._draw.choice(["add", "rename", "widen", "drop"]) if columns else "add"
         if way == "widen" and self._has_widened:

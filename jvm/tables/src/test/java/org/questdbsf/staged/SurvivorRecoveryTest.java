@@ -314,6 +314,17 @@ class SurvivorRecoveryTest extends WithMeters {
   }
 
   @Test
+  void aRecoveryNamesAViewThatJoinsTheTable() throws Exception {
+    failWholePartition();
+    sql("CREATE TABLE {}_base (LIKE {})");
+    sql(
+        "CREATE MATERIALIZED VIEW {}_v WITH BASE {}_base AS (SELECT b.ts, sum(t.v) v FROM {}_base b"
+            + " JOIN {} t ON k SAMPLE BY 1d)");
+    writeElsewhere();
+    assertWarned("view '{}_v' joins table '{}'");
+  }
+
+  @Test
   void aNewRowThatALateOneMayHaveReplacedIsNamed() throws Exception {
     failWholePartition();
     sql("INSERT INTO {} VALUES ('2026-01-12T05:00', 'c', 0, NULL)");

@@ -159,6 +159,9 @@ public final class Views {
     List<String> stillRebuildable = classifyViews(removed);
     stillRebuildable.retainAll(rebuildable);
     refreshAll(new RefreshPass(db, table, rules, warnings), stillRebuildable);
+    if (!removed.isEmpty()) {
+      ViewFaults.joining(all, List.of(table)).forEach(warnings);
+    }
   }
 
   private void refreshAll(RefreshPass pass, List<String> rebuildable) {
