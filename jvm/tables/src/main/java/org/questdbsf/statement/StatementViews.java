@@ -4,6 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -17,6 +19,8 @@ final class StatementViews {
   /** The clauses of ALTER that can stop a view. RESUME WAL may apply one of the others. */
   private static final Set<String> STOPPING =
       Set.of("attach", "detach", "drop", "rebase", "rename", "resume", "type");
+
+  private static final Pattern SKIP = Pattern.compile("alter .* resume wal from \\w+ (\\d{1,18})");
 
   private final StatementText statement;
   private final List<String> words;
@@ -51,6 +55,10 @@ final class StatementViews {
     ViewStops stops = new ViewStops(sql, host, warnings);
     if (refresh != null) {
       stops.afterRefresh(refresh);
+    }
+    Matcher skip = SKIP.matcher(String.join(" ", words));
+    if (skip.matches()) {
+      stops.afterSkip(changed(), Long.parseLong(skip.group(1)) - 1);
     }
     if (mayStopViews()) {
       stops.afterChange(changed(), waits);

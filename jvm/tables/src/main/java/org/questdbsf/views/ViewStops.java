@@ -9,6 +9,7 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.Sql;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -57,6 +58,26 @@ public record ViewStops(SqlOverHttp sql, Endpoint host, Consumer<String> warning
   /** Waits for a refresh that a statement has requested. */
   public void afterRefresh(RequestedRefresh refresh) {
     leniently(List.of(refresh.before().name()), () -> refresh.await(sql, host).ifPresent(warnings));
+  }
+
+  /**
+   * After RESUME WAL FROM TXN. If the table's last transaction was skipped, QuestDB starts no
+   * refresh, so the views would count as behind until the table's next change.
+   */
+  public void afterSkip(Collection<String> names, long lastSkipped) {
+    leniently(
+        names,
+        () -> {
+          for (MaterializedView view : ViewList.ifAllowed(sql, host).withDependents(based(names))) {
+            boolean isUnnotified = based(names).test(view) && view.baseTxn() == lastSkipped;
+            if (isUnnotified && view.immediate() && !view.isInvalid()) {
+              sql.query(
+                  host,
+                  "REFRESH MATERIALIZED VIEW %s INCREMENTAL"
+                      .formatted(Sql.identifier(view.name())));
+            }
+          }
+        });
   }
 
   /**

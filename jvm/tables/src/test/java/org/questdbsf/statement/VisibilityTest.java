@@ -186,6 +186,23 @@ class VisibilityTest extends WithTestServer {
   }
 
   @Test
+  void aSkippedTransactionLeavesNoViewBehind() {
+    createView("_v", "", "", "1h");
+    createView("_w", "", "_v", "1d");
+    assertEquals(1L, sumOf("_w"));
+    sql("ALTER TABLE {} SUSPEND WAL");
+    sql("UPDATE {} SET v = 2");
+    run("ALTER TABLE {} RESUME WAL FROM TXN 3");
+    assertEquals(1L, sumOf("_w"));
+    assertWarnings();
+    assertEquals(
+        2L,
+        run("SELECT refresh_base_table_txn FROM materialized_views() WHERE view_name = '{}_v'")
+            .get(0)
+            .get(0));
+  }
+
+  @Test
   void aValueThatNamesAStuckTableIsNotAwaited() {
     hold("TABLE {}", 25, () -> {});
     addRow();
