@@ -173,6 +173,7 @@ class Script:
         act.lines.append("repair()")
         self._is_last_batch_repaired = True
         self._allow("replayed letters", self._has_replayed_letters)
+        self._allow("merged keys", len({row[:2] for row in given}) < len(given))
         self._allow("omitted column", bool(self._added_columns))
         if self._design.identity == "nothing":
             act.error, act.must_fail = "TABLE_MISMATCH.*keys", True

@@ -26,6 +26,7 @@ WARNINGS = {
     "omitted column": r"The rows lack the columns",
     "repeated batch": r"Micro-batch \d+ is written to .* again",
     "repair": r"The repair writes the stream's rows",
+    "merged keys": r"another row has the same deduplication keys",
     "changed survivors": r"The surviving rows of .* differ",
     "replayed letters": r"Dead letters of the micro-batches .* were replayed",
     "skipped partitions": r"but skipped partitions",
