@@ -16,15 +16,17 @@ import org.questdbsf.staged.rows.Committed;
 class RepeatedAppendTest extends WithMeters {
   private static final Answer REFUSAL = Answer.error(400, "Access denied");
 
-  /** Appends three rows with the value 2, and this SQL in a key column. */
+  private int value = 2;
+
+  /** Appends three rows with this SQL in a key column. */
   private void append(String column, String key) throws InterruptedException {
     DrivenWrite write = prepared(new Replaced.None());
     try {
       write.chooseNumbering(List.of(column, "v"), false);
       write.open();
       server.sql(
-          "INSERT INTO %s (ts, %s, v, _staged_row) SELECT timestamp_sequence('2026-01-12', 1), %s, 2, x FROM long_sequence(3)"
-              .formatted(write.stagingName(), column, key));
+          "INSERT INTO %s (ts, %s, v, _staged_row) SELECT timestamp_sequence('2026-01-12', 1), %s, %s, x FROM long_sequence(3)"
+              .formatted(write.stagingName(), column, key, value));
       write.commit(new Committed(List.of(0L), 3, 0, 0, false));
     } finally {
       write.close();
@@ -55,11 +57,36 @@ class RepeatedAppendTest extends WithMeters {
     assertFalse(warnings.toString().contains("unknown outcome"), warnings::toString);
   }
 
-  @Test
-  void newRowIdsAreRejected() throws Exception {
+  private void createWithIds() {
     create("");
     sql("ALTER TABLE {} ADD COLUMN sf_row_id UUID");
     sql("ALTER TABLE {} DEDUP ENABLE UPSERT KEYS(ts, sf_row_id)");
+  }
+
+  @Test
+  void otherValuesWithNewRowIdsWarn() throws Exception {
+    createWithIds();
+    appendUnconfirmed("sf_row_id", "to_uuid(x, 1)");
+    value = 3;
+    append("sf_row_id", "to_uuid(x, 2)");
+    assertEquals(135L, sumOf(""));
+    assertWarned("with other deduplication keys");
+  }
+
+  @Test
+  void aFeedsRowIsNotTakenForALostInsert() throws Exception {
+    createWithIds();
+    gateway.answer(INSERT, new Answer(0, ""));
+    assertUnknown("sf_row_id", "to_uuid(x, 1)");
+    gateway.rule = sent -> null;
+    sql("INSERT INTO {} (ts, v, sf_row_id) VALUES ('2026-01-12', 0, to_uuid(9, 9))");
+    append("sf_row_id", "to_uuid(x, 2)");
+    assertSum(126);
+  }
+
+  @Test
+  void newRowIdsAreRejected() throws Exception {
+    createWithIds();
     appendUnconfirmed("sf_row_id", "to_uuid(x, 1)");
     assertUnknown("sf_row_id", "to_uuid(x, 2)");
     append("sf_row_id", "to_uuid(x, 1)");

@@ -79,7 +79,13 @@ public final class Leftovers {
     this.db = db;
     this.own = request.names();
     this.removed = request.replaced().condition().orElse(null);
-    this.warnings = warnings;
+    Set<String> given = new HashSet<>(); // a takeover and the sweep may find the same
+    this.warnings =
+        text -> {
+          if (given.add(text)) {
+            warnings.accept(text);
+          }
+        };
     this.gaps = new Gaps(db, warnings);
     this.heartbeats = new HeartbeatWatch(db);
   }
@@ -295,11 +301,10 @@ public final class Leftovers {
         continue;
       }
       long present = db.count(table, claim.times());
-      boolean mayBeCommitted = present != claim.rowCountBefore();
       boolean mayMerge = !serverTime && !table.dedupKeys().isEmpty();
-      if (!mayBeCommitted || (mayMerge && append.rows().haveKeysOf(claim.rows(), db, table))) {
+      if (present == claim.rowCountBefore() || (mayMerge && addsNoCopy(append, claim, table))) {
         dropKeptTables(other);
-      } else if (mayMerge && table.dedupKeys().stream().noneMatch(Names.ROW_ID::equalsIgnoreCase)) {
+      } else if (mayMerge && !differsOnlyInRowIds(append, claim, table)) {
         warnings.accept(
             ("An earlier atomic append of %s rows %s to table '%s' has an unknown outcome. This one"
                     + " has as many rows, with other deduplication keys. If it repeats that append"
@@ -321,6 +326,19 @@ public final class Leftovers {
                     .formatted(other.staging()));
       }
     }
+  }
+
+  private boolean addsNoCopy(Claim append, Claim earlier, TableDescription table)
+      throws SqlFailure, InterruptedException {
+    return append.rows().equalIn(table.dedupKeys(), earlier.rows(), db, table)
+        || !earlier.rows().mayBeStoredIn(db, table);
+  }
+
+  private boolean differsOnlyInRowIds(Claim append, Claim earlier, TableDescription table)
+      throws SqlFailure, InterruptedException {
+    List<String> values = new ArrayList<>(table.columns().keySet());
+    return values.removeIf(Names.ROW_ID::equalsIgnoreCase)
+        && append.rows().equalIn(values, earlier.rows(), db, table);
   }
 
   private static boolean mayBeRerunOf(Claim earlier, Claim append, boolean serverTime) {
@@ -391,9 +409,7 @@ public final class Leftovers {
         table == null || !claim.identity().equals(table.identity())
             ? Optional.empty()
             : UnfinishedRewrite.ofWholePartitions(db, table, claim);
-    if (!compared.contains(other)) { // a takeover has warned already
-      warning.ifPresent(warnings);
-    }
+    warning.ifPresent(warnings);
     return warning.isPresent();
   }
 

@@ -4,6 +4,8 @@ import static org.questdbsf.metadata.Sql.identifier;
 import static org.questdbsf.staged.server.StagingSql.statement;
 
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Collection;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -169,26 +171,45 @@ public record NewRows(
     return db.countFrom(stagingFromClause(table, expired.not())) >= count;
   }
 
-  /** Whether these rows are known to have the same deduplication keys as those of another write. */
-  public boolean haveKeysOf(NewRows other, StagingSql db, TableDescription table)
+  /** Whether these rows are known to equal those of another write in some columns. */
+  public boolean equalIn(
+      Collection<String> columns, NewRows other, StagingSql db, TableDescription table)
       throws SqlFailure, InterruptedException {
+    String sum =
+        "SELECT sum(cast(concat('0x', %s) AS long256)) FROM "
+            .formatted(Checksums.hash(table, columns));
     try {
-      return keySum(db, table).equals(other.keySum(db, table));
+      return db.readAfterReplay(sum + stagingFromClause(table, TimeRanges.all()))
+          .equals(db.readAfterReplay(sum + other.stagingFromClause(table, TimeRanges.all())));
     } catch (SqlFailure e) {
-      if (!e.isStatementError()) { // as for a key that the table has got since
+      if (!e.isStatementError()) { // as for a column that only one of them has
         throw e;
       }
       return false;
     }
   }
 
-  private List<List<Object>> keySum(StagingSql db, TableDescription table)
+  /** False only if a table with keys lacks the key of one of the earliest of these rows. */
+  public boolean mayBeStoredIn(StagingSql db, TableDescription table)
       throws SqlFailure, InterruptedException {
-    return db.readAfterReplay(
-        "SELECT sum(cast(concat('0x', %s) AS long256)) FROM %s"
-            .formatted(
-                Checksums.hash(table, table.dedupKeys()),
-                stagingFromClause(table, TimeRanges.all())));
+    try {
+      Instant first =
+          db.timeOfRow(db.require(staging), TimeRanges.all(), /* row= */ 0).orElse(Instant.EPOCH);
+      TimeRanges time = TimeRanges.of(first, first.plus(1, ChronoUnit.MICROS));
+      String absent =
+          "(SELECT %1$s h FROM %2$s EXCEPT SELECT %1$s h FROM %3$s s WHERE %4$s)"
+              .formatted(
+                  Checksums.hash(table, table.dedupKeys()),
+                  stagingFromClause(table, time),
+                  identifier(table.name()),
+                  time.sql(table));
+      return db.countFrom(absent) == 0;
+    } catch (SqlFailure e) {
+      if (!e.isStatementError()) {
+        throw e;
+      }
+      return true;
+    }
   }
 
   /** Throws unless {@link #areAllStillStaged}. */
