@@ -236,20 +236,22 @@ class Script:
         self._draw.choice(ways)()
 
     def _interrupt_overwrite(self) -> None:
-        """Cuts an overwrite of a whole partition off after its drop. A late row precedes the recovery."""
+        """Cuts an overwrite of a whole partition off after its drop. After a late row, only a rerun may fill it."""
         day = self._draw.choice(self._days)
         first, *times = self._design.times([day])
         self._insert(self._new_rows(3, times, "d"))
         self._recover()
         rows, (condition, removes) = self._new_rows(2, times, "abc"), self._in_partition(first)
         query = sql.select(rows, self._null_columns())
+        save = f"save({query!r}, 'overwrite', replaceWhere={condition!r}, allow_truncate='on'"
         self._act.lines += [
             "with failing('may lack rows'), cut_off():",
-            f"    save({query!r}, 'overwrite', replaceWhere={condition!r}, allow_truncate='on', **impatient)",
+            f"    {save}, **impatient)",
         ]
-        self._replace(rows, removes)
         self._insert(self._new_rows(1, [first]))
         self._recover_by_delete()
+        self._act.lines.append(f"{save})")
+        self._replace(rows, removes)
         self._require("gap")
         self._allow("stopped view", bool(self._design.views))
 

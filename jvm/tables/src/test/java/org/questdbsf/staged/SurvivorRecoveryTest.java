@@ -27,6 +27,7 @@ import org.questdbsf.staged.ending.StagedFailure;
 import org.questdbsf.staged.ending.TargetState;
 import org.questdbsf.staged.recovery.UnfinishedRewrite;
 import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.staged.rows.Committed;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.statement.StatementRun;
@@ -301,11 +302,7 @@ class SurvivorRecoveryTest extends WithMeters {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {
-        "INSERT INTO {} VALUES ('2026-01-12T05:30', 'c', 0, NULL)",
-        "ALTER TABLE {} ADD COLUMN later INT",
-        "ALTER TABLE {} RENAME COLUMN k TO meter"
-      })
+      strings = {"ALTER TABLE {} ADD COLUMN later INT", "ALTER TABLE {} RENAME COLUMN k TO meter"})
   void aWholePartitionIsFilledAfterALaterChange(String change) throws Exception {
     failWholePartition();
     sql(change);
@@ -325,20 +322,39 @@ class SurvivorRecoveryTest extends WithMeters {
   }
 
   @Test
-  void aNewRowThatALateOneMayHaveReplacedIsNamed() throws Exception {
-    failWholePartition();
-    sql("INSERT INTO {} VALUES ('2026-01-12T05:00', 'c', 0, NULL)");
+  void aLateRowAtTheTimeOfASnapshotDoesNotHideItsGap() throws Exception {
+    createMeters("");
+    DrivenWrite write = prepared(new Replaced.Times(THIRD));
+    gateway.rule = sent -> sent.contains(insert()) ? REFUSAL : null;
+    write.chooseNumbering(List.of("k", "v"), false);
+    write.open();
+    server.sql(
+        "INSERT INTO %s (ts, k, v, _staged_row) SELECT '2026-01-12', 'm' || x, 1, x FROM long_sequence(3)"
+            .formatted(write.stagingName()));
+    assertRefused("may lack rows", () -> write.commit(new Committed(List.of(0L), 3, 0, 0, false)));
+    write.close();
+    sql("INSERT INTO {} VALUES ('2026-01-12', 'late', 0, NULL)");
+    assertEquals(1, unfinished().size());
+  }
+
+  @Test
+  void newRowsDoNotJoinAReloadedPartitionThatHadNoSurvivors() throws Exception {
+    createMeters("");
+    sql("CREATE TABLE {}_old AS (SELECT * FROM {} WHERE ts IN '2026-01-12')");
+    TimeRanges times = times("2026-01-11T23:00:00Z", "2026-01-13T00:00:00Z");
+    fail(false, () -> commit(prepared(new Replaced.Times(times)), "2026-01-11T23:30", 2, "c", 7));
+    sql("INSERT INTO {} SELECT * FROM {}_old");
+    paste(unfinished().get(0));
+    assertEquals(ALL - 101 + 7, sumOf(""));
     writeElsewhere();
-    assertEquals(AFTER - 2, sumOf(""));
+    assertEquals(ALL - 101 + 7, sumOf(""));
     assertWarned("an overwrite has not finished replacing them");
   }
 
   @Test
   void aWholePartitionThatCannotBeFilledIsNamed() throws Exception {
     failWholePartition();
-    sql(
-        "INSERT INTO {} SELECT timestamp_sequence('2026-01-12T05:30', 1), 'c', 0, NULL FROM"
-            + " long_sequence(50)");
+    sql("INSERT INTO {} VALUES ('2026-01-12T05:30', 'c', 0, NULL)");
     for (int write = 0; write < 2; write++) {
       warnings.clear();
       writeElsewhere();

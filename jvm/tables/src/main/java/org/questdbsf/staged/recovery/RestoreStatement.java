@@ -26,15 +26,14 @@ final class RestoreStatement {
           + " t._hash IS NULL AND f._time IS NULL";
 
   /**
-   * The new rows must not join the old ones. No survivor is missing before the drop, or in a
-   * partition that has been reloaded.
+   * The new rows must not join the old ones. Only missing survivors show that the drop has run, and
+   * that a partition with rows has not been reloaded.
    */
   private static final String IF_DROPPED =
       "SELECT m.* FROM (SELECT sum(%2$s) _staged_lost FROM (%1$s)) c CROSS JOIN (SELECT m.* FROM"
           + " (%1$s) m LEFT JOIN (SELECT DISTINCT _staged_part FROM (SELECT _staged_part FROM"
-          + " _staged WHERE %2$s = 1 EXCEPT SELECT _staged_part FROM (%1$s) WHERE %2$s = 1)) w ON"
-          + " m._staged_part = w._staged_part WHERE w._staged_part IS NULL) m WHERE c._staged_lost"
-          + " > 0";
+          + " _stored EXCEPT SELECT _staged_part FROM (%1$s) WHERE %2$s = 1)) w ON m._staged_part ="
+          + " w._staged_part WHERE w._staged_part IS NULL) m WHERE c._staged_lost > 0";
 
   private RestoreStatement() {}
 
@@ -48,16 +47,17 @@ final class RestoreStatement {
     TableDescription table = columns.target();
     String time = NewRows.columnSql(table.designated().orElseThrow());
     String identity =
-        "cast(%s AS long) _staged_time, %s _staged_hash".formatted(time, columns.hash());
-    String partition =
-        ", cast(timestamp_floor('%s', %s) AS long) _staged_part"
-            .formatted(table.partitionUnit().orElse(PartitionUnit.DAY).wholeStride(), time);
+        "cast(%1$s AS long) _staged_time, %2$s _staged_hash, cast(timestamp_floor('%3$s', %1$s) AS long) _staged_part"
+            .formatted(
+                time,
+                columns.hash(),
+                table.partitionUnit().orElse(PartitionUnit.DAY).wholeStride());
     String stored =
         "SELECT %s FROM %s s WHERE %s"
             .formatted(identity, identifier(table.name()), times.sql(table));
     if (!columns.hasKeys()) { // rows that an earlier run has inserted may not be visible yet
       stored =
-          "SELECT 0L _staged_time, cast('' AS varchar) _staged_hash FROM %s UNION ALL %s"
+          "SELECT 0L _staged_time, cast('' AS varchar) _staged_hash, -1L _staged_part FROM %s UNION ALL %s"
               .formatted(WalMetadata.failsWhileBehindSql(table.name()), stored);
     }
     String names =
@@ -71,7 +71,7 @@ final class RestoreStatement {
             identifier(table.name()),
             names,
             stored,
-            withNewRows == null ? identity : identity + partition,
+            identity,
             withNewRows == null
                 ? columns.selectSurvivors(times)
                 : columns.select(withNewRows, times),

@@ -364,7 +364,8 @@ final class SurvivorRecovery {
     if (!isRewritten(own)) { // it has kept its rows, so nobody had a reason to reload it
       return own.survivors() == 0 && claim.rowCountBefore() != DROPPED;
     }
-    boolean hasOldRows = own.survivors() > 0 && found.survivors() == 0 && found.foreign() > 0;
+    // Only missing survivors show that foreign rows are late ones, and not the old ones.
+    boolean hasOldRows = found.survivors() == 0 && found.foreign() > 0;
     return !hasOldRows && found.missing() > found.doubtful();
   }
 

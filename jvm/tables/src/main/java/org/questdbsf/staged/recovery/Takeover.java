@@ -158,9 +158,11 @@ record Takeover(
     }
     if (claim.isRewrite() && isSameTable) {
       restoreSurvivors(claim, table, renamedClaim);
-    } else if (claim.begun() && isSameTable && !restoredBesideChanges(claim, table, renamedClaim)) {
+    } else if (claim.begun() && isSameTable) {
       if (canFill(table, claim.rows())) {
         restoreAndCleanUp(claim, table, renamedClaim);
+      } else {
+        restoreIntoAlteredTable(claim, table, renamedClaim);
       }
       if (claim.rows().count() > 0 && db.awaitApplied(table.name())) {
         UnfinishedRewrite.ofWholePartitions(db, table, claim).ifPresent(warnings);
@@ -213,33 +215,22 @@ record Takeover(
   }
 
   /**
-   * An overwrite of whole partitions may find a late row in them, or an altered table. If they have
-   * shrunk, its drop has run, and its rows are restored like those of a rewrite.
+   * Fills the empty partitions of an overwrite although the table has been altered, as for a
+   * rewrite. Other rows there may be old ones or a reload, which the new rows must not join.
    */
-  private boolean restoredBesideChanges(Claim claim, TableDescription table, String renamedClaim)
+  private void restoreIntoAlteredTable(Claim claim, TableDescription table, String renamedClaim)
       throws SqlFailure, InterruptedException {
-    if (claim.rows().count() == 0) {
-      return false;
-    }
-    long rowsNow = db.count(table, claim.times());
-    if (rowsNow >= claim.rowCountBefore() || (rowsNow == 0 && canFill(table, claim.rows()))) {
-      return false;
+    if (claim.rows().count() == 0 || db.count(table, claim.times()) > 0) {
+      return;
     }
     Claim rewrite =
         claim.asRewrite(
             claim.times(), claim.rowCountBefore(), claim.rows(), claim.views(), claim.times());
     SurvivorRecovery recovery = SurvivorRecovery.of(db, table, rewrite, removed).orElse(null);
-    if (recovery == null || !recovery.inspect().canInsert()) {
-      return false;
-    }
-    TimeRanges lacking = recovery.run(renamedClaim, warnings).remainder().times();
-    if (lacking.isEmpty()) {
+    if (recovery != null && recovery.run(renamedClaim, warnings).remainder().times().isEmpty()) {
       db.dropWithRecordedTypes(deadWrite.backup());
       db.dropWithRecordedTypes(deadWrite.staging());
-    } else {
-      warnings.accept(UnfinishedRewrite.wholePartitionsWarning(table, lacking, claim));
     }
-    return true;
   }
 
   /** Copies the missing rows. Drops the staging and backup tables if all surely have arrived. */

@@ -18,6 +18,7 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.request.StagingTables;
+import org.questdbsf.staged.server.Checksums;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.swap.SwapNames;
@@ -114,18 +115,15 @@ public final class UnfinishedRewrite {
       }
       return Optional.empty(); // a running write may have dropped its table
     }
-    return Optional.of(wholePartitionsWarning(table, claim.times(), claim));
+    return Optional.of(
+        ("Table '%s' may lack rows %s, because an overwrite has not finished replacing them. Its"
+                + " new rows are in table '%s'. If that write has failed, run it again. If it"
+                + " computes its rows from those that it replaces, keep that table until you have"
+                + " copied the missing rows from it.")
+            .formatted(table.name(), claim.times(), claim.rows().staging()));
   }
 
-  static String wholePartitionsWarning(TableDescription table, TimeRanges times, Claim claim) {
-    return ("Table '%s' may lack rows %s, because an overwrite has not finished replacing them. Its"
-            + " new rows are in table '%s'. If that write has failed, run it again. If it"
-            + " computes its rows from those that it replaces, keep that table until you have"
-            + " copied the missing rows from it.")
-        .formatted(table.name(), times, claim.rows().staging());
-  }
-
-  /** Looks for the first and the last time, since a count would miss the rows that keys merge. */
+  /** Counts the rows of only the first and the last time, because each read asks. */
   private static boolean lacksNewRows(StagingSql db, TableDescription table, Claim claim)
       throws SqlFailure, InterruptedException {
     TableDescription staging = db.find(claim.rows().staging()).orElse(null);
@@ -141,9 +139,21 @@ public final class UnfinishedRewrite {
             .sorted()
             .map(time -> TimeRanges.of(time, time.plus(1, ChronoUnit.MICROS)))
             .toList();
-    return !times.isEmpty()
-        && db.countEachVisibleNow(table, List.of(times.get(0), times.get(times.size() - 1)))
-            .contains(0L);
+    if (times.isEmpty()) {
+      return false;
+    }
+    List<String> keys =
+        table.dedupKeys().stream().filter(key -> staging.columnType(key).isPresent()).toList();
+    String count =
+        keys.isEmpty() ? "count()" : "count_distinct(%s)".formatted(Checksums.hash(staging, keys));
+    for (TimeRanges time : List.of(times.get(0), times.get(times.size() - 1))) {
+      String staged =
+          "SELECT %s FROM %s".formatted(count, claim.rows().stagingFromClause(staging, time));
+      if (db.countVisibleNow(table, time) < (Long) db.readAfterReplay(staged).get(0).get(0)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private record Begun(Claim claim, TableDescription staging, boolean isKept) {}
