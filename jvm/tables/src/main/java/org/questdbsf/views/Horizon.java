@@ -19,13 +19,16 @@ import org.questdbsf.qwp.Names;
  * @param base null unless it has a TTL that covers the view's buckets
  * @param newestOfBase the epoch if the base has no rows
  * @param anyBucket the start of a stored bucket, which shows how all are aligned; null if none
+ * @param historyEnd the end of the buckets that lie before the base's first partition, and so may
+ *     be younger than a TTL that was raised; the epoch if there are none
  */
 record Horizon(
     MaterializedView view,
     Instant frozenBefore,
     Retention base,
     Instant newestOfBase,
-    Instant anyBucket) {
+    Instant anyBucket,
+    Instant historyEnd) {
   /** Sends requests only if the view's base has a TTL. */
   static Horizon of(
       SqlOverHttp sql, Endpoint host, MaterializedView view, Map<String, Retention> retentions)
@@ -36,14 +39,33 @@ record Horizon(
     try {
       if (base != null && own != null && base.ttl() > 0 && !ShortTtl.affects(view, base)) {
         Instant newest = base.newest(sql, host).orElse(Instant.EPOCH);
-        return new Horizon(view, frozenBefore, base, newest, own.newest(sql, host).orElse(null));
+        Instant anyBucket = own.newest(sql, host).orElse(null);
+        return new Horizon(
+            view, frozenBefore, base, newest, anyBucket, historyEnd(sql, host, view, own, base));
       }
     } catch (SqlFailure e) {
       if (!e.isPermanent() && !e.isDenied()) { // a writer may not be allowed to read
         throw e;
       }
     }
-    return new Horizon(view, frozenBefore, null, Instant.EPOCH, null);
+    return new Horizon(view, frozenBefore, null, Instant.EPOCH, null, Instant.EPOCH);
+  }
+
+  private static Instant historyEnd(
+      SqlOverHttp sql, Endpoint host, MaterializedView view, Retention own, Retention base)
+      throws SqlFailure, InterruptedException {
+    BucketLength length = BucketLength.of(view.sql()).orElse(null);
+    Instant first = length == null ? null : base.firstPartition(sql, host).orElse(null);
+    if (first == null) {
+      return Instant.EPOCH;
+    }
+    Optional<Instant> end = own.newestBefore(first, sql, host).map(length::endOf);
+    // A bucket that reaches into the first partition shows no loss by itself.
+    if (end.filter(first::isBefore).isPresent()) {
+      Instant start = length.startOf(first, end.get());
+      end = own.newestBefore(start, sql, host).map(length::endOf);
+    }
+    return end.orElse(Instant.EPOCH);
   }
 
   /**
@@ -58,10 +80,16 @@ record Horizon(
         .map(
             end ->
                 ("Materialized view '%s' does not follow new rows before its REFRESH LIMIT, and"
-                        + " this write has such rows. A stream reports this only once. To refresh"
-                        + " their times when they are visible, run: REFRESH MATERIALIZED VIEW %s"
-                        + " RANGE FROM '%s' TO '%s'")
-                    .formatted(view.name(), identifier(view.name()), rows.oldest(), end));
+                     + " this write has such rows. A stream reports this only once. A refresh"
+                     + " erases the share of rows that have expired. To keep a copy, and refresh"
+                     + " their times when they are visible, run: %s; REFRESH MATERIALIZED VIEW %s"
+                     + " RANGE FROM '%s' TO '%s'")
+                    .formatted(
+                        view.name(),
+                        ViewRestart.copySql(view),
+                        identifier(view.name()),
+                        rows.oldest(),
+                        end));
   }
 
   /**
@@ -78,14 +106,16 @@ record Horizon(
             .map(length -> length.startOf(rows.oldest(), anyBucket))
             .orElse(rows.oldest());
     return base.keptFrom(newest, view.listedAt().plus(age))
+        .map(kept -> kept.isAfter(historyEnd) ? kept : historyEnd)
         .filter(bucket::isBefore)
         .map(
             kept ->
                 ("Materialized view '%s' may have wrong aggregates in the buckets that begin from"
                      + " %s to before %s. This write has rows for them, and QuestDB computes them"
                      + " without the rows that the TTL of '%s' has removed by then. A stream"
-                     + " reports this only once. Give the base a longer TTL, or filter out late"
-                     + " rows of that age. For a backlog, load it in full before you set the TTL.")
+                     + " reports this only once. Give the base a longer TTL in advance, or filter"
+                     + " out late rows of that age. For a backlog, load it in full before you set"
+                     + " the TTL.")
                     .formatted(view.name(), bucket, kept, view.base()));
   }
 }

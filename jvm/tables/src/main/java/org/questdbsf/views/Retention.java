@@ -72,9 +72,26 @@ record Retention(
 
   /** The time of the last row. */
   Optional<Instant> newest(SqlOverHttp sql, Endpoint host) throws SqlFailure, InterruptedException {
+    return timeOfRow(sql, host, "LIMIT -1");
+  }
+
+  Optional<Instant> newestBefore(Instant end, SqlOverHttp sql, Endpoint host)
+      throws SqlFailure, InterruptedException {
+    return timeOfRow(sql, host, "WHERE s.%s < '%s' LIMIT -1".formatted(identifier(time), end));
+  }
+
+  /** The start of the first partition that has rows. */
+  Optional<Instant> firstPartition(SqlOverHttp sql, Endpoint host)
+      throws SqlFailure, InterruptedException {
+    return timeOfRow(sql, host, "LIMIT 1")
+        .flatMap(first -> PartitionUnit.find(partitionBy).map(size -> size.start(first)));
+  }
+
+  private Optional<Instant> timeOfRow(SqlOverHttp sql, Endpoint host, String clauses)
+      throws SqlFailure, InterruptedException {
     String query =
-        "SELECT cast(cast(t AS timestamp) AS long) FROM (SELECT s.%s t FROM %s s LIMIT -1)"
-            .formatted(identifier(time), identifier(name));
+        "SELECT cast(cast(t AS timestamp) AS long) FROM (SELECT s.%s t FROM %s s %s)"
+            .formatted(identifier(time), identifier(name), clauses);
     return sql.query(host, query).rows().stream()
         .findFirst()
         .map(row -> Instant.EPOCH.plus((Long) row.get(0), ChronoUnit.MICROS));

@@ -39,9 +39,7 @@ public final class ViewRestart {
   /** Sentences that end with the statements to run. */
   public static String advice(SqlOverHttp sql, Endpoint host, MaterializedView view)
       throws InterruptedException {
-    String copy =
-        "CREATE TABLE %s AS (SELECT * FROM %s)"
-            .formatted(identifier(copyName(view)), identifier(view.name()));
+    String copy = copySql(view);
     Optional<String> error = queryError(sql, host, view);
     if (error.isPresent()) {
       return ("Its query no longer runs (%s), so a full refresh would leave it empty. Restore what"
@@ -60,6 +58,11 @@ public final class ViewRestart {
             + " and those before a REFRESH LIMIT. To keep a copy and refresh it, run: %s; REFRESH"
             + " MATERIALIZED VIEW %s FULL")
         .formatted(copy, identifier(view.name()));
+  }
+
+  static String copySql(MaterializedView view) {
+    return "CREATE TABLE %s AS (SELECT * FROM %s)"
+        .formatted(identifier(copyName(view)), identifier(view.name()));
   }
 
   /** Whether the view's query still runs, and returns the types that the view stores. */

@@ -67,7 +67,9 @@ class ViewWatchTest extends WithDays {
     wrote(Instant.parse("2026-01-11T05:00:00Z"));
     look();
     assertWarned("'{}_v' does not follow new rows before its REFRESH LIMIT");
-    sql(lastAdvice());
+    List.of(lastAdvice().split("; ")).forEach(this::sql);
+    assertEquals(
+        1L, value("SELECT count() FROM tables() WHERE starts_with(table_name, '{}_v_copy')"));
     assertTrueEventually(() -> sumOf("_v").equals(1120L), "the view has the row");
   }
 
@@ -94,6 +96,16 @@ class ViewWatchTest extends WithDays {
     sql("ALTER TABLE {} SET TTL 2 DAYS");
     look();
     assertHorizon("2026-01-12T13:00:00Z", "'{}_v' may have wrong aggregates");
+  }
+
+  @Test
+  void aRowInABucketThatExpiredUnderAShorterTtlIsNamed() throws Exception {
+    create("");
+    createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1d");
+    sql("ALTER TABLE {} SET TTL 2 DAYS");
+    sql("ALTER TABLE {} SET TTL 30 DAYS");
+    look();
+    assertHorizon("2026-01-12T00:00:00Z", "'{}_v' may have wrong aggregates");
   }
 
   @Test

@@ -230,6 +230,55 @@ class ViewsTest extends WithDays {
     assertWarned("it joins table '{}_rates'");
   }
 
+  @Test
+  void aJoinByTimeAndKeyIsHistoryOnceTheRateOfOneKeyHasExpired() throws Exception {
+    joinRates(
+        "ASOF JOIN", "('2026-01-08', 'a', 1), ('2026-01-09', 'b', 1), ('2026-01-14', 'b', 1)");
+    changeRates("ALTER TABLE {}_rates SET TTL 5 DAYS");
+    replaceThird("a");
+    assertEquals(120L, sumOf("_v"));
+    assertWarned("it joins table '{}_rates'");
+  }
+
+  @Test
+  void theBucketsThatAJoinedViewLacksAreNoHistory() throws Exception {
+    joinRates("JOIN", "('2026-01-08', 'b', 1), ('2026-01-09', 'a', 1), ('2026-01-14', 'b', 1)");
+    changeRates("ALTER TABLE {}_rates SET TTL 5 DAYS");
+    sql("ALTER MATERIALIZED VIEW {}_v SET REFRESH MANUAL");
+    server.awaitApplied(table + "_v");
+    sql("INSERT INTO {} VALUES ('2026-01-14T23:30', 'a', 1, ''), ('2026-01-15', 'a', 1, '')");
+    replaceThird("a");
+    assertEquals(List.of(146L, List.of()), List.of(sumOf("_v"), warnings));
+  }
+
+  @Test
+  void aPartitionThatIsOnlyPartlyBackfilledLeavesHistory() throws Exception {
+    create("");
+    sampledView("_v", "", "1h");
+    sql("ALTER TABLE {} SET TTL 3 DAYS");
+    sql("ALTER TABLE {} SET TTL 30 DAYS");
+    sql("INSERT INTO {} VALUES ('2026-01-10', 'a', 1, '')");
+    replaceThird("a");
+    assertEquals(24L, value("SELECT sum(v) FROM {}_v WHERE ts IN '2026-01-10'"));
+    assertWarned("its base can no longer produce");
+  }
+
+  @Test
+  void historyIsSavedBeforeAnUpsertReachesIt() throws Exception {
+    create(KEYS);
+    sampledView("_v", "", "1d");
+    sql("ALTER TABLE {} SET TTL 2 DAYS");
+    sql("ALTER TABLE {} SET TTL 30 DAYS");
+    commit(
+        prepared(new Replaced.Times(times("2026-01-11T05:00:00Z", "2026-01-11T06:00:00Z"))),
+        "2026-01-11T05:00",
+        1,
+        "b",
+        2);
+    assertWarned("This change may erase the rows");
+    assertEquals(24L, sumOf("_v_saved_history"));
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"JOIN", "ASOF JOIN"})
   void aChangeOfAJoinedTableIsNotTakenForExpiry(String join) throws Exception {

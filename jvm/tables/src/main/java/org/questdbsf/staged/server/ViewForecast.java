@@ -23,8 +23,8 @@ record ViewForecast(StagingSql db, RefreshRules rules, Consumer<String> warnings
     if (bucket != null && (!stops || db.release().number() == 0)) {
       save(view, bucket);
     }
-    if (!rules.isDirectlyOverTable(view) && (!stops || db.release().number() == 0)) {
-      saveBeyondTtlOfBase(view);
+    if (!stops || db.release().number() == 0) {
+      saveBeyondBase(view);
     }
     if (stops) {
       rules.knownObjection(view).ifPresent(why -> warnOfStop(view, why));
@@ -40,19 +40,29 @@ record ViewForecast(StagingSql db, RefreshRules rules, Consumer<String> warnings
   }
 
   /**
-   * A view with a TTL discards its refreshed buckets of old times at once. The server then
-   * refreshes the views over it from nothing, although the table has those rows.
+   * Saves the buckets that the server will compute without their source rows. A view with a TTL
+   * discards its refreshed buckets of old times at once, so the views over it are refreshed from
+   * nothing. A table whose TTL was raised takes new rows for times that have expired.
    */
-  private void saveBeyondTtlOfBase(MaterializedView view) throws InterruptedException {
+  private void saveBeyondBase(MaterializedView view) throws InterruptedException {
     TimeRanges buckets = TimeRanges.none();
     String outcome;
     try {
-      TimeRanges old = new Partitions(db, db.require(view.base())).expired().and(rules.replaced());
+      TimeRanges expired = new Partitions(db, db.require(view.base())).expired();
+      TimeRanges old = rules.isDirectlyOverTable(view) ? reopenedTimes(expired) : expired;
+      old = old.and(rules.replaced());
       if (old.isEmpty()) {
         return;
       }
       TableDescription stored = db.require(view.name());
       buckets = new ViewBuckets(db, stored, view.sql()).toWholeBuckets(old);
+      if (rules.isDirectlyOverTable(
+          view)) { // a bucket that reaches into the table has its own rule
+        TimeRanges cut =
+            new ViewBuckets(db, stored, view.sql())
+                .toWholeBuckets(rules.beforeFirstPartition().not());
+        buckets = buckets.minus(cut);
+      }
       SavedHistory backup = new SavedHistory(db, stored);
       if (backup.copyRows(buckets, /* baseStart= */ null, warnings) == 0) {
         return;
@@ -66,8 +76,20 @@ record ViewForecast(StagingSql db, RefreshRules rules, Consumer<String> warnings
     }
     warnings.accept(
         ("This change may erase the rows %s of materialized view '%s', because they are older than"
-                + " the TTL of its base '%s'. %s")
-            .formatted(buckets, view.name(), view.base(), outcome));
+                + " the %s of its base '%s'. %s")
+            .formatted(
+                buckets,
+                view.name(),
+                rules.isDirectlyOverTable(view) ? "first row" : "TTL",
+                view.base(),
+                outcome));
+  }
+
+  /** The times before the table's first partition to which this write may add rows. */
+  private TimeRanges reopenedTimes(TimeRanges expired) {
+    return rules.change() == Change.DELETES
+        ? TimeRanges.none()
+        : rules.beforeFirstPartition().minus(expired);
   }
 
   private void save(MaterializedView view, Instant bucket) throws InterruptedException {

@@ -40,7 +40,7 @@ record ViewHistory(
     TableDescription base,
     TimeRanges baseRanges) {
   private static final Pattern JOIN_BY_TIME = Pattern.compile("(?i)\\b(ASOF|LT|SPLICE)\\s+JOIN\\b");
-  private static final Pattern JOIN = Pattern.compile("(?i)\\bJOIN\\b");
+  private static final Pattern JOIN_BY_KEYS = Pattern.compile("(?i)\\b(JOIN|ON)\\b");
 
   /**
    * The most buckets to compute again. If more are in doubt, the view is assumed to have history.
@@ -70,6 +70,13 @@ record ViewHistory(
       if (reachesIntoGap(bucket, bucketStart)) {
         bucketsToCompare.add(bucketStart);
       }
+    }
+    // A backfill may have restored only the beginning of an expired partition.
+    TimeRanges firstPartition = new Partitions(db, base).partitionAt(firstRow);
+    TimeRanges last =
+        db.newest(viewTable, firstPartition).map(buckets()::at).orElse(TimeRanges.none());
+    if (!last.isEmpty() && !ignored.overlaps(last) && db.count(base, last) == 0) {
+      bucketsToCompare.add(last.start());
     }
     if (bucketsToCompare.size() > MAX_COMPARED) {
       return true;
@@ -147,8 +154,8 @@ record ViewHistory(
 
   /**
    * Whether the TTL may have reached rows that the view has read, and the view differs from its
-   * query where those rows would count. A join by time reads them only up to the joined table's
-   * first row, so a feed's newest buckets need not be current.
+   * query where those rows would count. A join by time alone reads them only up to the joined
+   * table's first row.
    */
   private boolean mayHaveLostRows(TableDescription joined) throws SqlFailure, InterruptedException {
     Optional<Instant> first = db.timeOfRow(viewTable, TimeRanges.all(), /* row= */ 0);
@@ -167,13 +174,20 @@ record ViewHistory(
     if (!mayHaveReadExpired) {
       return false;
     }
-    boolean joinsOnlyByTime = !JOIN.matcher(byTime.replaceAll("")).find();
+    boolean joinsOnlyByTime = !JOIN_BY_KEYS.matcher(byTime.replaceAll("")).find();
     TimeRanges affected =
         db.timeOfRow(joined, TimeRanges.all(), /* row= */ 0)
             .filter(unused -> joinsOnlyByTime)
             .map(row -> TimeRanges.before(row.plus(1, ChronoUnit.MICROS)))
             .orElse(TimeRanges.all());
-    return differsFromQuery(affected);
+    return differsFromQuery(affected.and(settledBuckets(first.get())));
+  }
+
+  /** The starts of the stored buckets, without the last if the view lags and has others. */
+  private TimeRanges settledBuckets(Instant first) throws SqlFailure, InterruptedException {
+    Instant last = db.newest(viewTable, TimeRanges.all()).orElse(first);
+    boolean withLast = last.equals(first) || isViewUpToDate();
+    return TimeRanges.of(first, withLast ? last.plus(1, ChronoUnit.MICROS) : last);
   }
 
   /**
