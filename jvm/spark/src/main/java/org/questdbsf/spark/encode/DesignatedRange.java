@@ -85,7 +85,9 @@ public final class DesignatedRange {
       refused = micros;
       throw new TooOld(
           "designated timestamp "
-              + RetentionFloor.reason(instant(time), instant(floor * unitsInMicro)));
+              + RetentionFloor.reason(instant(time), instant(floor * unitsInMicro))
+              + ". QuestDB discards whole partitions, so it may still have rows of this age. An"
+              + " overwrite that leaves them out removes them");
     }
   }
 
