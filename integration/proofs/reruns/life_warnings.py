@@ -16,7 +16,7 @@ WARNINGS = {
         r"|This change will stop|Materialized views of table '\w+' may be invalid"
     ),
     "short TTL": r"has buckets of",
-    "saved history": r"so they were saved in table|makes QuestDB refresh the bucket",
+    "saved history": r"so they were saved in table|makes QuestDB refresh the bucket|They were saved in table",
     "gap": r"has not finished (rewriting|replacing)|An earlier write left table",
     "order": r"may be in another order",
     "Parquet": r"were Parquet, and may now have the native format",
