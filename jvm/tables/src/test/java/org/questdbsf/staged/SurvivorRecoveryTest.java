@@ -311,6 +311,19 @@ class SurvivorRecoveryTest extends WithMeters {
   }
 
   @Test
+  void rowsThatAreNotRestoredUnderATtlAreKept() throws Exception {
+    createMeters("");
+    gateway.answer(insert(), REFUSAL);
+    Replaced days = new Replaced.Times(times("2026-01-10T00:00:00Z", "2026-01-13T00:00:00Z"));
+    assertRefused("may lack rows", () -> commit(prepared(days), "2026-01-12", 24, "a", 2));
+    gateway.rule = statement -> null;
+    sql("ALTER TABLE {} SET TTL 3 DAYS");
+    sql("ALTER TABLE {} ADD COLUMN later INT");
+    writeElsewhere();
+    assertWarned("an overwrite has not finished replacing them");
+  }
+
+  @Test
   void aRecoveryNamesAViewThatJoinsTheTable() throws Exception {
     failWholePartition();
     sql("CREATE TABLE {}_base (LIKE {})");

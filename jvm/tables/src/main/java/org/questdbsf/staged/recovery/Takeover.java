@@ -227,7 +227,9 @@ record Takeover(
         claim.asRewrite(
             claim.times(), claim.rowCountBefore(), claim.rows(), claim.views(), claim.times());
     SurvivorRecovery recovery = SurvivorRecovery.of(db, table, rewrite, removed).orElse(null);
-    if (recovery != null && recovery.run(renamedClaim, warnings).remainder().times().isEmpty()) {
+    if (recovery != null
+        && recovery.inspect().canInsert()
+        && recovery.run(renamedClaim, warnings).remainder().times().isEmpty()) {
       db.dropWithRecordedTypes(deadWrite.backup());
       db.dropWithRecordedTypes(deadWrite.staging());
     }
