@@ -3,7 +3,6 @@ package org.questdbsf.views;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalTime;
-import java.time.Year;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
@@ -71,10 +70,10 @@ public record BucketLength(long count, ChronoUnit unit, ZoneId zone) {
   }
 
   /** Whether buckets begin at midnight, in a zone whose clocks go back from or to that time. */
-  boolean mayBeginAtClockChange() {
+  boolean mayBeginAtClockChange(Instant now) {
     return unit.isDateBased()
         && zone.getRules().getTransitionRules().stream()
-            .map(rule -> rule.createTransition(Year.now(zone).getValue()))
+            .map(rule -> rule.createTransition(now.atZone(zone).getYear()))
             .filter(ZoneOffsetTransition::isOverlap)
             .flatMap(change -> Stream.of(change.getDateTimeBefore(), change.getDateTimeAfter()))
             .anyMatch(time -> time.toLocalTime().equals(LocalTime.MIDNIGHT));

@@ -35,7 +35,7 @@ public final class ViewFaults {
   /** For a view's definition: QuestDB may loop in its refresh, which blocks all other views. */
   static Optional<String> atMidnightChange(MaterializedView view) {
     return BucketLength.of(view.sql())
-        .filter(BucketLength::mayBeginAtClockChange)
+        .filter(length -> length.mayBeginAtClockChange(view.listedAt()))
         .map(
             length ->
                 ("Materialized view '%s' has buckets that begin at midnight in %s, where clocks go"
