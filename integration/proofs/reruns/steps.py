@@ -18,7 +18,7 @@ PATTERNS = {
     "tasks": ACK,
     "read": r"GET /read",
     "count new": r"SELECT _staged_row",
-    "count old": r'SELECT count\(\) FROM "[a-z0-9]+" WHERE',
+    "count old": r'SELECT (/\*.*\*/ )?count\(\) FROM "[a-z0-9]+" WHERE',
     "find days": r"SELECT .*timestamp_floor",
     "compare keys": r"SELECT .* INTERSECT",
     "take over": r"RENAME TABLE .*_taken",
