@@ -334,9 +334,31 @@ class SurvivorRecoveryTest extends WithMeters {
     assertWarned("view '{}_v' joins table '{}'");
   }
 
-  @Test
-  void aLateRowAtTheTimeOfASnapshotDoesNotHideItsGap() throws Exception {
+  @ParameterizedTest
+  @CsvSource({DROP + ", false", INSERT + " INTO \"{}\", true"})
+  void lostStagedRowsMatterOnlyAfterTheDrop(String failed, boolean isGap) throws Exception {
     createMeters("");
+    String words = failed.replace("{}", table);
+    gateway.rule = sent -> wasSent(words) ? REFUSAL : null;
+    assertThrows(StagedFailure.class, this::deleteMeter);
+    gateway.rule = sent -> null;
+    String staging =
+        (String)
+            value(
+                "SELECT min(table_name) FROM tables() WHERE starts_with(table_name, '{}_staging')");
+    server.sql("ALTER TABLE " + staging + " DROP PARTITION LIST '2026-01-11'");
+    if (isGap) {
+      assertTrue(failedRerun().contains("the server has lost rows of that table"));
+    } else {
+      deleteMeter();
+      assertSum(ALL - 48);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", KEYS})
+  void aLateRowAtTheTimeOfASnapshotDoesNotHideItsGap(String keys) throws Exception {
+    createMeters(keys);
     DrivenWrite write = prepared(new Replaced.Times(THIRD));
     gateway.rule = sent -> sent.contains(insert()) ? REFUSAL : null;
     write.chooseNumbering(List.of("k", "v"), false);

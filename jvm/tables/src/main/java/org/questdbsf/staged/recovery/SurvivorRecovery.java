@@ -111,10 +111,13 @@ final class SurvivorRecovery {
   /** Compares the tables, and changes nothing. */
   Verdict inspect() throws SqlFailure, InterruptedException {
     try {
-      if (!claim.rows().areAllStillStaged(db, columns.staging())) {
+      boolean areAllStaged = claim.rows().areAllStillStaged(db, columns.staging());
+      compare();
+      // Before the drop, the target itself has the rows that the server has lost.
+      if (!areAllStaged
+          && (wasDropped || db.count(table, claim.rewritten()) != claim.rowCountBefore())) {
         return unchanged(Gap.Cause.lostRows());
       }
-      compare();
       if (staged.stream().noneMatch(this::takesRows)) {
         return verdict(/* obstacle= */ null);
       }

@@ -145,7 +145,7 @@ public final class UnfinishedRewrite {
     List<String> keys =
         table.dedupKeys().stream().filter(key -> staging.columnType(key).isPresent()).toList();
     String count =
-        keys.isEmpty() ? "count()" : "count_distinct(%s)".formatted(Checksums.hash(staging, keys));
+        keys.isEmpty() ? "count()" : "count(DISTINCT %s)".formatted(Checksums.hash(staging, keys));
     for (TimeRanges time : List.of(times.get(0), times.get(times.size() - 1))) {
       String staged =
           "SELECT %s FROM %s".formatted(count, claim.rows().stagingFromClause(staging, time));
