@@ -91,8 +91,8 @@ public final class RetentionFloor {
 
   /** Says why a row of this time is refused. */
   public static String reason(Object time, Object floor) {
-    return "%s is older than the table's TTL allows (%s): the server would acknowledge the row and discard it. Filter such rows, or raise the TTL"
-        .formatted(time, floor);
+    return "%s is older than the table's TTL allows (%s): the server would acknowledge the row and discard it. Filter such rows, or raise the TTL. %s"
+        .formatted(time, floor, TableDescription.Ttl.COPY_VIEWS_FIRST);
   }
 
   /** Whether the table keeps all rows for now; see {@link TableSpec#deferredTtl}. */

@@ -46,7 +46,12 @@ public record TableDescription(
   }
 
   /** A time to live; 0 units for none. */
-  public record Ttl(int value, String unit) {}
+  public record Ttl(int value, String unit) {
+    /** Follows the advice to raise a TTL. The caller adds the full stop. */
+    public static final String COPY_VIEWS_FIRST =
+        "Before you raise it, copy the table's materialized views, if any: late rows then replace"
+            + " the aggregates of expired rows";
+  }
 
   /** Describes rows that the server computes. */
   public static TableDescription ofQuery(Map<String, String> columns) {

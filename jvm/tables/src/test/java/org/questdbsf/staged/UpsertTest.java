@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.ZoneId;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.questdbsf.fixture.SqlGateway;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.server.TimeRanges;
@@ -91,9 +92,9 @@ class UpsertTest extends WithDays {
   void rowsThatTheTargetsTtlWouldDiscardAreRefused() throws Exception {
     create("");
     sql("ALTER TABLE {} SET TTL 4 DAYS");
-    assertRefused(
-        "older than the table's TTL",
-        () -> commit(prepared(new Replaced.None()), "2026-01-09", 48, "a", 2));
+    Executable late = () -> commit(prepared(new Replaced.None()), "2026-01-09", 48, "a", 2);
+    assertRefused("older than the table's TTL", late);
+    assertRefused("Before you raise it, copy the table's materialized views", late);
     commit(prepared(new Replaced.None()), "2026-01-10", 1, "a", 2);
     assertSum(122);
   }

@@ -23,6 +23,7 @@ import org.questdbsf.deliver.core.Context.Frames;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.MessageHeader;
 import org.questdbsf.qwp.frame.FramePeek;
 import org.questdbsf.qwp.frame.StoredFrame;
@@ -204,11 +205,12 @@ final class FrameConverter {
       LOG.warn(
           "sender '{}': {} rows for table '{}' are older than its TTL allows ({}), so the server"
               + " discards them. The counter rows_dropped counts these and later ones. Filter such"
-              + " rows, or raise the TTL.",
+              + " rows, or raise the TTL. {}.",
           context.parts.name(),
           expiry.rows(),
           expiryTable,
-          Instant.EPOCH.plus(expiry.keptFrom(), ChronoUnit.MICROS));
+          Instant.EPOCH.plus(expiry.keptFrom(), ChronoUnit.MICROS),
+          TableDescription.Ttl.COPY_VIEWS_FIRST);
     }
   }
 

@@ -15,6 +15,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.ShellWord;
 import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -246,7 +247,9 @@ public final class Advice {
           since,
           "%s were dropped, %s they are older than the table's TTL allows.".formatted(rows, which),
           "No action is needed if the job is catching up on expired data. Otherwise"
-              + " correct the rows' timestamps, or raise the TTL.");
+              + " correct the rows' timestamps, or raise the TTL. "
+              + TableDescription.Ttl.COPY_VIEWS_FIRST
+              + ".");
     }
     String server = ShownConnection.toWrite(write.settings().config());
     String deadLetterDir =

@@ -124,7 +124,8 @@ public record RowChecks(
               ErrorCode.VALUE_INVALID,
               "%s new rows are older than the table's TTL allows, %s: the server would acknowledge and discard them"
                   .formatted(refused, expired))
-          .advising("Filter such rows, or raise the TTL.");
+          .advising(
+              "Filter such rows, or raise the TTL. " + TableDescription.Ttl.COPY_VIEWS_FIRST + ".");
     }
   }
 

@@ -308,8 +308,12 @@ public final class Staging {
     return Optional.of(
         ("%s new rows were not stored in table '%s', because they are older than its TTL of %s"
                 + " allows, counted from the newest row of this write. Filter such rows, or raise"
-                + " the TTL.")
-            .formatted(expiredRows, target.name(), asCreated.ttl().orElseThrow()));
+                + " the TTL. %s.")
+            .formatted(
+                expiredRows,
+                target.name(),
+                asCreated.ttl().orElseThrow(),
+                TableDescription.Ttl.COPY_VIEWS_FIRST));
   }
 
   /**
