@@ -16,11 +16,11 @@ import org.questdbsf.qwp.Names;
  * Tells whether new rows are too old for a valid materialized view, without a further request.
  *
  * @param frozenBefore null without a REFRESH LIMIT
- * @param base null unless it has a TTL that covers the view's buckets
+ * @param base null unless the view has history, or a TTL covers its buckets
  * @param newestOfBase the epoch if the base has no rows
  * @param anyBucket the start of a stored bucket, which shows how all are aligned; null if none
  * @param historyEnd the end of the buckets that lie before the base's first partition, and so may
- *     be younger than a TTL that was raised; the epoch if there are none
+ *     be younger than a TTL that was raised or removed; the epoch if there are none
  */
 record Horizon(
     MaterializedView view,
@@ -29,7 +29,6 @@ record Horizon(
     Instant newestOfBase,
     Instant anyBucket,
     Instant historyEnd) {
-  /** Sends requests only if the view's base has a TTL. */
   static Horizon of(
       SqlOverHttp sql, Endpoint host, MaterializedView view, Map<String, Retention> retentions)
       throws SqlFailure, InterruptedException {
@@ -37,11 +36,13 @@ record Horizon(
     Retention base = retentions.get(Names.fold(view.base()));
     Retention own = retentions.get(Names.fold(view.name()));
     try {
-      if (base != null && own != null && base.ttl() > 0 && !ShortTtl.affects(view, base)) {
-        Instant newest = base.newest(sql, host).orElse(Instant.EPOCH);
-        Instant anyBucket = own.newest(sql, host).orElse(null);
-        return new Horizon(
-            view, frozenBefore, base, newest, anyBucket, historyEnd(sql, host, view, own, base));
+      if (base != null && own != null && !ShortTtl.affects(view, base)) {
+        Instant historyEnd = historyEnd(sql, host, view, own, base);
+        if (base.ttl() > 0 || historyEnd.isAfter(Instant.EPOCH)) {
+          Instant newest = base.newest(sql, host).orElse(Instant.EPOCH);
+          Instant anyBucket = own.newest(sql, host).orElse(null);
+          return new Horizon(view, frozenBefore, base, newest, anyBucket, historyEnd);
+        }
       }
     } catch (SqlFailure e) {
       if (!e.isPermanent() && !e.isDenied()) { // a writer may not be allowed to read
@@ -55,8 +56,10 @@ record Horizon(
       SqlOverHttp sql, Endpoint host, MaterializedView view, Retention own, Retention base)
       throws SqlFailure, InterruptedException {
     BucketLength length = BucketLength.of(view.sql()).orElse(null);
-    Instant first = length == null ? null : base.firstPartition(sql, host).orElse(null);
-    if (first == null) {
+    // The view is read first, or the buckets of a running backfill would pass for history.
+    Instant oldest = length == null ? null : own.oldest(sql, host).orElse(null);
+    Instant first = oldest == null ? null : base.firstPartition(sql, host).orElse(null);
+    if (first == null || first.isBefore(length.endOf(oldest))) {
       return Instant.EPOCH;
     }
     Optional<Instant> end = own.newestBefore(first, sql, host).map(length::endOf);
@@ -93,7 +96,7 @@ record Horizon(
   }
 
   /**
-   * The warning for rows in a bucket that the base's TTL has cut, or cuts because of the others.
+   * The warning for rows in a bucket that has lost rows of the base, or loses them by this write.
    */
   Optional<String> expiryWarning(TimeSpan rows, Duration age) {
     if (base == null) {
@@ -106,8 +109,7 @@ record Horizon(
             .map(length -> length.startOf(rows.oldest(), anyBucket))
             .orElse(rows.oldest());
     return base.keptFrom(newest, view.listedAt().plus(age))
-        .map(kept -> kept.isAfter(historyEnd) ? kept : historyEnd)
-        .filter(bucket::isBefore)
+        .filter(kept -> bucket.isBefore(kept) && !kept.isBefore(historyEnd))
         .map(
             kept ->
                 ("Materialized view '%s' may have wrong aggregates in the buckets that begin from"
@@ -116,6 +118,20 @@ record Horizon(
                      + " reports this only once. Give the base a longer TTL in advance, or filter"
                      + " out late rows of that age. For a backlog, load it in full before you set"
                      + " the TTL.")
-                    .formatted(view.name(), bucket, kept, view.base()));
+                    .formatted(view.name(), bucket, kept, view.base()))
+        .or(() -> historyWarning(bucket));
+  }
+
+  private Optional<String> historyWarning(Instant bucket) {
+    return Optional.of(historyEnd)
+        .filter(end -> end.isAfter(Instant.EPOCH) && bucket.isBefore(end))
+        .map(
+            end ->
+                ("Materialized view '%s' may have wrong aggregates in the buckets that begin from"
+                     + " %s to before %s. This write has rows for them, and QuestDB computes them"
+                     + " without the rows that '%s' no longer has, as after a shorter TTL. A stream"
+                     + " reports this only once. Filter out late rows of that age, unless you are"
+                     + " reloading those times in full.")
+                    .formatted(view.name(), bucket, end, view.base()));
   }
 }

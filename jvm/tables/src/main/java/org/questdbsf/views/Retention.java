@@ -66,7 +66,7 @@ record Retention(
     Instant from = newest.isBefore(now) ? newest : now;
     Instant cutoff = from.atOffset(ZoneOffset.UTC).minus(ttl, unit).toInstant();
     return PartitionUnit.find(partitionBy)
-        .filter(unused -> cutoff.isAfter(Instant.EPOCH))
+        .filter(unused -> ttl > 0 && cutoff.isAfter(Instant.EPOCH))
         .map(size -> size.start(cutoff));
   }
 
@@ -80,10 +80,14 @@ record Retention(
     return timeOfRow(sql, host, "WHERE s.%s < '%s' LIMIT -1".formatted(identifier(time), end));
   }
 
+  Optional<Instant> oldest(SqlOverHttp sql, Endpoint host) throws SqlFailure, InterruptedException {
+    return timeOfRow(sql, host, "LIMIT 1");
+  }
+
   /** The start of the first partition that has rows. */
   Optional<Instant> firstPartition(SqlOverHttp sql, Endpoint host)
       throws SqlFailure, InterruptedException {
-    return timeOfRow(sql, host, "LIMIT 1")
+    return oldest(sql, host)
         .flatMap(first -> PartitionUnit.find(partitionBy).map(size -> size.start(first)));
   }
 

@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.fixture.ManualClock;
 import org.questdbsf.metadata.TimeSpan;
@@ -98,14 +100,24 @@ class ViewWatchTest extends WithDays {
     assertHorizon("2026-01-12T13:00:00Z", "'{}_v' may have wrong aggregates");
   }
 
-  @Test
-  void aRowInABucketThatExpiredUnderAShorterTtlIsNamed() throws Exception {
+  @ParameterizedTest
+  @ValueSource(ints = {30, 0})
+  void aRowInABucketThatExpiredUnderAShorterTtlIsNamed(int laterTtl) throws Exception {
     create("");
     createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1d");
     sql("ALTER TABLE {} SET TTL 2 DAYS");
-    sql("ALTER TABLE {} SET TTL 30 DAYS");
+    sql("ALTER TABLE {} SET TTL " + laterTtl + " DAYS");
     look();
-    assertHorizon("2026-01-12T00:00:00Z", "'{}_v' may have wrong aggregates");
+    assertHorizon("2026-01-12T00:00:00Z", "without the rows that '{}' no longer has");
+  }
+
+  @Test
+  void aBackfillBeforeAllBucketsIsNotNamed() throws Exception {
+    create("");
+    createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1w");
+    look();
+    wrote(Instant.parse("2020-01-01T00:00:00Z"), Instant.parse("2026-01-14T00:00:00Z"));
+    assertEquals(List.of(), warnings);
   }
 
   @Test
