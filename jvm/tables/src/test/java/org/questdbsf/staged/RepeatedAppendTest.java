@@ -85,6 +85,15 @@ class RepeatedAppendTest extends WithMeters {
   }
 
   @Test
+  void newRowIdsAreRejectedWhileAnyEarlierRowIsStored() throws Exception {
+    createWithIds();
+    appendUnconfirmed("sf_row_id", "to_uuid(x, 1)");
+    delete(new Replaced.Times(times("2026-01-12T00:00:00Z", "2026-01-12T00:00:00.000001Z")));
+    sql("INSERT INTO {} (ts, v, sf_row_id) VALUES ('2026-01-12', 0, to_uuid(9, 9))");
+    assertUnknown("sf_row_id", "to_uuid(x, 2)");
+  }
+
+  @Test
   void newRowIdsAreRejected() throws Exception {
     createWithIds();
     appendUnconfirmed("sf_row_id", "to_uuid(x, 1)");

@@ -331,7 +331,7 @@ public final class Leftovers {
   private boolean addsNoCopy(Claim append, Claim earlier, TableDescription table)
       throws SqlFailure, InterruptedException {
     return append.rows().equalIn(table.dedupKeys(), earlier.rows(), db, table)
-        || !earlier.rows().mayBeStoredIn(db, table);
+        || !earlier.rows().mayBeStoredIn(db, table, earlier.times());
   }
 
   private boolean differsOnlyInRowIds(Claim append, Claim earlier, TableDescription table)

@@ -4,7 +4,6 @@ import static org.questdbsf.metadata.Sql.identifier;
 import static org.questdbsf.staged.server.StagingSql.statement;
 
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.Collection;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -189,21 +188,25 @@ public record NewRows(
     }
   }
 
-  /** False only if a table with keys lacks the key of one of the earliest of these rows. */
-  public boolean mayBeStoredIn(StagingSql db, TableDescription table)
+  /** False only if a table with keys has no key of these rows, which lie in these times. */
+  public boolean mayBeStoredIn(StagingSql db, TableDescription table, TimeRanges times)
       throws SqlFailure, InterruptedException {
     try {
-      Instant first =
-          db.timeOfRow(db.require(staging), TimeRanges.all(), /* row= */ 0).orElse(Instant.EPOCH);
-      TimeRanges time = TimeRanges.of(first, first.plus(1, ChronoUnit.MICROS));
-      String absent =
-          "(SELECT %1$s h FROM %2$s EXCEPT SELECT %1$s h FROM %3$s s WHERE %4$s)"
-              .formatted(
-                  Checksums.hash(table, table.dedupKeys()),
-                  stagingFromClause(table, time),
-                  identifier(table.name()),
-                  time.sql(table));
-      return db.countFrom(absent) == 0;
+      TableDescription source = db.require(staging);
+      for (TimeRanges slice : db.slices(source, times, count, KeyCover.SLICE_ROWS)) {
+        // The server holds the second query's rows in memory.
+        String present =
+            "(SELECT %1$s h FROM %2$s s WHERE %3$s INTERSECT SELECT %1$s h FROM %4$s)"
+                .formatted(
+                    Checksums.hash(table, table.dedupKeys()),
+                    identifier(table.name()),
+                    slice.sql(table),
+                    stagingFromClause(table, slice));
+        if (db.countFrom(present) > 0) {
+          return true;
+        }
+      }
+      return false;
     } catch (SqlFailure e) {
       if (!e.isStatementError()) {
         throw e;
