@@ -205,6 +205,10 @@ class ViewsTest extends WithDays {
 
   private void joinRates(String join, String rows) throws InterruptedException {
     create("");
+    createRates(join, rows);
+  }
+
+  private void createRates(String join, String rows) throws InterruptedException {
     sql(
         "CREATE TABLE {}_rates (ts TIMESTAMP, k SYMBOL, rate LONG) TIMESTAMP(ts) PARTITION BY DAY"
             + " WAL");
@@ -249,6 +253,20 @@ class ViewsTest extends WithDays {
     sql("INSERT INTO {} VALUES ('2026-01-14T23:30', 'a', 1, ''), ('2026-01-15', 'a', 1, '')");
     replaceThird("a");
     assertEquals(List.of(146L, List.of()), List.of(sumOf("_v"), warnings));
+  }
+
+  @Test
+  void theLastBucketOfAViewThatLagsIsHistoryIfItsJoinedRowsHaveExpired() throws Exception {
+    create("");
+    sql("UPDATE {} SET k = 'b' WHERE ts IN '2026-01-14'");
+    createRates("JOIN", "('2026-01-08', 'b', 1), ('2026-01-09', 'a', 1), ('2026-01-14', 'a', 0)");
+    sql("ALTER MATERIALIZED VIEW {}_v SET REFRESH MANUAL");
+    server.awaitApplied(table + "_v");
+    changeRates("ALTER TABLE {}_rates SET TTL 5 DAYS");
+    sql("INSERT INTO {} VALUES ('2026-01-15', 'a', 1, '')");
+    replaceThird("a");
+    assertEquals(120L, sumOf("_v"));
+    assertWarned("it joins table '{}_rates'");
   }
 
   @Test

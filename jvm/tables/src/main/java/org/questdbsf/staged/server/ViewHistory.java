@@ -165,7 +165,7 @@ record ViewHistory(
     Partitions partitions = new Partitions(db, joined);
     TimeRanges filled = partitions.filled();
     TimeRanges expired = partitions.expired();
-    Matcher byTime = JOIN_BY_TIME.matcher(view.sql());
+    Matcher byTime = JOIN_BY_TIME.matcher(view.sql().replaceAll("'[^']*'", "''"));
     boolean mayHaveReadExpired =
         filled.isEmpty()
             || expired.contains(filled.start().minusNanos(1))
@@ -180,14 +180,20 @@ record ViewHistory(
             .filter(unused -> joinsOnlyByTime)
             .map(row -> TimeRanges.before(row.plus(1, ChronoUnit.MICROS)))
             .orElse(TimeRanges.all());
-    return differsFromQuery(affected.and(settledBuckets(first.get())));
+    Instant last = db.newest(viewTable, TimeRanges.all()).orElse(first.get());
+    TimeRanges stored = affected.and(TimeRanges.of(first.get(), last.plus(1, ChronoUnit.MICROS)));
+    if (last.equals(first.get()) || isViewUpToDate()) {
+      return differsFromQuery(stored);
+    }
+    // The last bucket of a view that lags may have other values, but no row that its query lacks.
+    TimeRanges settled = TimeRanges.before(last);
+    return differsFromQuery(stored.and(settled)) || hasMoreRowsThanQuery(stored.minus(settled));
   }
 
-  /** The starts of the stored buckets, without the last if the view lags and has others. */
-  private TimeRanges settledBuckets(Instant first) throws SqlFailure, InterruptedException {
-    Instant last = db.newest(viewTable, TimeRanges.all()).orElse(first);
-    boolean withLast = last.equals(first) || isViewUpToDate();
-    return TimeRanges.of(first, withLast ? last.plus(1, ChronoUnit.MICROS) : last);
+  private boolean hasMoreRowsThanQuery(TimeRanges starts) throws SqlFailure, InterruptedException {
+    return !starts.isEmpty()
+        && db.countVisibleNow(viewTable, starts)
+            > db.countFrom("(\n" + view.sql() + "\n) s WHERE " + starts.sql(viewTable));
   }
 
   /**
