@@ -376,14 +376,46 @@ class SurvivorRecoveryTest extends WithMeters {
   void newRowsDoNotJoinAReloadedPartitionThatHadNoSurvivors() throws Exception {
     createMeters("");
     sql("CREATE TABLE {}_old AS (SELECT * FROM {} WHERE ts IN '2026-01-12')");
-    TimeRanges times = times("2026-01-11T23:00:00Z", "2026-01-13T00:00:00Z");
-    fail(false, () -> commit(prepared(new Replaced.Times(times)), "2026-01-11T23:30", 2, "c", 7));
+    failBesideWholePartition();
     sql("INSERT INTO {} SELECT * FROM {}_old");
     paste(unfinished().get(0));
     assertEquals(ALL - 101 + 7, sumOf(""));
     writeElsewhere();
     assertEquals(ALL - 101 + 7, sumOf(""));
     assertWarned("an overwrite has not finished replacing them");
+  }
+
+  /** Fails an overwrite whose second partition has no survivors, and one new row at 00:30. */
+  private void failBesideWholePartition() throws Exception {
+    TimeRanges times = times("2026-01-11T23:00:00Z", "2026-01-13T00:00:00Z");
+    fail(false, () -> commit(prepared(new Replaced.Times(times)), "2026-01-11T23:30", 2, "c", 7));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void lateRowsDoNotKeepNewOnesFromAPartitionWithoutSurvivors(boolean pastes) throws Exception {
+    createMeters("");
+    failBesideWholePartition();
+    sql( // so many that the partitions have not shrunk
+        "INSERT INTO {} SELECT timestamp_sequence('2026-01-11T00:10', 1800000000L), 'late', 0, NULL"
+            + " FROM long_sequence(96)");
+    if (pastes) {
+      paste(unfinished().get(0));
+    }
+    writeElsewhere();
+    assertSum(ALL - 25 * 101 + 14);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"00:00", "00:30", "23:00"})
+  void aRowThatMayBeAnOldOrUpdatedOneKeepsThemOutWithAWarning(String time) throws Exception {
+    createMeters(KEYS);
+    failBesideWholePartition();
+    sql("INSERT INTO {} VALUES ('2026-01-12T" + time + "', 'late', 0, NULL)");
+    writeElsewhere();
+    assertEquals(ALL - 25 * 101 + 7, sumOf(""));
+    assertWarned("an overwrite has not finished replacing them");
+    assertEquals(1, unfinished().size());
   }
 
   @Test

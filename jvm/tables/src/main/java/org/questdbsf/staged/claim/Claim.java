@@ -44,6 +44,7 @@ import org.questdbsf.staged.server.Views;
  *     their rows; see {@code Survivors}
  * @param parquet the dropped partitions that must become Parquet again
  * @param superseded the times of a kept claim that a later write has set out to replace
+ * @param oldSpans from the first old row to the last, in some of the rewritten partitions
  */
 public record Claim(
     String identity,
@@ -56,7 +57,8 @@ public record Claim(
     boolean begun,
     TimeRanges rewritten,
     TimeRanges parquet,
-    TimeRanges superseded) {
+    TimeRanges superseded,
+    TimeRanges oldSpans) {
   private static final String FORMAT = "1";
   private static final int FIELD_COUNT = 10;
   private static final int LOAD_ATTEMPTS = 10;
@@ -75,7 +77,8 @@ public record Claim(
         /* begun= */ false,
         /* rewritten= */ TimeRanges.none(),
         /* parquet= */ TimeRanges.none(),
-        /* superseded= */ TimeRanges.none());
+        /* superseded= */ TimeRanges.none(),
+        /* oldSpans= */ TimeRanges.none());
   }
 
   /** The claim of an atomic append. */
@@ -92,7 +95,8 @@ public record Claim(
         /* begun= */ false,
         /* rewritten= */ TimeRanges.none(),
         /* parquet= */ TimeRanges.none(),
-        /* superseded= */ TimeRanges.none());
+        /* superseded= */ TimeRanges.none(),
+        /* oldSpans= */ TimeRanges.none());
   }
 
   /** Returns the version to store just before the write removes the old rows. */
@@ -108,7 +112,8 @@ public record Claim(
         /* begun= */ true,
         rewritten,
         parquet,
-        superseded);
+        superseded,
+        oldSpans);
   }
 
   /** Returns the version to store just before the write drops partitions that it rewrites. */
@@ -129,7 +134,8 @@ public record Claim(
         /* begun= */ true,
         dropped,
         parquet,
-        superseded);
+        superseded,
+        oldSpans);
   }
 
   /** Notes which of the dropped partitions are Parquet. */
@@ -145,7 +151,25 @@ public record Claim(
         begun,
         rewritten,
         partitions,
-        superseded);
+        superseded,
+        oldSpans);
+  }
+
+  /** Notes where the old rows are, by which a recovery tells them from late rows. */
+  public Claim withOldSpans(TimeRanges spans) {
+    return new Claim(
+        identity,
+        removesRows,
+        times,
+        rowCountBefore,
+        rows,
+        views,
+        alone,
+        begun,
+        rewritten,
+        parquet,
+        superseded,
+        spans);
   }
 
   /** Notes in a kept claim that a later write is about to replace every row of these times. */
@@ -161,7 +185,8 @@ public record Claim(
         begun,
         rewritten,
         parquet,
-        superseded.or(replaced.and(rewritten)));
+        superseded.or(replaced.and(rewritten)),
+        oldSpans);
   }
 
   /** Whether a later write may have replaced rows that this claim would restore. */
@@ -189,7 +214,8 @@ public record Claim(
         begun,
         rewritten,
         parquet,
-        superseded);
+        superseded,
+        oldSpans);
   }
 
   /** Creates the claim's table under this name. */
@@ -222,7 +248,7 @@ public record Claim(
             .map(Claim::fieldText)
             .collect(Collectors.joining("/"));
     return ("SELECT %s claim, %s alone, %s begun, %s rewritten, %s batch_times, %s"
-            + " parquet_partitions, %s superseded FROM long_sequence(1)")
+            + " parquet_partitions, %s superseded, %s old_spans FROM long_sequence(1)")
         .formatted(
             literal(text),
             alone,
@@ -230,7 +256,8 @@ public record Claim(
             timesSql(rewritten),
             timesSql(rows.window()),
             timesSql(parquet),
-            timesSql(superseded));
+            timesSql(superseded),
+            timesSql(oldSpans));
   }
 
   private static String timesSql(TimeRanges times) {
@@ -313,7 +340,8 @@ public record Claim(
         begun,
         /* rewritten= */ timesAt(row, 3).orElse(TimeRanges.none()),
         /* parquet= */ timesAt(row, 5).orElse(TimeRanges.none()),
-        /* superseded= */ timesAt(row, 6).orElse(TimeRanges.none()));
+        /* superseded= */ timesAt(row, 6).orElse(TimeRanges.none()),
+        /* oldSpans= */ timesAt(row, 7).orElse(TimeRanges.none()));
   }
 
   /** Empty if the claim's release had no such column. */

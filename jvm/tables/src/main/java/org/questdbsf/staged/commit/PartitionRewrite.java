@@ -180,6 +180,9 @@ final class PartitionRewrite {
     long oldRows = db.count(table, dropped);
     NewRows rows = survivors.addTo(newRows.get(window));
     Claim claim = run.claim(dropped, oldRows, rows);
+    if (newRows.get(window).count() > 0) {
+      claim = claim.withOldSpans(target.partitions().spansIn(dropped));
+    }
     TimeRanges watched = context.lostUpdateCheck().within(dropped).or(partitions);
     DropAndInsert.Guard guard =
         () -> {

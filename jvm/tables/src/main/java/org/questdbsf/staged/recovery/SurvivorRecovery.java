@@ -40,7 +40,7 @@ final class SurvivorRecovery {
    * The row count of a claim that an earlier recovery has narrowed after it had seen the drop. The
    * new rows outside the claim's rewritten partitions are then those that it chose to leave out.
    */
-  private static final long DROPPED = Long.MAX_VALUE;
+  static final long DROPPED = Long.MAX_VALUE;
 
   /**
    * What a recovery leaves.
@@ -81,6 +81,7 @@ final class SurvivorRecovery {
   private TimeRanges filled;
   private final Map<TimeRanges, Difference> differences = new HashMap<>();
   private TimeRanges droppedLater = TimeRanges.none();
+  private TimeRanges onlyLateRows = TimeRanges.none();
   private boolean wasDropped;
 
   /**
@@ -217,6 +218,7 @@ final class SurvivorRecovery {
     counts.keySet().removeIf(partition -> !claim.rewritten().overlaps(partition));
     long rowsNow = counts.values().stream().mapToLong(Long::longValue).sum();
     wasDropped |= showsDrop(rowsNow, expired);
+    lookForOldRows();
     boolean hasForeignRows =
         staged.stream()
             .map(this::differenceOf)
@@ -313,6 +315,25 @@ final class SurvivorRecovery {
   }
 
   /**
+   * Judges the partitions that have rows and lack new ones, but have no survivors to show whether
+   * their rows are the old ones.
+   */
+  private void lookForOldRows() throws SqlFailure, InterruptedException {
+    onlyLateRows = TimeRanges.none();
+    for (Staged own : staged) {
+      TimeRanges span = claim.oldSpans().and(own.partition());
+      boolean isInDoubt = own.survivors() == 0 && !isEmpty(own) && differenceOf(own).missing() > 0;
+      if (isInDoubt && isRewritten(own) && !span.isEmpty()) {
+        EdgeRows old = EdgeRows.of(db, table, span);
+        wasDropped |= !old.hasBoth();
+        if (old.hasNeither() && EdgeRows.of(db, table, own.newTimes()).hasNeither()) {
+          onlyLateRows = onlyLateRows.or(own.partition());
+        }
+      }
+    }
+  }
+
+  /**
    * Whether the recovering write has a filter that no survivor passes, as a rerun does. A row that
    * passes it is then no version of a survivor, and that write is about to remove it.
    */
@@ -367,9 +388,10 @@ final class SurvivorRecovery {
     if (!isRewritten(own)) { // it has kept its rows, so nobody had a reason to reload it
       return own.survivors() == 0 && claim.rowCountBefore() != DROPPED;
     }
-    // Only missing survivors show that foreign rows are late ones, and not the old ones.
-    boolean hasOldRows = found.survivors() == 0 && found.foreign() > 0;
-    return !hasOldRows && found.missing() > found.doubtful();
+    // Missing survivors also show that foreign rows are late ones, and not the old ones.
+    boolean mayHaveOldRows =
+        found.survivors() == 0 && found.foreign() > 0 && !onlyLateRows.covers(own.partition());
+    return !mayHaveOldRows && found.missing() > found.doubtful();
   }
 
   /** Why the target cannot take the staged rows as they are. */

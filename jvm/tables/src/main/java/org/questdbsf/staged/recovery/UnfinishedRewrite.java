@@ -105,8 +105,10 @@ public final class UnfinishedRewrite {
   static Optional<String> ofWholePartitions(StagingSql db, TableDescription table, Claim claim)
       throws SqlFailure, InterruptedException {
     try {
-      if (db.countVisibleNow(table, claim.times()) == claim.rowCountBefore()
-          || !lacksNewRows(db, table, claim)) {
+      boolean wereLeftOut = claim.rowCountBefore() == SurvivorRecovery.DROPPED;
+      if (!wereLeftOut
+          && (db.countVisibleNow(table, claim.times()) == claim.rowCountBefore()
+              || !lacksNewRows(db, table, claim))) {
         return Optional.empty();
       }
     } catch (SqlFailure e) {

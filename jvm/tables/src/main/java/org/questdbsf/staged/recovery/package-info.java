@@ -5,7 +5,8 @@
  * <ul>
  *   <li>{@code Leftovers} finds their tables. A {@code Takeover} finishes their work, with a {@code
  *       SurvivorRecovery} if they were rewriting partitions.
- *   <li>That recovery maps the {@code StagedColumns}, and acts on a {@code RowComparison}.
+ *   <li>That recovery maps the {@code StagedColumns}, and acts on a {@code RowComparison} and on
+ *       {@code EdgeRows}.
  *   <li>What it cannot restore is a {@code Gap}, whose messages show a {@code RestoreStatement}.
  *       {@code Gaps} decides whether a write fails or warns.
  *   <li>{@code SwapRecovery} gives a table its name back.

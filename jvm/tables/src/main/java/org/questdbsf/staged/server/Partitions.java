@@ -11,6 +11,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.PartitionUnit;
@@ -145,8 +147,32 @@ public record Partitions(StagingSql db, TableDescription table) {
     return db.count(table, partitionsToRemove(times).minus(times)) > 0;
   }
 
+  /**
+   * From the first row to the last, in each of the newest of these partitions. The result is short
+   * enough for one statement.
+   */
+  public TimeRanges spansIn(TimeRanges partitions) throws SqlFailure, InterruptedException {
+    SortedMap<Instant, TimeRanges> found = new TreeMap<>(Comparator.reverseOrder());
+    for (StagingSql.Span span : spansOf(RowSet.of(partitions))) {
+      TimeRanges partition = partitionAt(span.first());
+      found.merge(
+          partition.start(),
+          TimeRanges.of(span.first(), span.last().plus(1, ChronoUnit.MICROS)).and(partition),
+          (one, other) -> one.or(other).hull());
+    }
+    return TimeRanges.union(found.values().stream().limit(TimeRanges.MAX_RANGES).toList());
+  }
+
   /** Each partition that has any of these rows, in ascending order. */
   public List<TimeRanges> withRows(RowSet rows) throws SqlFailure, InterruptedException {
+    return spansOf(rows).stream()
+        .map(span -> partitionAt(span.first()))
+        .distinct()
+        .sorted(Comparator.comparing(TimeRanges::start))
+        .toList();
+  }
+
+  private List<StagingSql.Span> spansOf(RowSet rows) throws SqlFailure, InterruptedException {
     if (rows.times().isEmpty()) {
       return List.of();
     }
@@ -156,10 +182,6 @@ public record Partitions(StagingSql db, TableDescription table) {
       String from = statement("%s s WHERE ", table.name()) + rows.within(piece).sql(table);
       spans.addAll(db.spans(table, from, grain()));
     }
-    return spans.stream()
-        .map(span -> partitionAt(span.first()))
-        .distinct()
-        .sorted(Comparator.comparing(TimeRanges::start))
-        .toList();
+    return spans;
   }
 }

@@ -1,0 +1,31 @@
+package org.questdbsf.staged.recovery;
+
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+
+/**
+ * Whether a table has rows at the first and the last time of some earlier rows. Those rows, and any
+ * reloaded or updated version of them, have both times. A late row rarely has either.
+ */
+record EdgeRows(boolean hasFirst, boolean hasLast) {
+  /** The span must not be empty. */
+  static EdgeRows of(StagingSql db, TableDescription table, TimeRanges span)
+      throws SqlFailure, InterruptedException {
+    TimeRanges first = TimeRanges.of(span.start(), span.start().plus(1, ChronoUnit.MICROS));
+    TimeRanges last = TimeRanges.of(span.end().minus(1, ChronoUnit.MICROS), span.end());
+    List<Long> counts = db.countEachVisibleNow(table, List.of(first.and(span), last.and(span)));
+    return new EdgeRows(counts.get(0) > 0, counts.get(1) > 0);
+  }
+
+  boolean hasBoth() {
+    return hasFirst && hasLast;
+  }
+
+  boolean hasNeither() {
+    return !hasFirst && !hasLast;
+  }
+}
