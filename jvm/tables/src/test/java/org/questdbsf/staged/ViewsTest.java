@@ -185,7 +185,7 @@ class ViewsTest extends WithDays {
   }
 
   @ParameterizedTest
-  @CsvSource({"8 DAYS, 144, 0", "2 DAYS, 120, 2"})
+  @CsvSource({"8 DAYS, 143, 0", "2 DAYS, 120, 2"})
   void aJoinByTimeIsHistoryOnceItsFirstBucketIsAffected(String ttl, long sum, int warned)
       throws Exception {
     create("");
@@ -196,9 +196,10 @@ class ViewsTest extends WithDays {
     createView(
         "_v",
         "WITH BASE {}",
-        "SELECT a.ts, sum(a.v * r.rate) v FROM {} a ASOF JOIN {}_rates r SAMPLE BY 1d");
+        "SELECT a.ts, sum(a.v * r.rate) v FROM {} a ASOF JOIN {}_rates r WHERE a.k != 'on' SAMPLE"
+            + " BY 1d");
     sql("ALTER TABLE {}_rates SET TTL " + ttl);
-    server.awaitApplied(table + "_rates");
+    changeRates("INSERT INTO {}_rates VALUES ('2026-01-14T23:00', 0)");
     replaceThird("a");
     assertEquals(List.of(sum, warned), List.of(sumOf("_v"), warnings.size()), warnings::toString);
   }
