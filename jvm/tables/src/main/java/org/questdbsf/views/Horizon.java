@@ -19,8 +19,8 @@ import org.questdbsf.qwp.Names;
  * @param base null unless the view has history, or a TTL covers its buckets
  * @param newestOfBase the epoch if the base has no rows
  * @param anyBucket the start of a stored bucket, which shows how all are aligned; null if none
- * @param historyEnd the end of the buckets that lie before the base's first partition, and so may
- *     be younger than a TTL that was raised or removed; the epoch if there are none
+ * @param history the buckets that lie before the base's first partition, and so may be younger than
+ *     a TTL that was raised or removed; null if there are none
  */
 record Horizon(
     MaterializedView view,
@@ -28,7 +28,9 @@ record Horizon(
     Retention base,
     Instant newestOfBase,
     Instant anyBucket,
-    Instant historyEnd) {
+    History history) {
+  record History(Instant start, Instant end) {}
+
   static Horizon of(
       SqlOverHttp sql, Endpoint host, MaterializedView view, Map<String, Retention> retentions)
       throws SqlFailure, InterruptedException {
@@ -37,11 +39,11 @@ record Horizon(
     Retention own = retentions.get(Names.fold(view.name()));
     try {
       if (base != null && own != null && !ShortTtl.affects(view, base)) {
-        Instant historyEnd = historyEnd(sql, host, view, own, base);
-        if (base.ttl() > 0 || historyEnd.isAfter(Instant.EPOCH)) {
+        History history = history(sql, host, view, own, base).orElse(null);
+        if (base.ttl() > 0 || history != null) {
           Instant newest = base.newest(sql, host).orElse(Instant.EPOCH);
           Instant anyBucket = own.newest(sql, host).orElse(null);
-          return new Horizon(view, frozenBefore, base, newest, anyBucket, historyEnd);
+          return new Horizon(view, frozenBefore, base, newest, anyBucket, history);
         }
       }
     } catch (SqlFailure e) {
@@ -49,10 +51,10 @@ record Horizon(
         throw e;
       }
     }
-    return new Horizon(view, frozenBefore, null, Instant.EPOCH, null, Instant.EPOCH);
+    return new Horizon(view, frozenBefore, null, Instant.EPOCH, null, null);
   }
 
-  private static Instant historyEnd(
+  private static Optional<History> history(
       SqlOverHttp sql, Endpoint host, MaterializedView view, Retention own, Retention base)
       throws SqlFailure, InterruptedException {
     BucketLength length = BucketLength.of(view.sql()).orElse(null);
@@ -60,7 +62,7 @@ record Horizon(
     Instant oldest = length == null ? null : own.oldest(sql, host).orElse(null);
     Instant first = oldest == null ? null : base.firstPartition(sql, host).orElse(null);
     if (first == null || first.isBefore(length.endOf(oldest))) {
-      return Instant.EPOCH;
+      return Optional.empty();
     }
     Optional<Instant> end = own.newestBefore(first, sql, host).map(length::endOf);
     // A bucket that reaches into the first partition shows no loss by itself.
@@ -68,7 +70,7 @@ record Horizon(
       Instant start = length.startOf(first, end.get());
       end = own.newestBefore(start, sql, host).map(length::endOf);
     }
-    return end.orElse(Instant.EPOCH);
+    return end.map(last -> new History(oldest, last));
   }
 
   /**
@@ -108,8 +110,12 @@ record Horizon(
             .filter(unused -> anyBucket != null)
             .map(length -> length.startOf(rows.oldest(), anyBucket))
             .orElse(rows.oldest());
+    Optional<Instant> historyEnd =
+        Optional.ofNullable(history)
+            .filter(old -> bucket.isBefore(old.end) && !rows.newest().isBefore(old.start))
+            .map(History::end);
     return base.keptFrom(newest, view.listedAt().plus(age))
-        .filter(kept -> bucket.isBefore(kept) && !kept.isBefore(historyEnd))
+        .filter(kept -> bucket.isBefore(kept) && historyEnd.filter(kept::isBefore).isEmpty())
         .map(
             kept ->
                 ("Materialized view '%s' may have wrong aggregates in the buckets that begin from"
@@ -119,19 +125,15 @@ record Horizon(
                      + " out late rows of that age. For a backlog, load it in full before you set"
                      + " the TTL.")
                     .formatted(view.name(), bucket, kept, view.base()))
-        .or(() -> historyWarning(bucket));
+        .or(() -> historyEnd.map(end -> historyWarning(bucket, end)));
   }
 
-  private Optional<String> historyWarning(Instant bucket) {
-    return Optional.of(historyEnd)
-        .filter(end -> end.isAfter(Instant.EPOCH) && bucket.isBefore(end))
-        .map(
-            end ->
-                ("Materialized view '%s' may have wrong aggregates in the buckets that begin from"
-                     + " %s to before %s. This write has rows for them, and QuestDB computes them"
-                     + " without the rows that '%s' no longer has, as after a shorter TTL. A stream"
-                     + " reports this only once. Filter out late rows of that age, unless you are"
-                     + " reloading those times in full.")
-                    .formatted(view.name(), bucket, end, view.base()));
+  private String historyWarning(Instant bucket, Instant end) {
+    return ("Materialized view '%s' may have wrong aggregates in the buckets that begin from"
+            + " %s to before %s. This write has rows for them, and QuestDB computes them"
+            + " without the rows that '%s' no longer has, as after a shorter TTL. A stream"
+            + " reports this only once. Filter out late rows of that age, unless you are"
+            + " reloading those times in full.")
+        .formatted(view.name(), bucket, end, view.base());
   }
 }

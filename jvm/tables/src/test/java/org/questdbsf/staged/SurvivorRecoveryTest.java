@@ -419,6 +419,21 @@ class SurvivorRecoveryTest extends WithMeters {
   }
 
   @Test
+  void aReloadWithoutItsNanosecondsDoesNotPassForLateRows() throws Exception {
+    sql(
+        "CREATE TABLE {} (ts TIMESTAMP_NS, k SYMBOL, v LONG, note VARCHAR) TIMESTAMP(ts) PARTITION"
+            + " BY DAY WAL");
+    sql(
+        "INSERT INTO {} (ts, v) VALUES ('2026-01-11T01:00', 1), ('2026-01-11T23:10', 10),"
+            + " ('2026-01-12T05:00:00.000000500Z', 100)");
+    failBesideWholePartition();
+    sql("INSERT INTO {} (ts, v) VALUES ('2026-01-12T05:00', 100)");
+    writeElsewhere();
+    assertEquals(108L, sumOf(""));
+    assertWarned("an overwrite has not finished replacing them");
+  }
+
+  @Test
   void aWholePartitionThatCannotBeFilledIsNamed() throws Exception {
     failWholePartition();
     sql("INSERT INTO {} VALUES ('2026-01-12T05:30', 'c', 0, NULL)");

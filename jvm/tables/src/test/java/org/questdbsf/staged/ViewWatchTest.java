@@ -108,6 +108,9 @@ class ViewWatchTest extends WithDays {
     sql("ALTER TABLE {} SET TTL 2 DAYS");
     sql("ALTER TABLE {} SET TTL " + laterTtl + " DAYS");
     look();
+    if (laterTtl == 0) {
+      wrote(Instant.parse("2020-01-01T00:00:00Z")); // before all buckets
+    }
     assertHorizon("2026-01-12T00:00:00Z", "without the rows that '{}' no longer has");
   }
 

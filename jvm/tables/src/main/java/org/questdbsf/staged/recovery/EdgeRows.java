@@ -1,5 +1,6 @@
 package org.questdbsf.staged.recovery;
 
+import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import org.questdbsf.metadata.TableDescription;
@@ -15,10 +16,15 @@ record EdgeRows(boolean hasFirst, boolean hasLast) {
   /** The span must not be empty. */
   static EdgeRows of(StagingSql db, TableDescription table, TimeRanges span)
       throws SqlFailure, InterruptedException {
-    TimeRanges first = TimeRanges.of(span.start(), span.start().plus(1, ChronoUnit.MICROS));
-    TimeRanges last = TimeRanges.of(span.end().minus(1, ChronoUnit.MICROS), span.end());
-    List<Long> counts = db.countEachVisibleNow(table, List.of(first.and(span), last.and(span)));
+    List<Long> counts =
+        db.countEachVisibleNow(
+            table, List.of(upTo(span.start().plus(1, ChronoUnit.MICROS)), upTo(span.end())));
     return new EdgeRows(counts.get(0) > 0, counts.get(1) > 0);
+  }
+
+  /** Begins at a whole microsecond, because a reload through Spark loses nanoseconds. */
+  private static TimeRanges upTo(Instant end) {
+    return TimeRanges.of(end.minus(1, ChronoUnit.MICROS).truncatedTo(ChronoUnit.MICROS), end);
   }
 
   boolean hasBoth() {

@@ -104,8 +104,8 @@ public final class UnfinishedRewrite {
   /** The warning for an overwrite without survivors, if it seems to have stopped after its drop. */
   static Optional<String> ofWholePartitions(StagingSql db, TableDescription table, Claim claim)
       throws SqlFailure, InterruptedException {
+    boolean wereLeftOut = claim.rowCountBefore() == SurvivorRecovery.DROPPED;
     try {
-      boolean wereLeftOut = claim.rowCountBefore() == SurvivorRecovery.DROPPED;
       if (!wereLeftOut
           && (db.countVisibleNow(table, claim.times()) == claim.rowCountBefore()
               || !lacksNewRows(db, table, claim))) {
@@ -121,8 +121,12 @@ public final class UnfinishedRewrite {
         ("Table '%s' may lack rows %s, because an overwrite has not finished replacing them. Its"
                 + " new rows are in table '%s'. If that write has failed, run it again. If it"
                 + " computes its rows from those that it replaces, keep that table until you have"
-                + " copied the missing rows from it.")
-            .formatted(table.name(), claim.times(), claim.rows().staging()));
+                + " copied the missing rows from it.%s")
+            .formatted(
+                table.name(),
+                claim.times(),
+                claim.rows().staging(),
+                wereLeftOut ? " This warning repeats while that table exists." : ""));
   }
 
   /** Counts the rows of only the first and the last time, because each read asks. */

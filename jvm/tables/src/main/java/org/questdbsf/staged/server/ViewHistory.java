@@ -39,6 +39,8 @@ record ViewHistory(
     TableDescription viewTable,
     TableDescription base,
     TimeRanges baseRanges) {
+  private static final Pattern QUOTED_OR_COMMENT =
+      Pattern.compile("(?s)'[^']*+'|\"[^\"]*+\"|--[^\\n]*+|/\\*.*?\\*/");
   private static final Pattern JOIN_BY_TIME = Pattern.compile("(?i)\\b(ASOF|LT|SPLICE)\\s+JOIN\\b");
   private static final Pattern JOIN_BY_KEYS = Pattern.compile("(?i)\\b(JOIN|ON)\\b");
 
@@ -165,7 +167,7 @@ record ViewHistory(
     Partitions partitions = new Partitions(db, joined);
     TimeRanges filled = partitions.filled();
     TimeRanges expired = partitions.expired();
-    Matcher byTime = JOIN_BY_TIME.matcher(view.sql().replaceAll("'[^']*'", "''"));
+    Matcher byTime = JOIN_BY_TIME.matcher(QUOTED_OR_COMMENT.matcher(view.sql()).replaceAll(" "));
     boolean mayHaveReadExpired =
         filled.isEmpty()
             || expired.contains(filled.start().minusNanos(1))
@@ -191,9 +193,17 @@ record ViewHistory(
   }
 
   private boolean hasMoreRowsThanQuery(TimeRanges starts) throws SqlFailure, InterruptedException {
-    return !starts.isEmpty()
-        && db.countVisibleNow(viewTable, starts)
-            > db.countFrom("(\n" + view.sql() + "\n) s WHERE " + starts.sql(viewTable));
+    if (starts.isEmpty()) {
+      return false;
+    }
+    // Under count() alone, QuestDB 9.3 may drop the query's grouping keys.
+    List<List<Object>> computed = db.readAfterReplay(countAndSumsSql(querySql(), starts));
+    return computed.isEmpty()
+        || db.countVisibleNow(viewTable, starts) > (Long) computed.get(0).get(0);
+  }
+
+  private String querySql() {
+    return "(\n" + view.sql() + "\n)";
   }
 
   /**
@@ -252,8 +262,7 @@ record ViewHistory(
   private boolean matches(TimeRanges starts, String with) throws SqlFailure, InterruptedException {
     List<Object> stored =
         db.readAfterReplay(countAndSumsSql(identifier(viewTable.name()), starts)).get(0);
-    List<List<Object>> computed =
-        db.readAfterReplay(with + countAndSumsSql("(\n" + view.sql() + "\n)", starts));
+    List<List<Object>> computed = db.readAfterReplay(with + countAndSumsSql(querySql(), starts));
     return !computed.isEmpty() && rowsAreClose(stored, computed.get(0));
   }
 
