@@ -215,8 +215,9 @@ class ViewsTest extends WithDays {
             + " WAL");
     changeRates("INSERT INTO {}_rates VALUES " + rows);
     sql(
-        "CREATE MATERIALIZED VIEW {}_v WITH BASE {} AS (SELECT a.ts, sum(a.v * r.rate) v /* a day's"
-            + " */ FROM {} a "
+        "CREATE MATERIALIZED VIEW {}_v WITH BASE {} AS (SELECT a.ts, sum(a.v * r.rate) v -- a"
+            + " day's\n"
+            + " FROM {} a "
             + join
             + " {}_rates r ON k WHERE a.k != 'x' SAMPLE BY 1d)");
     assertTrueEventually(() -> value("SELECT count() FROM {}_v").equals(5L), "the view is filled");
