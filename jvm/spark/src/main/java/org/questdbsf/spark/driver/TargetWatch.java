@@ -36,7 +36,9 @@ final class TargetWatch {
   private static final Logger LOG = EscapingLogger.of(TargetWatch.class);
 
   static final long INTERVAL_MILLIS = 10_000;
-  private static final long TIMEOUT_MILLIS = 2_000;
+
+  /** How long the end of an append waits for a look. A slower look goes on, and warns later. */
+  private static final long FINISH_MILLIS = 2_000;
 
   private static final int MAX_SEEN = 10_000;
 
@@ -114,7 +116,7 @@ final class TargetWatch {
     }
     try {
       if (last != null) {
-        last.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+        last.get(FINISH_MILLIS, TimeUnit.MILLISECONDS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // Spark is stopping the write
@@ -146,7 +148,7 @@ final class TargetWatch {
       isQueued = false;
       restFor(INTERVAL_MILLIS);
     }
-    SqlOverHttp sql = new SqlOverHttp(login).within(TIMEOUT_MILLIS);
+    SqlOverHttp sql = new SqlOverHttp(login).within(INTERVAL_MILLIS);
     Endpoint host = sql.server().byHealth(login.endpoints()).get(0);
     try {
       if (withGaps) {

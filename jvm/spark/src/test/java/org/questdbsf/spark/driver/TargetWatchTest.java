@@ -79,6 +79,18 @@ class TargetWatchTest extends WithTestServer {
   }
 
   @Test
+  void aLookThatOutlastsItsAppendStillWarns() throws InterruptedException {
+    gateway.rule =
+        sent -> {
+          gateway.rule = later -> null;
+          watch.finish(); // waits in vain for the look that has sent this
+          return null;
+        };
+    writeTwiceAndLook();
+    assertEquals(1, warnings.size(), warnings::toString);
+  }
+
+  @Test
   void aUserWhoMayNotListViewsIsLeftAlone() {
     gateway.answer("materialized_views", SqlGateway.Answer.error(400, "Access denied"));
     writeTwiceAndLook();
