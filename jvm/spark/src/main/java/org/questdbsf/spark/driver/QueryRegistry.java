@@ -33,6 +33,7 @@ import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.ui.QueryStatus;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.options.StandIns;
 import org.questdbsf.spark.plan.EnclosingBatch;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.TaskSlots;
@@ -195,7 +196,8 @@ public final class QueryRegistry implements AutoCloseable {
 
   /** Warns in the log and as an event. */
   public void warn(WriteRun run, String message) {
-    loop.await(state -> state.warn(run.queryId(), message));
+    String shown = StandIns.withUsersTables(message);
+    loop.await(state -> state.warn(run.queryId(), shown));
   }
 
   /** As {@link #warn}, for a write that is not registered. Passes on each warning once. */

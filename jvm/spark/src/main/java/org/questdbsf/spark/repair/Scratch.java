@@ -19,6 +19,7 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.options.StandIns;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.staged.recovery.UnfinishedRewrite;
 import org.slf4j.Logger;
@@ -57,6 +58,7 @@ final class Scratch implements AutoCloseable {
   }
 
   void create() {
+    StandIns.add(name, table.name());
     server.execute("CREATE TABLE %s (LIKE %s)".formatted(name, Sql.identifier(table.name())));
     RecordedTypes.copy(server, table, name);
   }
@@ -129,6 +131,7 @@ final class Scratch implements AutoCloseable {
   /** Never throws, which would hide the outcome of the repair. */
   @Override
   public void close() {
+    StandIns.remove(name);
     String drop = "DROP TABLE IF EXISTS " + name;
     try {
       var found = server.describe(name);
