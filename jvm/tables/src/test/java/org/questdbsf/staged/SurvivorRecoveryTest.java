@@ -380,6 +380,7 @@ class SurvivorRecoveryTest extends WithMeters {
     sql("INSERT INTO {} SELECT * FROM {}_old");
     paste(unfinished().get(0));
     assertEquals(ALL - 101 + 7, sumOf(""));
+    sql("INSERT INTO {} VALUES ('2026-01-11T05:30', 'late', 0, NULL)"); // as many rows as before
     writeElsewhere();
     assertEquals(ALL - 101 + 7, sumOf(""));
     assertWarned("an overwrite has not finished replacing them");

@@ -315,18 +315,22 @@ final class SurvivorRecovery {
   }
 
   /**
-   * Judges the partitions that have rows and lack new ones, but have no survivors to show whether
-   * their rows are the old ones.
+   * Finds the drop where no survivor is missing, and the partitions without survivors whose rows
+   * are not the old ones.
    */
   private void lookForOldRows() throws SqlFailure, InterruptedException {
     onlyLateRows = TimeRanges.none();
+    if (staged.stream().allMatch(own -> differenceOf(own).missing() == 0)) {
+      return;
+    }
     for (Staged own : staged) {
       TimeRanges span = claim.oldSpans().and(own.partition());
-      boolean isInDoubt = own.survivors() == 0 && !isEmpty(own) && differenceOf(own).missing() > 0;
-      if (isInDoubt && isRewritten(own) && !span.isEmpty()) {
+      if (isRewritten(own) && !isEmpty(own) && !span.isEmpty()) {
         EdgeRows old = EdgeRows.of(db, table, span);
         wasDropped |= !old.hasBoth();
-        if (old.hasNeither() && EdgeRows.of(db, table, own.newTimes()).hasNeither()) {
+        if (own.survivors() == 0
+            && old.hasNeither()
+            && EdgeRows.of(db, table, own.newTimes()).hasNeither()) {
           onlyLateRows = onlyLateRows.or(own.partition());
         }
       }
