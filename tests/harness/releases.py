@@ -96,7 +96,7 @@ class _MinutePartitions:
             self._tables.update(_CREATED.findall(statement))
             return run(statement.replace("BY 5 MINUTES", "BY HOUR"))
         for table in tuple(self._tables):
-            if statement.startswith(f"SELECT name, numRows FROM table_partitions('{table}')"):
+            if f" name, numRows FROM table_partitions('{table}')" in statement:
                 name = f"replace(to_str({self._START}, 'yyyy-MM-ddTHH:mm'), ':', '')"
                 return run(f"SELECT {name} name, count() numRows FROM {table}")
             drop = f'ALTER TABLE "{table}" DROP PARTITION WHERE '

@@ -67,7 +67,10 @@ FAULTS = {
     "renamed isParquet": ("parquet", answered("isParquet", "format")),
     "renamed data_type": ("lookups", renamed("questdb_columns", "data_type")),
     "renamed view_sql": ("views", renamed("views", "view_sql")),
-    "renamed invalidation_reason": ("views", renamed("materialized_views", "invalidation_reason")),
+    "renamed invalidation_reason": (
+        "view-refresh",
+        renamed("materialized_views", "invalidation_reason"),
+    ),
     "renamed refresh_limit": ("delete", renamed("materialized_views", "refresh_limit")),
     "renamed query_id": ("recovery", renamed("query_activity", "query_id")),
     "renamed wal_tx_count": ("recorded-types", renamed("tables", "wal_tx_count")),
