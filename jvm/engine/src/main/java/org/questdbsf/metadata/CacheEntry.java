@@ -74,6 +74,8 @@ final class CacheEntry {
   String prefixed; // a question about a prefix, which joins a write's listing; null for none
   Long noPrefixedAt; // when no table had the prefix that was asked about; null if never with this
   // name
+  ViewCensus views; // as of the last listing that asked about a prefix; null if there was none
+  long viewsAt;
   private String checksum;
   private TableState state = TableState.MISSING;
   private boolean changed;
@@ -100,6 +102,11 @@ final class CacheEntry {
     }
     missing = now == null;
     listedAt = at;
+  }
+
+  void viewsCounted(ViewCensus census, long at) {
+    views = census;
+    viewsAt = at;
   }
 
   /** Keeps the columns if they still have this checksum, and says whether they have. */

@@ -210,6 +210,14 @@ public final class TableCache {
     }
   }
 
+  /** The server's views, if a lookup has asked about the table's prefix since this time. */
+  public Optional<ViewCensus> viewCensus(String name, long since) {
+    synchronized (tables) {
+      CacheEntry table = tables.get(Names.fold(name));
+      return Optional.ofNullable(table.views).filter(unused -> table.viewsAt - since >= 0);
+    }
+  }
+
   /**
    * Takes the record's rows about a table, as a statement has read them that began at a time. Call
    * it and the next before giving up the SQL connection, so that no listing comes between.

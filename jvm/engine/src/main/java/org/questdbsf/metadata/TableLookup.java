@@ -405,7 +405,9 @@ final class TableLookup {
             - RECORD_BYTES
             - UnionQuery.bytes(TableEntry.SELECT + CacheEntry.CHECKSUMS + BUILD)
             - UnionQuery.bytes(WalMetadata.POSITIONS + WalMetadata.isBehind(""))
-            - (prefixed == null ? 0 : UnionQuery.bytes(prefixed))
+            - (prefixed == null
+                ? 0
+                : UnionQuery.bytes(prefixed) + UnionQuery.bytes(ViewCensus.QUESTION))
             - 4 * UnionQuery.bytes(scope.where("table_name"));
     Optional<List<Question>> joined =
         ifFitting(withListing(), room)
@@ -543,9 +545,10 @@ final class TableLookup {
             : null;
     String build = scope == null ? null : BUILD;
     String byPrefix = scope == null ? null : prefixed;
+    String census = byPrefix == null ? null : ViewCensus.QUESTION;
     Stream<String> texts =
         Stream.concat(
-            Stream.of(log, recordLog, listing, positions, build, checksums, byPrefix),
+            Stream.of(log, recordLog, listing, positions, build, checksums, byPrefix, census),
             Stream.concat(shared.values().stream(), questions.stream().map(Question::text)));
     boolean aside = scope == null && questions.get(0).isSlow();
     long began = clock.nanoTime();
@@ -562,6 +565,9 @@ final class TableLookup {
     boolean applied = log != null && answers.get(log).isEmpty();
     synchronized (tables) {
       own().filter(table -> byPrefix != null && !hasPrefixed).forEach(t -> t.noPrefixedAt = began);
+      for (Row row : answers.getOrDefault(census, List.of())) {
+        own().forEach(table -> table.viewsCounted(ViewCensus.of(row), began));
+      }
       if (listing != null) {
         answers.get(BUILD).forEach(row -> tables.release = ServerRelease.of(row.name()));
         tables.listed(

@@ -55,7 +55,21 @@ public final class ViewWatch {
   /** Checks the views of these tables. Costs one request if they have none. */
   public void look(SqlOverHttp sql, Endpoint host, Set<String> tables)
       throws SqlFailure, InterruptedException {
-    ViewList all = ViewList.of(sql, host);
+    check(sql, host, tables, ViewList.of(sql, host));
+  }
+
+  /**
+   * Checks the views of one table. Costs no request if a lookup shows that it has none.
+   *
+   * @param since how new that lookup must be, in clock nanoseconds
+   */
+  public void look(SqlOverHttp sql, Endpoint host, String table, long since)
+      throws SqlFailure, InterruptedException {
+    check(sql, host, Set.of(table), KnownViews.unlessUnrelated(sql, host, table, since));
+  }
+
+  private void check(SqlOverHttp sql, Endpoint host, Set<String> tables, ViewList all)
+      throws SqlFailure, InterruptedException {
     List<MaterializedView> views =
         all.withDependents(view -> tables.contains(Names.fold(view.base())));
     ViewFaults.invalid(sql, host, views).forEach(this::warnOnce);

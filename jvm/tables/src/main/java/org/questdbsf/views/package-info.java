@@ -4,7 +4,7 @@
  *
  * <ul>
  *   <li>{@link org.questdbsf.views.ViewList} has a server's views and their chains. {@code
- *       BucketLength} parses a view's query.
+ *       BucketLength} parses a view's query. {@code KnownViews} remembers the last list.
  *   <li>{@link org.questdbsf.views.CatchUp} is the rule for visibility: it waits for tables and
  *       views, and returns a {@code Lag} for each that stays behind. {@code LenientWait} turns
  *       those into warnings. {@code RequestedRefresh} waits for a user's REFRESH.

@@ -1,6 +1,8 @@
 package org.questdbsf.staged;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.questdbsf.fixture.Database.assertTrueEventually;
 import static org.questdbsf.fixture.Texts.assertNames;
 
@@ -14,9 +16,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.fixture.ManualClock;
+import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TimeSpan;
+import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.staged.recovery.UnfinishedRewrite;
 import org.questdbsf.statement.StatementRun;
 import org.questdbsf.views.ViewWatch;
 
@@ -159,6 +164,37 @@ class ViewWatchTest extends WithDays {
       look();
     }
     assertWarned("'{}_v' has not yet been refreshed");
+  }
+
+  /** Looks as an append does after its lookup. Returns whether it has listed the views. */
+  private boolean listsAfterLookup(boolean isLookupNew) throws Exception {
+    SqlOverHttp client = gateway.client("", EngineContext.shared());
+    TableCache cache = TableCache.of(client, gateway.endpoint());
+    long before = System.nanoTime();
+    UnfinishedRewrite.watch(client, gateway.endpoint(), table);
+    cache.state(table, TableCache.Purpose.WRITE, before, before);
+    gateway.statements.clear();
+    long since = isLookupNew ? before : System.nanoTime();
+    watch.look(client, gateway.endpoint(), Names.fold(table), since);
+    return !gateway.statements.isEmpty();
+  }
+
+  @Test
+  void anAppendListsTheViewsOnlyIfOneMayReadItsTable() throws Exception {
+    create("");
+    sql("CREATE TABLE {}_base AS (SELECT ts, v FROM {}) TIMESTAMP(ts) PARTITION BY DAY WAL");
+    server.awaitApplied(table + "_base");
+    createView("_v", "", "SELECT ts, sum(v) v FROM {}_base SAMPLE BY 1d");
+    assertTrue(listsAfterLookup(true));
+    assertFalse(listsAfterLookup(true));
+    assertTrue(listsAfterLookup(false));
+    for (String source : List.of("{}_base a JOIN {} r ON ts", "{} a JOIN {}_base r ON ts")) {
+      sql("DROP MATERIALIZED VIEW {}_v");
+      String query = "SELECT a.ts, sum(r.v) v FROM " + source + " SAMPLE BY 1d";
+      createView("_v", "WITH BASE " + source.split(" ")[0], query);
+      assertTrue(listsAfterLookup(true), source);
+      assertTrue(listsAfterLookup(true), source);
+    }
   }
 
   @Test

@@ -336,6 +336,12 @@ public final class StartCheck {
     lookupBegan = time;
   }
 
+  /** Since when the checks have accepted a lookup of the table; null if they needed none. */
+  @Nullable
+  public Long lookupBegan() {
+    return lookupBegan;
+  }
+
   /** Makes these the checks of a staged write. */
   public void forStagedWrite() {
     staged = true;

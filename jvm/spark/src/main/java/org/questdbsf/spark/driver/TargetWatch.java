@@ -57,6 +57,7 @@ final class TargetWatch {
   private long notBefore;
   @Nullable private Future<?> look;
   @Nullable private Future<?> earlierLook;
+  @Nullable private Long lookedUpAt;
   private boolean isQueued;
   private boolean isClosed;
 
@@ -99,6 +100,11 @@ final class TargetWatch {
     }
   }
 
+  /** Lets the first look rely on a lookup of the only table since this time, if it is not null. */
+  synchronized void firstLookAsOf(@Nullable Long time) {
+    lookedUpAt = time;
+  }
+
   /** See {@link ViewWatch#wrote}. */
   void tookRows(Map<String, TimeSpan> times) {
     views.wrote(times);
@@ -139,7 +145,10 @@ final class TargetWatch {
     ConnectSettings login;
     boolean disconnects;
     boolean withGaps;
+    Long since;
     synchronized (this) {
+      since = lookedUpAt;
+      lookedUpAt = null;
       tables = written;
       login = settings;
       disconnects = !keepsConnection;
@@ -156,7 +165,11 @@ final class TargetWatch {
         UnfinishedRewrite.warningsOfMany(sql, host, unseen).forEach(warnings);
         seen.addAll(unseen);
       }
-      views.look(sql, host, tables);
+      if (since != null && tables.size() == 1) {
+        views.look(sql, host, tables.iterator().next(), since);
+      } else {
+        views.look(sql, host, tables);
+      }
     } catch (SqlFailure e) {
       LOG.debug("Cannot check the written tables on {}: {}", host, e.describe());
       if (e.isPermanent() || e.isDenied() || e.isRefusedLogin()) {

@@ -90,6 +90,7 @@ public final class WriteRun {
   private boolean begun;
   private boolean keepsSqlConnection = TaskSlots.isLocal();
   @Nullable private TargetWatch ownTables; // of a batch write outside of a stream
+  @Nullable private Long lookedUpAt;
   private List<String> startWarnings = List.of();
 
   /** Creates a run that is not registered. */
@@ -180,6 +181,7 @@ public final class WriteRun {
   private TargetWatch targetWatch() {
     if (watch == null && ownTables == null) {
       ownTables = TargetWatch.of(registry, queryId());
+      ownTables.firstLookAsOf(outageAtStart == null ? lookedUpAt : null);
     }
     return watch == null ? ownTables : watch.tablesOn(settings.config().endpoints());
   }
@@ -198,6 +200,11 @@ public final class WriteRun {
     if (ownTables != null) {
       ownTables.finish();
     }
+  }
+
+  /** Takes {@link StartCheck#lookupBegan}. Call this before {@link #begin}. */
+  public void checkedAsOf(@Nullable Long time) {
+    lookedUpAt = time;
   }
 
   /** Takes the warnings of the checks, which follow the event of the start. */

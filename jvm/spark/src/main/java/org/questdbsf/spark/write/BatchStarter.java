@@ -47,6 +47,7 @@ record BatchStarter(
       CopiedIds.warning(request, checked.settings()).ifPresent(warnings::add);
     }
     run.warnAtStart(warnings);
+    run.checkedAsOf(check.lookupBegan());
     run.among(claims, new RowIdClaims.Write(options, request.schema(), request.plan()));
     check.connectFailure().ifPresent(run::unreachableAtStart);
     return run;

@@ -1,0 +1,47 @@
+package org.questdbsf.views;
+
+import java.util.List;
+import java.util.Optional;
+import org.questdbsf.metadata.TableCache;
+import org.questdbsf.metadata.ViewCensus;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+
+/** A host's last list of views, which saves a write to a table without views one request. */
+final class KnownViews {
+  private record Listing(ViewCensus census, ViewList views) {}
+
+  private volatile Listing last; // null before the first
+
+  private KnownViews() {}
+
+  /**
+   * Lists the views, or returns none if a lookup of the table shows that none reads it.
+   *
+   * @param since how new that lookup must be, in clock nanoseconds
+   */
+  static ViewList unlessUnrelated(SqlOverHttp sql, Endpoint host, String table, long since)
+      throws SqlFailure, InterruptedException {
+    KnownViews known = sql.server().host(host).part(KnownViews.class, KnownViews::new);
+    Optional<ViewCensus> census = TableCache.of(sql, host).viewCensus(table, since);
+    if (census.isPresent() && known.rulesOut(census.get(), table)) {
+      return ViewList.none();
+    }
+    ViewList views = ViewList.of(sql, host);
+    // A server counts a view that is being created before it lists it.
+    census
+        .filter(seen -> seen.count() == views.withDependents(view -> true).size())
+        .ifPresent(seen -> known.last = new Listing(seen, views));
+    return views;
+  }
+
+  private boolean rulesOut(ViewCensus census, String table) {
+    Listing listing = last;
+    if (listing == null || !listing.census.equals(census)) {
+      return census.count() == 0;
+    }
+    List<MaterializedView> joining = listing.views.withDependents(view -> view.joins(table));
+    return joining.isEmpty() && listing.views.over(table).isEmpty();
+  }
+}
