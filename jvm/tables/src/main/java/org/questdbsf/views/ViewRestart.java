@@ -62,7 +62,7 @@ public final class ViewRestart {
 
   static String copySql(MaterializedView view) {
     return "CREATE TABLE %s AS (SELECT * FROM %s)"
-        .formatted(identifier(copyName(view)), identifier(view.name()));
+        .formatted(identifier(copyName(view, "_copy")), identifier(view.name()));
   }
 
   /** Whether the view's query still runs, and returns the types that the view stores. */
@@ -106,15 +106,19 @@ public final class ViewRestart {
     }
   }
 
-  /** Each state of a view has its own name, so a later copy never collides with an earlier one. */
-  private static String copyName(MaterializedView view) {
+  /**
+   * Each state of a view has its own name, so a later copy never collides with an earlier one.
+   *
+   * @param suffix of five bytes at most
+   */
+  public static String copyName(MaterializedView view, String suffix) {
     String prefix = view.name();
     while (prefix.getBytes(StandardCharsets.UTF_8).length > MAX_PREFIX_BYTES) {
       prefix = prefix.substring(0, prefix.offsetByCodePoints(prefix.length(), -1));
     }
     String stamp = String.valueOf(view.lastFinish()).replaceAll("\\D", "");
     return prefix
-        + "_copy"
+        + suffix
         + (stamp.isEmpty() ? "" : "_" + stamp.substring(0, Math.min(STAMP_DIGITS, stamp.length())));
   }
 }

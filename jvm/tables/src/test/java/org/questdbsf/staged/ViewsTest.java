@@ -302,12 +302,14 @@ class ViewsTest extends WithDays {
 
   @ParameterizedTest
   @ValueSource(strings = {"JOIN", "ASOF JOIN"})
-  void aChangeOfAJoinedTableIsNotTakenForExpiry(String join) throws Exception {
-    joinRates(join, "('2026-01-10', 'a', 1)");
-    changeRates("ALTER TABLE {}_rates SET TTL 10 YEARS");
-    changeRates("UPDATE {}_rates SET rate = 2");
+  void aViewIsSavedAndRefreshedIfItsSparseJoinedTableMayHaveLostRows(String join) throws Exception {
+    joinRates(join, "('2025-12-01', 'a', 1), ('2026-01-10', 'b', 1)");
+    changeRates("ALTER TABLE {}_rates SET TTL 30 DAYS");
+    changeRates("INSERT INTO {}_rates VALUES ('2026-01-10', 'a', 2)");
     replaceThird("a");
-    assertEquals(List.of(288L, List.of()), List.of(sumOf("_v"), warnings));
+    String copy = warnings.get(0).split("saved in table '" + table)[1].split("'")[0];
+    assertEquals(List.of(288L, 120L, 1), List.of(sumOf("_v"), sumOf(copy), warnings.size()));
+    assertWarned("the TTL of its joined table '{}_rates' may be the cause");
   }
 
   @Test

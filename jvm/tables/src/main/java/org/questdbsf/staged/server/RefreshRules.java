@@ -49,6 +49,9 @@ final class RefreshRules {
   /** The start of a view's partly expired bucket that the write touches, by the same name. */
   private final Map<String, Instant> partlyExpired = new HashMap<>();
 
+  /** A view's joined table that has either changed or lost rows unnoticed, by the same name. */
+  private final Map<String, String> changedJoinedTables = new HashMap<>();
+
   /**
    * The table's first partition, without the times that the write replaces; none if that part has
    * no rows. If those rows are gone after the write, the partition has expired, and a full refresh
@@ -182,9 +185,13 @@ final class RefreshRules {
     if (view.isInvalid() && !ViewRestart.isRefreshable(db.sql(), db.host(), view)) {
       return Optional.of("the columns that its query reads have changed");
     }
-    Optional<String> joined = history.expiringJoinedTable();
-    if (joined.isPresent()) {
-      return joined.map("it joins table '%s', whose old rows may have expired"::formatted);
+    ViewHistory.Joined joined = history.expiringJoinedTable().orElse(null);
+    if (joined != null && joined.showsExpiry()) {
+      return Optional.of(
+          "it joins table '%s', whose old rows may have expired".formatted(joined.name()));
+    }
+    if (joined != null) {
+      changedJoinedTables.put(Names.fold(view.name()), joined.name());
     }
     TimeRanges deleted = change == Change.DELETES ? replaced : TimeRanges.none();
     if (history.hasFrozenRowsOutside(deleted)) {
@@ -277,6 +284,12 @@ final class RefreshRules {
   /** The start of the bucket that loses its expired rows if the server refreshes it. */
   Optional<Instant> partlyExpiredBucket(MaterializedView view) {
     return Optional.ofNullable(partlyExpired.get(Names.fold(view.name())));
+  }
+
+  /** A joined table with a TTL, if a full refresh is allowed and would give other results. */
+  Optional<String> changedJoinedTable(MaterializedView view) {
+    return Optional.ofNullable(changedJoinedTables.get(Names.fold(view.name())))
+        .filter(unused -> knownObjection(view).isEmpty());
   }
 
   /** Before the write, why a view will get no full refresh; empty if it may get one. */

@@ -140,51 +140,66 @@ record ViewHistory(
     return false;
   }
 
-  /** A joined table without whose expired rows a refresh may give other results. */
-  Optional<String> expiringJoinedTable() throws SqlFailure, InterruptedException {
-    if (!view.mayJoin()) {
+  /**
+   * A joined table without whose expired rows a refresh may give other results.
+   *
+   * @param showsExpiry whether its TTL has reached times that the view has read. A sparse table can
+   *     lose rows without that
+   */
+  record Joined(String name, boolean showsExpiry) {}
+
+  /** Prefers a table that shows its expiry. */
+  Optional<Joined> expiringJoinedTable() throws SqlFailure, InterruptedException {
+    Instant first =
+        view.mayJoin()
+            ? db.timeOfRow(viewTable, TimeRanges.all(), /* row= */ 0).orElse(null)
+            : null;
+    if (first == null) {
       return Optional.empty();
     }
+    Optional<Joined> found = Optional.empty();
     for (List<Object> row : db.rows("SELECT table_name FROM tables() WHERE ttlValue > 0")) {
       String name = (String) row.get(0);
-      if (view.joins(name) && mayHaveLostRows(db.require(name))) {
-        return Optional.of(name);
+      if (view.joins(name) && differsWhereExpiredRowsCount(db.require(name), first)) {
+        found = Optional.of(new Joined(name, showsExpiry(db.require(name), first)));
+        if (found.get().showsExpiry) {
+          break;
+        }
       }
     }
-    return Optional.empty();
+    return found;
   }
 
-  /**
-   * Whether the TTL may have reached rows that the view has read, and the view differs from its
-   * query where those rows would count. A join by time alone reads them only up to the joined
-   * table's first row.
-   */
-  private boolean mayHaveLostRows(TableDescription joined) throws SqlFailure, InterruptedException {
-    Optional<Instant> first = db.timeOfRow(viewTable, TimeRanges.all(), /* row= */ 0);
-    if (first.isEmpty()) {
-      return false;
-    }
+  private boolean showsExpiry(TableDescription joined, Instant firstBucket)
+      throws SqlFailure, InterruptedException {
     Partitions partitions = new Partitions(db, joined);
     TimeRanges filled = partitions.filled();
     TimeRanges expired = partitions.expired();
-    Matcher byTime = JOIN_BY_TIME.matcher(QUOTED_OR_COMMENT.matcher(view.sql()).replaceAll(" "));
-    boolean mayHaveReadExpired =
-        filled.isEmpty()
-            || expired.contains(filled.start().minusNanos(1))
-            || expired.contains(first.get())
-            || (byTime.find() && first.get().isBefore(filled.start()));
-    if (!mayHaveReadExpired) {
-      return false;
-    }
-    boolean joinsOnlyByTime = !JOIN_BY_KEYS.matcher(byTime.replaceAll("")).find();
+    return filled.isEmpty()
+        || expired.contains(filled.start().minusNanos(1))
+        || expired.contains(firstBucket)
+        || (joinsByTime().find() && firstBucket.isBefore(filled.start()));
+  }
+
+  private Matcher joinsByTime() {
+    return JOIN_BY_TIME.matcher(QUOTED_OR_COMMENT.matcher(view.sql()).replaceAll(" "));
+  }
+
+  /** A join by time alone reads expired rows only up to the joined table's first row. */
+  private boolean differsWhereExpiredRowsCount(TableDescription joined, Instant firstBucket)
+      throws SqlFailure, InterruptedException {
+    boolean joinsOnlyByTime = !JOIN_BY_KEYS.matcher(joinsByTime().replaceAll("")).find();
     TimeRanges affected =
         db.timeOfRow(joined, TimeRanges.all(), /* row= */ 0)
             .filter(unused -> joinsOnlyByTime)
             .map(row -> TimeRanges.before(row.plus(1, ChronoUnit.MICROS)))
             .orElse(TimeRanges.all());
-    Instant last = db.newest(viewTable, TimeRanges.all()).orElse(first.get());
-    TimeRanges stored = affected.and(TimeRanges.of(first.get(), last.plus(1, ChronoUnit.MICROS)));
-    if (last.equals(first.get()) || isViewUpToDate()) {
+    Instant last = db.newest(viewTable, TimeRanges.all()).orElse(firstBucket);
+    TimeRanges stored = affected.and(TimeRanges.of(firstBucket, last.plus(1, ChronoUnit.MICROS)));
+    if (stored.isEmpty()) {
+      return false;
+    }
+    if (last.equals(firstBucket) || isViewUpToDate()) {
       return differsFromQuery(stored);
     }
     // The last bucket of a view that lags may have other values, but no row that its query lacks.
