@@ -28,6 +28,10 @@ class Reading(NamedTuple):
 Condition = Callable[[Reading], bool]
 
 
+def _first_kept(rows: list[Reading]) -> int:
+    return (max(row.ts for row in rows) // DAY - TTL_DAYS) * DAY
+
+
 @dataclass
 class LifeModel:
     design: Design
@@ -50,12 +54,21 @@ class LifeModel:
         kept = [row for row in self.rows if not removes(row)]
         rows = merged([*kept, *new], self.design.identity != "nothing")
         if rows and self.design.has_ttl:
-            first_kept = (max(row.ts for row in rows) // DAY - TTL_DAYS) * DAY
+            first_kept = _first_kept(rows)
             expired = [row for row in rows if row.ts < first_kept]
             rows = [row for row in rows if row.ts >= first_kept]
             self.has_expired |= bool(expired)
             self.history += [] if "hours" in self.stopped else expired
         self.rows = rows
+
+    def times_of_history(self) -> list[int]:
+        """The expired times that only the views still count, while all of them follow the table."""
+        if self.stopped or self.gap is not None or not (self.design.views and self.rows):
+            return []
+        return sorted({row.ts for row in self.history if row.ts < _first_kept(self.rows)})
+
+    def forget_hour(self, time: int) -> None:
+        self.history = [row for row in self.history if row.ts // HOUR != time // HOUR]
 
     def lacks(self, rows: Iterable[Reading]) -> list[Reading]:
         """Returns those of some earlier rows that have been removed."""

@@ -1,7 +1,8 @@
 """What a seed chooses for one life: a table, and the kinds of its steps.
 
 A life has six UTC days, the fifth of which has the clock change. The first four begin with rows. Later steps write only
-to the last three, so a TTL of three days expires the first two, and rejects no new row.
+to the last three, so a TTL of three days expires the first two, and rejects no new row. The exception is one late row
+for which the TTL is raised.
 """
 
 from __future__ import annotations

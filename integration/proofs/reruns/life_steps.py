@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 
 from integration.proofs.reruns import life_sql as sql
 from integration.proofs.reruns.life_model import Condition, LifeModel, Reading
-from integration.proofs.reruns.life_plan import DAY, FIRST_LIVE_DAY, Design, Move, micros
+from integration.proofs.reruns.life_plan import DAY, FIRST_LIVE_DAY, TTL_DAYS, Design, Move, micros
 
 
 @dataclass
@@ -91,6 +91,9 @@ class Script:
     # Appends
 
     def _append_step(self) -> None:
+        if (times := self.model.times_of_history()) and self._draw.random() < 0.7:
+            self._append_to_history(times)
+            return
         way = self._draw.choice(["plain", "atomic", "local times"])
         rows, options = self._new_rows(5), ""
         if self.model.gap and not self._has_ids:  # Someone reloads a part of what is missing.
@@ -108,6 +111,18 @@ class Script:
             self._require("clock change", any(map(self._is_ambiguous, rows)))
             rows = [row._replace(ts=self._occurrence(row, 0)) for row in rows]
         self._save_append(query, rows, options, is_atomic=way == "atomic" or self._has_ids)
+
+    def _append_to_history(self, times: list[int]) -> None:
+        """Raises the TTL for one late row. QuestDB computes its bucket from that row alone."""
+        rows = self._new_rows(1, times)
+        query = sql.select(rows, [*self._null_columns(), *["uuid() sf_row_id"] * self._has_ids])
+        self._execute(f"ALTER TABLE {self._table} SET TTL {3 * TTL_DAYS} DAYS")
+        self.model.forget_hour(rows[0].ts)
+        self._save_append(query, rows, "", is_atomic=True)
+        self._execute(f"ALTER TABLE {self._table} SET TTL {TTL_DAYS} DAYS")
+        self._has_statement_since_batch = True
+        self._require("saved history")
+        self._allow("late row")
 
     def _reloaded(self, gap: list[Reading]) -> list[Reading]:
         return [row for row in gap[::2] if row.ts >= self._design.midnight(FIRST_LIVE_DAY)]

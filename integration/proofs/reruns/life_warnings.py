@@ -17,6 +17,7 @@ WARNINGS = {
     ),
     "short TTL": r"has buckets of",
     "saved history": r"so they were saved in table|makes QuestDB refresh the bucket|They were saved in table",
+    "late row": r"may have wrong aggregates in the buckets",
     "gap": r"has not finished (rewriting|replacing)|An earlier write left table",
     "order": r"may be in another order",
     "Parquet": r"were Parquet, and may now have the native format",
