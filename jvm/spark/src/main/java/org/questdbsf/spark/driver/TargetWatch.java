@@ -6,6 +6,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -37,8 +38,8 @@ final class TargetWatch {
 
   static final long INTERVAL_MILLIS = 10_000;
 
-  /** How long the end of an append waits for a look. A slower look goes on, and warns later. */
-  private static final long FINISH_MILLIS = 2_000;
+  /** How long a write waits for a look. A slower look goes on, and warns later. */
+  private static final long WAIT_MILLIS = 2_000;
 
   private static final int MAX_SEEN = 10_000;
 
@@ -57,6 +58,7 @@ final class TargetWatch {
   private long notBefore;
   @Nullable private Future<?> look;
   @Nullable private Future<?> earlierLook;
+  @Nullable private Future<?> unawaited; // the first look
   @Nullable private Long lookedUpAt;
   private boolean isQueued;
   private boolean isClosed;
@@ -97,6 +99,7 @@ final class TargetWatch {
       isQueued = true;
       earlierLook = look;
       look = scheduler.schedule(this::look, millisToNextLook());
+      unawaited = earlierLook == null ? look : unawaited;
     }
   }
 
@@ -114,22 +117,39 @@ final class TargetWatch {
     return Math.max(0, TimeUnit.NANOSECONDS.toMillis(notBefore - clock.nanoTime()));
   }
 
+  /**
+   * Waits briefly for the first look, and only once. A late row that reached the server before it
+   * would hide which buckets were history.
+   */
+  void awaitFirstLook() {
+    Future<?> first;
+    synchronized (this) {
+      first = unawaited;
+      unawaited = null;
+    }
+    await(first);
+  }
+
   /** Ends the watch of an append. Waits briefly for a look that is due, since the job may exit. */
   void finish() {
     Future<?> last;
     synchronized (this) {
       last = isQueued && millisToNextLook() > 0 ? earlierLook : look;
     }
+    await(last);
+    close();
+  }
+
+  private static void await(@Nullable Future<?> look) {
     try {
-      if (last != null) {
-        last.get(FINISH_MILLIS, TimeUnit.MILLISECONDS);
+      if (look != null) {
+        look.get(WAIT_MILLIS, TimeUnit.MILLISECONDS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // Spark is stopping the write
-    } catch (ExecutionException | TimeoutException e) {
-      LOG.debug("The views were not checked before the end of the write.", e);
+    } catch (CancellationException | ExecutionException | TimeoutException e) {
+      LOG.debug("The write goes on without a check of its views.", e);
     }
-    close();
   }
 
   /** Cancels a look that has not begun. */

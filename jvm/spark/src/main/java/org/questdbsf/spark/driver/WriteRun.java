@@ -234,6 +234,13 @@ public final class WriteRun {
     announceHooks();
   }
 
+  /** Call this after {@link #begin}, and before the tasks start. */
+  public void awaitViewCheck() {
+    if (!replacesRows) {
+      targetWatch().awaitFirstLook();
+    }
+  }
+
   /** Call this before the tasks start, after any wait for the server. */
   public void checkRemovals() {
     if (watch != null) {

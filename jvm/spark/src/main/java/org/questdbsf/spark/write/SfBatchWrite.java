@@ -72,6 +72,7 @@ final class SfBatchWrite implements BatchWrite {
       arrangement.random().warn(run);
     }
     run.checkRemovals();
+    run.awaitViewCheck();
     ConnectionBudget budget = run.budget(info.numPartitions());
     long waited = run.gate() == null ? 0 : run.gate().waitedInVainMillis();
     SfWriterFactory factory =

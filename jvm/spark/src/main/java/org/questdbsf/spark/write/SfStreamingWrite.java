@@ -42,6 +42,7 @@ record SfStreamingWrite(
           }
           run.gate().enter();
           run.checkRemovals();
+          run.awaitViewCheck();
           ConnectionBudget budget = run.budget(info.numPartitions());
           SfWriterFactory factory =
               new SfWriterFactory(

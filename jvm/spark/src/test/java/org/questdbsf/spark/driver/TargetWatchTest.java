@@ -8,6 +8,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -88,6 +89,22 @@ class TargetWatchTest extends WithTestServer {
         };
     writeTwiceAndLook();
     assertEquals(1, warnings.size(), warnings::toString);
+  }
+
+  @Test
+  void theFirstBatchWaitsForItsLook() throws InterruptedException {
+    var settings = SenderConfig.parse("ws::addr=" + gateway.endpoint() + ";").connectSettings();
+    watch.wrote(settings, List.of(table), true, false);
+    Thread batch = new Thread(watch::awaitFirstLook);
+    batch.start();
+    Set<Thread.State> settled = Set.of(Thread.State.TIMED_WAITING, Thread.State.TERMINATED);
+    Thread.State state = batch.getState();
+    for (; !settled.contains(state); state = batch.getState()) {
+      Thread.yield();
+    }
+    queued.remove().run();
+    batch.join();
+    assertEquals(Thread.State.TIMED_WAITING, state);
   }
 
   @Test
