@@ -121,8 +121,8 @@ class Script:
         self._save_append(query, rows, "", is_atomic=True)
         self._execute(f"ALTER TABLE {self._table} SET TTL {TTL_DAYS} DAYS")
         self._has_statement_since_batch = True
-        self._require("saved history")
-        self._allow("late row")
+        self._require("late row")
+        self._allow("saved history")
 
     def _reloaded(self, gap: list[Reading]) -> list[Reading]:
         return [row for row in gap[::2] if row.ts >= self._design.midnight(FIRST_LIVE_DAY)]
