@@ -259,7 +259,7 @@ final class RefreshRules {
           ("This DELETE takes %s rows from materialized view '%s', so they were saved in table"
                   + " '%s'. To keep them in the view, let the server remove old rows instead, by"
                   + " giving the table a retention period (SET TTL) that is at least as long as the"
-                  + " view's buckets. To save nothing, set"
+                  + " view's buckets. To delete them without saving, set"
                   + " save_view_history=off.")
               .formatted(rows, view.name(), backup.name()));
     }

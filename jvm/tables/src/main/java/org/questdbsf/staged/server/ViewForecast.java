@@ -17,7 +17,9 @@ record ViewForecast(StagingSql db, RefreshRules rules, Consumer<String> warnings
   /** Call this after {@link RefreshRules#classify}. */
   void prepare(MaterializedView view) throws InterruptedException {
     String joined = rules.changedJoinedTable(view).orElse(null);
-    if (joined != null && !rules.replaced().covers(TimeRanges.all())) {
+    boolean truncates =
+        rules.change() == Change.DELETES && rules.replaced().covers(TimeRanges.all());
+    if (joined != null && !truncates) {
       copy(view, joined);
     }
     if (view.isInvalid()) {
