@@ -65,6 +65,8 @@ class Life:
         self._allowed: set[str] = set()
         self._named: set[str] = set()
         """The views that a message has named since they last followed the table."""
+        self._copies: set[str] = set()
+        """The tables in which a warning has said that rows of the view ``priced`` were saved."""
         self._before: tuple[list[Row], set[str]] | None = None
         """The rows in their order and the Parquet partitions, if they were read after the last step."""
 
@@ -150,6 +152,8 @@ class Life:
             )
         for view in views:
             self._compare_view(view)
+        if (day := model.priced_day()) is not None:
+            self._compare_rate(day)
         settled = Counter(self._rows(source))
         if at_once != settled and source not in model.stopped:
             self._fault("a read misses the last step", _difference(settled, at_once))
@@ -217,6 +221,17 @@ class Life:
         ):
             self._diverge("a view loses its history", f"{name} lacks {sorted(lost)}")
 
+    def _compare_rate(self, day: int) -> None:
+        """A value of an expired joined row stays in the view, or in a copy that a warning has named."""
+        view, where = f"{self._table}_priced", f"ts = '{sql.iso(day)}' AND rate = 1"
+
+        def is_kept() -> bool:
+            self._listen()
+            return any(self._server.sql(f"{name} WHERE {where}") for name in (view, *self._copies))
+
+        if not _within_patience(is_kept):
+            self._diverge("a joined view loses its history", f"{view} has no row with {where}")
+
     def _compare_form(self, move: Move, act: Act, rows: list[Row]) -> None:
         """An overwrite or a DELETE keeps the format of the partitions, and a DELETE the order of the survivors."""
         query = f"SELECT name, isParquet FROM table_partitions('{self._table}')"
@@ -236,6 +251,7 @@ class Life:
     def _listen(self) -> None:
         for warning in self._inbox.take(self._table):
             self._heard.append(warning)
+            self._copies |= set(re.findall(r"saved in table '(\w+_priced\w+)'", warning))
             if name_of(warning) == "stopped view":
                 self._named |= set(re.findall(rf"[Vv]iew '{self._table}_([a-z]+)'", warning))
 

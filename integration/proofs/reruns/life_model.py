@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from integration.proofs.reruns.life_plan import DAY, TTL_DAYS, Design, micros
+from integration.proofs.reruns.life_plan import DAY, FIRST_LIVE_DAY, TTL_DAYS, Design, micros
 from integration.proofs.reruns.model import HOUR, Row, merged
 
 
@@ -66,6 +66,12 @@ class LifeModel:
         if self.stopped or self.gap is not None or not (self.design.views and self.rows):
             return []
         return sorted({row.ts for row in self.history if row.ts < _first_kept(self.rows)})
+
+    def priced_day(self) -> int | None:
+        """The start of a day that no step writes to, so that it must keep its expired rate while it has rows."""
+        start = self.design.midnight(FIRST_LIVE_DAY - 1)
+        has_rows = any(row.ts // DAY == start // DAY for row in self.rows)
+        return start if has_rows and self.design.new_rate_day is not None else None
 
     def forget_hour(self, time: int) -> None:
         self.history = [row for row in self.history if row.ts // HOUR != time // HOUR]

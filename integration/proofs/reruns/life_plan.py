@@ -56,6 +56,8 @@ class Design:
     stale_views: tuple[str, ...] = ()
     """Views that cannot follow, so that writes must name them: ``joined`` has another base, and ``frozen`` has a
     REFRESH LIMIT."""
+    new_rate_day: int | None = None
+    """If set, the view ``priced`` joins a table of rates, whose TTL removes the old ones when this day gets a rate."""
 
     def midnight(self, day: int) -> int:
         """Returns the start of one of the six days."""
@@ -93,6 +95,8 @@ def life_of(seed: int, number: int, steps: int = STEPS) -> tuple[Design, list[Mo
         has_index=draw.random() < 0.5,
         has_parquet=draw.random() < 0.5,
         stale_views={1: ("joined",), 4: ("frozen",)}.get(number % 7, ()),
+        # A rate before the first row leaves no sign that others have expired.
+        new_rate_day={3: 40, 6: -1}.get(number % 7),
     )
     kinds = draw.choices(list(KINDS), list(KINDS.values()), k=steps)
     last_days = (min(5, FIRST_LIVE_DAY + 5 * at // steps) for at in range(steps))

@@ -96,6 +96,21 @@ def create_stale_view(table: str, view: str) -> list[str]:
     ]
 
 
+def create_priced_view(design: Design, table: str, new_rate_day: int) -> list[str]:
+    """Fills the view with the rate 1, and then lets that rate expire."""
+    name, rates = f"{table}_priced", f"{table}_rates"
+    old = ", ".join(f"('{iso(design.midnight(-40))}', '{key}', 1)" for key in "abcd")
+    return [
+        f"CREATE TABLE {rates} (ts TIMESTAMP, k SYMBOL, rate INT) TIMESTAMP(ts)"
+        " PARTITION BY DAY TTL 30 DAYS WAL",
+        f"INSERT INTO {rates} VALUES {old}",
+        f"CREATE MATERIALIZED VIEW {name} WITH BASE {table} AS (SELECT t.ts, max(r.rate) rate"
+        f" FROM {table} t ASOF JOIN {rates} r ON k SAMPLE BY 1d)",
+        f"SELECT count() FROM {name}",
+        f"INSERT INTO {rates} VALUES ('{iso(design.midnight(new_rate_day))}', 'z', 2)",
+    ]
+
+
 def insert(design: Design, table: str, rows: Iterable[Reading]) -> str:
     """In QuestDB's SQL."""
     name, value = (", sf_row_id", ", rnd_uuid4()") if design.identity == "ids" else ("", "")

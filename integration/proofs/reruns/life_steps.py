@@ -60,6 +60,10 @@ class Script:
             self._execute(sql.create_view(design, table, view))
         for view in design.stale_views:
             self._act.lines += map(sql.execute, sql.create_stale_view(table, view))
+        if design.new_rate_day is not None:
+            statements = sql.create_priced_view(design, table, design.new_rate_day)
+            self._act.lines += map(sql.execute, statements)
+            self._require("priced")
         self._add_batch(has_invalid_row=True)
         self._run_stream()
         self._act.only_appends = False
@@ -78,6 +82,7 @@ class Script:
         self._allow("gap", self.model.gap is not None)
         self._allow("short TTL", self._has_short_ttl())
         self._act.may |= set(self._design.stale_views)
+        self._allow("priced", self._design.new_rate_day is not None)
 
     def _allow(self, warning: str, has_cause: bool = True) -> None:
         self._act.may |= {warning} if has_cause else set()

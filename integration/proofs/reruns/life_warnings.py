@@ -10,6 +10,7 @@ from typing import Any
 WARNINGS = {
     "joined": r"view '\w+_joined' joins table",
     "frozen": r"view '\w+_frozen'",
+    "priced": r"[Vv]iew '\w+_priced'",
     "stopped view": (
         r"[Vv]iew '\w+' (is invalid|may be invalid|may show old|can no longer|is behind, because)"
         r"|has not yet been refreshed"
