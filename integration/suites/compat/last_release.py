@@ -13,6 +13,7 @@ import zipfile
 from collections.abc import Sequence
 from pathlib import Path
 
+from tests.harness import servers
 from tests.harness.reports import REPOSITORY
 
 COMMIT = "f8596ca637c158ef62253c3d99988464d107b174"
@@ -26,6 +27,9 @@ LEFT_OUT = (
     "tests/sender/test_verify.py::test_the_manual_names_each_feature",
     # It expects the former wording of the warning, which had no statements.
     "tests/spark/reading/test_planning.py::test_an_invalid_materialized_view_warns",
+    # Each expects the lifted refusal of a DELETE by a floating-point column. Today's versions have their other cases.
+    "tests/spark/catalog/test_statements.py::test_what_questdb_cannot_do_changes_nothing",
+    "tests/spark/catalog/test_reruns.py::test_what_would_touch_other_rows_is_refused",
 )
 """Each entry needs a reason: the test looks at internals, or expects a corrected wrong result or a lifted refusal."""
 
@@ -55,9 +59,10 @@ def main(arguments: Sequence[str]) -> int:
         environment = os.environ | {
             "PYTHONPATH": str(site),
             "QUESTDB_SF_TESTSERVER_JAR": str(server),
-            "QUESTDB_SF_TESTSERVER_LIKE": LIKE,
             "XDG_CACHE_HOME": str(Path(scratch, "cache")),
         }
+        if servers.scriptable():  # The tests would expect a real server to behave like it too.
+            environment["QUESTDB_SF_TESTSERVER_LIKE"] = LIKE
         chosen = ["-o", f"testpaths={' '.join(PUBLIC)}", *(f"--deselect={one}" for one in LEFT_OUT)]
         print(f"the tests of {COMMIT[:8]} against {wheel.name}", flush=True)
         command = [sys.executable, "-m", "pytest", *chosen, *arguments]
