@@ -6,7 +6,7 @@ package org.questdbsf.metadata;
  */
 public record ViewCensus(int count, String newestId) {
   static final String QUESTION =
-      "count()::string,max(id)::string,false FROM tables() WHERE table_type='M'";
+      "count()::string,max(id)::string,false FROM tables() WHERE table_type = 'M'";
 
   static ViewCensus of(UnionQuery.Row row) {
     return new ViewCensus(Integer.parseInt(row.name()), row.value());

@@ -110,7 +110,7 @@ record ViewForecast(StagingSql db, RefreshRules rules, Consumer<String> warnings
       db.runAfterReplay(
           StagingSql.statement(
               "CREATE TABLE IF NOT EXISTS %s AS (SELECT * FROM %s)", name, view.name()));
-      outcome = "They were saved in table '%s'. Drop it if you do not need them.".formatted(name);
+      outcome = "They were saved in table '%s'.".formatted(name);
     } catch (SqlFailure | SfException e) {
       outcome = "They could not be saved: " + e.getMessage();
     }
