@@ -190,12 +190,15 @@ class Life:
 
         def follows() -> bool:
             nonlocal is_invalid
-            [[state]], wanted = self._server.sql(status), model.view(view)
+            [[state]] = self._server.sql(status)
             is_invalid = state == "invalid"
             if is_invalid or (view == "days" and "hours" in model.stopped):
                 return False
             self._server.await_applied(name)
-            return wanted is None or Counter(self._rows(view)) == wanted
+            found = Counter(self._rows(view))
+            if view == "hours":
+                model.see_hours(found)
+            return model.view(view) in (None, found)
 
         def is_named() -> bool:
             self._listen()

@@ -40,6 +40,8 @@ class LifeModel:
     """The survivors of an interrupted rewrite, while only its staging table has them."""
     history: list[Reading] = field(default_factory=list)
     """The expired rows that the views still count."""
+    expired_while_stopped: list[Reading] = field(default_factory=list)
+    """They are history too if their step had first restarted the views, as a recovery does."""
     has_expired: bool = False
     """Whether any row has expired since the last full refresh."""
     stopped: set[str] = field(default_factory=set)
@@ -58,8 +60,16 @@ class LifeModel:
             expired = [row for row in rows if row.ts < first_kept]
             rows = [row for row in rows if row.ts >= first_kept]
             self.has_expired |= bool(expired)
-            self.history += [] if "hours" in self.stopped else expired
+            (self.expired_while_stopped if "hours" in self.stopped else self.history).extend(
+                expired
+            )
         self.rows = rows
+
+    def see_hours(self, found: Counter[Row]) -> None:
+        """Takes the rows of the valid view, which show whether it was restarted before the last rows expired."""
+        history = self.history + self.expired_while_stopped
+        if found == self.aggregates("hours", self.rows + history):
+            self.history, self.expired_while_stopped = history, []
 
     def times_of_history(self) -> list[int]:
         """The expired times that only the views still count, while all of them follow the table."""
@@ -109,7 +119,8 @@ class LifeModel:
         self.gap = None
 
     def refresh_in_full(self) -> None:
-        self.history, self.has_expired, self.stopped = [], False, set()
+        self.history, self.expired_while_stopped = [], []
+        self.has_expired, self.stopped = False, set()
 
     def table(self) -> Counter[Row]:
         return Counter(row.values for row in self.rows)
