@@ -10,7 +10,8 @@ from typing import Any
 
 import pytest
 
-from questdb_sf.spark import SinkEvent, SinkOptions, counters, history, on_event
+from questdb_sf.spark import Counters, SinkEvent, SinkOptions, counters, history, on_event
+from tests.harness.relay import Relay
 from tests.harness.server import ServerProcess
 from tests.harness.spark import (
     await_sql_tab,
@@ -37,15 +38,24 @@ def totals(spark: Any, after: int, written: int) -> dict[str, int]:
     return {name: sql_tab_total(executions, name) for name in LABELS if name != "bytes written"}
 
 
+def has_old_frame(now: Counters) -> bool:
+    return now.unacked_frames > 0 and now.oldest_unacked_millis >= 200
+
+
 def test_of_a_stream_that_waits_for_acknowledgements(
     spark: Any, server: ServerProcess, tmp_path: Path
 ) -> None:
     before = last_execution(spark)
     source = feed(tmp_path / "source", BATCHES, SIZE)
-    query = write_stream(source.stream(spark), tmp_path / "cp", {**options(server, "tab_stream")})
-    query.processAllAvailable()
-    assert counters(query).ack_wait_millis > 0
-    query.stop()
+    with Relay(server) as relay:
+        relay.open()
+        relayed = {**options(server, "tab_stream"), "addr": relay.addr}
+        with relay.holding_acks():  # on loopback, an acknowledgement can take less than 1 ms
+            query = write_stream(source.stream(spark), tmp_path / "cp", relayed)
+            eventually("a task waits", lambda: has_old_frame(counters(query)))
+        query.processAllAvailable()
+        assert counters(query).ack_wait_millis > 0
+        query.stop()
     shown = totals(spark, before, BATCHES * SIZE)
     assert shown["rows written"] == BATCHES * SIZE
     assert shown["frames written"] >= BATCHES
