@@ -15,7 +15,7 @@ import org.questdbsf.net.sql.SqlResult;
  * copies the view's rows, so that no history is lost if the advice is pasted unread.
  */
 public final class ViewRestart {
-  /** Leaves room for the suffix within QuestDB's 127 bytes. */
+  /** Leaves room for the suffix, the time and a number within QuestDB's 127 bytes. */
   private static final int MAX_PREFIX_BYTES = 100;
 
   private static final int STAMP_DIGITS = "yyyyMMddHHmmssSSS".length();
@@ -107,17 +107,20 @@ public final class ViewRestart {
   }
 
   /**
-   * Each state of a view has its own name, so a later copy never collides with an earlier one.
+   * Ends with the time of the last refresh. A name that is cut gains a hash, which tells it apart.
    *
    * @param suffix of five bytes at most
    */
   public static String copyName(MaterializedView view, String suffix) {
     String prefix = view.name();
-    while (prefix.getBytes(StandardCharsets.UTF_8).length > MAX_PREFIX_BYTES) {
+    String hash = "";
+    while ((prefix + hash).getBytes(StandardCharsets.UTF_8).length > MAX_PREFIX_BYTES) {
       prefix = prefix.substring(0, prefix.offsetByCodePoints(prefix.length(), -1));
+      hash = "_%08x".formatted(view.name().hashCode());
     }
     String stamp = String.valueOf(view.lastFinish()).replaceAll("\\D", "");
     return prefix
+        + hash
         + suffix
         + (stamp.isEmpty() ? "" : "_" + stamp.substring(0, Math.min(STAMP_DIGITS, stamp.length())));
   }

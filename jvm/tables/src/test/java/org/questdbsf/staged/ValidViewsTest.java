@@ -76,6 +76,20 @@ class ValidViewsTest extends WithDays {
   }
 
   @Test
+  void aReplacedDayIsCopiedIfItsJoinedRowsHaveExpired() throws Exception {
+    sql("CREATE TABLE {}_rates AS (SELECT ts, v rate FROM {}) TIMESTAMP(ts) PARTITION BY DAY WAL");
+    server.awaitApplied(table + "_rates");
+    createView(
+        "_v",
+        "WITH BASE {}",
+        "SELECT a.ts, sum(a.v * r.rate) v FROM {} a JOIN {}_rates r ON ts SAMPLE BY 1d");
+    sql("ALTER TABLE {}_rates SET TTL 1 DAY");
+    server.awaitApplied(table + "_rates");
+    replaceThird("b");
+    assertEquals(24L, sumOf(warnings.get(0).split("saved in table '" + table)[1].split("'")[0]));
+  }
+
+  @Test
   void aDeletedDayLeavesTheViewIfARangeReachesIt() throws Exception {
     createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1h");
     prepared(new Replaced.Times(THIRD)).delete(true);

@@ -307,9 +307,81 @@ class ViewsTest extends WithDays {
     changeRates("ALTER TABLE {}_rates SET TTL 30 DAYS");
     changeRates("INSERT INTO {}_rates VALUES ('2026-01-10', 'a', 2)");
     replaceThird("a");
-    String copy = warnings.get(0).split("saved in table '" + table)[1].split("'")[0];
-    assertEquals(List.of(288L, 120L, 1), List.of(sumOf("_v"), sumOf(copy), warnings.size()));
+    assertEquals(List.of(288L, 120L, 1), List.of(sumOf("_v"), sumOfCopy(0), warnings.size()));
     assertWarned("the TTL of its joined table '{}_rates' may be the cause");
+  }
+
+  private Object sumOfCopy(int warning) {
+    return sumOf(warnings.get(warning).split("saved in table '" + table)[1].split("'")[0]);
+  }
+
+  /** The view has the rate 1, and its query now the rate 2. */
+  private void expireRate(String keys, boolean showsExpiry) throws InterruptedException {
+    create(keys);
+    createRates("JOIN", "('2025-12-01', 'a', 1), ('2026-01-10', 'b', 1)");
+    changeRates("ALTER TABLE {}_rates SET TTL 30 DAYS");
+    changeRates(
+        "INSERT INTO {}_rates VALUES ('%s', 'a', 2)"
+            .formatted(showsExpiry ? "2025-12-11" : "2026-01-10"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anUpsertSavesTheClosedBucketsThatLoseTheirJoinedRows(boolean showsExpiry) throws Exception {
+    expireRate(KEYS, showsExpiry);
+    replaceThird("a");
+    replaceThird("a");
+    TimeRanges newest = times("2026-01-14T00:00:00Z", "2026-01-15T00:00:00Z");
+    commit(prepared(new Replaced.Times(newest)), "2026-01-14", 24, "a", 1);
+    assertEquals(List.of(216L, 24L, 1), List.of(sumOf("_v"), sumOfCopy(0), warnings.size()));
+  }
+
+  @Test
+  void aSecondCopyOfOneRefreshGetsItsOwnTable() throws Exception {
+    expireRate(KEYS, /* showsExpiry= */ false);
+    gateway.restate = query -> query.replace("last_refresh_finish_timestamp", "0::timestamp");
+    replaceThird("a");
+    changeRates("UPDATE {}_rates SET rate = 3");
+    replaceThird("a");
+    assertEquals(List.of(24L, 96L), List.of(sumOfCopy(0), sumOfCopy(1)));
+  }
+
+  @Test
+  void longNamesThatBeginAlikeGetTheirOwnCopies() throws Exception {
+    create("");
+    String suffix = "_" + "v".repeat(100);
+    sampledView(suffix + 1, "", "1d");
+    sampledView(suffix + 2, "", "1d");
+    sql("ALTER TABLE {} SET TTL 3 DAYS");
+    gateway.restate = query -> query.replace("last_refresh_finish_timestamp", "0::timestamp");
+    replaceThird("a");
+    for (String warning : warnings.subList(2, 4)) {
+      server.sql(warning.split("run: ")[1].split("; ")[0]);
+    }
+    assertEquals(2L, value("SELECT count() FROM tables() WHERE table_name ~ '^{}_v.*_copy'"));
+  }
+
+  @Test
+  void aFullReloadSavesAndRefreshesAViewWhoseJoinedRowsHaveExpired() throws Exception {
+    expireRate("", /* showsExpiry= */ true);
+    commit(prepared(new Replaced.All()), "2026-01-12", 24, "a", 2);
+    assertEquals(List.of(96L, 120L, 1), List.of(sumOf("_v"), sumOfCopy(0), warnings.size()));
+  }
+
+  @Test
+  void aDeleteOfAllRowsEmptiesThatView() throws Exception {
+    expireRate("", /* showsExpiry= */ true);
+    prepared(new Replaced.Times(TimeRanges.all())).delete(false);
+    assertEquals(List.of(0L, List.of()), List.of(value("SELECT count() FROM {}_v"), warnings));
+  }
+
+  @Test
+  void aJoinedViewThatCannotBeCopiedKeepsItsRows() throws Exception {
+    expireRate("", /* showsExpiry= */ false);
+    gateway.answer("_v_kept_", SqlGateway.Answer.error(400, "no space"));
+    replaceThird("a");
+    assertEquals(120L, sumOf("_v"));
+    assertWarned("could not be saved");
   }
 
   @Test

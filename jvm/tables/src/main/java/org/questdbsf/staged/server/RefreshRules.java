@@ -31,6 +31,9 @@ final class RefreshRules {
   private static final String REASON_HAS_HISTORY =
       "it has rows that its base can no longer produce";
 
+  private static final String REASON_NOT_SAVED =
+      "the rows that a refresh would erase could not be saved";
+
   private static final String KEPT_ROWS_SUFFIX =
       ", and keeps those of times that its base no longer has. From QuestDB 10.4 on, ALTER"
           + " MATERIALIZED VIEW ... DROP PARTITION removes rows from a view";
@@ -144,6 +147,11 @@ final class RefreshRules {
         : replaced;
   }
 
+  /** The times to which the write may add rows, including the survivors of a DELETE. */
+  TimeRanges insertedTimes() throws SqlFailure, InterruptedException {
+    return change == Change.DELETES ? withRewrittenRows().minus(replaced) : replaced;
+  }
+
   /** Reads the partitions of the view's base. If the base is the table, notes where it begins. */
   private ViewHistory inspectBase(MaterializedView view, boolean isBeforeWrite)
       throws SqlFailure, InterruptedException {
@@ -186,7 +194,9 @@ final class RefreshRules {
       return Optional.of("the columns that its query reads have changed");
     }
     ViewHistory.Joined joined = history.expiringJoinedTable().orElse(null);
-    if (joined != null && joined.showsExpiry()) {
+    // A write that replaces every row leaves no other time whose buckets the view could keep.
+    boolean replacesAll = !followsCrash && replaced.covers(TimeRanges.all());
+    if (joined != null && joined.showsExpiry() && !replacesAll) {
       return Optional.of(
           "it joins table '%s', whose old rows may have expired".formatted(joined.name()));
     }
@@ -232,8 +242,7 @@ final class RefreshRules {
           save(view, warnings);
           saved.add(view.name());
         } catch (SqlFailure | SfException e) {
-          whyNoRefresh.put(
-              key, because("the rows that a refresh would erase could not be saved", e));
+          whyNoRefresh.put(key, because(REASON_NOT_SAVED, e));
         }
       }
     }
@@ -290,6 +299,10 @@ final class RefreshRules {
   Optional<String> changedJoinedTable(MaterializedView view) {
     return Optional.ofNullable(changedJoinedTables.get(Names.fold(view.name())))
         .filter(unused -> knownObjection(view).isEmpty());
+  }
+
+  void forbidFullRefreshOfUnsaved(MaterializedView view, Exception cause) {
+    whyNoFullRefresh.put(Names.fold(view.name()), because(REASON_NOT_SAVED, cause));
   }
 
   /** Before the write, why a view will get no full refresh; empty if it may get one. */

@@ -7,7 +7,6 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.server.Views.Change;
 import org.questdbsf.views.MaterializedView;
-import org.questdbsf.views.ViewRestart;
 
 /**
  * Warns before a change of what it will cost a materialized view with history, and saves what the
@@ -16,12 +15,8 @@ import org.questdbsf.views.ViewRestart;
 record ViewForecast(StagingSql db, RefreshRules rules, Consumer<String> warnings) {
   /** Call this after {@link RefreshRules#classify}. */
   void prepare(MaterializedView view) throws InterruptedException {
-    String joined = rules.changedJoinedTable(view).orElse(null);
-    boolean truncates =
-        rules.change() == Change.DELETES && rules.replaced().covers(TimeRanges.all());
-    if (joined != null && !truncates) {
-      copy(view, joined);
-    }
+    JoinedViewCopy copy = new JoinedViewCopy(db, rules, view, warnings);
+    boolean isCopied = copy.beforeFullRefresh();
     if (view.isInvalid()) {
       return; // the server refreshes nothing, and the warning after the change names it
     }
@@ -32,6 +27,9 @@ record ViewForecast(StagingSql db, RefreshRules rules, Consumer<String> warnings
     }
     if (!stops || db.release().number() == 0) {
       saveBeyondBase(view);
+      if (!isCopied) {
+        copy.beforeRefreshInPlace();
+      }
     }
     if (stops) {
       rules.knownObjection(view).ifPresent(why -> warnOfStop(view, why));
@@ -97,28 +95,6 @@ record ViewForecast(StagingSql db, RefreshRules rules, Consumer<String> warnings
     return rules.change() == Change.DELETES
         ? TimeRanges.none()
         : rules.beforeFirstPartition().minus(expired);
-  }
-
-  /**
-   * Nothing tells a changed row of a sparse table from an expired one. The copy has buckets that
-   * are still open, so it must stay apart from the {@link SavedHistory}.
-   */
-  private void copy(MaterializedView view, String joined) throws InterruptedException {
-    String outcome;
-    try {
-      String name = ViewRestart.copyName(view, "_kept");
-      db.runAfterReplay(
-          StagingSql.statement(
-              "CREATE TABLE IF NOT EXISTS %s AS (SELECT * FROM %s)", name, view.name()));
-      outcome = "They were saved in table '%s'.".formatted(name);
-    } catch (SqlFailure | SfException e) {
-      outcome = "They could not be saved: " + e.getMessage();
-    }
-    warnings.accept(
-        ("The refresh after this change may replace older rows of materialized view '%s'. Its query"
-                + " now gives other results, and the TTL of its joined table '%s' may be the cause."
-                + " %s")
-            .formatted(view.name(), joined, outcome));
   }
 
   private void save(MaterializedView view, Instant bucket) throws InterruptedException {

@@ -158,9 +158,8 @@ record ViewHistory(
       return Optional.empty();
     }
     Optional<Joined> found = Optional.empty();
-    for (List<Object> row : db.rows("SELECT table_name FROM tables() WHERE ttlValue > 0")) {
-      String name = (String) row.get(0);
-      if (view.joins(name) && differsWhereExpiredRowsCount(db.require(name), first)) {
+    for (String name : joinedTablesWithTtl()) {
+      if (differsWhereExpiredRowsCount(db.require(name), first)) {
         found = Optional.of(new Joined(name, showsExpiry(db.require(name), first)));
         if (found.get().showsExpiry) {
           break;
@@ -168,6 +167,35 @@ record ViewHistory(
       }
     }
     return found;
+  }
+
+  /**
+   * A joined table with a TTL, if a refresh would change some buckets. The newest does not count,
+   * because it is still open, and the next row of any writer refreshes it.
+   */
+  Optional<String> joinedTableThatChanges(TimeRanges starts)
+      throws SqlFailure, InterruptedException {
+    for (String name : joinedTablesWithTtl()) {
+      TimeRanges closed =
+          db.newest(viewTable, TimeRanges.all()).map(TimeRanges::before).orElse(TimeRanges.none());
+      TimeRanges affected = starts.and(closed).and(readingExpiredRows(db.require(name)));
+      if (db.count(viewTable, affected) > 0 && differsNearby(affected)) {
+        return Optional.of(name);
+      }
+    }
+    return Optional.empty();
+  }
+
+  private List<String> joinedTablesWithTtl() throws SqlFailure, InterruptedException {
+    return db.rows("SELECT table_name FROM tables() WHERE ttlValue > 0").stream()
+        .map(row -> (String) row.get(0))
+        .filter(view::joins)
+        .toList();
+  }
+
+  /** Spares a small write the view's own query, which may read the whole base. */
+  private boolean differsNearby(TimeRanges starts) throws SqlFailure, InterruptedException {
+    return differsFromQuery(starts, narrowedBaseSql(starts)) && differsFromQuery(starts);
   }
 
   private boolean showsExpiry(TableDescription joined, Instant firstBucket)
@@ -186,14 +214,18 @@ record ViewHistory(
   }
 
   /** A join by time alone reads expired rows only up to the joined table's first row. */
-  private boolean differsWhereExpiredRowsCount(TableDescription joined, Instant firstBucket)
+  private TimeRanges readingExpiredRows(TableDescription joined)
       throws SqlFailure, InterruptedException {
     boolean joinsOnlyByTime = !JOIN_BY_KEYS.matcher(joinsByTime().replaceAll("")).find();
-    TimeRanges affected =
-        db.timeOfRow(joined, TimeRanges.all(), /* row= */ 0)
-            .filter(unused -> joinsOnlyByTime)
-            .map(row -> TimeRanges.before(row.plus(1, ChronoUnit.MICROS)))
-            .orElse(TimeRanges.all());
+    return db.timeOfRow(joined, TimeRanges.all(), /* row= */ 0)
+        .filter(unused -> joinsOnlyByTime)
+        .map(row -> TimeRanges.before(row.plus(1, ChronoUnit.MICROS)))
+        .orElse(TimeRanges.all());
+  }
+
+  private boolean differsWhereExpiredRowsCount(TableDescription joined, Instant firstBucket)
+      throws SqlFailure, InterruptedException {
+    TimeRanges affected = readingExpiredRows(joined);
     Instant last = db.newest(viewTable, TimeRanges.all()).orElse(firstBucket);
     TimeRanges stored = affected.and(TimeRanges.of(firstBucket, last.plus(1, ChronoUnit.MICROS)));
     if (stored.isEmpty()) {
@@ -254,7 +286,7 @@ record ViewHistory(
   private boolean differsFromRecomputed(Instant bucketStart)
       throws SqlFailure, InterruptedException {
     TimeRanges start = TimeRanges.of(bucketStart, bucketStart.plus(1, ChronoUnit.MICROS));
-    if (matches(start, narrowedBaseSql(bucketStart))) {
+    if (matches(start, narrowedBaseSql(buckets().at(bucketStart)))) {
       return false;
     }
     // Over a subquery, the server gives all buckets the zone's offset at the first row. After a
@@ -264,8 +296,13 @@ record ViewHistory(
 
   /** Compares the buckets that begin in some times. A query that the server rejects differs. */
   private boolean differsFromQuery(TimeRanges starts) throws SqlFailure, InterruptedException {
+    return differsFromQuery(starts, /* with= */ "");
+  }
+
+  private boolean differsFromQuery(TimeRanges starts, String with)
+      throws SqlFailure, InterruptedException {
     try {
-      return !matches(starts, /* with= */ "");
+      return !matches(starts, with);
     } catch (SqlFailure e) {
       if (!e.isStatementError()) {
         throw e;
@@ -281,11 +318,10 @@ record ViewHistory(
     return !computed.isEmpty() && rowsAreClose(stored, computed.get(0));
   }
 
-  /** A WITH clause that shadows the base, so that the view's query reads only near one bucket. */
-  private String narrowedBaseSql(Instant bucketStart) {
+  /** A WITH clause that shadows the base, so that the view's query reads only near some buckets. */
+  private String narrowedBaseSql(TimeRanges buckets) {
     // The extra day allows for a bucket that daylight saving time has lengthened.
-    Instant end = buckets().at(bucketStart).end().plus(1, ChronoUnit.DAYS);
-    TimeRanges near = TimeRanges.of(bucketStart, end);
+    TimeRanges near = TimeRanges.of(buckets.start(), buckets.end().plus(1, ChronoUnit.DAYS));
     return statement("WITH %s AS (SELECT * FROM %s WHERE ", base.name(), base.name())
         + near.sql(base)
         + ") ";

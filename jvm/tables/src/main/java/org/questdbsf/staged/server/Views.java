@@ -108,6 +108,9 @@ public final class Views {
     List<String> rebuildable = classifyViews(/* removed= */ TimeRanges.none());
     for (MaterializedView view : found) {
       new ViewForecast(db, rules, warnings).prepare(view);
+      if (rules.knownObjection(view).isPresent()) {
+        rebuildable.remove(view.name());
+      }
     }
     return rebuildable;
   }

@@ -1,0 +1,82 @@
+package org.questdbsf.staged.server;
+
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.server.Views.Change;
+import org.questdbsf.views.MaterializedView;
+import org.questdbsf.views.ViewRestart;
+
+/**
+ * Copies the rows of a view that a refresh would compute without the expired rows of a joined
+ * table. Nothing tells a changed row of that table from an expired one. A copy may have buckets
+ * that are still open, so it stays apart from the {@link SavedHistory}.
+ */
+record JoinedViewCopy(
+    StagingSql db, RefreshRules rules, MaterializedView view, Consumer<String> warnings) {
+  /** Returns whether it has copied the whole view. If that fails, forbids the full refresh. */
+  boolean beforeFullRefresh() throws InterruptedException {
+    String joined = rules.changedJoinedTable(view).orElse(null);
+    boolean truncates =
+        rules.change() == Change.DELETES && rules.replaced().covers(TimeRanges.all());
+    if (joined == null || truncates) {
+      return false;
+    }
+    try {
+      warn(joined, copy(TimeRanges.all()));
+      return true;
+    } catch (SqlFailure | SfException e) {
+      rules.forbidFullRefreshOfUnsaved(view, e);
+      return false;
+    }
+  }
+
+  /** Copies the buckets that the server refreshes by itself, because the write adds rows there. */
+  void beforeRefreshInPlace() throws InterruptedException {
+    if (!view.mayJoin()) {
+      return;
+    }
+    Optional<String> joined = Optional.empty();
+    try {
+      TableDescription stored = db.require(view.name());
+      TimeRanges buckets =
+          new ViewBuckets(db, stored, view.sql()).toWholeBuckets(rules.insertedTimes().hull());
+      Partitions base = new Partitions(db, db.require(view.base()));
+      joined =
+          new ViewHistory(db, view, stored, base.table(), base.filled())
+              .joinedTableThatChanges(buckets);
+      if (joined.isPresent()) {
+        warn(joined.get(), copy(buckets));
+      }
+    } catch (SqlFailure | SfException e) {
+      // The warning after the change names a view that cannot be inspected.
+      joined.ifPresent(name -> warn(name, "They could not be saved: " + e.getMessage()));
+    }
+  }
+
+  /** Returns the sentence that names the copy. */
+  private String copy(TimeRanges buckets) throws SqlFailure, InterruptedException {
+    // The refresh of a range changes the view's rows, but not the name of its copy.
+    String first = ViewRestart.copyName(view, "_kept");
+    String name = first;
+    for (int number = 2; db.find(name).isPresent(); number++) {
+      name = first + "_" + number;
+    }
+    db.runAfterReplay(
+        StagingSql.statement(
+                "CREATE TABLE IF NOT EXISTS %s AS (SELECT * FROM %s WHERE ", name, view.name())
+            + buckets.sql(db.require(view.name()))
+            + ")");
+    return "They were saved in table '%s'.".formatted(name);
+  }
+
+  private void warn(String joined, String outcome) {
+    warnings.accept(
+        ("The refresh after this change may replace older rows of materialized view '%s'. Its query"
+                + " now gives other results, and the TTL of its joined table '%s' may be the cause."
+                + " %s")
+            .formatted(view.name(), joined, outcome));
+  }
+}
