@@ -64,10 +64,21 @@ class Script:
             statements = sql.create_priced_view(design, table, design.new_rate_day)
             self._act.lines += map(sql.execute, statements)
             self._require("priced")
+            if design.identity == "keys" and not design.has_ttl:
+                self._reload_priced_day()
         self._add_batch(has_invalid_row=True)
         self._run_stream()
         self._act.only_appends = False
         return self._act
+
+    def _reload_priced_day(self) -> None:
+        """With the same keys, the overwrite is an upsert, after which the view stays valid."""
+        day = self.model.priced_day()
+        if day is not None and any(row.ts // DAY > day // DAY for row in self.model.rows):
+            condition, selects = self._in_partition(day)
+            rows = list(filter(selects, self.model.rows))
+            self._save_overwrite(sql.select(rows, []), f", replaceWhere={condition!r}")
+            self._replace(rows, selects)
 
     def step(self, move: Move) -> Act:
         self._act, self._draw = Act(), random.Random(move.seed)
