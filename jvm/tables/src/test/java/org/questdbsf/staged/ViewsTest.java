@@ -336,6 +336,41 @@ class ViewsTest extends WithDays {
     assertEquals(List.of(216L, 24L, 1), List.of(sumOf("_v"), sumOfCopy(0), warnings.size()));
   }
 
+  /** Each view has other rows once the rate of the key 'a' has expired. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "{}|FROM {} a WHERE k IN (SELECT k FROM {}_rates) SAMPLE BY 1d",
+        "{}|, first(r.id) id FROM {} a LEFT JOIN {}_rates r ON k SAMPLE BY 1d",
+        "{}_days|FROM {}_days a JOIN {}_rates r ON k SAMPLE BY 1d ALIGN TO CALENDAR WITH OFFSET"
+            + " '05:00'"
+      })
+  void anUpsertSavesTheRefreshedBucketsOfOtherKindsOfJoin(String base, String query)
+      throws Exception {
+    create(KEYS);
+    createView("_days", "", "SELECT ts, k, sum(v) v FROM {} SAMPLE BY 1d");
+    sql(
+        "CREATE TABLE {}_rates (ts TIMESTAMP, k SYMBOL, id UUID) TIMESTAMP(ts) PARTITION BY DAY TTL"
+            + " 9 DAYS WAL");
+    changeRates("INSERT INTO {}_rates VALUES ('2025-12-01', 'a', rnd_uuid4())");
+    createView("_v", "WITH BASE " + base, "SELECT a.ts, sum(a.v) v " + query);
+    changeRates("INSERT INTO {}_rates VALUES ('2026-01-01', 'b', NULL)");
+    TimeRanges noon = times("2026-01-12T12:00:00Z", "2026-01-12T13:00:00Z");
+    commit(prepared(new Replaced.Times(noon)), "2026-01-12T12:00", 1, "a", 1);
+    String copy = warnings.get(0).split("saved in table '")[1].split("'")[0];
+    assertEquals(24L, value("SELECT sum(v) FROM " + copy + " WHERE ts <= '2026-01-12'"));
+  }
+
+  @Test
+  void bucketsBeforeARefreshLimitNeedNoCopy() throws Exception {
+    expireRate(KEYS, /* showsExpiry= */ false);
+    sql("ALTER MATERIALIZED VIEW {}_v SET REFRESH LIMIT 7 DAYS");
+    server.awaitApplied(table + "_v");
+    replaceThird("a");
+    assertEquals(List.of(120L, false), List.of(sumOf("_v"), wasSent("_kept")));
+  }
+
   @Test
   void aSecondCopyOfOneRefreshGetsItsOwnTable() throws Exception {
     expireRate(KEYS, /* showsExpiry= */ false);

@@ -3,10 +3,10 @@ package org.questdbsf.staged.server;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.questdbsf.error.SfException;
-import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.server.Views.Change;
 import org.questdbsf.views.MaterializedView;
+import org.questdbsf.views.ViewList;
 import org.questdbsf.views.ViewRestart;
 
 /**
@@ -40,20 +40,35 @@ record JoinedViewCopy(
     }
     Optional<String> joined = Optional.empty();
     try {
-      TableDescription stored = db.require(view.name());
-      TimeRanges buckets =
-          new ViewBuckets(db, stored, view.sql()).toWholeBuckets(rules.insertedTimes().hull());
+      TimeRanges buckets = refreshedBuckets(view);
       Partitions base = new Partitions(db, db.require(view.base()));
       joined =
-          new ViewHistory(db, view, stored, base.table(), base.filled())
+          new ViewHistory(db, view, db.require(view.name()), base.table(), base.filled())
               .joinedTableThatChanges(buckets);
       if (joined.isPresent()) {
         warn(joined.get(), copy(buckets));
       }
     } catch (SqlFailure | SfException e) {
-      // The warning after the change names a view that cannot be inspected.
-      joined.ifPresent(name -> warn(name, "They could not be saved: " + e.getMessage()));
+      if (joined.isPresent()) {
+        warn(joined.get(), "They could not be saved: " + e.getMessage());
+      } else {
+        warnings.accept(
+            "Materialized view '%s' could not be checked for rows that depend on expired rows of a joined table: %s"
+                .formatted(view.name(), e.getMessage()));
+      }
     }
+  }
+
+  /** A base that is a view changes at the starts of its buckets, and not at the written times. */
+  private TimeRanges refreshedBuckets(MaterializedView one)
+      throws SqlFailure, InterruptedException {
+    MaterializedView base =
+        rules.isDirectlyOverTable(one)
+            ? null
+            : ViewList.of(db.sql(), db.host()).find(one.base()).orElse(null);
+    TimeRanges changed = base == null ? rules.insertedTimes() : refreshedBuckets(base);
+    return new ViewBuckets(db, db.require(one.name()), one.sql())
+        .toWholeBuckets(changed.hull().minus(ViewBuckets.frozen(one)));
   }
 
   /** Returns the sentence that names the copy. */

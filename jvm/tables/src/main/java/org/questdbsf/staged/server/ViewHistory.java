@@ -49,6 +49,10 @@ record ViewHistory(
    */
   private static final int MAX_COMPARED = 8;
 
+  /** The types whose values do not depend on the order in which a server adds numbers. */
+  private static final String EXACT_TYPES =
+      "SYMBOL|STRING|VARCHAR|CHAR|TIMESTAMP.*|DATE|BOOLEAN|UUID|IPv4|LONG256|GEOHASH.*";
+
   /** The relative error allowed in a sum, since the order in which a server adds doubles varies. */
   private static final double TOLERANCE = 1e-9;
 
@@ -216,7 +220,8 @@ record ViewHistory(
   /** A join by time alone reads expired rows only up to the joined table's first row. */
   private TimeRanges readingExpiredRows(TableDescription joined)
       throws SqlFailure, InterruptedException {
-    boolean joinsOnlyByTime = !JOIN_BY_KEYS.matcher(joinsByTime().replaceAll("")).find();
+    boolean joinsOnlyByTime =
+        joinsByTime().find() && !JOIN_BY_KEYS.matcher(joinsByTime().replaceAll("")).find();
     return db.timeOfRow(joined, TimeRanges.all(), /* row= */ 0)
         .filter(unused -> joinsOnlyByTime)
         .map(row -> TimeRanges.before(row.plus(1, ChronoUnit.MICROS)))
@@ -281,7 +286,7 @@ record ViewHistory(
 
   /**
    * Compares a stored bucket with the view's query, by the number of rows, the sum of each numeric
-   * column, and a checksum of the texts, times and booleans.
+   * column, and a checksum of the other columns but arrays and binaries.
    */
   private boolean differsFromRecomputed(Instant bucketStart)
       throws SqlFailure, InterruptedException {
@@ -336,9 +341,7 @@ record ViewHistory(
             .collect(Collectors.joining());
     List<String> hashed =
         viewTable.columns().entrySet().stream()
-            .filter(
-                column ->
-                    column.getValue().matches("SYMBOL|STRING|VARCHAR|TIMESTAMP.*|DATE|BOOLEAN"))
+            .filter(column -> column.getValue().matches(EXACT_TYPES))
             .map(Map.Entry::getKey)
             .toList();
     sums += ", sum(cast(concat('0x', %s) AS long256))".formatted(Checksums.hash(viewTable, hashed));
