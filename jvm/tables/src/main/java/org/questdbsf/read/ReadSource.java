@@ -5,6 +5,7 @@ import java.util.List;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.sqltext.QueryText;
 
 /**
  * What a user asked to read: a table, a view or a query.

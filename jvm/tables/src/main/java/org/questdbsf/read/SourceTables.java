@@ -16,6 +16,7 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.sqltext.QueryText;
 import org.questdbsf.swap.SwapNames;
 import org.questdbsf.views.LenientWait;
 import org.questdbsf.views.ViewList;

@@ -1,9 +1,9 @@
 /**
  * Reads tables, views and queries, without Spark.
  *
- * <p>Planning: {@link org.questdbsf.read.ServerChoice}, {@link org.questdbsf.read.ReadSource} with
- * {@code QueryText} and {@code NamesInQuery}. {@link org.questdbsf.read.SourceLookup} describes a
- * source, {@link org.questdbsf.read.SourceTables} finds the tables behind it, and {@link
+ * <p>Planning: {@link org.questdbsf.read.ServerChoice} and {@link org.questdbsf.read.ReadSource}.
+ * {@link org.questdbsf.read.SourceLookup} describes a source, {@link
+ * org.questdbsf.read.SourceTables} finds the tables behind it, and {@link
  * org.questdbsf.read.SourceCheck} checks a view or a query. Then come {@link
  * org.questdbsf.read.TableLayout} with {@code TableFeatures}, {@link org.questdbsf.read.RowCensus},
  * and {@link org.questdbsf.read.ReadPlan}, which makes a {@link org.questdbsf.read.Select} for each

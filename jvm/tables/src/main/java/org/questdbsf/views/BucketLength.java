@@ -85,7 +85,7 @@ public record BucketLength(long count, ChronoUnit unit, ZoneId zone) {
   }
 
   /** The start of the bucket that has a time, given any bucket's start. */
-  Instant startOf(Instant time, Instant anyStart) {
+  public Instant startOf(Instant time, Instant anyStart) {
     ZonedDateTime start = anyStart.atZone(zone);
     long buckets = unit.between(start, time.atZone(zone)) / count;
     Instant nearest = start.plus(buckets * count, unit).toInstant();

@@ -61,7 +61,8 @@ public record LenientWait(SqlOverHttp sql, Endpoint host, Consumer<String> warni
   }
 
   /** Leaves the warnings to the caller, so that none that is given once is used up. */
-  List<Lag> awaitSilently(ViewList views, Collection<String> names, BooleanSupplier isTimeOver)
+  public List<Lag> awaitSilently(
+      ViewList views, Collection<String> names, BooleanSupplier isTimeOver)
       throws SqlFailure, InterruptedException {
     return new CatchUp(sql, host, views, names)
         .await((positions, since) -> isStandstill(positions, since) || isTimeOver.getAsBoolean());

@@ -8,6 +8,8 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerUnits;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.sqltext.QueryText;
 
 /**
  * The state of a materialized view at one moment, from QuestDB's {@code materialized_views()}.
@@ -71,17 +73,19 @@ public record MaterializedView(
             (Long) row.get(11)));
   }
 
-  /** Whether its query may read another table besides the base. */
+  /** Whether its query has a join, or filters by a subquery. */
   public boolean mayJoin() {
     return OTHER_TABLE.matcher(sql).find();
   }
 
+  /** The names in its query that may be tables or views other than the base, in lower case. */
+  public List<String> otherSources() {
+    return QueryText.namesIn(sql).stream().filter(name -> !name.equalsIgnoreCase(base)).toList();
+  }
+
   /** Whether its query reads this table, which is not its base. */
   public boolean joins(String table) {
-    String source = "(?iU)\\b(FROM|JOIN)\\s+[\"']?" + Pattern.quote(table) + "(?!\\w)";
-    return mayJoin()
-        && !table.equalsIgnoreCase(base)
-        && Pattern.compile(source).matcher(sql).find();
+    return otherSources().contains(Names.fold(table));
   }
 
   /** The server's time at the listing. */

@@ -16,7 +16,7 @@ public final class ViewFaults {
   /** For a change of these tables: the views that join one of them, and have another base. */
   public static List<String> joining(ViewList all, Collection<String> tables) {
     List<String> warnings = new ArrayList<>();
-    for (MaterializedView view : all.withDependents(MaterializedView::mayJoin)) {
+    for (MaterializedView view : all.withDependents(one -> tables.stream().anyMatch(one::joins))) {
       for (String table : tables) {
         if (!view.isInvalid() && view.joins(table) && !all.over(table).contains(view)) {
           warnings.add(

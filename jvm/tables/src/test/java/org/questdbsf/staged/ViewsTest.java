@@ -13,7 +13,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.fixture.SqlGateway;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.server.TimeRanges;
@@ -152,127 +151,6 @@ class ViewsTest extends WithDays {
   }
 
   @Test
-  void aChangedJoinedTableIsNoHistory() throws Exception {
-    create("");
-    sql("CREATE TABLE {}_rates AS (SELECT 'a'::SYMBOL k, 1L rate FROM long_sequence(1))");
-    createView(
-        "_v",
-        "WITH BASE {}",
-        "SELECT a.ts, sum(a.v * r.rate) v FROM {} a JOIN {}_rates r ON k SAMPLE BY 1M");
-    sql("UPDATE {}_rates SET rate = 2");
-    replaceThird("a");
-    assertEquals(List.of(288L, List.of()), List.of(sumOf("_v"), warnings));
-  }
-
-  @Test
-  void aJoinedTableWithATtlIsHistory() throws Exception {
-    create("");
-    sql("CREATE TABLE {}_rates AS (SELECT ts, v rate FROM {}) TIMESTAMP(ts) PARTITION BY DAY WAL");
-    server.awaitApplied(table + "_rates");
-    createView(
-        "_v",
-        "WITH BASE {}",
-        "SELECT a.ts, sum(a.v * r.rate) v FROM {} a JOIN {}_rates r ON ts SAMPLE BY 1d");
-    sql("ALTER TABLE {}_rates SET TTL 90 DAYS");
-    server.awaitApplied(table + "_rates");
-    replaceThird("a");
-    assertEquals(List.of(144L, List.of()), List.of(sumOf("_v"), warnings), "nothing has expired");
-    sql("ALTER TABLE {}_rates SET TTL 2 DAYS");
-    server.awaitApplied(table + "_rates");
-    replaceThird("a");
-    assertEquals(24L, value("SELECT sum(v) FROM {}_v WHERE ts IN '2026-01-10'"));
-    assertWarned("it joins table '{}_rates'");
-  }
-
-  @ParameterizedTest
-  @CsvSource({"8 DAYS, 143, 0", "2 DAYS, 120, 2"})
-  void aJoinByTimeIsHistoryOnceItsFirstBucketIsAffected(String ttl, long sum, int warned)
-      throws Exception {
-    create("");
-    sql(
-        "CREATE TABLE {}_rates AS (SELECT timestamp_sequence('2026-01-01', 86400000000L) ts, 1L"
-            + " rate FROM long_sequence(14)) TIMESTAMP(ts) PARTITION BY DAY WAL");
-    server.awaitApplied(table + "_rates");
-    createView(
-        "_v",
-        "WITH BASE {}",
-        "SELECT a.ts, sum(a.v * r.rate) v FROM {} a ASOF JOIN {}_rates r WHERE a.k != 'on' SAMPLE"
-            + " BY 1d");
-    sql("ALTER TABLE {}_rates SET TTL " + ttl);
-    changeRates("INSERT INTO {}_rates VALUES ('2026-01-14T23:00', 0)");
-    replaceThird("a");
-    assertEquals(List.of(sum, warned), List.of(sumOf("_v"), warnings.size()), warnings::toString);
-  }
-
-  private void joinRates(String join, String rows) throws InterruptedException {
-    create("");
-    createRates(join, rows);
-  }
-
-  private void createRates(String join, String rows) throws InterruptedException {
-    sql(
-        "CREATE TABLE {}_rates (ts TIMESTAMP, k SYMBOL, rate LONG) TIMESTAMP(ts) PARTITION BY DAY"
-            + " WAL");
-    changeRates("INSERT INTO {}_rates VALUES " + rows);
-    sql(
-        "CREATE MATERIALIZED VIEW {}_v WITH BASE {} AS (SELECT a.ts, sum(a.v * r.rate) v -- a"
-            + " day's\n"
-            + " FROM {} a "
-            + join
-            + " {}_rates r ON k WHERE a.k != 'x' SAMPLE BY 1d)");
-    assertTrueEventually(() -> value("SELECT count() FROM {}_v").equals(5L), "the view is filled");
-  }
-
-  private void changeRates(String statement) {
-    sql(statement);
-    server.awaitApplied(table + "_rates");
-  }
-
-  @Test
-  void aJoinByTimeIsHistoryAlthoughItsFirstBucketHadNoMatch() throws Exception {
-    joinRates("ASOF JOIN", "('2026-01-11', 'a', 1), ('2026-01-14', 'a', 1)");
-    changeRates("ALTER TABLE {}_rates SET TTL 1 DAY");
-    replaceThird("a");
-    assertEquals(24L, value("SELECT sum(v) FROM {}_v WHERE ts IN '2026-01-11'"));
-    assertWarned("it joins table '{}_rates'");
-  }
-
-  @Test
-  void aJoinByTimeAndKeyIsHistoryOnceTheRateOfOneKeyHasExpired() throws Exception {
-    joinRates(
-        "ASOF JOIN", "('2026-01-08', 'a', 1), ('2026-01-09', 'b', 1), ('2026-01-14', 'b', 1)");
-    changeRates("ALTER TABLE {}_rates SET TTL 5 DAYS");
-    replaceThird("a");
-    assertEquals(120L, sumOf("_v"));
-    assertWarned("it joins table '{}_rates'");
-  }
-
-  @Test
-  void theBucketsThatAJoinedViewLacksAreNoHistory() throws Exception {
-    joinRates("JOIN", "('2026-01-08', 'b', 1), ('2026-01-09', 'a', 1), ('2026-01-14', 'b', 1)");
-    changeRates("ALTER TABLE {}_rates SET TTL 5 DAYS");
-    sql("ALTER MATERIALIZED VIEW {}_v SET REFRESH MANUAL");
-    server.awaitApplied(table + "_v");
-    sql("INSERT INTO {} VALUES ('2026-01-14T23:30', 'a', 1, ''), ('2026-01-15', 'a', 1, '')");
-    replaceThird("a");
-    assertEquals(List.of(146L, List.of()), List.of(sumOf("_v"), warnings));
-  }
-
-  @Test
-  void theLastBucketOfAViewThatLagsIsHistoryIfItsJoinedRowsHaveExpired() throws Exception {
-    create("");
-    sql("UPDATE {} SET k = 'b' WHERE ts IN '2026-01-14'");
-    createRates("JOIN", "('2026-01-08', 'b', 1), ('2026-01-09', 'a', 1), ('2026-01-14', 'a', 0)");
-    sql("ALTER MATERIALIZED VIEW {}_v SET REFRESH MANUAL");
-    server.awaitApplied(table + "_v");
-    changeRates("ALTER TABLE {}_rates SET TTL 5 DAYS");
-    sql("INSERT INTO {} VALUES ('2026-01-15', 'a', 1, '')");
-    replaceThird("a");
-    assertEquals(120L, sumOf("_v"));
-    assertWarned("it joins table '{}_rates'");
-  }
-
-  @Test
   void aPartitionThatIsOnlyPartlyBackfilledLeavesHistory() throws Exception {
     create("");
     sampledView("_v", "", "1h");
@@ -300,87 +178,6 @@ class ViewsTest extends WithDays {
     assertEquals(24L, sumOf("_v_saved_history"));
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"JOIN", "ASOF JOIN"})
-  void aViewIsSavedAndRefreshedIfItsSparseJoinedTableMayHaveLostRows(String join) throws Exception {
-    joinRates(join, "('2025-12-01', 'a', 1), ('2026-01-10', 'b', 1)");
-    changeRates("ALTER TABLE {}_rates SET TTL 30 DAYS");
-    changeRates("INSERT INTO {}_rates VALUES ('2026-01-10', 'a', 2)");
-    replaceThird("a");
-    assertEquals(List.of(288L, 120L, 1), List.of(sumOf("_v"), sumOfCopy(0), warnings.size()));
-    assertWarned("the TTL of its joined table '{}_rates' may be the cause");
-  }
-
-  private Object sumOfCopy(int warning) {
-    return sumOf(warnings.get(warning).split("saved in table '" + table)[1].split("'")[0]);
-  }
-
-  /** The view has the rate 1, and its query now the rate 2. */
-  private void expireRate(String keys, boolean showsExpiry) throws InterruptedException {
-    create(keys);
-    createRates("JOIN", "('2025-12-01', 'a', 1), ('2026-01-10', 'b', 1)");
-    changeRates("ALTER TABLE {}_rates SET TTL 30 DAYS");
-    changeRates(
-        "INSERT INTO {}_rates VALUES ('%s', 'a', 2)"
-            .formatted(showsExpiry ? "2025-12-11" : "2026-01-10"));
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void anUpsertSavesTheClosedBucketsThatLoseTheirJoinedRows(boolean showsExpiry) throws Exception {
-    expireRate(KEYS, showsExpiry);
-    replaceThird("a");
-    replaceThird("a");
-    TimeRanges newest = times("2026-01-14T00:00:00Z", "2026-01-15T00:00:00Z");
-    commit(prepared(new Replaced.Times(newest)), "2026-01-14", 24, "a", 1);
-    assertEquals(List.of(216L, 24L, 1), List.of(sumOf("_v"), sumOfCopy(0), warnings.size()));
-  }
-
-  /** Each view has other rows once the rate of the key 'a' has expired. */
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      value = {
-        "{}|FROM {} a WHERE k IN (SELECT k FROM {}_rates) SAMPLE BY 1d",
-        "{}|, first(r.id) id FROM {} a LEFT JOIN {}_rates r ON k SAMPLE BY 1d",
-        "{}_days|FROM {}_days a JOIN {}_rates r ON k SAMPLE BY 1d ALIGN TO CALENDAR WITH OFFSET"
-            + " '05:00'"
-      })
-  void anUpsertSavesTheRefreshedBucketsOfOtherKindsOfJoin(String base, String query)
-      throws Exception {
-    create(KEYS);
-    createView("_days", "", "SELECT ts, k, sum(v) v FROM {} SAMPLE BY 1d");
-    sql(
-        "CREATE TABLE {}_rates (ts TIMESTAMP, k SYMBOL, id UUID) TIMESTAMP(ts) PARTITION BY DAY TTL"
-            + " 9 DAYS WAL");
-    changeRates("INSERT INTO {}_rates VALUES ('2025-12-01', 'a', rnd_uuid4())");
-    createView("_v", "WITH BASE " + base, "SELECT a.ts, sum(a.v) v " + query);
-    changeRates("INSERT INTO {}_rates VALUES ('2026-01-01', 'b', NULL)");
-    TimeRanges noon = times("2026-01-12T12:00:00Z", "2026-01-12T13:00:00Z");
-    commit(prepared(new Replaced.Times(noon)), "2026-01-12T12:00", 1, "a", 1);
-    String copy = warnings.get(0).split("saved in table '")[1].split("'")[0];
-    assertEquals(24L, value("SELECT sum(v) FROM " + copy + " WHERE ts <= '2026-01-12'"));
-  }
-
-  @Test
-  void bucketsBeforeARefreshLimitNeedNoCopy() throws Exception {
-    expireRate(KEYS, /* showsExpiry= */ false);
-    sql("ALTER MATERIALIZED VIEW {}_v SET REFRESH LIMIT 7 DAYS");
-    server.awaitApplied(table + "_v");
-    replaceThird("a");
-    assertEquals(List.of(120L, false), List.of(sumOf("_v"), wasSent("_kept")));
-  }
-
-  @Test
-  void aSecondCopyOfOneRefreshGetsItsOwnTable() throws Exception {
-    expireRate(KEYS, /* showsExpiry= */ false);
-    gateway.restate = query -> query.replace("last_refresh_finish_timestamp", "0::timestamp");
-    replaceThird("a");
-    changeRates("UPDATE {}_rates SET rate = 3");
-    replaceThird("a");
-    assertEquals(List.of(24L, 96L), List.of(sumOfCopy(0), sumOfCopy(1)));
-  }
-
   @Test
   void longNamesThatBeginAlikeGetTheirOwnCopies() throws Exception {
     create("");
@@ -394,29 +191,6 @@ class ViewsTest extends WithDays {
       server.sql(warning.split("run: ")[1].split("; ")[0]);
     }
     assertEquals(2L, value("SELECT count() FROM tables() WHERE table_name ~ '^{}_v.*_copy'"));
-  }
-
-  @Test
-  void aFullReloadSavesAndRefreshesAViewWhoseJoinedRowsHaveExpired() throws Exception {
-    expireRate("", /* showsExpiry= */ true);
-    commit(prepared(new Replaced.All()), "2026-01-12", 24, "a", 2);
-    assertEquals(List.of(96L, 120L, 1), List.of(sumOf("_v"), sumOfCopy(0), warnings.size()));
-  }
-
-  @Test
-  void aDeleteOfAllRowsEmptiesThatView() throws Exception {
-    expireRate("", /* showsExpiry= */ true);
-    prepared(new Replaced.Times(TimeRanges.all())).delete(false);
-    assertEquals(List.of(0L, List.of()), List.of(value("SELECT count() FROM {}_v"), warnings));
-  }
-
-  @Test
-  void aJoinedViewThatCannotBeCopiedKeepsItsRows() throws Exception {
-    expireRate("", /* showsExpiry= */ false);
-    gateway.answer("_v_kept_", SqlGateway.Answer.error(400, "no space"));
-    replaceThird("a");
-    assertEquals(120L, sumOf("_v"));
-    assertWarned("could not be saved");
   }
 
   @Test

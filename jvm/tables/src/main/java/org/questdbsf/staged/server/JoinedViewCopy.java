@@ -1,5 +1,7 @@
 package org.questdbsf.staged.server;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.questdbsf.error.SfException;
@@ -35,16 +37,15 @@ record JoinedViewCopy(
 
   /** Copies the buckets that the server refreshes by itself, because the write adds rows there. */
   void beforeRefreshInPlace() throws InterruptedException {
-    if (!view.mayJoin()) {
+    if (view.otherSources().isEmpty()) {
       return;
     }
     Optional<String> joined = Optional.empty();
     try {
       TimeRanges buckets = refreshedBuckets(view);
-      Partitions base = new Partitions(db, db.require(view.base()));
       joined =
-          new ViewHistory(db, view, db.require(view.name()), base.table(), base.filled())
-              .joinedTableThatChanges(buckets);
+          new JoinedTables(db, view, db.require(view.name()), db.require(view.base()))
+              .thatMayChange(buckets);
       if (joined.isPresent()) {
         warn(joined.get(), copy(buckets));
       }
@@ -68,30 +69,50 @@ record JoinedViewCopy(
             : ViewList.of(db.sql(), db.host()).find(one.base()).orElse(null);
     TimeRanges changed = base == null ? rules.insertedTimes() : refreshedBuckets(base);
     return new ViewBuckets(db, db.require(one.name()), one.sql())
-        .toWholeBuckets(changed.hull().minus(ViewBuckets.frozen(one)));
+        .toStoredOrNewBuckets(changed.hull().minus(ViewBuckets.frozen(one)));
   }
 
   /** Returns the sentence that names the copy. */
   private String copy(TimeRanges buckets) throws SqlFailure, InterruptedException {
-    // The refresh of a range changes the view's rows, but not the name of its copy.
+    String condition = buckets.sql(db.require(view.name()));
+    // After a lost answer, a table may be incomplete. So each attempt gets its own.
+    List<String> attempts = new ArrayList<>();
+    db.repeatIfAnswerIsLost(
+        () -> {
+          String name = unusedName(attempts);
+          attempts.add(name);
+          String create = "CREATE TABLE IF NOT EXISTS %s AS (SELECT * FROM %s WHERE ";
+          return db.runAfterReplay(
+              StagingSql.statement(create, name, view.name()) + condition + ")");
+        });
+    String copy = attempts.remove(attempts.size() - 1);
+    for (String abandoned : attempts) {
+      try {
+        db.drop(abandoned);
+      } catch (SqlFailure e) {
+        warnings.accept(
+            "Table '%s' may be an incomplete copy of materialized view '%s'. Drop it, and use '%s'."
+                .formatted(abandoned, view.name(), copy));
+      }
+    }
+    return "They were saved in table '%s'.".formatted(copy);
+  }
+
+  /** The refresh of a range changes the view's rows, but not the first name of its copy. */
+  private String unusedName(List<String> taken) throws SqlFailure, InterruptedException {
     String first = ViewRestart.copyName(view, "_kept");
     String name = first;
-    for (int number = 2; db.find(name).isPresent(); number++) {
+    for (int number = 2; taken.contains(name) || db.find(name).isPresent(); number++) {
       name = first + "_" + number;
     }
-    db.runAfterReplay(
-        StagingSql.statement(
-                "CREATE TABLE IF NOT EXISTS %s AS (SELECT * FROM %s WHERE ", name, view.name())
-            + buckets.sql(db.require(view.name()))
-            + ")");
-    return "They were saved in table '%s'.".formatted(name);
+    return name;
   }
 
   private void warn(String joined, String outcome) {
     warnings.accept(
         ("The refresh after this change may replace older rows of materialized view '%s'. Its query"
-                + " now gives other results, and the TTL of its joined table '%s' may be the cause."
-                + " %s")
+             + " may now give other results, and the TTL of its joined table '%s' may be the cause."
+             + " %s")
             .formatted(view.name(), joined, outcome));
   }
 }

@@ -193,10 +193,12 @@ final class RefreshRules {
     if (view.isInvalid() && !ViewRestart.isRefreshable(db.sql(), db.host(), view)) {
       return Optional.of("the columns that its query reads have changed");
     }
-    ViewHistory.Joined joined = history.expiringJoinedTable().orElse(null);
+    JoinedTables.Suspect joined =
+        new JoinedTables(db, view, history.viewTable(), history.base()).suspect().orElse(null);
     // A write that replaces every row leaves no other time whose buckets the view could keep.
-    boolean replacesAll = !followsCrash && replaced.covers(TimeRanges.all());
-    if (joined != null && joined.showsExpiry() && !replacesAll) {
+    // And after a crash, the write's own changes make the view differ.
+    boolean mayKeepBuckets = !followsCrash && !replaced.covers(TimeRanges.all());
+    if (joined != null && joined.hasExpired() && mayKeepBuckets) {
       return Optional.of(
           "it joins table '%s', whose old rows may have expired".formatted(joined.name()));
     }
@@ -295,7 +297,7 @@ final class RefreshRules {
     return Optional.ofNullable(partlyExpired.get(Names.fold(view.name())));
   }
 
-  /** A joined table with a TTL, if a full refresh is allowed and would give other results. */
+  /** A joined table with a TTL, if a full refresh is allowed and may give other results. */
   Optional<String> changedJoinedTable(MaterializedView view) {
     return Optional.ofNullable(changedJoinedTables.get(Names.fold(view.name())))
         .filter(unused -> knownObjection(view).isEmpty());

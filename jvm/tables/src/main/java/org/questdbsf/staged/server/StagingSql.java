@@ -196,16 +196,26 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     }
   }
 
+  /** Runs work that is safe to repeat, and repeats it after a lost answer. */
+  <T> T repeatIfAnswerIsLost(SqlOverHttp.Statements<T> work)
+      throws SqlFailure, InterruptedException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return work.run();
+      } catch (SqlFailure e) {
+        if (!e.mayHaveRun() || attempt == MAX_ATTEMPTS) {
+          throw e;
+        }
+        // Wait until the server answers again. Behind a proxy, a restart looks like a series of
+        // lost answers, which would use up the attempts.
+        rows("SELECT 1");
+      }
+    }
+  }
+
   /** Runs an idempotent change, and retries if the answer is lost. */
   public void runRepeatable(String statement) throws SqlFailure, InterruptedException {
-    SqlOverHttp.Statements<Boolean> neverDone =
-        () -> {
-          // Wait until the server answers again. Behind a proxy, a restart looks like a series of
-          // lost answers, which would use up the attempts.
-          rows("SELECT 1");
-          return false;
-        };
-    runUntilDone(neverDone, statement);
+    repeatIfAnswerIsLost(() -> rows(statement));
   }
 
   /**

@@ -161,6 +161,12 @@ public final class Views {
     rules = new RefreshRules(db, table, how, removed);
     List<String> stillRebuildable = classifyViews(removed);
     stillRebuildable.retainAll(rebuildable);
+    for (MaterializedView view : found) {
+      if (stillRebuildable.contains(view.name())) {
+        new JoinedViewCopy(db, rules, view, warnings).beforeFullRefresh();
+        rules.knownObjection(view).ifPresent(unsaved -> stillRebuildable.remove(view.name()));
+      }
+    }
     refreshAll(new RefreshPass(db, table, rules, warnings), stillRebuildable);
     if (!removed.isEmpty()) {
       ViewFaults.joining(all, List.of(table)).forEach(warnings);

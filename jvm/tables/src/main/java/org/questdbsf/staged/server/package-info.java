@@ -15,12 +15,14 @@
  *       That gives it the {@code ViewRefresh} which the {@code RefreshRules} allow, and checks the
  *       result for {@code RangeErrors} and {@code KeptRows}. {@code ViewHistory} with {@code
  *       ViewBuckets} finds rows that a refresh would erase, and {@code SavedHistory} keeps the rows
- *       that a DELETE takes from a view. {@code ViewForecast} warns before the change. The package
- *       {@code views} defines their terms.
+ *       that a DELETE takes from a view. {@code JoinedTables} finds the rows that depend on expired
+ *       rows of another table, and {@code JoinedViewCopy} keeps those. A {@code ViewComparison}
+ *       gives the evidence. {@code ViewForecast} warns before the change. The package {@code views}
+ *       defines their terms.
  * </ul>
  *
  * <p>May depend on: {@code metadata}, {@code net}, {@code net.sql}, {@code qwp}, {@code error},
- * {@code runtime}, {@code views}.
+ * {@code runtime}, {@code sqltext}, {@code views}.
  */
 @org.questdbsf.Internal
 package org.questdbsf.staged.server;

@@ -1,4 +1,4 @@
-package org.questdbsf.read;
+package org.questdbsf.sqltext;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +17,7 @@ import org.questdbsf.qwp.Names;
  * @param subquery the query in parentheses, without comments or a final semicolon
  * @param tables the names, in lower case, that stand where a table can; see {@link NamesInQuery}
  */
-record QueryText(String subquery, List<String> tables) {
+public record QueryText(String subquery, List<String> tables) {
   /** Only for a clear message: the parentheses stop every such statement. */
   private static final Set<String> CHANGES =
       Set.of("alter", "copy", "create", "drop", "insert", "rename", "truncate", "update");
@@ -35,7 +35,7 @@ record QueryText(String subquery, List<String> tables) {
    *
    * @throws SfException CONFIG_INVALID_VALUE
    */
-  static QueryText of(String text) {
+  public static QueryText of(String text) {
     StringBuilder sql = new StringBuilder();
     List<String> tokens = new ArrayList<>();
     int depth = 0;
@@ -84,7 +84,7 @@ record QueryText(String subquery, List<String> tables) {
   }
 
   /** The {@link #tables} of a statement of any kind, which is not checked. */
-  static List<String> namesIn(String text) {
+  public static List<String> namesIn(String text) {
     List<String> tokens = new ArrayList<>();
     for (int at = 0, end; at < text.length(); at = end) {
       end = endOfComment(text, at);

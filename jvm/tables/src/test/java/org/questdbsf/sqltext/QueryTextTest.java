@@ -1,4 +1,4 @@
-package org.questdbsf.read;
+package org.questdbsf.sqltext;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;

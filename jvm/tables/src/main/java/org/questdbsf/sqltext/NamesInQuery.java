@@ -1,4 +1,4 @@
-package org.questdbsf.read;
+package org.questdbsf.sqltext;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
