@@ -91,7 +91,7 @@ record JoinedViewCopy(
         db.drop(abandoned);
       } catch (SqlFailure e) {
         warnings.accept(
-            "Table '%s' may be an incomplete copy of materialized view '%s'. Drop it, and use '%s'."
+            "Table '%s' may be an incomplete copy of materialized view '%s'. The complete one is '%s'."
                 .formatted(abandoned, view.name(), copy));
       }
     }
