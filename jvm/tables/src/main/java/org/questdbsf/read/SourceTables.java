@@ -17,6 +17,7 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.sqltext.QueryText;
+import org.questdbsf.sqltext.StoredQuery;
 import org.questdbsf.swap.SwapNames;
 import org.questdbsf.views.LenientWait;
 import org.questdbsf.views.ViewList;
@@ -78,7 +79,7 @@ public final class SourceTables {
         String found = (String) row.get(0);
         if (row.get(1) instanceof String view) {
           all.queries.put(Names.fold(found), view);
-          open.addAll(QueryText.of(view).tables());
+          open.addAll(StoredQuery.of(view).possibleTables());
         } else if (TEMPORARY.equals(row.get(2))) {
           all.temporary.add(Names.fold(found));
         } else if (MATERIALIZED.equals(row.get(2))) {

@@ -12,7 +12,7 @@ import java.util.Set;
  * lets a query omit {@code SELECT * FROM}, so a table may also begin a query or a subquery.
  */
 final class NamesInQuery {
-  private static final Set<String> BEFORE_TABLE =
+  static final Set<String> BEFORE_TABLE =
       Set.of("from", "join", "union", "all", "except", "intersect", "lateral");
 
   /** After any other word, a parenthesis holds the arguments of a function. */
@@ -62,12 +62,12 @@ final class NamesInQuery {
     return List.copyOf(names);
   }
 
-  private static boolean isName(String token) {
+  static boolean isName(String token) {
     char first = token.charAt(0);
     return QueryText.isQuote(first) || Character.isJavaIdentifierPart(first) || first > 0x7F;
   }
 
-  private static String plain(String token) {
+  static String plain(String token) {
     String name =
         QueryText.isQuote(token.charAt(0)) ? token.substring(1, token.length() - 1) : token;
     return name.startsWith(SCHEMA) ? name.substring(SCHEMA.length()) : name;

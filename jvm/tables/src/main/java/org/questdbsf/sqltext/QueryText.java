@@ -27,7 +27,7 @@ public record QueryText(String subquery, List<String> tables) {
       Pattern.compile("/\\*\\+[\\w ]*+(?:\\([\\w ]*+\\)[\\w ]*+){0,32}\\*/");
 
   private static final Pattern OWN_HINT = Pattern.compile("\\s*+/\\*\\+");
-  private static final Pattern WORD = Pattern.compile("[\\w$[^\\p{ASCII}]][\\w$.[^\\p{ASCII}]]*+");
+  static final Pattern WORD = Pattern.compile("[\\w$[^\\p{ASCII}]][\\w$.[^\\p{ASCII}]]*+");
   private static final Pattern LINE_COMMENT = Pattern.compile("--[^\\r\\n]*+");
 
   /**

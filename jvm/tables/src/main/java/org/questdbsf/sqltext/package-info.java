@@ -2,7 +2,7 @@
  * Reads the text of a user's SQL, without a server.
  *
  * <p>{@link org.questdbsf.sqltext.QueryText} makes a query safe to embed, and finds its tables with
- * {@code NamesInQuery}.
+ * {@code NamesInQuery}. {@link org.questdbsf.sqltext.StoredQuery} finds the tables of a view.
  *
  * <p>Must not depend on: {@code read}, {@code views} or {@code staged}.
  */

@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerUnits;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.sqltext.QueryText;
+import org.questdbsf.sqltext.StoredQuery;
 
 /**
  * The state of a materialized view at one moment, from QuestDB's {@code materialized_views()}.
@@ -78,9 +78,11 @@ public record MaterializedView(
     return OTHER_TABLE.matcher(sql).find();
   }
 
-  /** The names in its query that may be tables or views other than the base, in lower case. */
+  /** The tables and views that its query reads besides the base, in lower case. */
   public List<String> otherSources() {
-    return QueryText.namesIn(sql).stream().filter(name -> !name.equalsIgnoreCase(base)).toList();
+    return StoredQuery.of(sql).tables().stream()
+        .filter(name -> !name.equalsIgnoreCase(base))
+        .toList();
   }
 
   /** Whether its query reads this table, which is not its base. */

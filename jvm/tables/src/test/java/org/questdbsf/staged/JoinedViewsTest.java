@@ -279,6 +279,41 @@ class JoinedViewsTest extends WithDays {
   }
 
   @Test
+  void aRowThatAPendingUpsertRemovesIsNoHistory() throws Exception {
+    create(KEYS);
+    createRates("ASOF JOIN", "('2026-01-04', 'a', 1), ('2026-01-14', 'a', 1)");
+    changeRates("ALTER TABLE {}_rates SET TTL 10 DAYS");
+    sql("DROP MATERIALIZED VIEW {}_v");
+    sql("INSERT INTO {} VALUES ('2026-01-10', 'a', 1, 'open')");
+    createView(
+        "_v",
+        "WITH BASE {}",
+        "SELECT a.ts, note, sum(v * rate) v FROM {} a ASOF JOIN {}_rates r ON k SAMPLE BY 1d");
+    sql("ALTER MATERIALIZED VIEW {}_v SET REFRESH MANUAL");
+    server.awaitApplied(table + "_v");
+    sql("INSERT INTO {} VALUES ('2026-01-10', 'a', 1, 'old')");
+    prepared(new Replaced.Times(THIRD)).delete(false);
+    assertEquals(List.of(96L, 120L, 1), List.of(sumOf("_v"), sumOfCopy(0), warnings.size()));
+  }
+
+  @Test
+  void aViewWithAnUnusualCommentIsRefreshed() throws Exception {
+    create("");
+    createView("_v", "", "SELECT ts, /* 's3://lake/*.csv' */ sum(v) v FROM {} SAMPLE BY 1d");
+    replaceThird("a");
+    assertEquals(List.of(144L, List.of()), List.of(sumOf("_v"), warnings));
+  }
+
+  @Test
+  void copiesWithoutAnAnswerAreNamed() throws Exception {
+    expireRate(KEYS, /* showsExpiry= */ false);
+    gateway.answer("EXISTS \"" + table + "_v_kept_", new SqlGateway.Answer(0, ""));
+    replaceThird("a");
+    assertWarned("may be incomplete: {}_v_kept_");
+    assertWarned("They could not be saved");
+  }
+
+  @Test
   void aViewThatCannotBeComparedIsCopiedAndRefreshed() throws Exception {
     fillTtl();
     gateway.rule =

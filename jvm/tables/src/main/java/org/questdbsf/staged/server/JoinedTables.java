@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.sqltext.QueryText;
+import org.questdbsf.sqltext.StoredQuery;
 import org.questdbsf.staged.server.ViewComparison.Sums;
 import org.questdbsf.views.Lag;
 import org.questdbsf.views.LenientWait;
@@ -96,7 +96,7 @@ record JoinedTables(
     for (int i = 0; i < sources.size(); i++) {
       String query = plainViews.remove(sources.get(i));
       if (query != null) {
-        sources.addAll(QueryText.namesIn(query));
+        sources.addAll(StoredQuery.of(query).tables());
       }
     }
     return db.rows("SELECT table_name FROM tables() WHERE ttlValue > 0").stream()
@@ -136,17 +136,22 @@ record JoinedTables(
       return Difference.NONE;
     }
     TimeRanges closed = starts.and(withoutNewest(stored));
-    Difference older = closed.isEmpty() ? Difference.NONE : afterCatchingUp(closed);
-    TimeRanges newest = starts.minus(closed);
-    if (older == Difference.LASTING || newest.isEmpty()) {
+    Difference older = afterCatchingUp(closed, Difference.POSSIBLE);
+    if (older == Difference.LASTING) {
       return older;
     }
     // A live feed keeps changing the newest bucket, which is no cause for a copy of the others.
-    Difference open = afterCatchingUp(newest);
-    return open == Difference.LASTING || closed.isEmpty() ? open : older;
+    Difference newest =
+        afterCatchingUp(
+            starts.minus(closed), closed.isEmpty() ? Difference.POSSIBLE : Difference.NONE);
+    return newest == Difference.NONE ? older : newest;
   }
 
-  private Difference afterCatchingUp(TimeRanges starts) throws SqlFailure, InterruptedException {
+  private Difference afterCatchingUp(TimeRanges starts, Difference ifStillBehind)
+      throws SqlFailure, InterruptedException {
+    if (starts.isEmpty()) {
+      return Difference.NONE;
+    }
     Sums earlier = null;
     for (int number = 1; ; number++) {
       Sums sums = comparison().of(starts).orElse(null);
@@ -157,10 +162,16 @@ record JoinedTables(
         return Difference.LASTING;
       }
       if (number == MAX_COMPARISONS || !catchesUp()) {
-        return sums.haveMoreStoredRows() ? Difference.LASTING : Difference.POSSIBLE;
+        return sums.haveMoreStoredRows() ? ofVanishedRows() : ifStillBehind;
       }
       earlier = sums;
     }
+  }
+
+  /** New rows of the base cannot remove a row of the view, unless they replace other rows. */
+  private Difference ofVanishedRows() {
+    boolean onlyGrows = base.kind() == TableDescription.Kind.TABLE && base.dedupKeys().isEmpty();
+    return onlyGrows ? Difference.LASTING : Difference.POSSIBLE;
   }
 
   /** Waits until the view has seen its base's rows, unless that needs a timer or a statement. */
@@ -190,7 +201,7 @@ record JoinedTables(
   private TimeRanges readingExpiredRows(TableDescription joined)
       throws SqlFailure, InterruptedException {
     String wholeTable = BY_TIME + "\\s+([\"']?)" + Pattern.quote(joined.name()) + "\\2(?!\\w)";
-    List<String> readOtherwise = QueryText.namesIn(view.sql().replaceAll(wholeTable, " "));
+    List<String> readOtherwise = StoredQuery.of(view.sql().replaceAll(wholeTable, " ")).tables();
     boolean joinsOnlyByTime =
         view.joins(joined.name())
             && !readOtherwise.contains(Names.fold(joined.name()))

@@ -76,26 +76,45 @@ record JoinedViewCopy(
   private String copy(TimeRanges buckets) throws SqlFailure, InterruptedException {
     String condition = buckets.sql(db.require(view.name()));
     // After a lost answer, a table may be incomplete. So each attempt gets its own.
-    List<String> attempts = new ArrayList<>();
-    db.repeatIfAnswerIsLost(
-        () -> {
-          String name = unusedName(attempts);
-          attempts.add(name);
-          String create = "CREATE TABLE IF NOT EXISTS %s AS (SELECT * FROM %s WHERE ";
-          return db.runAfterReplay(
-              StagingSql.statement(create, name, view.name()) + condition + ")");
-        });
-    String copy = attempts.remove(attempts.size() - 1);
-    for (String abandoned : attempts) {
-      try {
-        db.drop(abandoned);
-      } catch (SqlFailure e) {
+    List<String> unanswered = new ArrayList<>();
+    try {
+      String copy = db.repeatIfAnswerIsLost(() -> create(condition, unanswered));
+      dropAll(unanswered);
+      return "They were saved in table '%s'.".formatted(copy);
+    } finally {
+      if (!unanswered.isEmpty()) {
         warnings.accept(
-            "Table '%s' may be an incomplete copy of materialized view '%s'. The complete one is '%s'."
-                .formatted(abandoned, view.name(), copy));
+            "These tables may exist as copies of materialized view '%s', and may be incomplete: %s."
+                .formatted(view.name(), String.join(", ", unanswered)));
       }
     }
-    return "They were saved in table '%s'.".formatted(copy);
+  }
+
+  private String create(String condition, List<String> unanswered)
+      throws SqlFailure, InterruptedException {
+    String name = unusedName(unanswered);
+    String create = "CREATE TABLE IF NOT EXISTS %s AS (SELECT * FROM %s WHERE ";
+    try {
+      db.runAfterReplay(StagingSql.statement(create, name, view.name()) + condition + ")");
+      return name;
+    } catch (SqlFailure e) {
+      if (e.mayHaveRun()) {
+        unanswered.add(name);
+      }
+      throw e;
+    }
+  }
+
+  /** Leaves in the list those that it could not drop. */
+  private void dropAll(List<String> tables) throws InterruptedException {
+    for (String table : List.copyOf(tables)) {
+      try {
+        db.drop(table);
+        tables.remove(table);
+      } catch (SqlFailure e) {
+        return;
+      }
+    }
   }
 
   /** The refresh of a range changes the view's rows, but not the first name of its copy. */

@@ -39,7 +39,6 @@ record ViewComparison(
       return areClose(stored, earlier.stored) && areClose(computed, earlier.computed);
     }
 
-    /** New rows of the base cannot cause this, because the view is read first. */
     boolean haveMoreStoredRows() {
       return (Long) stored.get(0) > (computed.isEmpty() ? 0 : (Long) computed.get(0));
     }
@@ -85,6 +84,7 @@ record ViewComparison(
   }
 
   private Sums sums(TimeRanges starts, String with) throws SqlFailure, InterruptedException {
+    // The view comes first, so that it never has rows which are newer than the query's.
     List<Object> stored =
         db.readAfterReplay(countAndSumsSql(identifier(viewTable.name()), starts)).get(0);
     List<List<Object>> computed =
