@@ -31,6 +31,7 @@ public record StoredQuery(List<String> tokens) {
   /** An open parenthesis, and the name that a WITH clause gives its contents, or null. */
   private record Parenthesis(boolean isAmongTables, String alias) {}
 
+  /** Splits a text into tokens. A comment that is left open ends with the text. */
   public static StoredQuery of(String text) {
     List<String> tokens = new ArrayList<>();
     int openComments = 0;
