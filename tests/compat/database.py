@@ -25,10 +25,10 @@ def save(server: QuestDb, prefix: str, file: Path) -> None:
         kind = "MATERIALIZED VIEW" if name in views else "TABLE"
         number, directory = _place(server, name)
         tables[name] = {
-            "ddl": server.sql(f"SHOW CREATE {kind} {name}")[0][0],
+            "ddl": server.sql(f'SHOW CREATE {kind} "{name}"')[0][0],
             "id": number,
             "directory": directory,
-            "rows": [] if name in views else server.sql(f"SELECT * FROM {name}"),
+            "rows": [] if name in views else server.sql(f'SELECT * FROM "{name}"'),
         }
     server.await_applied(RECORD)
     ids = {table["id"] for table in tables.values()}
@@ -68,5 +68,5 @@ def _place(server: QuestDb, table: str) -> list[Any]:
 def _insert(server: QuestDb, table: str, rows: list[list[Any]]) -> None:
     for row in rows:
         values = ", ".join("NULL" if value is None else repr(value) for value in row)
-        server.sql(f"INSERT INTO {table} VALUES ({values})")
+        server.sql(f'INSERT INTO "{table}" VALUES ({values})')
     server.await_applied(table)
