@@ -37,7 +37,7 @@ check_sources() {
   elif ! grep -qE "^## \[${version//./[.]}\] - [0-9]{4}-[0-9]{2}-[0-9]{2}$" CHANGELOG.md; then
     wrong "CHANGELOG.md has no section '## [$version] - YYYY-MM-DD' or '## [$version] - Unreleased'"
   fi
-  [ -d "tests/compat/baselines/${version//./_}" ] && [ -f "tests/compat/java/${version//./_}.txt" ] ||
+  [ -d "tests/compat/baselines/${version//./_}" ] ||
     todo "record what $version offers: see docs/internals/development.md, Release"
   [ -z "$(git status --porcelain --untracked-files=no)" ] ||
     todo "commit your changes: the release builds HEAD, and these files differ from it: $(git diff --name-only HEAD | xargs)"

@@ -171,19 +171,12 @@ def junit_classes(name: str, classes: set[str], jvms: int = 1) -> Step:
     return step
 
 
-def pytest(
-    name: str,
-    *arguments: str,
-    python: Path = PYTHON,
-    patience: int | None = None,
-    module: str = "pytest",
-) -> Step:
-    """Runs pytest, or a module that wraps it. ``patience`` is the seconds after which a test's wait fails."""
+def pytest(name: str, *arguments: str, python: Path = PYTHON, patience: int | None = None) -> Step:
+    """Runs pytest. ``patience`` is the seconds after which a test's wait fails."""
     settings = [] if patience is None else ["env", f"QUESTDB_SF_PATIENCE={patience}"]
     options = ["-q", "--timeout=1800", f"--junitxml={RESULTS / name}/pytest.xml"]
-    if module == "pytest":  # A wrapped pytest runs another release's harness.
-        options += ["-p", "tests.harness.cpu_times"]
-    words: list[str | Path] = [*settings, python, "-m", module, *options, *arguments]
+    options += ["-p", "tests.harness.cpu_times"]
+    words: list[str | Path] = [*settings, python, "-m", "pytest", *options, *arguments]
     return suite(name, words, [RESULTS / name])
 
 
@@ -249,7 +242,7 @@ PARTS = {
         [junit_classes("junit-server", SERVER_CLASSES)], ("java",), after=("junit-quick", "junit")
     ),
     "java-lint": Part(
-        [gradle("lint apiCheck", otherwise="lint")],
+        [gradle("lint", otherwise="lint")],
         ("java",),
         after=("junit-quick", "junit", "junit-server"),
     ),
@@ -308,12 +301,6 @@ PARTS = {
         ],
         ("package",),
     ),
-    # It waits for the nightly tests only so that fewer JVMs share the cores.
-    "last-release": Part(
-        [pytest("last-release", *TWO_WORKERS, module="integration.suites.compat.last_release")],
-        ("package",),
-        after=("pytest-nightly",),
-    ),
 }
 """A part comes after those that it waits for."""
 TIERS = {
@@ -322,7 +309,7 @@ TIERS = {
         *("junit-server", "java-lint", "pytest-4.3", "pytest-python", "pytest-tables"),
         *("pytest-3.5", "junit-integration", "pytest-integration", "samples", "pytest-jobs"),
     ),
-    "nightly": ("junit-nightly", "pytest-nightly", "nightly-3.5", "last-release"),
+    "nightly": ("junit-nightly", "pytest-nightly", "nightly-3.5"),
 }
 
 

@@ -22,8 +22,6 @@ jobs:
           drops QUESTDB_SF_TESTSERVER_LIKE=july]
     steps:
       - uses: actions/checkout@v4
-        with:
-          fetch-depth: 0 # test-all takes the last release's tests from the history.
       - uses: actions/setup-java@v4
         with:
           distribution: temurin

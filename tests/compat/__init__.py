@@ -1,1 +1,1 @@
-"""Today's product against what each release offered and left on disk. See `record.py`."""
+"""Today's product against what the last release documented, and what each release left on disk. See `record.py`."""

@@ -1,6 +1,7 @@
 """Records a release: ``python -m tests.compat.record NAME [CHECKOUT]``. The checkout must be built.
 
-Writes ``baselines/NAME``, what the release offers, and ``data/NAME``, what it leaves on disk. Never overwrites either:
+Writes ``data/NAME``, what the release leaves on disk, and ``baselines/NAME``, what its manual documents, with its
+programs and their results. The latter replaces the baseline of the release before. A release is recorded only once:
 a record that could be made again would follow the code that it is meant to hold back.
 """
 
@@ -18,7 +19,7 @@ from tests.compat import (
     later_writer,
     ledger_writer,
     offers,
-    python_api,
+    programs,
     recorded_types,
     releases,
     slot_writer,
@@ -35,14 +36,15 @@ def main(arguments=None):
     options = parser.parse_args(arguments)
     if not re.fullmatch(r"\w+", options.name):
         parser.error("the name becomes part of table names; use letters, digits and _")
-    baseline, data = releases.BASELINES / options.name, releases.DATA / options.name
-    if baseline.exists() or data.exists():
+    data = releases.DATA / options.name
+    if data.exists():
         print(f"{options.name} is recorded already; a record is never replaced", file=sys.stderr)
         return 1
     with tempfile.TemporaryDirectory(prefix="record-") as scratch:
         work = Path(scratch)
         _record(options.name, options.checkout.resolve(), work)
-        shutil.copytree(work / "baseline", baseline)
+        shutil.rmtree(releases.LAST_RELEASE)
+        shutil.copytree(work / "baseline", releases.LAST_RELEASE.with_name(options.name))
         shutil.copytree(
             work / "data", data, ignore=shutil.ignore_patterns("*.crc", "*.pid", ".outage")
         )
@@ -55,11 +57,12 @@ def _record(name, checkout, work):
     (server_jar,) = checkout.glob("python/src/questdb_sf/jars/*-testserver-*.jar")
     os.environ["QUESTDB_SF_TESTSERVER_JAR"] = str(server_jar)
     (work / "baseline").mkdir()
-    (work / "baseline/python.txt").write_text(python_api.stub(checkout), "utf-8")
-    with TestServer(work / "server") as server, (work / "baseline/offers.txt").open("w") as out:
-        offers.create_table(server, "recorded")
-        command = [*python, "-m", offers.__name__, checkout, server.addr, "recorded"]
+    with (work / "baseline/offers.txt").open("w", encoding="utf-8") as out:
+        command = [*python, "-m", offers.__name__, checkout]
         subprocess.run(command, cwd=REPOSITORY, stdout=out, check=True)
+    command = [*python, "-m", programs.__name__, checkout, work / "baseline"]
+    subprocess.run(command, cwd=REPOSITORY, check=True)
+    with TestServer(work / "server") as server:
         command = [*python, writer.__file__, server.addr, name, work / "data"]
         subprocess.run(command, cwd=work, check=True)
         server.assert_count(f"types_{name}", writer.BATCH_ROWS)

@@ -3,9 +3,11 @@
 import shutil
 from pathlib import Path
 
-BASELINES = Path(__file__).parent / "baselines"
 DATA = Path(__file__).parent / "data"
-RELEASES = sorted(path.name for path in BASELINES.glob("*/"))
+RELEASES = sorted(path.name for path in DATA.glob("*/") if path.name != "format_2")
+"""The folder ``format_2`` has only a slot, and belongs to no release."""
+(LAST_RELEASE,) = (Path(__file__).parent / "baselines").glob("*/")
+"""The folder with what the last release's manual documents, its programs and their results."""
 
 
 def copy_of(release, part, directory):

@@ -76,8 +76,16 @@ def block(page: Path, word: str) -> str:
 class Reader:
     """Runs a page's examples, with the test's server in place of ``localhost:9000``."""
 
-    def __init__(self, server: ServerProcess, work: Path, python: Path | None = None) -> None:
+    def __init__(
+        self,
+        server: ServerProcess,
+        work: Path,
+        python: Path | None = None,
+        *,
+        checks_health: bool = True,
+    ) -> None:
         self._server = server
+        self._checks_health = checks_health
         self._work = work
         self._excused = [rf"TEMPORARY_DISK.*{re.escape(str(work))}"]  # pytest's folder is temporary
         python = python or Path(sys.executable)
@@ -89,6 +97,7 @@ class Reader:
             "QUESTDB_ADDR": server.addr,
             "SF_DIR": str(work / "sf"),
             "DEAD_LETTERS": str(work / "letters"),
+            "TZ": "UTC",  # The pages' timestamps have no zone, and the stored rows are compared.
         }
 
     def examples(self, *pages: Path) -> dict[Path, list[tuple[str, str]]]:
@@ -103,11 +112,13 @@ class Reader:
             alone = all(language != "scala" for language, _ in found)
             programs[page] = found[:1] * alone + found
         to_run = [program for found in programs.values() for program in found]
-        if any("SparkSession" in one.text for _, snippets in to_run for one in snippets):
+        has_spark = any("SparkSession" in one.text for _, its in to_run for one in its)
+        if has_spark and self._checks_health:
             to_run.append(("python", [_CANARY]))
         typed = json.dumps([(language, [one.text for one in its]) for language, its in to_run])
         done, application = self._run(["python", "-c", _PROMPT.read_text(encoding="utf-8")], typed)
-        self._check([one for _, its in to_run for one in its], done.stderr, application)
+        if self._checks_health:
+            self._check([one for _, its in to_run for one in its], done.stderr, application)
         printed = iter(done.stdout.split("\f"))
         return {
             page: [(language, next(printed)) for language, _ in found]
@@ -177,8 +188,10 @@ class Reader:
         :param also: extra environment variables
         """
         done, application = self._run(command, typed, **also)
-        # spark-submit copies the standard error of a Python program to standard output.
-        application.check(f"{done.stdout}\n{done.stderr}", declared, [*self._excused, *excused])
+        if self._checks_health:
+            # spark-submit copies the standard error of a Python program to standard output.
+            log = f"{done.stdout}\n{done.stderr}"
+            application.check(log, declared, [*self._excused, *excused])
         return done
 
     def _run(

@@ -313,7 +313,7 @@ def _test(work: Path, classes: Sequence[str]) -> int:
 
 
 def _lint(work: Path) -> int:
-    print("Java is not linted, and its API not compared with the releases': both need Gradle 9.")
+    print("Java is not linted, because that needs Gradle 9.")
     return 0
 
 

@@ -1,1 +1,1 @@
-"""Programs that were written against a release, run against today's product."""
+"""The last release's programs, and stored data that takes several JVMs to open, against today's product."""

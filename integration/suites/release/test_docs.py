@@ -12,20 +12,18 @@ from pathlib import Path
 
 import pytest
 
+from integration.suites.compat.test_last_release import check_todays_run, todays
 from questdb_sf.spark import jar_path
+from tests.compat.programs import SHELL, TRIPS, run_shell
 from tests.harness.pages import ANY_BLOCK, BLOCK, PAGES, README, Reader, block
 from tests.harness.ports import free_port
 from tests.harness.server import ServerProcess
-from tests.harness.slotfiles import make_slot
 from tests.harness.waiting import PATIENCE_SECONDS
 
 REPO = Path(__file__).resolve().parents[3]
 DOCS = REPO / "docs"
 INSTALLATION = DOCS / "installation.md"
 TABLE_LINE = re.compile(r"^\|.*\|$", re.MULTILINE)
-TRIPS = (
-    "CREATE TABLE trips (ts TIMESTAMP, city SYMBOL, fare DOUBLE) TIMESTAMP(ts) PARTITION BY DAY WAL"
-)
 
 
 def printed(page: str) -> str:
@@ -166,7 +164,7 @@ def test_the_other_declarations_name_the_built_jar(file: str) -> None:
     assert built.parent.as_uri() == "/".join([url, *group.split("."), artifact, version])
 
 
-def assert_shown(reader: Reader, shown: dict[Path, list[str]]) -> None:
+def assert_shown(reader: Reader, server: ServerProcess, shown: dict[Path, list[str]]) -> None:
     """Each page's examples print these texts, and the same tables when they are repeated, in Scala if possible."""
     for page, outputs in reader.examples(*shown).items():
         in_python = [output for language, output in outputs if language == "python"]
@@ -178,6 +176,7 @@ def assert_shown(reader: Reader, shown: dict[Path, list[str]]) -> None:
             assert text in second, f"{page.name}: {second}"
         rows = TABLE_LINE.findall(first)
         assert TABLE_LINE.findall(second)[: len(rows)] == rows, page.name
+        check_todays_run(page.name, server, outputs=outputs)
 
 
 @pytest.mark.nightly
@@ -212,7 +211,7 @@ def test_packages_and_scala_work_as_the_page_says(
 
 
 def test_the_pages_with_spark(reader: Reader, server: ServerProcess, tmp_path: Path) -> None:
-    assert_shown(reader, WITH_SPARK)
+    assert_shown(reader, server, WITH_SPARK)
     in_shell = reader.run(["bash", "-eu", "-c", block(DOCS / "catalog.md", "questdb-sf sql")])
     assert "SYMBOL" in in_shell.stdout
     counts = {"events": 1000, "readings": 100, "watched": 10, "stored": 5, "nightly": 5}
@@ -236,7 +235,7 @@ def test_the_pages_with_spark(reader: Reader, server: ServerProcess, tmp_path: P
 
 
 def test_python_without_spark(reader: Reader, server: ServerProcess) -> None:
-    assert_shown(reader, {DOCS / "python.md": ["ETH-USD", "39269.98"]})
+    assert_shown(reader, server, {DOCS / "python.md": ["ETH-USD", "39269.98"]})
     server.assert_rows("py_trades", "Price_USD", [[2615.54], [39269.98]])
     server.assert_rows("py_readings", "degrees", [[212], [48]])
     server.assert_count("py_orders", 1)
@@ -252,19 +251,7 @@ def test_troubleshooting(server: ServerProcess, tmp_path: Path) -> None:
 
 
 def test_commands(reader: Reader, server: ServerProcess, tmp_path: Path) -> None:
-    slot = make_slot(tmp_path / "sf", (0, 3), (3, 2), acked=0)
-    slot.rename(slot.with_name("spark-trips-0"))
-    server.sql(TRIPS)
-    letters = tmp_path / "letters"
-    letters.mkdir()
-    told = {"at": "2026-01-02T03:04:05Z", "table": "trips", "column": "ts", "code": "VALUE_INVALID"}
-    rows = [
-        {**told, "reason": "no", "timestamp": "ts", "row": {"ts": ts, "city": "Oslo", "fare": fare}}
-        for ts, fare in (("2026-01-01T00:00:00Z", 1.5), (None, 2.5))
-    ]
-    (letters / "rows-1.jsonl").write_text("".join(json.dumps(row) + "\n" for row in rows))
-    pages = ("commands.md", "store-and-forward.md", "invalid-records.md")
-    failed = [failure for page in pages for failure in reader.follow(DOCS / page)]
+    failed = run_shell(reader, todays, server, tmp_path)
     # The slot has pending frames and no sender, and one dead letter has no timestamp.
     assert [(status, command.split(' "')[0]) for status, command in failed] == [
         (1, "questdb-sf doctor"),
@@ -273,3 +260,4 @@ def test_commands(reader: Reader, server: ServerProcess, tmp_path: Path) -> None
     assert not list((tmp_path / "sf/spark-trips-0").glob("*.sfa")), "drained"
     server.assert_rows("t", "n", [[n] for n in range(1, 5)])
     server.assert_rows("trips", "fare", [[1.5]])
+    check_todays_run(SHELL, server, failed=failed)

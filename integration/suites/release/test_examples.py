@@ -12,6 +12,7 @@ from typing import Any
 
 import pytest
 
+from integration.suites.compat.test_last_release import check_todays_run
 from questdb_sf import dead_letters
 from tests.harness.healthy import assert_none, codes, complaints, healthy, python_warnings
 from tests.harness.pages import ANY_BLOCK, Reader, block
@@ -49,6 +50,7 @@ def example(
     with healthy(spark, source(name), *excused):
         ran = runpy.run_path(str(EXAMPLES / name), run_name="__main__")
     assert ran["spark"].sparkContext is spark.sparkContext
+    check_todays_run(name, server)
 
 
 def test_every_example_has_a_test_and_a_row_in_the_index() -> None:
@@ -111,6 +113,7 @@ def test_pandas_without_spark(
     log = "\n".join([capfd.readouterr().err, *lines])
     assert_none(complaints(log, codes(source("without_spark.py"))))
     server.assert_rows("weather", "degrees", [[-3.0], *([n / 2] for n in range(1, 24))])
+    check_todays_run("without_spark.py", server)
 
 
 @pytest.mark.nightly
