@@ -106,5 +106,5 @@ SUBJECTS = {
         java=("slot.*", "orphan.*", "target.*", "sender.Slot*"),
         python=("unit/test_*slot*.py", "sender/test_drainers.py"),
     ),
-    "compat": Subject(java=("*.Deprecated*", "spark.PublicApiTest"), python=("compat",)),
+    "compat": Subject(java=("spark.PublicApiTest",), python=("compat",)),
 }

@@ -92,10 +92,9 @@ class Jvm:
             self.map = jpype.JClass("java.util.HashMap")
             self.packed_rows = jpype.JClass("org.questdbsf.sender.PackedRows")
             self.empty_buffer = jpype.JClass("java.nio.ByteBuffer").allocate(0)
-            # The parameters of overloads that are not chosen. JPype wraps a class at its first use, and
+            # The parameter of an overload that is not chosen. JPype wraps a class at its first use, and
             # crashes if another thread matches an argument against that class meanwhile.
             jpype.JClass("java.lang.ThreadGroup")
-            jpype.JClass("org.questdbsf.sender.SenderConfig")
         except TypeError as error:
             raise SetupError(
                 ErrorCode.JAR_MISSING,

@@ -31,7 +31,7 @@ import org.questdbsf.slot.log.RingSettings.Durability;
  * {@link #toString} hides secrets. Secret references are resolved at each connect, not here.
  */
 @Stable
-public class SenderConfig implements Serializable {
+public final class SenderConfig implements Serializable {
   /** Environment variable with a connect string, as in the other clients. */
   public static final String ENVIRONMENT_VARIABLE = "QDB_CLIENT_CONF";
 
@@ -71,11 +71,6 @@ public class SenderConfig implements Serializable {
               ? "addr has a URL with TLS, but TLS is off; use wss:: or tls=on, for all servers."
               : "addr has a URL without TLS, but TLS is on; use host:port without a scheme.");
     }
-  }
-
-  /** Copies the settings. Only for the subclass that keeps this class's old name. */
-  protected SenderConfig(SenderConfig other) {
-    this(other.set, other.preset, other.endpoints);
   }
 
   /** Parses the settings of a plain sender from a connect string. */

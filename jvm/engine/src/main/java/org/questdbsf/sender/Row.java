@@ -174,18 +174,6 @@ public final class Row {
     return this;
   }
 
-  /**
-   * Refuses the column and leaves the row open: QuestDB has no arrays of longs.
-   *
-   * @throws SfException TYPE_UNSUPPORTED, always
-   * @deprecated use {@link #doubleArrayColumn}, or {@link #stringColumn} for values beyond 2^53
-   */
-  @Deprecated
-  public Row longArrayColumn(String column, long[] flat, int... shape) {
-    writer.column(column, QwpType.LONG_ARRAY); // the block refuses this type
-    return this;
-  }
-
   /** Sets a TIMESTAMP column, or a TIMESTAMP_NANOS column if the unit is nanoseconds. */
   public Row timestampColumn(String column, long value, ChronoUnit unit) {
     QwpType type = timestampType(unit);

@@ -77,16 +77,6 @@ public final class Sender implements AutoCloseable {
     return new SenderBuilder(config);
   }
 
-  /**
-   * The form that programs compiled against the old settings class call.
-   *
-   * @deprecated import {@link SenderConfig}
-   */
-  @Deprecated
-  public static SenderBuilder builder(org.questdbsf.sender.SenderConfig config) {
-    return new SenderBuilder(config);
-  }
-
   /** Begins a row. Set its columns, then call {@link Row#at} or {@link Row#atNow}. */
   public Row table(String name) {
     delivery.checkOpen();
@@ -203,16 +193,6 @@ public final class Sender implements AutoCloseable {
     }
   }
 
-  /**
-   * The old name of {@link #requireTables}.
-   *
-   * @deprecated use {@link #requireTables}
-   */
-  @Deprecated
-  public void noteTables(Collection<TableSpec> tables) {
-    requireTables(tables);
-  }
-
   /** Creates an empty block for a table's rows. Fill it and pass it to {@link #publish}. */
   public TableBlock newBlock(String table) {
     return new TableBlock(table, dictionary(), config.maxNameLen());
@@ -325,33 +305,12 @@ public final class Sender implements AutoCloseable {
   }
 
   /**
-   * The maximum frame size in bytes, or {@link Integer#MAX_VALUE} until a server advertises a cap.
-   *
-   * @deprecated {@link Row#at} refuses a row that fits no frame; size batches by {@link
-   *     #frameBytes()}
-   */
-  @Deprecated
-  public int maxFrameBytes() {
-    return outbox.serverCap() == 0 ? Integer.MAX_VALUE : outbox.frameLimit();
-  }
-
-  /**
    * Applies {@code sf_durability} to all published frames. With {@code flush}, waits until they are
    * on stable storage; otherwise returns immediately. Producer's thread only.
    */
   public void persist() throws InterruptedException {
     checkError();
     outbox.persist();
-  }
-
-  /**
-   * The old name of {@link #persist}.
-   *
-   * @deprecated use {@link #persist}
-   */
-  @Deprecated
-  public void settle() throws InterruptedException {
-    persist();
   }
 
   /** Waits until all published frames are on stable storage. An in-memory ring does not wait. */

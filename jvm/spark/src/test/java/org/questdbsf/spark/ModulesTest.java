@@ -85,7 +85,6 @@ class ModulesTest {
     Stream.of(ENGINE, TABLES, SPARK)
         .flatMap(JavaClasses::stream)
         .filter(c -> c.isTopLevelClass() && !c.getSimpleName().equals("package-info"))
-        .filter(c -> !c.isAnnotatedWith(Deprecated.class)) // old names of types that have moved
         .forEach(
             c ->
                 byName.computeIfAbsent(c.getSimpleName(), n -> new ArrayList<>()).add(c.getName()));

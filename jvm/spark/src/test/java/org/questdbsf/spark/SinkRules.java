@@ -97,8 +97,6 @@ final class SinkRules {
         .areTopLevelClasses()
         .and()
         .doNotHaveSimpleName("package-info")
-        .and()
-        .areNotAnnotatedWith(Deprecated.class) // old names of types that have moved
         .should()
         .beAssignableTo(ofSpark())
         .check(classes);
