@@ -19,7 +19,6 @@ import org.questdbsf.reject.FrameRefusal.Retryability;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.WarningLog;
 import org.questdbsf.slot.log.SegmentRing;
-import org.questdbsf.status.DeliveryState;
 import org.questdbsf.status.SenderCounters;
 import org.questdbsf.status.SenderState;
 import org.questdbsf.target.SlotTargetFile;
@@ -161,17 +160,12 @@ public final class Delivery implements AutoCloseable {
    * BACKPRESSURE if the loop is well and frames have to wait.
    */
   public SenderState state() {
-    return detailedState().toSenderState();
-  }
-
-  /** As {@link #state}, with the kind of the cause. */
-  public DeliveryState detailedState() {
     Optional<SfException> failure = ring.failure(); // first: the loop fails before its ring
-    DeliveryState loopState = context.progress().detailedState();
+    SenderState loopState = context.progress().state();
     AdmissionCheck.Wait wait = context.admission().awaited();
     if (wait != null && loopState.kind() == SenderState.Kind.OK) {
       loopState =
-          new DeliveryState(
+          new SenderState(
               SenderState.Kind.UNANSWERED,
               wait.since(),
               wait.cause(),
@@ -206,19 +200,19 @@ public final class Delivery implements AutoCloseable {
   }
 
   /** The state dates from when it was first seen, unless a frame has been published since. */
-  private DeliveryState impaired(
+  private SenderState impaired(
       SenderState.Kind kind,
       long stalledMillis,
       String cause,
       CauseKind causeKind,
-      DeliveryState loopState) {
+      SenderState loopState) {
     Impaired last = impaired;
     long published = ring.publishedFsn();
     if (last == null || last.kind() != kind || last.publishedFsn() != published) {
       last = new Impaired(kind, published, context.clock().now().minusMillis(stalledMillis));
       impaired = last;
     }
-    return new DeliveryState(
+    return new SenderState(
         kind, last.since(), cause, causeKind, loopState.host(), loopState.attempts());
   }
 

@@ -22,7 +22,6 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.WarningLog;
 import org.questdbsf.slot.dir.SlotDirectory;
-import org.questdbsf.status.DeliveryState;
 import org.questdbsf.status.SenderErrorHandler;
 import org.questdbsf.status.SenderState;
 import org.questdbsf.target.SlotTarget;
@@ -197,9 +196,9 @@ public final class DrainerPool implements AutoCloseable {
   }
 
   /** The states of the drainers whose frames do not get through, and are still tried. */
-  public List<DeliveryState> hindered() {
+  public List<SenderState> hindered() {
     return active.stream()
-        .map(drainer -> drainer.delivery().detailedState())
+        .map(drainer -> drainer.delivery().state())
         .filter(state -> state.kind() != SenderState.Kind.OK)
         .filter(state -> state.kind() != SenderState.Kind.FAILED)
         .toList();

@@ -19,7 +19,6 @@ import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.status.DeliveryState;
 import org.questdbsf.status.SenderCounters;
 import org.questdbsf.status.SenderState;
 
@@ -406,10 +405,6 @@ public final class Sender implements AutoCloseable {
   /** The current state. Any thread. */
   public SenderState state() {
     return delivery.state();
-  }
-
-  DeliveryState detailedState() {
-    return delivery.detailedState();
   }
 
   /** Whether it is without a connection by choice, as only the sink's lanes are. Any thread. */

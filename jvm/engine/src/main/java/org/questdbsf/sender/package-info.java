@@ -6,7 +6,7 @@
  * FramePublisher}, {@code PlainTables} (registers tables for checking), {@code RowValidator}
  * (throws {@code ValueMismatchException}). {@code PackedRows} takes the rows of Python, and {@code
  * CellRows} with {@code MixedColumns} lets their types vary. {@link org.questdbsf.sender.BuildInfo}
- * reports the running version, and {@code SenderStates} gives the sink a sender's state.
+ * reports the running version.
  *
  * <p>May depend on: the packages below it ({@code PackagesTest} has the list). Must not depend on:
  * the ring, {@code arrow}, Spark.

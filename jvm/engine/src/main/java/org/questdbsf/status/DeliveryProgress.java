@@ -32,8 +32,8 @@ public final class DeliveryProgress {
   private volatile boolean waitsForPermit;
   private volatile TerminalFailure failure;
   private volatile boolean failureSeen;
-  private DeliveryState degraded; // applies until frames are acknowledged; loop's thread only
-  private volatile DeliveryState state;
+  private SenderState degraded; // applies until frames are acknowledged; loop's thread only
+  private volatile SenderState state;
   private volatile long unverifiedFsn = -1;
   private volatile Instant lookupBegan; // null outside a lookup
 
@@ -41,7 +41,7 @@ public final class DeliveryProgress {
     this.name = name;
     this.clock = clock;
     this.state =
-        new DeliveryState(
+        new SenderState(
             Kind.RECONNECTING, clock.now(), NOT_CONNECTED_YET, CauseKind.OTHER, null, 0);
   }
 
@@ -59,7 +59,7 @@ public final class DeliveryProgress {
     // part of the retry.
     boolean tried = attempts > 0;
     if (tried || connectedOnce && degraded == null) {
-      state = new DeliveryState(Kind.RECONNECTING, since, cause, causeKind, host, attempts);
+      state = new SenderState(Kind.RECONNECTING, since, cause, causeKind, host, attempts);
       wakeWaiters();
     }
   }
@@ -110,7 +110,7 @@ public final class DeliveryProgress {
 
   private void degraded(Kind kind, Instant since, String cause, CauseKind causeKind, String host) {
     Instant first = degraded == null ? since : degraded.since();
-    degraded = new DeliveryState(kind, first, cause, causeKind, host, 0);
+    degraded = new SenderState(kind, first, cause, causeKind, host, 0);
     state = degraded;
   }
 
@@ -130,16 +130,16 @@ public final class DeliveryProgress {
     wakeWaiters();
   }
 
-  private DeliveryState ok(String host) {
+  private SenderState ok(String host) {
     String cause = state.host() == null ? null : state.cause();
-    return new DeliveryState(Kind.OK, clock.now(), cause, CauseKind.OTHER, host, 0);
+    return new SenderState(Kind.OK, clock.now(), cause, CauseKind.OTHER, host, 0);
   }
 
   /** Records the loop's terminal failure. */
   public void failed(TerminalFailure why) {
-    DeliveryState now = state;
+    SenderState now = state;
     state =
-        new DeliveryState(
+        new SenderState(
             Kind.FAILED,
             why.error().at(),
             why.error().describe(),
@@ -219,17 +219,12 @@ public final class DeliveryProgress {
 
   /** The last recorded state, or UNANSWERED while a lookup drags on. */
   public SenderState state() {
-    return detailedState().toSenderState();
-  }
-
-  /** As {@link #state}, with the kind of the cause. */
-  public DeliveryState detailedState() {
-    DeliveryState now = state;
+    SenderState now = state;
     Instant began = lookupBegan;
     if (now.kind() == Kind.OK
         && began != null
         && began.plusNanos(UNANSWERED_NANOS).isBefore(clock.now())) {
-      return new DeliveryState(
+      return new SenderState(
           Kind.UNANSWERED,
           began,
           "the lookup of a table has no answer yet",

@@ -2,6 +2,7 @@ package org.questdbsf.status;
 
 import java.time.Instant;
 import org.questdbsf.Stable;
+import org.questdbsf.error.CauseKind;
 
 /**
  * A snapshot of a sender's health, available from any thread.
@@ -9,12 +10,14 @@ import org.questdbsf.Stable;
  * @param kind the state
  * @param since when this state began
  * @param cause the most recent problem, or null
+ * @param causeKind the kind of that problem, which selects the advice; internal
  * @param host {@code host:port} of the connected or last tried server; null before the first
  *     attempt
  * @param attempts attempts to connect since the connection was lost; 0 while connected
  */
 @Stable
-public record SenderState(Kind kind, Instant since, String cause, String host, int attempts) {
+public record SenderState(
+    Kind kind, Instant since, String cause, CauseKind causeKind, String host, int attempts) {
   /** The states, from best to worst. */
   @Stable
   public enum Kind {

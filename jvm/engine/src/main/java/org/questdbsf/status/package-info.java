@@ -1,6 +1,6 @@
 /**
  * The observable state of a sender, readable from any thread: {@link
- * org.questdbsf.status.SenderState} (internally {@code DeliveryState}), {@link
+ * org.questdbsf.status.SenderState}, {@link
  * org.questdbsf.status.SenderCounters}, {@code DeliveryProgress} (state, terminal error, progress
  * to wait for), {@code TerminalFailure} (why a send loop failed), {@code PublishTimestamps}
  * (latency), and errors on their way to the {@link org.questdbsf.status.SenderErrorHandler} ({@code

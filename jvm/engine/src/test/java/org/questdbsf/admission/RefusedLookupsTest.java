@@ -22,7 +22,6 @@ import org.questdbsf.fixture.Logs;
 import org.questdbsf.fixture.RawServer.Request;
 import org.questdbsf.fixture.Senders;
 import org.questdbsf.sender.Sender;
-import org.questdbsf.sender.SenderStates;
 import org.questdbsf.status.DeliveryProgress;
 import org.questdbsf.status.SenderState;
 import org.questdbsf.testserver.Release;
@@ -45,7 +44,7 @@ class RefusedLookupsTest extends WithOwnClock {
         () -> String.valueOf(sender.state().cause()).contains("HTTP " + status), "the cause");
     assertEquals(SenderState.Kind.UNANSWERED, sender.state().kind());
     boolean isDenied = status == 401 || status == 403;
-    assertEquals(isDenied, SenderStates.detailed(sender).causeKind() == CauseKind.LOGIN);
+    assertEquals(isDenied, sender.state().causeKind() == CauseKind.LOGIN);
   }
 
   @ParameterizedTest
@@ -74,7 +73,7 @@ class RefusedLookupsTest extends WithOwnClock {
     try (Sender sender =
         Senders.builder("127.0.0.1:" + server.port(), "token=${env:QUESTDB_SF_NOT_SET};").build()) {
       assertTrueEventually(
-          () -> SenderStates.detailed(sender).causeKind() == CauseKind.LOGIN, "the kind");
+          () -> sender.state().causeKind() == CauseKind.LOGIN, "the kind");
     }
   }
 

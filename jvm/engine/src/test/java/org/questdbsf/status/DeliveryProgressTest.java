@@ -53,11 +53,11 @@ class DeliveryProgressTest {
   void theKindOfACauseEndsWithItsTrouble(CauseKind kind) {
     progress.reconnecting(clock.now(), "rejected", kind, "h:1", 1);
     progress.connected("h:1");
-    assertEquals(CauseKind.OTHER, progress.detailedState().causeKind());
+    assertEquals(CauseKind.OTHER, progress.state().causeKind());
     progress.waitsForLookup(1, "rejected", kind, "h:1");
     progress.connected("h:1");
-    assertEquals(kind, progress.detailedState().causeKind());
+    assertEquals(kind, progress.state().causeKind());
     progress.progressed();
-    assertEquals(CauseKind.OTHER, progress.detailedState().causeKind());
+    assertEquals(CauseKind.OTHER, progress.state().causeKind());
   }
 }

@@ -279,6 +279,7 @@ public final class OutageGate implements AutoCloseable {
               SenderState.Kind.RECONNECTING,
               since,
               unreachable.cause(),
+              unreachable.causeKind(),
               unreachable.host(),
               attempts);
       long now = clock.nanoTime();

@@ -39,8 +39,8 @@ import org.questdbsf.spark.report.SfErrorEvent;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.SlotStatus;
-import org.questdbsf.status.DeliveryState;
 import org.questdbsf.status.ErrorReceiver;
+import org.questdbsf.status.SenderState;
 import org.questdbsf.target.SlotTarget;
 import org.slf4j.Logger;
 
@@ -432,7 +432,7 @@ final class Adopter implements DrainListener, AutoCloseable {
   }
 
   /** The states of the adopted slots whose frames do not get through. */
-  List<DeliveryState> hindered() {
+  List<SenderState> hindered() {
     return drainers.hindered();
   }
 

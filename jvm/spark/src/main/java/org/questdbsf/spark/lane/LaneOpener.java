@@ -44,9 +44,9 @@ import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.spark.plan.DuplicateWarning;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.RowRange;
-import org.questdbsf.status.DeliveryState;
 import org.questdbsf.status.ErrorReceiver;
 import org.questdbsf.status.SenderState.Kind;
+import org.questdbsf.status.SenderState;
 import org.slf4j.Logger;
 
 /**
@@ -150,7 +150,7 @@ final class LaneOpener {
   @Nullable private volatile String diskId;
 
   /** The tasks that have found the disk full, until their {@link #open} ends. */
-  private final Map<Thread, DeliveryState> waitingForDisk = new ConcurrentHashMap<>();
+  private final Map<Thread, SenderState> waitingForDisk = new ConcurrentHashMap<>();
 
   LaneOpener(
       Shared shared,
@@ -220,7 +220,7 @@ final class LaneOpener {
   }
 
   /** The states of the tasks that have no lane yet, because the disk is full. Any thread. */
-  List<DeliveryState> waitingForDisk() {
+  List<SenderState> waitingForDisk() {
     return List.copyOf(waitingForDisk.values());
   }
 
@@ -248,8 +248,8 @@ final class LaneOpener {
     }
   }
 
-  private DeliveryState diskFullState(SfException e) {
-    return new DeliveryState(
+  private SenderState diskFullState(SfException e) {
+    return new SenderState(
         Kind.BACKPRESSURE,
         engine.clock().now(),
         e.detail(),

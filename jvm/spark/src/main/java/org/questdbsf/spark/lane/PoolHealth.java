@@ -4,10 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 import javax.annotation.Nullable;
 import org.questdbsf.runtime.Clock;
-import org.questdbsf.sender.SenderStates;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.Health;
-import org.questdbsf.status.DeliveryState;
 import org.questdbsf.status.SenderState;
 
 /**
@@ -51,7 +49,7 @@ final class PoolHealth {
     List<Health> states = new ArrayList<>(List.of(slots.health()));
     opener.waitingForDisk().forEach(state -> states.add(Health.of(state, state.cause())));
     for (Lane lane : reporting) {
-      DeliveryState state = SenderStates.detailed(lane.sender());
+      SenderState state = lane.sender().state();
       if (!isJustOpened(state)) {
         // forUser() replaces the name of a temporary staging table with that of the user's table.
         String cause = settings.forUser(state.cause());
@@ -83,7 +81,7 @@ final class PoolHealth {
   }
 
   /** A new lane is RECONNECTING while it first connects, which is no sign of an outage. */
-  private boolean isJustOpened(DeliveryState state) {
+  private boolean isJustOpened(SenderState state) {
     return state.kind() == SenderState.Kind.RECONNECTING
         && state.host() == null
         && clock.now().isBefore(state.since().plusSeconds(FIRST_ATTEMPT_TIMEOUT_SECONDS));

@@ -5,11 +5,10 @@ import java.time.Instant;
 import java.util.Locale;
 import org.questdbsf.error.CauseKind;
 import org.questdbsf.error.Escaping;
-import org.questdbsf.status.DeliveryState;
 import org.questdbsf.status.SenderState;
 
 /**
- * The state of an executor's worst lane or slot. The components are those of {@link DeliveryState}.
+ * The state of an executor's worst lane or slot. The components are those of {@link SenderState}.
  */
 public record Health(
     SenderState.Kind kind,
@@ -29,7 +28,7 @@ public record Health(
   /**
    * Converts a lane's state, with its cause as users see it. All healthy states become {@link #OK}.
    */
-  public static Health of(DeliveryState state, String cause) {
+  public static Health of(SenderState state, String cause) {
     return state.kind() == SenderState.Kind.OK
         ? OK
         : new Health(
