@@ -52,12 +52,9 @@ _OF_OTHER_SQL = {
 
 def with_statement(refusal: str, *, of_stream: bool = False) -> str:
     """Adds the other problems and the corrected statement to Spark's refusal of this thread's write."""
-    from py4j.java_gateway import JavaPackage
     from pyspark import SparkContext
 
     write = SparkContext._jvm.org.questdbsf.spark.correction.UnplannedWrite
-    if isinstance(write, JavaPackage):  # the jar is of an earlier release
-        return refusal
     return str(write.corrected(refusal, of_stream))
 
 

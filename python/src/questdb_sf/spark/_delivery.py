@@ -107,12 +107,11 @@ def _through_py4j(written: Any, is_stream: bool, table: str, millis: int, views:
 def _through_connect(written: Any, is_stream: bool, table: str, millis: int, views: str) -> str:
     """Spark computes a projection of a local row on the driver, while it optimizes the query."""
     spark = written._session if is_stream else written
-    call = f"'problem', :stream, :name, bigint(:millis){', :views' if views else ''}"
+    call = "'problem', :stream, :name, bigint(:millis), :views"
     statement = f"SELECT reflect('{_WAIT}', {call}) FROM VALUES (1)"
-    arguments = {"stream": str(written.id) if is_stream else "", "name": table, "millis": millis}
-    problem = str(
-        spark.sql(statement, arguments | ({"views": views} if views else {})).collect()[0][0]
-    )
+    stream = str(written.id) if is_stream else ""
+    arguments = {"stream": stream, "name": table, "millis": millis, "views": views}
+    problem = str(spark.sql(statement, arguments).collect()[0][0])
     if not problem and is_stream and (error := written.exception()) is not None:
         cause = str(error).partition("\n")[0]  # it has failed before the sink knew of it
         return f"{ErrorCode.ROWS_NOT_VISIBLE}: stream {label(written)} has failed: {cause}"

@@ -103,9 +103,9 @@ def plan(frame: DataFrame, options: SinkOptions | Mapping[str, Any]) -> WritePla
     """
     context = context_of(frame.sparkSession, "plan")
     chosen = options if isinstance(options, SinkOptions) else SinkOptions.of(options)
-    preview = connector(context, "driver.PlanPreview")
+    preview = connector(context, "driver.check.WritePreview")
     try:
-        text = preview.of(frame._jdf.schema(), chosen.to_options(), frame.isStreaming)
+        text = preview.jsonOf(frame._jdf.schema(), chosen.to_options(), frame.isStreaming)
     except Exception as error:
         found = failure(error)
         if found is None:

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.spark.driver.PlanPreview;
+import org.questdbsf.spark.driver.check.WritePreview;
 
 /** Writes frames whose names, structs, timestamp and keys the sink has to work out. */
 @ExtendWith(TestSpark.class)
@@ -130,7 +130,7 @@ class NamesAndKeysTest {
   void aPlanAndAWriteRefuseAlikeAndCreateNoTable(ErrorCode code, String options) {
     Dataset<Row> rows = TestSpark.rows(1);
     String all = "create_table=on " + options;
-    assertRefusedWithoutTable(code, () -> PlanPreview.of(rows.schema(), options(all), false));
+    assertRefusedWithoutTable(code, () -> WritePreview.jsonOf(rows.schema(), options(all), false));
     assertRefusedWithoutTable(code, () -> write(rows, all));
   }
 
@@ -145,7 +145,7 @@ class NamesAndKeysTest {
   }
 
   private int warnings(Dataset<Row> rows, String options) throws Exception {
-    return JSON.readTree(PlanPreview.of(rows.schema(), options(options), false))
+    return JSON.readTree(WritePreview.jsonOf(rows.schema(), options(options), false))
         .get("warnings")
         .size();
   }

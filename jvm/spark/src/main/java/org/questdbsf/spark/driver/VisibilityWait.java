@@ -106,12 +106,6 @@ public final class VisibilityWait {
         QueryRegistry.shared(), Duration.ofMillis(millis), !views.isEmpty(), names);
   }
 
-  /** For a Python client of Spark Connect, which may be of an earlier release. */
-  public static String problem(String stream, String table, long millis)
-      throws InterruptedException {
-    return problem(stream, table, millis, /* views= */ "");
-  }
-
   /**
    * For Python, which through Spark Connect has only texts to give and take.
    *

@@ -8,8 +8,7 @@
  * LastRows} (the events of a stream); {@link org.questdbsf.spark.driver.SfDelivery} with its {@code
  * VisibilityWait}; {@link org.questdbsf.spark.driver.SfHandlers} (users' handlers); {@code
  * SinkException} (errors as Spark's callers see them). Python calls {@code QueryRegistry}, {@code
- * PlanPreview}, {@code SfTables}, {@code VisibilityWait}, {@code SfHandlers}, {@code SchemaCommand}
- * and {@code ProbeCommand} by name.
+ * SfTables}, {@code VisibilityWait} and {@code SfHandlers} by name.
  *
  * <p>The packages below do not know the registry: {@code check} (checks at the start), {@code
  * watch} (servers, tables and jobs), {@code commit} (staged commits) and {@code command}.

@@ -2,6 +2,9 @@ package org.questdbsf.spark.driver.check;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
+import java.util.Map;
+import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan;
@@ -26,6 +29,16 @@ public record WritePreview(
   public static final String EXISTS = "there";
   public static final String MISSING = "missing";
   public static final String UNKNOWN = "unknown";
+
+  /**
+   * Previews a write for Python's {@code plan}, and returns its {@link #json()}.
+   *
+   * @throws SfException if the options, the schema or the live table are invalid
+   */
+  public static String jsonOf(StructType schema, Map<String, String> options, boolean streaming)
+      throws InterruptedException {
+    return new StartCheck(SfOptions.of(options), schema, streaming, "preview").preview(true).json();
+  }
 
   /**
    * One JSON object with {@code target}, {@code table}, {@code note}, {@code create}, {@code

@@ -36,7 +36,8 @@ public final class HookProbe {
   private HookProbe() {}
 
   /** Takes an empty folder, and prints one line of JSON. */
-  public static void run(Path folder) {
+  public static void main(String[] arguments) {
+    Path folder = Path.of(arguments[0]);
     SparkSession session =
         SparkSession.builder()
             .master("local[1]")

@@ -2,6 +2,7 @@ package org.questdbsf.spark.driver.command;
 
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,8 +42,14 @@ public final class SchemaReport {
     this.options = options;
   }
 
+  /** Takes {@code TABLE SCHEMA_FILE [key=value ...]}, and the server in {@code QDB_CLIENT_CONF}. */
+  public static void main(String[] args) throws InterruptedException {
+    var result = new PrintStream(System.out, true, StandardCharsets.UTF_8);
+    System.exit(run(args, "${env:" + SenderConfig.ENVIRONMENT_VARIABLE + "}", result));
+  }
+
   /** Prints the report. Returns 0 if it found no errors, 1 if it did, 2 for bad arguments. */
-  public static int run(String[] args, String connectString, PrintStream result)
+  static int run(String[] args, String connectString, PrintStream result)
       throws InterruptedException {
     SchemaReport command;
     try {

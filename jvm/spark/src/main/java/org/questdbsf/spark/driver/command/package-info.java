@@ -3,7 +3,7 @@
  *
  * <p>{@code TablePreparation} is {@code prepare}, {@code SchemaReport} is {@code questdb-sf check
  * --schema}, and {@code HookProbe} with its {@code ProbeSink} is a part of {@code questdb-sf
- * doctor}.
+ * doctor}. Python starts the last two programs by name.
  *
  * <p>Must not depend on: {@code spark.driver}.
  */
