@@ -350,13 +350,12 @@ def used(sql: Any, spark: Any) -> Any:
 
 @pytest.mark.oldest_spark
 @pytest.mark.usefixtures("used")
-def test_any_name_refreshes_or_uncaches_a_table(
+def test_any_name_refreshes_a_table(
     sql: Any, spark: Any, server: ServerProcess
 ) -> None:
     steps = (
         ("t", "REFRESH TABLE qdb.t", ""),
         ("qdb.t", "REFRESH TABLE T", ""),
-        ("t", "UNCACHE TABLE qdb.t", ""),
         ("t", "REFRESH TABLE qdb.t", "plan,cache"),
     )
     for rows, (cached, statement, hooks) in enumerate(steps, 2):
@@ -368,18 +367,6 @@ def test_any_name_refreshes_or_uncaches_a_table(
         assert len(sql(f"SELECT * FROM {cached}")) == rows - 1
         sql(statement)
         assert len(sql(f"SELECT * FROM {cached}")) == rows, (statement, hooks)
-
-
-@pytest.mark.oldest_spark
-@pytest.mark.usefixtures("used")
-def test_a_column_is_qualified_with_or_without_the_namespace(sql: Any) -> None:
-    for query in (
-        "SELECT qdb.t.n + public.t.n - qdb.public.t.n FROM t ORDER BY QDB.T.ts",
-        "SELECT n FROM t WHERE EXISTS (SELECT * FROM range(2) WHERE id = qdb.t.n)",
-        "SELECT qdb.t.n FROM qdb.t LEFT JOIN t ON public.t.n = 2",
-    ):
-        assert sql(query) == [(1,)], query
-    refused("UNRESOLVED_COLUMN", sql, "SELECT qdb.t.missing FROM t")
 
 
 @pytest.mark.oldest_spark

@@ -28,7 +28,6 @@ import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.commit.StagedRun;
 import org.questdbsf.spark.internals.Answer;
 import org.questdbsf.spark.internals.MergeTarget;
-import org.questdbsf.spark.internals.NamespaceRules;
 import org.questdbsf.spark.internals.PartitionClause;
 import org.questdbsf.spark.internals.RowChange;
 import org.questdbsf.spark.internals.Sessions;
@@ -58,7 +57,6 @@ public final class CatalogTable
         SupportsDeleteV2,
         ReportsSinkMetrics,
         OwnReads.Reader,
-        NamespaceRules.Named,
         CatalogWrite.Target {
   /** With ACCEPT_ANY_SCHEMA Spark adds no casts; see {@link Insertion}. */
   static final Set<TableCapability> CAPABILITIES =
@@ -332,15 +330,10 @@ public final class CatalogTable
   @Override
   public void committed(boolean streaming) {
     if (streaming) {
-      uncacheOtherNames();
+      cached.uncache(session, table.name(), spelling);
     } else {
       cached.refresh(session, table.name(), spelling);
     }
-  }
-
-  @Override
-  public void uncacheOtherNames() {
-    cached.uncache(session, table.name(), spelling);
   }
 
   private Insertion insertion() {

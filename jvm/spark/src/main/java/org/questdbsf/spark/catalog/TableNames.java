@@ -1,7 +1,5 @@
 package org.questdbsf.spark.catalog;
 
-import static org.questdbsf.spark.internals.NamespaceRules.PUBLIC;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -19,6 +17,9 @@ import org.questdbsf.qwp.Names;
  * those files. A relative path looks like any table's name, so a file format is never a schema.
  */
 public final class TableNames {
+  /** The schema that adds no prefix, which a name may leave out. */
+  public static final String PUBLIC = "public";
+
   private static final Set<String> FILE_FORMATS =
       Set.of(
           "avro",

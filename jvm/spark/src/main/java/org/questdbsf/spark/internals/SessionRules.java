@@ -21,21 +21,17 @@ final class SessionRules {
 
   static void addTo(SparkSessionExtensions extensions) {
     if (EXTENDED.in(EngineContext.shared()).add(extensions)) {
-      // Spark builds the rules later, outside any hook, so the first is built here as a trial.
-      Guarded first = new Guarded(Hook.PLAN, plan -> NamespaceRules.qualify(plan));
-      extensions.injectResolutionRule(session -> first);
+      // Spark builds the rules later, outside any hook, so one is built here as a trial.
+      Guarded pushdown = new Guarded(Hook.PUSHDOWN, plan -> PushdownRule.rewrite(plan));
       extensions.injectResolutionRule(
           session -> new Guarded(Hook.PLAN, plan -> RowChangeRule.apply(session, plan)));
-      extensions.injectPlanNormalizationRule(
-          session -> new Guarded(Hook.PLAN, plan -> NamespaceRules.uncache(plan)));
       extensions.injectPostHocResolutionRule(
           session -> new Guarded(Hook.PLAN, plan -> MultiInsert.ordered(plan)));
       extensions.injectPlanNormalizationRule(
           session -> new Guarded(Hook.PLAN, plan -> PlanRule.apply(session, plan)));
       extensions.injectPreCBORule(
           session -> new Guarded(Hook.PLAN, plan -> CachedDeletes.reveal(plan)));
-      extensions.injectPreCBORule(
-          session -> new Guarded(Hook.PUSHDOWN, plan -> PushdownRule.rewrite(plan)));
+      extensions.injectPreCBORule(session -> pushdown);
     }
   }
 
