@@ -1,7 +1,6 @@
 package org.questdbsf.spark.catalog;
 
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.types.StructField;
@@ -74,38 +73,27 @@ public record StreamCreation(CatalogOptions catalog, String name, Map<String, St
     if (stated.isSet(SfOption.UPDATE_KEYS) && !stated.isSet(SfOption.DEDUP_KEYS)) {
       given.put(SfOption.DEDUP_KEYS.key(), stated.get(SfOption.UPDATE_KEYS));
     }
-    if (takesPlainTime(stated, given)) {
-      plainTime(columns)
-          .filter(time -> HiddenTime.isName(time) || !stated.on(SfOption.SERVER_TIMESTAMP))
-          .ifPresent(
-              time -> {
-                given.remove(SfOption.SERVER_TIMESTAMP.key());
-                given.put(SfOption.TIMESTAMP.key(), time);
-              });
+    if (asksOnlyForServerTime(stated, given) && getsHiddenTime(columns)) {
+      // The option confirms the hidden column, as it does for a table that exists.
+      given.remove(SfOption.SERVER_TIMESTAMP.key());
+      given.put(SfOption.TIMESTAMP.key(), HiddenTime.COLUMN);
     }
   }
 
-  /**
-   * Up to release 0.6.0, the time was chosen without the stream's options. Two kinds of streams
-   * worked with that choice, and keep it: one that accepts the server's time in the hidden column,
-   * and one that adds the fields of its messages with {@code new_columns=add}.
-   */
-  private static boolean takesPlainTime(SfOptions stated, Map<String, String> given) {
-    if (stated.isSet(SfOption.TIMESTAMP)
-        || stated.on(SfOption.EXACTLY_ONCE)
-        || given.containsKey(SfOption.DEDUP_KEYS.key())) {
-      return false;
-    }
-    return stated.isSet(SfOption.JSON_COLUMN)
-        ? stated.isSet(SfOption.NEW_COLUMNS) && stated.is(SfOption.NEW_COLUMNS, "add")
-        : stated.on(SfOption.SERVER_TIMESTAMP);
+  private static boolean asksOnlyForServerTime(SfOptions stated, Map<String, String> given) {
+    return stated.on(SfOption.SERVER_TIMESTAMP)
+        && !stated.isSet(SfOption.TIMESTAMP)
+        && !stated.isSet(SfOption.JSON_COLUMN)
+        && !stated.on(SfOption.EXACTLY_ONCE)
+        && !given.containsKey(SfOption.DEDUP_KEYS.key());
   }
 
-  private Optional<String> plainTime(StructType columns) {
+  /** Whether the catalog chooses the hidden column for a stream without options. */
+  private boolean getsHiddenTime(StructType columns) {
     try {
-      return define(columns, Map.of()).options().text(SfOption.TIMESTAMP);
+      return HiddenTime.hides(define(columns, Map.of()).options().text(SfOption.TIMESTAMP));
     } catch (SfException e) {
-      return Optional.empty(); // these columns make a table only with the stream's options
+      return false; // these columns make a table only with the stream's options
     }
   }
 

@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -90,8 +91,7 @@ class StreamCreationTest {
     return Stream.of(
         arguments("ts TIMESTAMP, id LONG", null, "ts"),
         arguments("ts TIMESTAMP, timestamp TIMESTAMP NOT NULL", null, "_server_timestamp"),
-        arguments("id LONG", "server_timestamp=on", "_server_timestamp"),
-        arguments("value STRING, sent TIMESTAMP", JSON + "; new_columns=add", "sent"));
+        arguments("id LONG", "server_timestamp=on", "_server_timestamp"));
   }
 
   @ParameterizedTest
@@ -114,6 +114,14 @@ class StreamCreationTest {
           """)
   void aRefusedStreamLeavesNoTable(String columns, String options, ErrorCode code) {
     Errors.of(code, () -> create(StructType.fromDDL(columns), OptionPairs.parse(options)));
+    assertEquals(Optional.empty(), catalog.server().describe(table));
+  }
+
+  @Test
+  void aJsonStreamMustNameItsTimestamp() {
+    StructType rows = StructType.fromDDL("value STRING, sent TIMESTAMP");
+    Map<String, String> options = OptionPairs.parse(JSON + "; new_columns=add");
+    Errors.of(ErrorCode.CONFIG_MISSING, () -> create(rows, options));
     assertEquals(Optional.empty(), catalog.server().describe(table));
   }
 
