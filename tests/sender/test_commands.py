@@ -343,7 +343,7 @@ def test_drain_sends_a_repaired_slot_and_refuses_it_before(
     slot = make_slot(tmp_path, (0, 3))
     damage(slot, 0, 1)
     connect_string = f"ws::addr={server.addr};sf_min_free_bytes=0;"
-    monkeypatch.setenv(slot_commands.CONNECT_STRING_VARIABLE, connect_string)
+    monkeypatch.setenv("QDB_CLIENT_CONF", connect_string)
 
     def drain(*more: str) -> tuple[int, dict]:
         status = run("slots", "drain", slot, *more)

@@ -71,7 +71,7 @@ def test_the_command_that_doctor_names_frees_a_halted_slot(
             sender.row(table, columns={"n": n}, at=Micros(START))
     create(server, table, "n SHORT")
     connect_string = f"ws::addr={server.addr};{same}"
-    monkeypatch.setenv(slot_commands.CONNECT_STRING_VARIABLE, connect_string)
+    monkeypatch.setenv("QDB_CLIENT_CONF", connect_string)
     assert slot_commands.drain(tmp_path / "default") == 1
 
     (finding,) = (one for one in doctor.examine(tmp_path).findings if one.about == "default")

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import os
-import pickle
 import random
 import struct
 import subprocess
@@ -49,7 +48,7 @@ def test_a_clean_slot_needs_no_repair(tmp_path: Path) -> None:
     slot = make_slot(tmp_path, (0, 3), (3, 2), acked=1)
     assert slots.inspect(slot).verdict == slots.CLEAN
     plan = slot_commands.repair(slot)
-    assert (plan.given_up, plan.watermark) == ([], None)
+    assert (plan.given_up, plan.marks) == ([], None)
     assert readable(slot) == [0, 1, 2, 3, 4]
 
 
@@ -97,7 +96,7 @@ def test_a_missing_segment_a_bad_header_and_frames_twice(tmp_path: Path) -> None
 def test_what_is_missing_before_the_first_segment_is_given_up_alone(tmp_path: Path) -> None:
     slot = make_slot(tmp_path, (0, 2), (4, 2), acked=1)
     assert refused_for(slot) == [2, 3]
-    assert slot_commands.repair(slot).watermark == slots.watermark(slot) == 3
+    assert slot_commands.repair(slot).marks.acked == slots.watermark(slot) == 3
     report = slots.inspect(slot)
     assert (report.verdict, report.acked_fsn, report.published_fsn) == (slots.CLEAN, 3, 5)
 
@@ -154,33 +153,19 @@ def test_any_flipped_byte_can_be_repaired_and_no_good_frame_before_it_is_lost(
                 assert kept == ([*range(hit * 3)] if hit else [*range(3, 9)]), position
 
 
-def test_a_report_reads_the_frames_of_a_segment_on_first_use(tmp_path: Path) -> None:
-    slot = make_slot(tmp_path, (0, 2), (2, 2), (4, 2), (6, 2))
-    report = pickle.loads(pickle.dumps(slots.inspect(slot)))
-    kept, grown, replaced, gone = report.segments
-    expected = slots.scan(slot / kept.file).content
-    (slot / grown.file).write_bytes(segment(2, 3))
-    (slot / replaced.file).write_bytes(segment(9, 2))
-    (slot / gone.file).unlink()
-    assert len(report.to_json()["segments"]) == 4, "needs no frames"
-    assert kept.content == expected
-    assert [frame.payload for frame in grown.content] == [message(2), message(3)]
-    for changed in (replaced, gone):
-        with pytest.raises(slots.SlotUnreadable, match=changed.file):
-            len(changed.content)
-    (slot / kept.file).unlink()
-    assert kept.content == expected
+def test_a_report_counts_frames_without_keeping_them(tmp_path: Path) -> None:
+    report = slots.inspect(make_slot(tmp_path, (0, 2), (2, 3)))
+    assert [(one.frames, one.content) for one in report.segments] == [(2, []), (3, [])]
 
 
 @pytest.mark.parametrize("command", [slot_commands.drain, slot_commands.repair])
-def test_a_command_without_java_raises_an_error_of_both_families(
+def test_a_command_without_java_raises_a_setup_error(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, command
 ) -> None:
     monkeypatch.delenv("JAVA_HOME", raising=False)
     monkeypatch.setenv("PATH", str(tmp_path))
-    with pytest.raises(slots.SlotUnreadable) as caught:
+    with pytest.raises(SetupError) as caught:
         command(make_slot(tmp_path, (0, 1), (2, 1)))
-    assert isinstance(caught.value, SetupError)
     assert caught.value.code == ErrorCode.JAVA_MISSING
 
 

@@ -24,7 +24,6 @@ from questdb_sf.spark import (
     WritePlan,
     configure,
     failure,
-    history,
     jar_path,
     on_error,
 )
@@ -522,12 +521,6 @@ def test_a_history_has_rates_between_micro_batches() -> None:
         for second, rows in ((0, 10), (2, 30), (4, 30))
     ]
     assert rates(run) == [10, 0]
-
-
-def test_history_takes_one_session_or_query() -> None:
-    for arguments in ({}, {"of": object(), "spark": object()}):
-        with pytest.raises(TypeError):
-            history(**arguments)
 
 
 def test_moments_of_java_are_read() -> None:

@@ -141,7 +141,7 @@ def _python(slot: Path) -> Reading:
     sent = []
     if report.base_fsn is not None:
         symbols = _symbols.Dictionary(_side_files.dictionary(slot))
-        kept = (s for s in report.segments if s.base_fsn >= report.base_fsn)
+        kept = (slots.scan(slot / s.file) for s in report.segments if s.base_fsn >= report.base_fsn)
         for frame in (frame for segment in kept for frame in segment.content):
             symbols.read(frame)
             if frame.fsn is not None and report.acked_fsn < frame.fsn <= report.published_fsn:

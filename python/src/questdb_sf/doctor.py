@@ -72,7 +72,7 @@ class Diagnosis:
     free_bytes: int
     slots: int
     unacked_frames: int
-    unreadable_slots: int = 0
+    unreadable_slots: int
     findings: list[Finding] = field(default_factory=list)
     unacked_rows: int = 0
 

@@ -171,12 +171,6 @@ class TableError(QuestDBSfError):
     )
 
 
-class ValueMismatchError(DataError, TableError):
-    """A value that its table's column does not take, such as text for a number. Either of them may be at fault."""
-
-    codes = frozenset({ErrorCode.VALUE_INVALID})
-
-
 class UseError(QuestDBSfError):
     """Invalid use, such as writing to a closed sender; or a bug in this library, which you should report."""
 

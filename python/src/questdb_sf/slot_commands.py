@@ -20,12 +20,10 @@ from typing import TextIO
 
 from questdb_sf import _platform, frames, slots
 from questdb_sf._engine import commands
-from questdb_sf.errors import ErrorCode, SetupError
+from questdb_sf.errors import ErrorCode
 from questdb_sf.slots import _judge, _side_files, _symbols
 from questdb_sf.slots._side_files import DICTIONARY, MANIFEST, Witness
 
-CONNECT_STRING_VARIABLE = commands.CONNECT_STRING_VARIABLE
-"""The environment variable from which :func:`drain` takes its server."""
 FAILED = ".failed"
 _LOCK_DIR = ".slot-locks"
 _EVIDENCE = (slots.WATERMARK, slots.WITNESS, MANIFEST, DICTIONARY)
@@ -42,10 +40,6 @@ class NotRepairable(RuntimeError):
     """Giving up frames cannot repair this slot."""
 
 
-class _JavaMissing(SetupError, slots.SlotUnreadable):
-    """Callers of :func:`drain` and :func:`repair` catch it as either class."""
-
-
 @dataclass
 class RepairPlan:
     """The changes that a repair makes.
@@ -56,7 +50,6 @@ class RepairPlan:
     :param marks: the new watermark and witness, if any
     :param kept_frames: number of frames kept
     :param given_up: a description of each loss; empty if there is nothing to repair
-    :param watermark: the FSN in the new watermark, if any
     """
 
     slot: str
@@ -65,7 +58,6 @@ class RepairPlan:
     marks: Witness | None = None
     kept_frames: int = 0
     given_up: list[str] = field(default_factory=list)
-    watermark: int | None = None
 
 
 @contextmanager
@@ -241,7 +233,6 @@ class _Planner:
         if kept and self._result.given_up:
             self.active, last = kept[-1].base_fsn, kept[-1].last_fsn
             self._result.marks = Witness(acked, kept[0].base_fsn, last, last)
-            self._result.watermark = acked
         return self._result
 
     def _without_damage(self) -> list[slots.Segment]:
@@ -277,7 +268,7 @@ class _Planner:
         if (first := symbols.first_unsendable) is None:
             return kept
         at = [s.file for s in kept].index(first.segment)
-        content = self._content(kept[at])
+        content = self._scan(kept[at]).content
         count = content.index(first)
         self._result.cut[first.segment] = first.offset
         self._result.given_up.append(
@@ -286,19 +277,20 @@ class _Planner:
         for segment in kept[at + 1 :]:
             self._result.cut.pop(segment.file, None)
             self._set_aside(segment, f"{segment.file} comes after the frame without symbols")
-        return [*kept[:at], replace(kept[at], frames=count, content=[], behind=[])]
+        return [*kept[:at], replace(kept[at], frames=count)]
 
     def _dictionary(
         self, kept: list[slots.Segment], stored: list[str], acked: int
     ) -> _symbols.Dictionary:
         symbols = _symbols.Dictionary(stored, acked)
         for segment in kept:
-            for frame in self._content(segment):
+            for frame in self._scan(segment).content:
                 symbols.read(frame)
         return symbols
 
-    def _content(self, segment: slots.Segment) -> list[slots.Frame]:
-        return slots.scan(self._directory / segment.file).content  # segment would keep the frames
+    def _scan(self, segment: slots.Segment) -> slots.Segment:
+        """The segment with its frames, which a report omits."""
+        return slots.scan(self._directory / segment.file)
 
     def _live(self) -> list[slots.Segment]:
         """The segments that hold, or may hold, what is not acknowledged."""
@@ -343,12 +335,12 @@ class _Planner:
             self._result.cut[segment.file] = segment.valid_end
             self._result.given_up.append(
                 f"{segment.file} is damaged at offset {segment.valid_end} (FSN {segment.last_fsn + 1}): "
-                f"{_contents(segment.behind)} after it"
+                f"{_contents(self._scan(segment).behind)} after it"
             )
 
     def _set_aside(self, segment: slots.Segment, why: str) -> None:
         self._result.aside.append(segment.file)
-        whole = slots.scan(self._directory / segment.file)  # segment would keep the frames
+        whole = self._scan(segment)
         self._result.given_up.append(f"{why}: {_contents([*whole.content, *whole.behind])} in it")
 
 
@@ -379,8 +371,7 @@ def repair(slot: str | os.PathLike[str]) -> RepairPlan:
             "cut": plan.cut,
             "marks": plan.marks and {**vars(plan.marks), "active": planner.active},
         }
-    with _needing_java():
-        answer = commands.repair(directory, order)
+    answer = commands.repair(directory, order)
     if answer["code"] is not None:
         kinds = {ErrorCode.SLOT_LOCKED.value: SlotHeld, ErrorCode.SLOT_REFUSED.value: NotRepairable}
         raise kinds.get(answer["code"], slots.SlotUnreadable)(answer["error"])
@@ -399,16 +390,6 @@ def _fingerprints(directory: Path) -> dict[str, str]:
             content = _side_files.read(path, size if size <= _MAX_FILE_BYTES else 0)
             found[path.name] = f"{size}:{hashlib.sha256(content).hexdigest()}"
     return found
-
-
-@contextmanager
-def _needing_java() -> Iterator[None]:
-    try:
-        yield
-    except SetupError as error:
-        if error.code != ErrorCode.JAVA_MISSING:
-            raise
-        raise _JavaMissing(error.code, error.message) from None
 
 
 def unused_name(file: Path, suffix: str) -> Path:
@@ -451,14 +432,13 @@ def drain(
     :param timestamp_unit: ``s``, ``ms``, ``us`` or ``ns``: the unit of integers that go to a column of times
     :raises ~questdb_sf.errors.SetupError: if Java or the jar is missing
     """
-    with _needing_java():
-        status, _ = commands.drain(
-            Path(slot),
-            connect_string,
-            any_target,
-            dead_letters=dead_letters,
-            timestamp_unit=timestamp_unit,
-        )
+    status, _ = commands.drain(
+        Path(slot),
+        connect_string,
+        any_target,
+        dead_letters=dead_letters,
+        timestamp_unit=timestamp_unit,
+    )
     return status
 
 

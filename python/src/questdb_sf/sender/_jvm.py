@@ -22,13 +22,7 @@ from typing import Any, TypeVar
 from questdb_sf import __version__
 from questdb_sf._engine import locales
 from questdb_sf._engine.jar import MIN_JAVA, jar_path, mismatch
-from questdb_sf.errors import (
-    ErrorCode,
-    SetupError,
-    UseError,
-    ValueMismatchError,
-    error_of,
-)
+from questdb_sf.errors import ErrorCode, SetupError, UseError, error_of
 from questdb_sf.sender import _gc_hook, _jvm_options
 from questdb_sf.sender._class_archive import ClassArchive
 from questdb_sf.sender._threads import Attachments, Worker, on_main_thread
@@ -75,7 +69,6 @@ class Jvm:
             if problem is not None:
                 raise SetupError(ErrorCode.VERSION_MISMATCH, problem)
             self.sf_exception = jpype.JClass("org.questdbsf.error.SfException")
-            self.value_mismatch = jpype.JClass("org.questdbsf.sender.ValueMismatchException")
             self.interrupted = jpype.JClass("java.lang.InterruptedException")
             self.thread = jpype.JClass("java.lang.Thread")
             self.sender = jpype.JClass("org.questdbsf.sender.Sender")
@@ -161,8 +154,6 @@ class Jvm:
 
     def error(self, thrown: Any) -> BaseException:
         """Converts a Java exception to a Python one."""
-        if isinstance(thrown, self.value_mismatch):
-            return ValueMismatchError(ErrorCode.VALUE_INVALID, str(thrown.detail()))
         if isinstance(thrown, self.sf_exception):
             return error_of(str(thrown.code().name()), str(thrown.getMessage()))
         if isinstance(thrown, self.interrupted):

@@ -66,46 +66,46 @@ class Counters:
     :param oldest_unacked_millis: age of the oldest unacknowledged frame
     """
 
-    rows_written: int = 0
-    bytes_written: int = 0
-    frames_written: int = 0
-    frames_sent: int = 0
-    frames_acked: int = 0
-    frames_replayed: int = 0
-    acks_rejected: int = 0
+    rows_written: int
+    bytes_written: int
+    frames_written: int
+    frames_sent: int
+    frames_acked: int
+    frames_replayed: int
+    acks_rejected: int
     """Acknowledgements that did not account for their rows; the frames were sent again."""
-    frames_dropped: int = 0
-    frames_missing: int = 0
+    frames_dropped: int
+    frames_missing: int
     """Frames missing from the slot when it was opened; they may not have been delivered."""
-    rows_dropped: int = 0
-    reconnect_attempts: int = 0
-    reconnects_succeeded: int = 0
-    server_errors: int = 0
-    error_notifications_dropped: int = 0
-    error_notifications_delivered: int = 0
-    ack_latency_p50_millis: int = 0
-    ack_latency_p99_millis: int = 0
-    ack_latency_max_millis: int = 0
-    backpressure_stalls: int = 0
+    rows_dropped: int
+    reconnect_attempts: int
+    reconnects_succeeded: int
+    server_errors: int
+    error_notifications_dropped: int
+    error_notifications_delivered: int
+    ack_latency_p50_millis: int
+    ack_latency_p99_millis: int
+    ack_latency_max_millis: int
+    backpressure_stalls: int
     """How often a call had to wait for room."""
-    bytes_used: int = 0
+    bytes_used: int
     """Bytes of ``sf_max_total_bytes`` that are in use."""
-    oldest_unacked_millis: int = 0
-    published_fsn: int = -1
+    oldest_unacked_millis: int
+    published_fsn: int
     """Number of the newest frame, −1 when there is none."""
-    acked_fsn: int = -1
+    acked_fsn: int
     """The highest number acknowledged, −1 when there is none."""
-    handler_failures: int = 0
+    handler_failures: int
     """How often the error handler raised an exception."""
-    invisible_rows: int = 0
+    invisible_rows: int
     """Rows that the server has acknowledged but does not show yet, once it is a second behind."""
-    drainers_active: int = 0
+    drainers_active: int
     """Slots of other senders that are being sent, with ``drain_orphans``."""
-    drainers_succeeded: int = 0
+    drainers_succeeded: int
     """Slots of other senders that were sent in full."""
-    drainers_failed: int = 0
+    drainers_failed: int
     """Slots of other senders that could not be sent, and were marked ``.failed``."""
-    possible_duplicates: int = 0
+    possible_duplicates: int
     """An upper bound for the duplicates that lost connections have caused in tables without deduplication keys."""
 
     @property
@@ -193,6 +193,7 @@ def counters_of(sender: Any) -> Counters:
         oldest_unacked_millis=int(sender.oldestUnackedMillis()),
         published_fsn=int(sender.publishedFsn()),
         acked_fsn=int(sender.ackedFsn()),
+        handler_failures=0,  # the Python sender counts them
         invisible_rows=int(sender.invisibleRows()),
         drainers_active=int(sender.drainersActive()),
         drainers_succeeded=int(sender.drainersSucceeded()),

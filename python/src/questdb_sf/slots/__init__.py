@@ -11,7 +11,6 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator
 from dataclasses import asdict, dataclass, field, replace
-from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
@@ -80,7 +79,7 @@ class SlotReport:
     :param acked_fsn: highest acknowledged FSN, or -1
     :param torn_bytes: bytes in torn segment tails
     :param symbols: size of the symbol dictionary
-    :param segments: the segment files, in FSN order
+    :param segments: the segment files, in FSN order and without their frames
     :param held: whether a process holds the lock
     :param pid: that process, if known
     :param failed: the text of ``.failed``, if present
@@ -227,10 +226,7 @@ def _inspect(directory: Path, names: list[str]) -> SlotReport:
                 raise SlotUnreadable(f"{directory / name} {segment.fault}")
             segment.leaning = _last_delta(segment)
             # Otherwise the frames of all segments would be in memory.
-            last = segment.content[-1].crc32c if segment.content else None
-            file = (directory / name).absolute()
-            segment._defer_frames(partial(_rescan, file, segment.base_fsn, segment.frames, last))
-            segments.append(segment)
+            segments.append(replace(segment, content=[], behind=[]))
     found = _judge.judge(segments, evidence)
     symbols, bad_frame = _read_kept(directory, found, validate=not held and not found.refusal)
     torn = sum(s.torn_bytes for s in found.kept)
@@ -281,18 +277,6 @@ def _read_kept(
             if validate and fsn > found.acked and not (bad_frame or symbols.damage):
                 bad_frame = _obstacles.in_frame(frame, symbols.texts)
     return symbols, bad_frame
-
-
-def _rescan(file: Path, base_fsn: int, count: int, last_crc: int | None) -> Segment:
-    """A segment with the frames that an inspection counted. A sender may have appended others since."""
-    segment = scan(file)
-    del segment.content[count:]
-    last = [(frame.fsn, frame.crc32c) for frame in segment.content[-1:]]
-    if segment.unreadable or (count and last != [(base_fsn + count - 1, last_crc)]):
-        raise SlotUnreadable(
-            f"{file} was deleted or changed after inspect(); inspect the slot again"
-        )
-    return segment
 
 
 def clues(directory: Path, names: list[str]) -> _judge.Clues:

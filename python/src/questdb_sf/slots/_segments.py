@@ -10,10 +10,10 @@ Layout of a segment file, little-endian::
 from __future__ import annotations
 
 import struct
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import google_crc32c
 
@@ -62,9 +62,8 @@ class Segment:
     :param hole: describes a damaged frame that a valid one follows, or None
     :param newer: whether the only fault is that a newer program wrote the file
     :param unreadable: whether reading the file failed
-    :param content: the frames before ``valid_end``. In a :class:`SlotReport` they are read on first use, which raises
-        :class:`SlotUnreadable` if the file no longer has them
-    :param behind: readable frames after the damage; also read on first use
+    :param content: the frames before ``valid_end``; empty in a :class:`SlotReport`, so use :func:`scan`
+    :param behind: readable frames after the damage; also empty in a :class:`SlotReport`
     :param leaning: FSN of the last frame that needs symbols from other frames, or -1
     """
 
@@ -86,21 +85,6 @@ class Segment:
     def last_fsn(self) -> int:
         """FSN of the last frame; base - 1 if there is none."""
         return self.base_fsn + self.frames - 1
-
-    def _defer_frames(self, read: Callable[[], Segment]) -> None:
-        """Frees the frames. The next use of ``content`` or ``behind`` calls ``read``."""
-        self._read_again = read
-        for name in ("content", "behind"):
-            if getattr(self, name):
-                delattr(self, name)
-
-    if not TYPE_CHECKING:  # a type checker would accept every name
-
-        def __getattr__(self, name):
-            if name not in ("content", "behind"):
-                raise AttributeError(f"'Segment' object has no attribute {name!r}")
-            setattr(self, name, getattr(self._read_again(), name))
-            return getattr(self, name)
 
 
 def in_order(segments: Iterable[Segment]) -> list[Segment]:

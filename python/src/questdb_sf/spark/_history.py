@@ -36,18 +36,15 @@ class History:
     """A recording started by :func:`history`. It ends with :meth:`remove`, its ``with`` block, or its session.
 
     :param spark: the session
-    :param query: the query to record, or ``None`` for all. A number here is taken for ``batches``
+    :param query: the query to record, or ``None`` for all
     :param batches: how many of the latest batches to keep
     """
 
     def __init__(
-        self, spark: SparkSession, query: StreamingQuery | int | None = None, batches: int = 10_000
+        self, spark: SparkSession, query: StreamingQuery | None = None, batches: int = 10_000
     ) -> None:
         from pyspark.sql.streaming import StreamingQueryListener
 
-        if isinstance(query, int):
-            batches = query
-            query = None
         self._lock = threading.RLock()
         self._rows: deque[dict[str, Any]] = deque(maxlen=batches)
         self._query_id = None if query is None else str(query.id)
@@ -228,12 +225,7 @@ def rates(run: list[dict[str, Any]]) -> list[float]:
     ]
 
 
-def history(
-    of: SparkSession | StreamingQuery | None = None,
-    *,
-    batches: int = 10_000,
-    spark: SparkSession | None = None,
-) -> History:
+def history(of: SparkSession | StreamingQuery, *, batches: int = 10_000) -> History:
     """Starts recording the sink's micro-batches and batch writes.
 
     Through Spark Connect only micro-batches are recorded, not batch writes or writes in ``foreachBatch``.
@@ -247,13 +239,10 @@ def history(
     :param of: a session, or one query. A query's history starts with the micro-batches that Spark still has, usually
         100.
     :param batches: how many of the latest batches to keep
-    :param spark: the session, in place of ``of``
     :raises ~questdb_sf.errors.UseError: if the session is stopped, or a query is given and no session is active
     """
-    if (of is None) == (spark is None):
-        raise TypeError("history() takes one session or query: pass either of or spark")
     if not hasattr(of, "recentProgress"):
-        session: Any = spark if of is None else of
+        session: Any = of
         if not is_connect(session):
             context_of(session, "history")
         return History(session, None, batches)

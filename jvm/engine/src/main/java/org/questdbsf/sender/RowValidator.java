@@ -86,9 +86,7 @@ final class RowValidator {
       String row = firstNumber < 0 ? ", " : ", row " + number + ", ";
       String place = fault.column() == null ? " cannot take the rows: " : row;
       String message = "table '%s'%s%s".formatted(table, place, FaultText.withCure(table, fault));
-      throw isOfValue(fault)
-          ? new ValueMismatchException(message)
-          : new SfException(fault.error().code(), message);
+      throw new SfException(fault.error().code(), message);
     }
   }
 

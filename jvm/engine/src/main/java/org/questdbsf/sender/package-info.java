@@ -4,7 +4,7 @@
  * that {@code drain_orphans} enables), then the classes that write rows to its {@code Outbox}:
  * {@link org.questdbsf.sender.Row}, {@code RowWriter}, {@code FilledBlocks}, {@code
  * FramePublisher}, {@code PlainTables} (registers tables for checking), {@code RowValidator}
- * (throws {@code ValueMismatchException}). {@code PackedRows} takes the rows of Python, and {@code
+ * (rejects rows that do not fit their table). {@code PackedRows} takes the rows of Python, and {@code
  * CellRows} with {@code MixedColumns} lets their types vary. {@link org.questdbsf.sender.BuildInfo}
  * reports the running version.
  *
