@@ -69,23 +69,7 @@ class _RowAnchors(SphinxTransform):
             name.replace_self(nodes.reference("", "", name.deepcopy(), refuri=f"#{anchor}"))
 
 
-_MERGED = {"job-changes": "job"}
-"""Former pages, and the pages that now have their sections."""
-
-
-def _write_redirects(app: Sphinx, error: Exception | None) -> None:
-    if error is None and app.builder.format == "html":
-        for former, page in _MERGED.items():
-            Path(app.outdir, f"{former}.html").write_text(
-                f'<!DOCTYPE html><meta charset="utf-8"><title>Moved</title>'
-                f'<script>location.replace("{page}.html" + location.hash)</script>'
-                f'<p>This page has moved to <a href="{page}.html">{page}.html</a>.</p>\n',
-                encoding="utf-8",
-            )
-
-
 def setup(app: Sphinx) -> None:
-    """Registers the transforms and the redirects."""
-    app.connect("build-finished", _write_redirects)
+    """Registers the transforms."""
     app.add_transform(_Boxes)
     app.add_transform(_RowAnchors)

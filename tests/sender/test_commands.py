@@ -358,7 +358,7 @@ def test_drain_sends_a_repaired_slot_and_refuses_it_before(
     assert (status, answer["code"]) == (1, "SLOT_REFUSED")
     assert "slots repair" in answer["error"]
     slot_commands.repair(slot)
-    status, answer = drain("--any-target")  # a pipe gets the report without --json
+    status, answer = drain("--json", "--any-target")
     assert (status, answer["drained"]) == (0, True)
     server.assert_rows("t", "n", [[0]])
     assert not list(slot.glob("*.sfa"))

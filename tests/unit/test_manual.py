@@ -11,22 +11,6 @@ import pytest
 from questdb_sf import cli
 
 REPO = Path(__file__).resolve().parents[2]
-NAMES_BY_RELEASE = {
-    "0.6.0": """
-        catalog cloud commands compatibility delivery deployment errors json kafka losses metrics
-        monitoring options performance python reading rerunning testing troubleshooting types writing
-        internals/architecture internals/benchmarks internals/development internals/protocol
-        internals/rare-cases internals/recorded-types internals/simulation internals/slot-format
-    """,
-    "0.7.0": "checklist exactly-once glossary installation job",
-    "0.8.0": "sources verifying internals/specification",
-    "0.9.0": """
-        aggregating batch-writes invalid-records java-api job-changes migration overwriting
-        quickstart schema-evolution security store-and-forward streaming-writes tutorial
-    """,
-    "0.10.0": "views",
-    "0.11.0": "merge overwrite-operations",
-}
 
 
 def answer(capsys, *arguments: str) -> tuple[int, dict]:
@@ -56,23 +40,14 @@ def test_an_unknown_page_gets_a_suggestion(capsys) -> None:
     assert "options" in said["error"]["message"]
 
 
-@pytest.mark.parametrize("release", NAMES_BY_RELEASE)
-def test_the_names_of_each_release_work_with_and_without_their_folder(capsys, release: str) -> None:
-    for page in NAMES_BY_RELEASE[release].split():
-        for name in {page, page.rpartition("/")[2]}:
-            assert answer(capsys, "manual", name)[1]["page"] == page
+def test_a_page_can_be_named_without_its_folder(capsys) -> None:
+    assert answer(capsys, "manual", "rare-cases")[1]["page"] == "internals/rare-cases"
 
 
 @pytest.mark.parametrize(
     ("name", "headings"),
     [
-        ("job-changes", ["Add a field", "Skip expired offsets", "Repair the tables"]),
-        ("rerunning", ["Overwrite and delete", "Detect a lost concurrent write"]),
         ("overwrite-operations", ["Recover from a failure", "Detect a lost concurrent write"]),
-        (
-            "writing",
-            ["Batch writes", "Keep updates in order", "Retry a write", "Use Real-Time Mode"],
-        ),
         ("deployment", ["Grants", "Vendor distributions"]),
         ("losses", ["Backfill the missing rows", "Dead-letter records", "If the ledger cannot"]),
     ],

@@ -76,7 +76,6 @@ def test_the_pages_build_without_a_warning(tmp_path: Path) -> None:
         check=False,
     )
     assert done.returncode == 0, done.stderr
-    assert 'href="job.html"' in (tmp_path / "html/job-changes.html").read_text()
 
 
 def test_every_block_is_run() -> None:

@@ -13,12 +13,6 @@ from questdb_sf._text.output import aligned, say
 from questdb_sf.errors import ConfigError, ErrorCode
 
 _PACKAGE = Path(__file__).resolve().parents[1]
-_FORMER_NAMES = {
-    "job-changes": ("job",),
-    "rerunning": ("overwriting", "overwrite-operations"),
-    "writing": ("batch-writes", "streaming-writes"),
-}
-"""Names that messages and scripts still use, with the pages that now have their subjects."""
 
 
 def _folder(in_package: str, in_repository: str) -> Path:
@@ -37,8 +31,8 @@ def manual(options: argparse.Namespace) -> int:
     if options.page is None:
         _list(pages, folder / "index.rst", options.json)
         return 0
-    name = _find(options.page, [*pages, *_FORMER_NAMES])
-    text = b"\n".join(pages[page].read_bytes() for page in _FORMER_NAMES.get(name, (name,)))
+    name = _find(options.page, list(pages))
+    text = pages[name].read_bytes()
     if options.json:
         print(json.dumps({"page": name, "text": text.decode("utf-8")}))
     else:

@@ -153,7 +153,7 @@ def drain(options: argparse.Namespace) -> int:
         dead_letters=options.dead_letters,
         timestamp_unit=options.timestamp_unit,
     )
-    if options.json or not sys.stdout.isatty():
+    if options.json:
         print(json.dumps(report))
     return status
 
