@@ -26,12 +26,9 @@ _CLASSES = {
     "org.questdbsf.runtime": "EngineContext Clock",
     "org.questdbsf.staged": "StagedWrite",
     "org.questdbsf.staged.server": "TimeRanges RowFilter",
-}
-_OF_TODAY = {
     "org.questdbsf.staged.request": "StagedRequest Replaced IfNameTaken",
     "org.questdbsf.staged.rows": "Committed Numbering",
 }
-_OF_0_9 = {"org.questdbsf.staged": "Replaced Committed Numbering TableCreation"}
 
 
 class Java:
@@ -46,12 +43,10 @@ class Java:
             classpath=[str(jar)],
             convertStrings=True,
         )
-        self.is_0_9 = jar.name.endswith("-0.9.0.jar")
-        packages = [*_CLASSES.items(), *(_OF_0_9 if self.is_0_9 else _OF_TODAY).items()]
         # JPype can crash if one thread wraps a class while another matches an argument against it.
         self._classes = {
             name: jpype.JClass(f"{package}.{name}")
-            for package, names in packages
+            for package, names in _CLASSES.items()
             for name in names.split()
         }
         self.hasty = self._engine(
@@ -90,35 +85,6 @@ class Java:
         return self._log.read_text(errors="replace") if self._log.exists() else ""
 
 
-class _Phases09:
-    """Gives the ``StagedWrite`` of 0.9.0, which is one object throughout, the calls of today's phases."""
-
-    def __init__(self, write: Any) -> None:
-        self._write, self._numbering = write, None
-        self.delete, self.commit = write.delete, write.commit
-        self.guardReadRows = write.guardReadRows
-        write.prepare()
-
-    def defineTable(self, statement: str) -> _Phases09:  # noqa: N802
-        self._write.defineTable(statement)
-        return self
-
-    def plan(self, *arguments: object) -> _Phases09:
-        self._numbering = self._write.chooseNumbering(*arguments)
-        return self
-
-    def numbering(self) -> Any:
-        return self._numbering
-
-    def open(self) -> _Phases09:
-        self._write.open()
-        return self
-
-    def commitWithoutSwap(self, committed: Any) -> None:  # noqa: N802
-        self._write.ruleOutSwap()
-        self.commit(committed)
-
-
 class Writer:
     """Runs writes to one table on the thread that has created it."""
 
@@ -137,7 +103,7 @@ class Writer:
         engine = engine or (java.EngineContext.shared() if relay else java.hasty)
         write = self._new(scenario, relay, creates, engine)
         try:
-            prepared = _Phases09(write) if java.is_0_9 else write.prepare()
+            prepared = write.prepare()
             if scenario.kind == "delete":
                 prepared.delete(False)
             else:
@@ -149,8 +115,7 @@ class Writer:
             java.Thread.interrupted()
         state = write.targetState().name()
         rows, kept = self._table.contents()
-        # Before 0.11, a note is its text.
-        notes = (note if isinstance(note, str) else note.message() for note in write.notes())
+        notes = (note.message() for note in write.notes())
         return Ending(rows, error, "\n".join(notes), state, kept)
 
     def _new(self, scenario: Scenario, relay: str | None, creates: bool, engine: Any) -> Any:
@@ -158,13 +123,6 @@ class Writer:
         servers = java.SenderConfig.parse(
             f"ws::addr={relay or self._table.addr};"
         ).connectSettings()
-        if java.is_0_9 and creates:
-            rival = java.TableCreation.IfNameTaken.OVERWRITE
-            return java.StagedWrite.forCreation(servers, name, rival, PATIENCE_MILLIS, engine)
-        if java.is_0_9:
-            return java.StagedWrite(
-                servers, name, self._replaced(scenario), PATIENCE_MILLIS, engine
-            )
         if creates:
             request = java.StagedRequest.creating(name, java.IfNameTaken.OVERWRITE)
         else:

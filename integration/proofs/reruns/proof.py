@@ -299,7 +299,7 @@ def arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--fault-jar",
         type=Path,
-        help="another standalone jar, of 0.9.0 or later, for the writes without Spark",
+        help="another standalone jar with the same StagedWrite API, for the writes without Spark",
     )
     parser.add_argument("--only-faults", action="store_true", help="run only the fault sweep")
     parser.add_argument(
