@@ -30,7 +30,7 @@ import org.questdbsf.slot.log.RingSettings.Durability;
  * unset {@link ConnectKey}. Immutable and serializable, so the sink parses it once on the driver.
  * {@link #toString} hides secrets. Secret references are resolved at each connect, not here.
  */
-@Stable
+@Stable(only = {"parse", "fromEnvironment"})
 public final class SenderConfig implements Serializable {
   /** Environment variable with a connect string, as in the other clients. */
   public static final String ENVIRONMENT_VARIABLE = "QDB_CLIENT_CONF";

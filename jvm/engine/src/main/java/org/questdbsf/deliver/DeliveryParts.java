@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
-import org.questdbsf.Stable;
 import org.questdbsf.admission.AdmissionCheck;
 import org.questdbsf.config.ClearCredentials;
 import org.questdbsf.config.ConfigPreset;
@@ -43,7 +42,6 @@ import org.questdbsf.target.SlotTargetFile;
  *
  * @param <B> the builder itself
  */
-@Stable
 public abstract class DeliveryParts<B extends DeliveryParts<B>> {
   private static final PerContext<AtomicLong> UNNAMED = PerContext.of(AtomicLong::new);
   private static final long FULL_RETRY_MILLIS = 250;

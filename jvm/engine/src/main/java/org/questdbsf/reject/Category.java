@@ -1,5 +1,6 @@
 package org.questdbsf.reject;
 
+import org.questdbsf.Internal;
 import org.questdbsf.Stable;
 
 /**
@@ -40,6 +41,7 @@ public enum Category {
   }
 
   /** The category of a status byte (0 to 255) of an error frame. */
+  @Internal
   public static Category ofStatus(int status) {
     for (Category category : values()) {
       if (category.status == status && status >= 0) {

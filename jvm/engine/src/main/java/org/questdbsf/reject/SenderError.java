@@ -3,6 +3,7 @@ package org.questdbsf.reject;
 import java.io.Serializable;
 import java.time.Instant;
 import java.util.Objects;
+import org.questdbsf.Internal;
 import org.questdbsf.Stable;
 import org.questdbsf.config.Policy;
 import org.questdbsf.error.Escaping;
@@ -70,16 +71,19 @@ public record SenderError(
   }
 
   /** Returns a copy with another message. */
+  @Internal
   public SenderError withMessage(String other) {
     return with(category, policy, other, deadLetter);
   }
 
   /** Returns a copy with the location of the dead letter. */
+  @Internal
   public SenderError withDeadLetter(String where) {
     return with(category, policy, message, where);
   }
 
   /** Returns a copy marked as terminal. */
+  @Internal
   public SenderError asEnd(Category end, String other) {
     return with(end, Policy.HALT, other, deadLetter);
   }

@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.questdbsf.Stable;
 
 /**
  * A jar or class directory that contains this library. The version comes from the engine's own
@@ -20,7 +19,6 @@ import org.questdbsf.Stable;
  * @param version the version that the build recorded
  * @param place the path of the jar or directory, or its URL if it is not a file
  */
-@Stable
 public record BuildInfo(String version, String place) {
   private static final String ENTRY = "org/questdbsf/sender/version.txt";
   private static final BuildInfo LOADED = of(BuildInfo.class.getResource("version.txt"));

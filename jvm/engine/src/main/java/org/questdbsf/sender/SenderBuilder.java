@@ -16,6 +16,7 @@ import org.questdbsf.orphan.DrainerPool;
 import org.questdbsf.orphan.DrainerPoolBuilder;
 import org.questdbsf.runtime.PerContext;
 import org.questdbsf.status.DrainerListener;
+import org.questdbsf.status.SenderErrorHandler;
 
 /**
  * Builds a {@link Sender}. Everything except the settings has a default. The default admission
@@ -36,10 +37,10 @@ public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
     return this;
   }
 
-  // Compiled programs may call this method with SenderBuilder as its return type.
+  // Declared here because the base class is internal.
   @Override
-  public SenderBuilder name(String name) {
-    return super.name(name);
+  public SenderBuilder errorHandler(SenderErrorHandler errorHandler) {
+    return super.errorHandler(errorHandler);
   }
 
   /** Sets the listener for the slots that {@code drain_orphans} adopts; default: none. */

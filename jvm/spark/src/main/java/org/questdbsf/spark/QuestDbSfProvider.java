@@ -8,7 +8,6 @@ import org.apache.spark.sql.connector.expressions.Transform;
 import org.apache.spark.sql.sources.DataSourceRegister;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
-import org.questdbsf.Stable;
 import org.questdbsf.spark.catalog.CatalogCorrection;
 import org.questdbsf.spark.correction.ReadCorrection;
 import org.questdbsf.spark.driver.SinkException;
@@ -17,7 +16,6 @@ import org.questdbsf.spark.options.JavaRelease;
 import org.questdbsf.spark.read.ReadTable;
 
 /** The data source behind {@code format("questdb-sf")}. Spark creates one for each use. */
-@Stable
 public class QuestDbSfProvider implements TableProvider, DataSourceRegister {
 
   /** The name for {@code format(..)}. */

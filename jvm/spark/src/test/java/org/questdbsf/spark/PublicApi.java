@@ -6,6 +6,7 @@ import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Member;
+import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -13,12 +14,13 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.questdbsf.Internal;
 import org.questdbsf.Stable;
 import org.questdbsf.sender.Sender;
 
 /**
- * Writes {@code docs/api.txt}: the types marked {@link Stable}, without the members that name other
- * types of this library. {@code tools/gradle/api.gradle} reads the same format.
+ * Writes {@code docs/api.txt}: the types marked {@link Stable}, without the members that are
+ * internal or name other types of this library.
  */
 final class PublicApi {
   /** All classes of the engine and the sink. */
@@ -61,20 +63,19 @@ final class PublicApi {
     return c.toGenericString()
         + (parent.equals(" : java.lang.Object") ? "" : parent)
         + interfaces
-        + note(c)
         + "\n";
   }
 
   private static String members(Class<?> c) {
     return Stream.of(
             Arrays.stream(c.getDeclaredConstructors())
-                .filter(made -> visible(made) && !c.isRecord()) // records grow
+                .filter(made -> isCovered(made) && !c.isRecord()) // records grow
                 .map(Constructor::toGenericString),
             Arrays.stream(c.getDeclaredMethods())
-                .filter(PublicApi::visible)
-                .map(method -> method.toGenericString() + note(method)),
+                .filter(PublicApi::isCovered)
+                .map(Method::toGenericString),
             Arrays.stream(c.getDeclaredFields())
-                .filter(PublicApi::visible)
+                .filter(PublicApi::isCovered)
                 .map(Field::toGenericString))
         .flatMap(lines -> lines)
         .filter(line -> !OTHERS.matcher(line).find())
@@ -83,11 +84,11 @@ final class PublicApi {
         .collect(Collectors.joining());
   }
 
-  private static String note(AnnotatedElement element) {
-    return element.isAnnotationPresent(Deprecated.class) ? "  # deprecated" : "";
-  }
-
-  private static boolean visible(Member member) {
-    return !member.isSynthetic() && Modifier.isPublic(member.getModifiers());
+  private static <M extends Member & AnnotatedElement> boolean isCovered(M member) {
+    List<String> only = List.of(member.getDeclaringClass().getAnnotation(Stable.class).only());
+    return !member.isSynthetic()
+        && Modifier.isPublic(member.getModifiers())
+        && !member.isAnnotationPresent(Internal.class)
+        && (only.isEmpty() || only.contains(member.getName()));
   }
 }

@@ -3,6 +3,7 @@ package org.questdbsf.spark.report;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.Serializable;
 import java.time.Instant;
+import org.questdbsf.Internal;
 import org.questdbsf.Stable;
 import org.questdbsf.config.Policy;
 import org.questdbsf.error.Escaping;
@@ -36,6 +37,7 @@ public record SfErrorEvent(
   }
 
   /** Wraps a failure to open a slot for draining; {@code givenUp} means no retry. */
+  @Internal
   public static SfErrorEvent of(SfException error, boolean givenUp, String slot, String queryId) {
     return local(error, givenUp ? Policy.HALT : Policy.RETRY, slot, RowRange.unknown(queryId));
   }

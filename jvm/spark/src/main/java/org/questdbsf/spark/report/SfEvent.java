@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.Serializable;
 import java.time.Instant;
 import java.util.Locale;
+import org.questdbsf.Internal;
 import org.questdbsf.Stable;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.runtime.EngineContext;
@@ -73,6 +74,7 @@ public record SfEvent(
   }
 
   /** An event about an error. */
+  @Internal
   public static SfEvent of(SfErrorEvent error) {
     return new SfEvent(
         Kind.ERROR,
@@ -86,18 +88,14 @@ public record SfEvent(
   }
 
   /** Creates a TABLE event from this executor. */
+  @Internal
   public static SfEvent ofTable(Instant at, String queryId, String message) {
     ExecutorId here = ExecutorId.here();
     return new SfEvent(Kind.TABLE, at, queryId, here.id(), here.host(), message, null, null);
   }
 
-  /** Creates a WARNING event from this executor. */
-  public static SfEvent ofWarning(Instant at, String queryId, String message) {
-    ExecutorId here = ExecutorId.here();
-    return new SfEvent(Kind.WARNING, at, queryId, here.id(), here.host(), message, null, null);
-  }
-
   /** Creates a WARNING event with a code from this executor. */
+  @Internal
   public static SfEvent ofWarning(Instant at, String queryId, WarningCode code, String message) {
     ExecutorId here = ExecutorId.here();
     return new SfEvent(
@@ -113,17 +111,20 @@ public record SfEvent(
   }
 
   /** Creates a DEAD_LETTER event from this executor. */
+  @Internal
   public static SfEvent ofDeadLetters(String queryId, String message) {
     ExecutorId here = ExecutorId.here();
     Instant at = EngineContext.shared().clock().now();
     return new SfEvent(Kind.DEAD_LETTER, at, queryId, here.id(), here.host(), message, null, null);
   }
 
+  @Internal
   public static SfEvent ofQuery(Kind kind, String queryId, String message) {
     return ofQuery(kind, queryId, message, null);
   }
 
   /** Creates an event about a whole query or batch write; {@code write} may be null. */
+  @Internal
   public static SfEvent ofQuery(Kind kind, String queryId, String message, WriteSummary write) {
     return new SfEvent(
         kind, EngineContext.shared().clock().now(), queryId, null, null, message, null, write);
