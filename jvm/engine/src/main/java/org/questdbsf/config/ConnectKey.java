@@ -208,8 +208,8 @@ public enum ConnectKey {
   SF_FORMAT(
       oneOf("1", "2"),
       is("2"),
-      "File format of new slots. QuestDB's own clients use format 2. Version 0.1.0 of"
-          + " this connector reads only format 1, which repeats all symbols in each frame."
+      "File format of new slots. QuestDB's own clients use format 2. Format 1 repeats all"
+          + " symbols in each frame."
           + " A slot keeps its format until it is empty."),
   SF_APPEND_DEADLINE_MILLIS(
       millis(1),

@@ -3,9 +3,8 @@ package org.questdbsf.error;
 import org.questdbsf.Stable;
 
 /**
- * Stable codes of every warning, each with its cause and its fix. The page {@code docs/warnings.md}
- * is generated from them. A code never changes its meaning; new ones are added at the end of their
- * group.
+ * The codes of all warnings, each with its cause and its fix. The page {@code docs/warnings.md} is
+ * generated from them. A code keeps its meaning, and may be removed together with its cause.
  */
 @Stable
 public enum WarningCode {

@@ -32,7 +32,7 @@ public final class ReferencePages {
       "<!-- Made by `make reference`: the table is `SfMetric`; `QuerySnapshot` has the values."
           + " -->\n\n";
   private static final String OPTIONS_HEAD =
-      "| Option | Value | Default | Description | Since |\n|---|---|---|---|---|\n";
+      "| Option | Value | Default | Description |\n|---|---|---|---|\n";
   private static final List<SfOption> FIRST =
       List.of(
           SfOption.ADDR,
@@ -140,8 +140,7 @@ public final class ReferencePages {
           code(option.key()) + anchor(option.key()),
           value(option.type()),
           code(option.defaultValue()),
-          option.doc(),
-          FirstReleases.SPARK.of(option.key()));
+          option.doc());
     }
     page.append(
         """
@@ -201,11 +200,10 @@ public final class ReferencePages {
       String byDefault = key.defaultText(ConfigPreset.ENGINE);
       Optional<SfOption> shared = optionLike(key);
       String names = names(key.key(), key.aliases()) + anchor("sender-" + key.key());
-      String since = FirstReleases.SENDER.of(key.key());
       if (shared.isPresent()) {
-        row(common, names, value(key.type()), code(byDefault), since);
+        row(common, names, value(key.type()), code(byDefault));
       } else {
-        row(own, names, value(key.type()), code(byDefault), key.doc(), since);
+        row(own, names, value(key.type()), code(byDefault), key.doc());
       }
     }
     page.append(
@@ -216,8 +214,8 @@ public final class ReferencePages {
         [`Sender`](python.md) shares these keys with the sink, so they are described above. The notes in italics
         there concern only Spark.
 
-        | Key | Value | Default in `Sender` | Since |
-        |---|---|---|---|
+        | Key | Value | Default in `Sender` |
+        |---|---|---|
         """);
     page.append(common);
     page.append(
@@ -228,8 +226,8 @@ public final class ReferencePages {
 
         The sink lacks the following keys, or gives them another meaning:
 
-        | Key | Value | Default | Description | Since |
-        |---|---|---|---|---|
+        | Key | Value | Default | Description |
+        |---|---|---|---|
         """);
     page.append(own);
   }
@@ -396,8 +394,7 @@ public final class ReferencePages {
             + anchor(option.key()),
         value(option.type()),
         code(option.defaultValue()),
-        option.doc() + reach(option.where()),
-        FirstReleases.SPARK.of(option.key()));
+        option.doc() + reach(option.where()));
   }
 
   static void row(StringBuilder page, String... cells) {
