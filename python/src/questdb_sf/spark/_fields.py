@@ -379,9 +379,9 @@ class OptionFields:
     """
 
     sf_format: Literal["1", "2"] | None = None
-    """File format of new slots. QuestDB's own clients use format 2. Version 0.1.0 of this
-    connector reads only format 1, which repeats all symbols in each frame. A slot keeps its
-    format until it is empty. Only with commit_on=store. Default: 2.
+    """File format of new slots. QuestDB's own clients use format 2. Format 1 repeats all symbols
+    in each frame. A slot keeps its format until it is empty. Only with commit_on=store. Default:
+    2.
     """
 
     drain_orphans: Literal["off", "false", "own", "all", "on", "true"] | None = None
