@@ -217,6 +217,8 @@ def test_history_and_watch(spark: Any, server: ServerProcess, tmp_path: Path) ->
         of_query = history(query)
         assert [row["batch"] for row in of_query.rows()] == [0, 1, 2]
         of_query.remove()
+        with history(query, batches=1) as latest:
+            assert [row["batch"] for row in latest.rows()] == [2]
         query.stop()
         eventually(
             "three micro-batches",
