@@ -71,10 +71,10 @@ class Append:
         return sum(one.properties().getProperty(_OWNER) == self._table for one in sets)
 
     def counted(self) -> dict[str, int]:
-        """The possible duplicates of a stream or a sender, by where they show. Earlier releases count none."""
+        """The possible duplicates of a stream or a sender, by where they show."""
         if self._sender:
-            return {"the sender's counter": getattr(self._sender.counters(), COUNTER, 0)}
-        found = {"counters(query)": getattr(counters(self._query), COUNTER, 0)}
+            return {"the sender's counter": getattr(self._sender.counters(), COUNTER)}
+        found = {"counters(query)": getattr(counters(self._query), COUNTER)}
         if self._way != "foreachBatch":
             found["the last progress"] = int(sink_metrics(self._query).get(COUNTER, 0))
         return found

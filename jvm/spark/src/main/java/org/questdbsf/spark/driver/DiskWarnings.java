@@ -14,8 +14,8 @@ import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 
 /**
- * Warns of slots and dead letters on the disks of a managed platform. Earlier releases accepted
- * such writes, so a refusal would break programs.
+ * Warns of slots and dead letters on the disks of a managed platform. The manual allows such
+ * writes, so they are not rejected.
  */
 final class DiskWarnings {
   private DiskWarnings() {}
