@@ -43,7 +43,12 @@ def test_names_paths_and_values_survive_the_locale(server, table, tmp_path, loca
     )
     python(locale, "-c", WRITE, stored, name)
     cli = ("-m", "questdb_sf.cli")
-    to = ("--json", "--any-target", "--connect-string", f"ws::addr={server.addr};sf_min_free_bytes=0;")
+    to = (
+        "--json",
+        "--any-target",
+        "--connect-string",
+        f"ws::addr={server.addr};sf_min_free_bytes=0;",
+    )
     drained = json.loads(python(locale, *cli, "slots", "drain", sf_dir / "default", *to))
     assert drained["slot"] == str(sf_dir / "default")
     server.await_count(name, 1)

@@ -16,7 +16,7 @@ import pytest
 
 from questdb_sf import doctor, slot_commands, slots
 from questdb_sf.errors import ErrorCode, SetupError
-from tests.harness.slotfiles import FRAME_BYTES, damage, locked, make_slot, message, segment
+from tests.harness.slotfiles import FRAME_BYTES, damage, locked, make_slot
 from tests.unit.slot_tools import (
     answer,
     assert_doctor_advises_repair,

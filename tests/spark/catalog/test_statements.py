@@ -350,9 +350,7 @@ def used(sql: Any, spark: Any) -> Any:
 
 @pytest.mark.oldest_spark
 @pytest.mark.usefixtures("used")
-def test_any_name_refreshes_a_table(
-    sql: Any, spark: Any, server: ServerProcess
-) -> None:
+def test_any_name_refreshes_a_table(sql: Any, spark: Any, server: ServerProcess) -> None:
     steps = (
         ("t", "REFRESH TABLE qdb.t", ""),
         ("qdb.t", "REFRESH TABLE T", ""),

@@ -4,9 +4,9 @@
  * that {@code drain_orphans} enables), then the classes that write rows to its {@code Outbox}:
  * {@link org.questdbsf.sender.Row}, {@code RowWriter}, {@code FilledBlocks}, {@code
  * FramePublisher}, {@code PlainTables} (registers tables for checking), {@code RowValidator}
- * (rejects rows that do not fit their table). {@code PackedRows} takes the rows of Python, and {@code
- * CellRows} with {@code MixedColumns} lets their types vary. {@link org.questdbsf.sender.BuildInfo}
- * reports the running version.
+ * (rejects rows that do not fit their table). {@code PackedRows} takes the rows of Python, and
+ * {@code CellRows} with {@code MixedColumns} lets their types vary. {@link
+ * org.questdbsf.sender.BuildInfo} reports the running version.
  *
  * <p>May depend on: the packages below it ({@code PackagesTest} has the list). Must not depend on:
  * the ring, {@code arrow}, Spark.

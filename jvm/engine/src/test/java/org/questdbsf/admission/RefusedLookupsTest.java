@@ -72,8 +72,7 @@ class RefusedLookupsTest extends WithOwnClock {
   void aSecretThatCannotBeReadIsATroubleOfTheLogin() throws Exception {
     try (Sender sender =
         Senders.builder("127.0.0.1:" + server.port(), "token=${env:QUESTDB_SF_NOT_SET};").build()) {
-      assertTrueEventually(
-          () -> sender.state().causeKind() == CauseKind.LOGIN, "the kind");
+      assertTrueEventually(() -> sender.state().causeKind() == CauseKind.LOGIN, "the kind");
     }
   }
 

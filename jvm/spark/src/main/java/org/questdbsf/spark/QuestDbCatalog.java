@@ -1,8 +1,8 @@
 package org.questdbsf.spark;
 
+import static org.questdbsf.spark.catalog.TableNames.PUBLIC;
 import static org.questdbsf.spark.catalog.TableNames.inQuestDb;
 import static org.questdbsf.spark.driver.SinkException.raised;
-import static org.questdbsf.spark.catalog.TableNames.PUBLIC;
 
 import java.util.Arrays;
 import java.util.Map;

@@ -45,8 +45,8 @@ import org.questdbsf.spark.plan.DuplicateWarning;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.RowRange;
 import org.questdbsf.status.ErrorReceiver;
-import org.questdbsf.status.SenderState.Kind;
 import org.questdbsf.status.SenderState;
+import org.questdbsf.status.SenderState.Kind;
 import org.slf4j.Logger;
 
 /**
