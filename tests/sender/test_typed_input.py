@@ -71,7 +71,7 @@ def test_a_schema_saved_by_powershell_and_an_address_from_a_browser(
 ):
     field = {"name": "città", "type": "long", "nullable": True, "metadata": {}}
     text = json.dumps({"type": "struct", "fields": [field]}, ensure_ascii=False) + "\r\n"
-    (tmp_path / "schema").write_bytes(text.encode("utf-16"))
+    (tmp_path / "schema").write_bytes(text.encode("utf-8-sig"))
     options = ("--schema", tmp_path / "schema", "--option", "create_table=on")
     status, report = answer(capsys, "check", f"http://{server.addr}/", table, *options)
     assert status == 0, report

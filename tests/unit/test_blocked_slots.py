@@ -149,7 +149,7 @@ def test_memory_does_not_grow_with_the_slot(tmp_path, monkeypatch, command, dama
     assert slot_commands.extract(slot, io.StringIO()) == (count, count)
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 def test_a_frame_is_read_from_a_file_saved_on_windows(monkeypatch, capsys, encoding):
     content = f"{message(7).hex()}\r\n".encode(encoding)
     monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(io.BytesIO(content)))

@@ -16,14 +16,20 @@ ROWS = [{"city": "Zürich"}, {"city": "Oslo"}]
 LINES = [json.dumps({"table": "t", "row": row}, ensure_ascii=False) for row in ROWS]
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 @pytest.mark.parametrize("between", ["\n", "\r\n", "\r", "\n\ufeff", "\n\n", "\n  \n"])
-@pytest.mark.parametrize("chunk", [3, 1000])
-def test_encodings_and_blank_lines(tmp_path, monkeypatch, encoding, between, chunk):
-    monkeypatch.setattr(_files, "_CHUNK_BYTES", chunk)
+def test_encodings_and_blank_lines(tmp_path, encoding, between):
     (tmp_path / "rows.jsonl").write_bytes(between.join(LINES).encode(encoding))
     (letter,) = dead_letters.find(tmp_path)
     assert [line["row"] for line in dead_letters.show(letter)] == ROWS
+
+
+def test_an_object_is_read_like_a_file(tmp_path):
+    fs = pytest.importorskip("pyarrow.fs")
+    (tmp_path / "rows.jsonl").write_bytes("\r\n".join(LINES * 20_000).encode("utf-8-sig"))
+    file = _objects.ObjectPath("s3", tmp_path / "rows.jsonl", fs.LocalFileSystem())
+    assert [text for _, text in dead_letters._texts(file)] == LINES * 20_000
+    assert b"".join(_files.chunks(file)) == (tmp_path / "rows.jsonl").read_bytes()
 
 
 def test_a_file_whose_rows_were_all_deleted(tmp_path):
@@ -35,14 +41,16 @@ def test_a_file_whose_rows_were_all_deleted(tmp_path):
     ("content", "cause"),
     [
         (f"\n{LINES[0]}".encode("cp1252"), "line 2.*Windows-1252"),
-        (LINES[0].encode("utf-32"), "NUL"),
-        (LINES[0].encode("utf-16")[:-1], "UTF-16"),
+        (LINES[0].encode("utf-32"), "save it as UTF-8"),
+        (LINES[0].encode("utf-16"), "UTF-16.*save it as UTF-8"),
+        (LINES[1].encode("utf-16-le"), "UTF-16.*save it as UTF-8"),
+        (LINES[1].encode("utf-16-be"), "UTF-16.*save it as UTF-8"),
         (json.dumps({"table": "t", "row": {}}, indent=2).encode(), "one line"),
         (b'{"table": 1, "row": {}}', "table"),
         (b'[{"table": "t", "row": {}}]', "row"),
         (b"[" * 100_000, "line 1"),
     ],
-    ids=range(7),
+    ids=range(9),
 )
 def test_what_cannot_be_read_is_refused_by_name(tmp_path, content, cause):
     (tmp_path / "rows.jsonl").write_bytes(content)
@@ -171,7 +179,7 @@ def test_a_large_object_is_replaced_whole_or_not_at_all(tmp_path, monkeypatch):
     file.replace_with([b"ab", b"c"])
     with pytest.raises(ValueError, match="hex"):
         file.replace_with(map(bytes.fromhex, ["0102", "broken"]))
-    assert list(file.chunks(2)) == [b"ab", b"c"]
+    assert file.read_bytes() == b"abc"
 
 
 def test_an_engine_without_memory_is_not_called_too_old():

@@ -150,8 +150,8 @@ def commands(addr: str, work: Path) -> None:
     fields = [{"name": "ts", "type": "timestamp", "nullable": False, "metadata": {}}]
     schema = work / "schema.json"
     schema.write_text(
-        json.dumps({"type": "struct", "fields": fields}), "utf-16"
-    )  # as PowerShell does
+        json.dumps({"type": "struct", "fields": fields}), "utf-8-sig"
+    )  # as PowerShell's -Encoding utf8 does
     command("check", addr, table.name, "--schema", schema, "--option", "timestamp=ts")
     findings = command("doctor", "--addr", addr)["findings"]
     assert any(one["about"] == "winutils.exe" for one in findings) == WINDOWS, findings

@@ -133,7 +133,7 @@ def test_keys_in_each_usual_form(site, server, table):
     openssl(folder, f"pkcs8 -topk8 -in client.key -out locked.key {locked}")
     openssl(folder, f"pkcs12 -export -in client.pem -inkey client.key -out client.p12 {locked}")
     both = (folder / "client.key").read_text() + (folder / "client.pem").read_text()
-    (folder / "both.pem").write_text(both, encoding="utf-16", newline="\r\n")
+    (folder / "both.pem").write_text(both, encoding="utf-8-sig", newline="\r\n")
     forms = (
         "rsa.pem pkcs1.key",
         "client.pem sec1.key",

@@ -79,7 +79,7 @@ def test_the_command(
     server: ServerProcess, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     long = "x" * 300
-    saved = f"SELECT 'é\x1b[2J' AS a, '''{long}''' AS b;\r\n".encode("utf-16")
+    saved = f"SELECT 'é\x1b[2J' AS a, '''{long}''' AS b;\r\n".encode("utf-8-sig")
     monkeypatch.setattr("sys.stdin", io.TextIOWrapper(io.BytesIO(saved)))
     assert cli.main(["sql", server.addr]) == 0
     assert capsys.readouterr().out.split() == ["a", "b", "é\\u001b[2J", f"'{long}'"]

@@ -214,7 +214,7 @@ def _decoded(file: File) -> frames.Message:
 
 def _refusal_text(frame: File) -> str:
     try:
-        return saved.for_display(frame.with_suffix(".txt").read_bytes()).strip()
+        return frame.with_suffix(".txt").read_bytes().decode("utf-8-sig", "replace").strip()
     except FileNotFoundError:
         return "(reason unknown: no .txt file)"
 
@@ -222,9 +222,10 @@ def _refusal_text(frame: File) -> str:
 def _texts(file: File) -> Iterator[tuple[int, str]]:
     """The lines by number, without blank ones. Users correct rows in editors, which may change the encoding."""
     try:
-        for number, text in enumerate(saved.lines(_files.chunks(file)), 1):
-            if text.strip():
-                yield number, text
+        with file.open("rb") as source:
+            for number, text in enumerate(saved.lines(source), 1):
+                if text.strip():
+                    yield number, text.removesuffix("\n")
     except saved.NotText as error:
         raise DataError(ErrorCode.MESSAGE_MALFORMED, f"{file} {error}") from error
 

@@ -33,9 +33,6 @@ def listing(directory: File) -> Iterator[File]:
 
 def chunks(file: File) -> Iterator[bytes]:
     """Reads a file piece by piece."""
-    if isinstance(file, ObjectPath):
-        yield from file.chunks(_CHUNK_BYTES)
-        return
     with file.open("rb") as source:
         while chunk := source.read(_CHUNK_BYTES):
             yield chunk

@@ -11,7 +11,7 @@ import uuid
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from pathlib import PurePosixPath
-from typing import Any
+from typing import Any, BinaryIO, Literal
 from urllib.parse import parse_qsl, urlencode
 
 from questdb_sf.errors import ErrorCode, SetupError, StorageError
@@ -19,6 +19,7 @@ from questdb_sf.slots import SlotUnreadable
 
 ADVICE = "check the URI, the AWS credentials and AWS_REGION, and AWS_ENDPOINT_URL for another store than Amazon's"
 _LEASE = ".replaying-"
+_REQUEST_BYTES = 1 << 20
 _PART_BYTES = 16 << 20
 _BEAT_SECONDS = 2
 _LEASE_SECONDS = 20
@@ -78,14 +79,19 @@ class ObjectPath:
     def exists(self) -> bool:
         return bool(self.store.get_file_info(str(self.key)).is_file)
 
-    def read_bytes(self) -> bytes:
-        with self._attempt("read"), self.store.open_input_file(str(self.key)) as source:
-            return bytes(source.read())
+    @contextlib.contextmanager
+    def open(self, mode: Literal["rb"]) -> Iterator[BinaryIO]:
+        with (
+            self._attempt("read"),
+            self.store.open_input_stream(
+                str(self.key), compression=None, buffer_size=_REQUEST_BYTES
+            ) as source,
+        ):
+            yield source
 
-    def chunks(self, size: int) -> Iterator[bytes]:
-        with self._attempt("read"), self.store.open_input_file(str(self.key)) as source:
-            while chunk := source.read(size):
-                yield bytes(chunk)
+    def read_bytes(self) -> bytes:
+        with self.open("rb") as source:
+            return source.read()
 
     def write_bytes(self, content: bytes) -> None:
         self.upload([content])

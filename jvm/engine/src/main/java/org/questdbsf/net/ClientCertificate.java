@@ -3,6 +3,7 @@ package org.questdbsf.net;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -26,7 +27,6 @@ import javax.crypto.Cipher;
 import javax.crypto.EncryptedPrivateKeyInfo;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
-import org.questdbsf.runtime.UserText;
 
 /**
  * The certificate that the client presents. Its files are read at each connect, so a renewal needs
@@ -100,10 +100,11 @@ public record ClientCertificate(Path chain, Path key, Supplier<String> password)
 
   private PKCS8EncodedKeySpec pkcs8(byte[] content, PublicKey certified)
       throws GeneralSecurityException {
-    Matcher block = PEM_KEY.matcher(new String(content, UserText.charset(content)));
+    Matcher block = PEM_KEY.matcher(new String(content, StandardCharsets.UTF_8));
     if (!block.find()) {
       throw new GeneralSecurityException(
-          "the file has no line BEGIN PRIVATE KEY; set client_key to the key's PEM file");
+          "the file has no line BEGIN PRIVATE KEY; set client_key to the key's PEM file, and save"
+              + " it as UTF-8");
     }
     if (block.group(2).strip().equals("Proc")) {
       throw new GeneralSecurityException("the key has OpenSSL's old encryption; " + CONVERT);

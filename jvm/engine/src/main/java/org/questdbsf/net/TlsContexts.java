@@ -9,6 +9,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -146,7 +147,8 @@ public final class TlsContexts {
     boolean jks = content.length > 4 && ByteBuffer.wrap(content).getInt() == JKS_MAGIC;
     if (!jks && (content.length == 0 || content[0] != DER_SEQUENCE)) {
       throw new GeneralSecurityException(
-          "the file has no line BEGIN CERTIFICATE, and is not a PKCS12 or JKS store");
+          "the file has no line BEGIN CERTIFICATE, and is not a PKCS12 or JKS store; if it is a"
+              + " PEM file, save it as UTF-8");
     }
     return KeyStore.getInstance(jks ? "JKS" : "PKCS12");
   }
@@ -155,7 +157,7 @@ public final class TlsContexts {
   static List<X509Certificate> pem(byte[] content) throws CertificateException {
     List<X509Certificate> certificates = new ArrayList<>();
     CertificateFactory factory = CertificateFactory.getInstance("X.509");
-    Matcher block = PEM.matcher(new String(content, UserText.charset(content)));
+    Matcher block = PEM.matcher(new String(content, StandardCharsets.UTF_8));
     while (block.find()) {
       try {
         var der = new ByteArrayInputStream(Base64.getMimeDecoder().decode(block.group(1)));

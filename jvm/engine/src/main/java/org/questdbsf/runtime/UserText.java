@@ -6,22 +6,21 @@ import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.Charset;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 
 /**
- * Reads the text files that users save: UTF-8 or UTF-16, with or without a byte-order mark. A code
- * page such as Windows-1252 cannot be told from the others, so it is refused, not guessed. Messages
- * are clauses that follow the file's name, and never show its content.
+ * Reads the text files that users save: UTF-8, with or without a byte-order mark. Messages are
+ * clauses that follow the file's name, and never show its content.
  */
 public final class UserText {
   /** The advice for text that the JVM cannot exchange with the operating system. */
   public static final String USE_UTF8_LOCALE = "start the process with LC_ALL=C.UTF-8";
 
-  private static final String SAVE_AS_UTF8 = "; save it as UTF-8";
+  private static final String NOT_UTF8 =
+      "is not UTF-8 text (it may be UTF-16 or Windows-1252); save it as UTF-8";
 
   private UserText() {}
 
@@ -43,19 +42,15 @@ public final class UserText {
 
   /** Reads a text file of at most {@code limit} bytes, without its byte-order mark. */
   public static String read(String file, int limit) throws IOException {
-    byte[] content = bytes(path(file), limit);
-    Charset charset = charset(content);
-    CharBuffer decoded = CharBuffer.allocate(content.length);
-    boolean invalid =
-        charset.newDecoder().decode(ByteBuffer.wrap(content), decoded, true).isError();
-    String text = decoded.flip().toString();
-    if (text.indexOf(0) >= 0) {
-      throw new IOException("has NUL characters, so it is not UTF-8 or UTF-16 text" + SAVE_AS_UTF8);
+    ByteBuffer content = ByteBuffer.wrap(bytes(path(file), limit));
+    String text;
+    try {
+      text = StandardCharsets.UTF_8.newDecoder().decode(content).toString();
+    } catch (CharacterCodingException e) {
+      throw new IOException(NOT_UTF8, e);
     }
-    if (invalid) {
-      long line = 1 + text.chars().filter(c -> c == '\n').count();
-      String guess = charset.equals(StandardCharsets.UTF_8) ? " (it may be Windows-1252)" : "";
-      throw new IOException("is not " + charset + " in line " + line + guess + SAVE_AS_UTF8);
+    if (text.indexOf(0) >= 0) { // UTF-16 without a byte-order mark can be valid UTF-8
+      throw new IOException(NOT_UTF8);
     }
     return withoutMark(text);
   }
@@ -74,20 +69,6 @@ public final class UserText {
       throw new IOException("is larger than the limit of " + limit + " bytes");
     }
     return content;
-  }
-
-  /** Detects UTF-16 by its mark, or by the zero bytes of text that is mostly ASCII. */
-  public static Charset charset(byte[] content) {
-    int mark = content.length < 2 ? 0 : ByteBuffer.wrap(content).getChar();
-    int[] zeros = new int[2];
-    for (int i = 0; i < content.length; i++) {
-      zeros[i % 2] += content[i] == 0 ? 1 : 0;
-    }
-    if (mark == 0xfffe || (mark != 0xfeff && zeros[1] > content.length / 4)) {
-      return StandardCharsets.UTF_16LE;
-    }
-    boolean bigEndian = mark == 0xfeff || zeros[0] > content.length / 4;
-    return bigEndian ? StandardCharsets.UTF_16BE : StandardCharsets.UTF_8;
   }
 
   /** Removes a leading byte-order mark, which {@code $(cat FILE)} also puts into a variable. */

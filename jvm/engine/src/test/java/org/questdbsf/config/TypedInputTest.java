@@ -46,24 +46,31 @@ class TypedInputTest {
     assertFalse(e.getMessage().contains("hunter2"), e.getMessage());
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
-  void aSecretFileIsReadInAnyUnicodeForm(String charset) throws IOException {
+  @Test
+  void aSecretFileMayHaveAByteOrderMarkAndAnyLineEnding() throws IOException {
     for (String start : List.of("", MARK, MARK + "\r\n")) {
       for (String end : List.of("", "\n", "\r\n", "\r", "\r\n  \r\n")) {
-        assertEquals(SECRET, resolve(saved((start + SECRET + end).getBytes(charset))));
+        assertEquals(SECRET, resolve(saved((start + SECRET + end).getBytes(UTF_8))));
       }
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-16LE", "UTF-16BE", "UTF-32LE"})
+  void aSecretFileInAWideEncodingIsRejected(String charset) throws IOException {
+    for (String text : List.of("hunter2", SECRET, MARK + "hunter2\r\n", MARK + SECRET)) {
+      Path file = saved(text.getBytes(charset));
+      assertRefused(ErrorCode.SECRET_UNRESOLVED, "UTF-16", () -> resolve(file));
+      assertRefused(ErrorCode.SECRET_UNRESOLVED, "save it as UTF-8", () -> resolve(file));
+    }
+  }
+
   @Test
-  void anEncodingThatCannotBeKnownIsNamed() throws IOException {
+  void aSecretFileInACodePageOrWithANulIsRejected() throws IOException {
     Path file = saved(SECRET.getBytes(Charset.forName("windows-1252")));
     assertRefused(ErrorCode.SECRET_UNRESOLVED, "Windows-1252", () -> resolve(file));
-    for (byte[] content : List.of("hunter2\0".getBytes(UTF_8), SECRET.getBytes("UTF-32LE"))) {
-      saved(content);
-      assertRefused(ErrorCode.SECRET_UNRESOLVED, "NUL", () -> resolve(file));
-    }
+    saved("hunter2\0".getBytes(UTF_8));
+    assertRefused(ErrorCode.SECRET_UNRESOLVED, "save it as UTF-8", () -> resolve(file));
   }
 
   @Test

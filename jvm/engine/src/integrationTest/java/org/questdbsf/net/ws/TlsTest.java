@@ -246,7 +246,7 @@ class TlsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"UTF-8", "UTF-16", "UTF-16LE", "x-UTF-16LE-BOM", "windows-1252"})
+  @ValueSource(strings = {"UTF-8", "windows-1252"})
   void trustsRootsThatWereSavedOnWindows(String charset) throws Exception {
     String text = "# Zürich\n" + Files.readString(dir.resolve("both.pem"));
     Files.write(pem(charset), text.replaceAll("\\R", " \r\n").getBytes(charset));
@@ -258,6 +258,17 @@ class TlsTest {
   void saysWhyAFileHasNoRoots(String cause) throws Exception {
     String text = cause.equals("damaged") ? Files.readString(pem("good")).substring(0, 200) : "x";
     Path file = cause.equals("limit") ? Path.of("/dev/zero") : Files.writeString(pem("bad"), text);
+    assertHasNoRoots(file, cause);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-16", "UTF-16LE", "x-UTF-16LE-BOM"})
+  void asksForRootsInUtf8(String charset) throws Exception {
+    byte[] content = Files.readString(pem("good")).getBytes(charset);
+    assertHasNoRoots(Files.write(pem(charset), content), "save it as UTF-8");
+  }
+
+  private void assertHasNoRoots(Path file, String cause) throws Exception {
     ConnectFailure failure;
     try (RawServer server = server("good", peer -> {})) {
       Endpoint e = server.endpoint();
