@@ -93,7 +93,7 @@ def test_frames_are_replayed_without_a_slot_and_by_one_process(server, tmp_path,
 
 
 def test_a_tables_name_does_not_pass_through_the_code_page(server, monkeypatch):
-    monkeypatch.setattr(commands.locales, "variables", lambda: {"LC_ALL": "C"})
+    monkeypatch.setattr(commands.locales, "VARIABLES", {"LC_ALL": "C"})
     server.sql("CREATE TABLE '東京' (ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL")
     assert "東京" in commands.check(f"ws::addr={server.addr};", "東京")["tables"]
 

@@ -208,7 +208,7 @@ def _environment(server: str | None) -> dict[Any, Any]:
             ErrorCode.CONFIG_INVALID_VALUE,
             f"the connect string is longer than the limit of {_MAX_CONNECT_STRING} characters",
         )
-    changes = locales.variables() | ({} if server is None else {CONNECT_STRING_VARIABLE: server})
+    changes = locales.VARIABLES | ({} if server is None else {CONNECT_STRING_VARIABLE: server})
     if not os.supports_bytes_environ:
         return {**os.environ, **changes}
     return {**os.environb, **{name.encode(): locales.encoded(v) for name, v in changes.items()}}
