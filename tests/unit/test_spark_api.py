@@ -437,33 +437,19 @@ def test_failure_goes_by_the_class_of_an_error() -> None:
         found = failure(RuntimeError(handled.join(frames + error for error in errors)))
         return found.code if found else None
 
-    QuestDBSfError(ErrorCode.DISK_FULL, "x")  # source code quotes no error, not even a recent one
     ours = "pyspark.errors.exceptions.connect.IllegalArgumentException: TABLE_MISSING: no trips"
     assert code(ours) == code(ours, "OSError: TABLE_MISSING: no trips") == ErrorCode.TABLE_MISSING
     assert code("ValueError: AUTH_FAILED: geocoder") is code(ours, "OSError: no pager") is None
     assert failure(ValueError("AUTH_FAILED: geocoder")) is None
 
 
-@pytest.mark.parametrize(
-    "quote",
-    [
-        str,
-        repr,
-        lambda error: [str(error)],
-        lambda error: json.dumps({"error": str(error)}),
-        lambda error: str(error)[:70],
-    ],
-)
-def test_failure_finds_a_quoted_error_of_this_process(quote: Any) -> None:
-    message = f"""table '{uuid.uuid4()}' does not exist; run CREATE TABLE "trips" first"""
-    ours = QuestDBSfError(ErrorCode.TABLE_MISSING, message)
-    QuestDBSfError(ErrorCode.TABLE_MISSING, message.replace("trips", "fares")[:40])
-    found = failure(RuntimeError(f"gave up: {quote(ours)} after 3 attempts"))
-    assert found is not None
-    assert (found.code, found.message) == (ours.code, message)
-    assert (
-        failure(RuntimeError("gave up: TABLE_MISSING: table 'zip' is not in the geocoder")) is None
-    )
+@pytest.mark.parametrize("quote", [str, repr])
+def test_failure_finds_a_quoted_error_that_is_the_cause(quote: Any) -> None:
+    ours = QuestDBSfError(ErrorCode.TABLE_MISSING, "table 'trips' does not exist")
+    own = RuntimeError(f"gave up: {quote(ours)} after 3 attempts")
+    assert failure(own) is None
+    own.__cause__ = ours
+    assert str(failure(own)) == str(ours)
 
 
 def test_failure_finds_a_quoted_error_of_spark_connect() -> None:

@@ -10,7 +10,6 @@ from __future__ import annotations
 from enum import Enum
 from typing import ClassVar
 
-from questdb_sf import _recent_errors
 from questdb_sf._text import shown
 
 
@@ -88,7 +87,6 @@ class QuestDBSfError(Exception):
         self.code = code
         self.message = message
         self.rows_written = rows_written
-        _recent_errors.add(str(code), message)
 
     def __str__(self) -> str:
         written = "" if self.rows_written is None else f" [{self.rows_written} rows were written]"

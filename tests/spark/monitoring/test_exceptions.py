@@ -115,7 +115,7 @@ def test_a_retry_loop_that_quotes_the_error_keeps_its_code(spark, server, table,
         try:
             writer.save(addr=server.addr, table=table, timestamp="ts")
         except Exception as error:
-            raise RuntimeError(f"gave up: {quote(error)}") from None
+            raise RuntimeError(f"gave up: {quote(error)}") from error
 
     stream = feed(tmp_path / "feed", 1, 1).stream(spark).writeStream
     query = stream.foreachBatch(write).start(checkpointLocation=str(tmp_path / "cp"))

@@ -23,7 +23,6 @@ from questdb_sf.spark._events import (
     on_event,
 )
 from questdb_sf.spark._failures import failure
-from questdb_sf.spark._failures import watch_errors as _watch_errors
 from questdb_sf.spark._files import check_files
 from questdb_sf.spark._history import History, history
 from questdb_sf.spark._options import SinkOptions
@@ -65,5 +64,3 @@ __all__ = [
     "prepare",
     "watch",
 ]
-
-_watch_errors()  # for a program that adds the jar without configure()

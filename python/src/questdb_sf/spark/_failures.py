@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 import re
-import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from questdb_sf import _recent_errors
 from questdb_sf.errors import ErrorCode, QuestDBSfError, error_of
 from questdb_sf.spark._advice import with_advice, with_statement
 
@@ -32,18 +30,15 @@ _LEADING = re.compile(r"(?:^(?:\([A-Z_]+\) )?|terminated with exception: )" + _C
 _HANDLED = "\nDuring handling of the above exception"
 """In a traceback, the errors before this line were caught."""
 _RAISED = re.compile(r'^  File ".*\n(?: .*\n)*(\S.*)', re.MULTILINE)
-_FRAME = re.compile(r'^  File ".*\n(?:    .*\n)*', re.MULTILINE)
-"""A frame of a traceback shows source code, which is no error's text."""
 _TRACEBACK = "Traceback (most recent call last)"
 """Marks an error in a user's function, which is shown in full."""
 _PATCHED = "_questdb_sf_sentences"
-_WATCHED = "_questdb_sf_watched"
 
 
 def failure(query_or_error: Any) -> QuestDBSfError | None:
     """Returns the sink's error that ended a query or write, or ``None``. Also works through Spark Connect.
 
-    It also finds the sink's error where your own error quotes it, as after a retry loop.
+    It also finds the sink's error where your own error quotes it and has it as its cause (``raise ... from error``).
     Any other error of your own gives ``None``, even if its text has one of the codes.
 
     Example::
@@ -76,12 +71,8 @@ def _find(error: BaseException, outer: tuple[BaseException, ...]) -> QuestDBSfEr
     lacks_classes = is_of_spark and not trace and "\nCaused by: " not in text
     if lacks_classes and (leading := _parse(text.partition("\n")[0], _LEADING)):
         return leading
-    # Last, because an earlier error may begin with the same words.
-    if quoted := _recent_errors.quoted_in(_FRAME.sub("", uncaught)):
-        return error_of(*quoted)
     if is_of_spark:
         return None
-    # This process does not see the errors of Spark Connect as they are raised.
     for chained in {id(one): one for one in (error.__cause__, error.__context__)}.values():
         inner = None if chained is None or chained in outer else _find(chained, (*outer, error))
         if inner and inner.message in text:
@@ -139,26 +130,6 @@ def _save_mode_refusal(mode: str) -> str:
     return f"{ErrorCode.SPARK_UNSUPPORTED.value}: {with_statement(refusal)}"
 
 
-def watch_errors() -> None:
-    """Makes :func:`failure` remember the sink's errors as PySpark raises them. Changes no error.
-
-    Does nothing until the program has imported pyspark.
-    """
-    captured: Any = sys.modules.get("pyspark.errors.exceptions.captured")
-    if captured is None or hasattr(captured, _WATCHED):
-        return
-    setattr(captured, _WATCHED, True)
-    convert = captured.convert_exception
-
-    def convert_exception(error: Any) -> Any:
-        converted = convert(error)
-        if _CODE.search(_private(converted, "desc") or ""):
-            failure(converted)  # each error that it creates is remembered
-        return converted
-
-    captured.convert_exception = convert_exception
-
-
 def shorten_errors() -> None:
     """Makes pyspark show a sink error from a task, or one that ended a query, as one sentence.
 
@@ -173,7 +144,6 @@ def shorten_errors() -> None:
     if hasattr(captured, _PATCHED):
         return
     setattr(captured, _PATCHED, True)
-    watch_errors()
     convert, original_str = captured.convert_exception, captured.StreamingQueryException.__str__
 
     def convert_exception(error: Any) -> Any:
