@@ -1,12 +1,13 @@
 package org.questdbsf.metadata;
 
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
 import org.questdbsf.net.Endpoint;
-import org.questdbsf.net.sql.FormEncoding;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 
@@ -26,7 +27,7 @@ final class UnionQuery {
 
   /** What a question adds to the URL. */
   static int bytes(String question) {
-    return FormEncoding.of(" UNION ALL SELECT 00," + question).length();
+    return URLEncoder.encode(" UNION ALL SELECT 00," + question, StandardCharsets.UTF_8).length();
   }
 
   /** Returns the rows of one question. */

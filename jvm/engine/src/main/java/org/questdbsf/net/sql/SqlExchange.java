@@ -13,6 +13,7 @@ import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.ScheduledFuture;
+import java.net.URLEncoder;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -77,9 +78,9 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
         endpoint.prefix()
             + request.path()
             + "?query="
-            + FormEncoding.of(request.sql())
+            + URLEncoder.encode(request.sql(), StandardCharsets.UTF_8)
             + "&count=true";
-    uri += request.limit() == null ? "" : "&limit=" + FormEncoding.of(request.limit());
+    uri += request.limit() == null ? "" : "&limit=" + URLEncoder.encode(request.limit(), StandardCharsets.UTF_8);
     FullHttpRequest get = new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, uri);
     get.headers().set(headers);
     return ctx.writeAndFlush(get);

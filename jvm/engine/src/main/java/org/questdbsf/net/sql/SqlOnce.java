@@ -1,5 +1,6 @@
 package org.questdbsf.net.sql;
 
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -76,7 +77,7 @@ public final class SqlOnce {
 
   /** Proxies and servers have their own limits, so a query of the same length tries them. */
   private boolean fitsUrl(String sql, String path) throws SqlFailure, InterruptedException {
-    int bytes = FormEncoding.of(sql).length();
+    int bytes = URLEncoder.encode(sql, StandardCharsets.UTF_8).length();
     if (bytes <= SqlOverHttp.SHORT_URL_BYTES || bytes > SqlOverHttp.MAX_URL_BYTES) {
       return bytes <= SqlOverHttp.SHORT_URL_BYTES;
     }

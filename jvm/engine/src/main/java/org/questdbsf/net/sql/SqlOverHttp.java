@@ -1,6 +1,8 @@
 package org.questdbsf.net.sql;
 
 import io.netty.channel.Channel;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -283,7 +285,7 @@ public final class SqlOverHttp {
       return transport.run(endpoint, request.sql(), settings.authTimeoutMillis());
     }
     boolean repeatable = REPEATABLE.matcher(request.sql()).lookingAt();
-    int bytes = FormEncoding.of(request.sql()).length();
+    int bytes = URLEncoder.encode(request.sql(), StandardCharsets.UTF_8).length();
     if (bytes <= SHORT_URL_BYTES || bytes + authorizationLength(endpoint) / 2 <= MAX_URL_BYTES) {
       try {
         SqlPaths.Attempt attempt =
