@@ -29,6 +29,7 @@ _OF_ENGINE = (
     "net.java.dev.jna:jna:${jnaVersion} org.hdrhistogram:HdrHistogram:${hdrHistogramVersion} "
     "io.netty:netty-codec-http:${nettyVersion} io.netty:netty-handler:${nettyVersion} "
     "io.netty:netty-handler-proxy:${nettyVersion} com.fasterxml.jackson.core:jackson-core:${jacksonVersion} "
+    "org.apache.commons:commons-text:${commonsTextVersion} "
     "org.slf4j:slf4j-api:${slf4jVersion} org.questdb:questdb:${questdbVersion}"
 )
 _SPARK = "org.apache.spark:spark-sql_${scalaBinary}:${sparkVersion}"

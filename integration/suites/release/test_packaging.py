@@ -163,6 +163,7 @@ LICENCES = {
     "org.hdrhistogram": ("BSD-2-Clause OR CC0-1.0", {"HdrHistogram/LICENSE.txt"}),
     "io.netty": ("Apache-2.0", {"NOTICE.txt", "license/LICENSE.webbit.txt"}),
     "com.fasterxml.jackson.core": ("Apache-2.0", {"jackson-core/LICENSE", "jackson-core/NOTICE"}),
+    "org.apache.commons": ("Apache-2.0", {"commons-text/LICENSE.txt", "commons-lang3/LICENSE.txt"}),
     "org.questdb": ("Apache-2.0", {"LICENSE.txt"}),
     "org.slf4j": ("MIT", {"slf4j-api/LICENSE.txt", "slf4j-simple/LICENSE.txt"}),
 }
@@ -173,7 +174,7 @@ LICENCES = {
     [
         (BUNDLE, {"net.java.dev.jna", "org.hdrhistogram"}),
         (STANDALONE, set(LICENCES) - {"org.questdb"}),
-        (TESTSERVER, set(LICENCES)),
+        (TESTSERVER, set(LICENCES) - {"org.apache.commons"}),
     ],
     ids=["bundle", "standalone", "testserver"],
 )

@@ -90,7 +90,7 @@ class TypedInputTest {
         () -> SenderConfig.parse("ws::addr=h;" + "k".repeat(129) + "=1"));
   }
 
-  /** The table of distances for these two would take 400 GB. */
+  /** The distance between these two would take 10^11 steps. */
   @Test
   void aLongNameIsNotComparedWithShorterOnes() {
     List<String> names = List.of("a".repeat(100_000));
