@@ -31,6 +31,12 @@ public final class Backoff {
     this.baseMillis = initialMillis;
   }
 
+  /** A pause without jitter, for a caller that counts its own failures. */
+  public static long doubled(long first, long longest, long doublings) {
+    boolean overflows = doublings >= Long.numberOfLeadingZeros(first);
+    return overflows ? longest : Math.min(longest, first << doublings);
+  }
+
   /** The next sleep, in [base, 2·base); doubles the base for the one after it. */
   public long nextSleepMillis() {
     long base = baseMillis;

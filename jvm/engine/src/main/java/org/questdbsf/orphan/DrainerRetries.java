@@ -3,13 +3,14 @@ package org.questdbsf.orphan;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.questdbsf.net.Backoff;
 import org.questdbsf.runtime.Clock;
 
 /** Schedules retries, with back-off, for slots that could not be drained. Thread-safe. */
 final class DrainerRetries {
   private static final long MAX_DELAY_MILLIS = 600_000;
 
-  private record Retry(long notBefore, long delayMillis) {}
+  private record Retry(long notBefore, long failures) {}
 
   private final long firstMillis;
   private final Clock clock;
@@ -36,9 +37,10 @@ final class DrainerRetries {
    */
   synchronized long failed(String slot) {
     Retry before = retries.get(slot);
-    long delay = before == null ? firstMillis : Math.min(MAX_DELAY_MILLIS, before.delayMillis * 2);
+    long earlier = before == null ? 0 : before.failures;
+    long delay = Backoff.doubled(firstMillis, MAX_DELAY_MILLIS, earlier);
     long notBefore = clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(delay);
-    retries.put(slot, new Retry(notBefore, delay));
+    retries.put(slot, new Retry(notBefore, earlier + 1));
     return delay;
   }
 

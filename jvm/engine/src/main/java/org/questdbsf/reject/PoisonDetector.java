@@ -2,6 +2,7 @@ package org.questdbsf.reject;
 
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
+import org.questdbsf.net.Backoff;
 
 /**
  * Counts how often the head frame was refused (docs/internals/protocol.md, "Replies"). A refusal
@@ -89,8 +90,8 @@ public final class PoisonDetector {
     if (refusals == 0) {
       return 0;
     }
-    long pause = initialPauseMillis << Math.min(refusals - 1, MAX_DOUBLINGS);
-    pause = Math.max(1, Math.min(pause, maxPauseMillis));
+    long doublings = Math.min(refusals - 1, MAX_DOUBLINGS);
+    long pause = Math.max(1, Backoff.doubled(initialPauseMillis, maxPauseMillis, doublings));
     return pause + random.nextLong(pause);
   }
 }

@@ -91,4 +91,13 @@ class BackoffTest {
       }
     }
   }
+
+  @Test
+  void aDoubledPauseStopsAtTheLongestAndNeverOverflows() {
+    assertEquals(200, Backoff.doubled(200, 60_000, 0));
+    assertEquals(51_200, Backoff.doubled(200, 60_000, 8));
+    for (int doublings = 9; doublings < 200; doublings++) {
+      assertEquals(60_000, Backoff.doubled(200, 60_000, doublings));
+    }
+  }
 }

@@ -4,6 +4,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import javax.annotation.concurrent.GuardedBy;
+import org.questdbsf.net.Backoff;
 import org.questdbsf.runtime.Clock;
 
 /**
@@ -86,7 +87,7 @@ final class OrderWorker {
 
   /** The worker thread's loop. Each round scans if that is due, exchanges, and pauses. */
   private void work() {
-    long pause = MIN_PAUSE_MILLIS;
+    long idleRounds = 0;
     try {
       while (consumeRoundRequest()) {
         if (consumeDueScanRequest()) {
@@ -96,7 +97,8 @@ final class OrderWorker {
         // While frames wait across executors, each batch needs an exchange before the next can go.
         // So poll quickly while there is progress, and back off otherwise.
         boolean progressed = steps.exchange().getAsBoolean();
-        pause = progressed ? MIN_PAUSE_MILLIS : Math.min(2 * pause, MAX_PAUSE_MILLIS);
+        idleRounds = progressed ? 0 : idleRounds + 1;
+        long pause = Backoff.doubled(MIN_PAUSE_MILLIS, MAX_PAUSE_MILLIS, idleRounds);
         pauseUnlessHurried(steps.anyFrameWaits().getAsBoolean() ? pause : MAX_PAUSE_MILLIS);
       }
     } catch (InterruptedException | RuntimeException | Error e) {

@@ -2,6 +2,7 @@ package org.questdbsf.spark.ledger;
 
 import javax.annotation.Nullable;
 import org.questdbsf.error.Escaping;
+import org.questdbsf.net.Backoff;
 import org.questdbsf.spark.ledger.Audits.Failure.Kind;
 import org.questdbsf.spark.report.Verdict;
 
@@ -62,8 +63,7 @@ final class FailedAudits {
     if (is(Kind.LOGIN_REFUSED)) {
       return MAX_RETRY_MILLIS;
     }
-    int doublings = Math.min(count - 1, 10);
-    return Math.min(MAX_RETRY_MILLIS, FIRST_RETRY_MILLIS << doublings);
+    return Backoff.doubled(FIRST_RETRY_MILLIS, MAX_RETRY_MILLIS, count - 1L);
   }
 
   @Nullable

@@ -4,6 +4,7 @@ import java.util.function.Consumer;
 import javax.annotation.Nullable;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
+import org.questdbsf.net.Backoff;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
 
 /**
@@ -17,7 +18,6 @@ import org.questdbsf.spark.deadletter.DeadLetterDir;
 final class StorageRetries {
   private static final long MIN_PAUSE_MILLIS = 200;
   private static final long MAX_PAUSE_MILLIS = 60_000;
-  private static final int MAX_DOUBLINGS = 10;
   private static final int MAX_SILENT_FAILURES = 4;
 
   /** A stream that has ended must not keep a thread for ever. */
@@ -73,8 +73,7 @@ final class StorageRetries {
   }
 
   long pauseMillis() {
-    int doublings = Math.min(failures - 1, MAX_DOUBLINGS);
-    return Math.min(MAX_PAUSE_MILLIS, MIN_PAUSE_MILLIS << doublings);
+    return Backoff.doubled(MIN_PAUSE_MILLIS, MAX_PAUSE_MILLIS, failures - 1L);
   }
 
   /** Completes the health text, as in "unknown until the ledger in X is read". */

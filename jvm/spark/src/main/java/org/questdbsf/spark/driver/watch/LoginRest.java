@@ -1,6 +1,7 @@
 package org.questdbsf.spark.driver.watch;
 
 import java.util.Objects;
+import org.questdbsf.net.Backoff;
 import org.questdbsf.net.Credentials;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.Wait;
@@ -20,7 +21,7 @@ final class LoginRest {
   LoginRest(Credentials login, int earlierRefusals, Clock clock) {
     this.login = login;
     this.secretHash = secretHash();
-    long millis = Math.min(MAX_MILLIS, FIRST_MILLIS << Math.min(earlierRefusals, 10));
+    long millis = Backoff.doubled(FIRST_MILLIS, MAX_MILLIS, earlierRefusals);
     this.time = Wait.every(clock, 0).atMost(millis);
   }
 

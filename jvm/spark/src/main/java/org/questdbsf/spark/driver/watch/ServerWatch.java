@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.questdbsf.check.ServerProbe;
+import org.questdbsf.net.Backoff;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Server;
 import org.questdbsf.runtime.Clock;
@@ -72,12 +73,12 @@ public final class ServerWatch {
 
   private void run() {
     try {
-      long pause = PAUSE_MILLIS;
+      long failures = 0;
       while (hasStreams()) {
-        EngineContext.shared().clock().sleep(pause);
+        EngineContext.shared().clock().sleep(Backoff.doubled(PAUSE_MILLIS, MAX_PAUSE_MILLIS, failures));
         Stream needy = streams.stream().filter(Stream::needsWatch).findFirst().orElse(null);
         if (needy != null) {
-          pause = hold(needy.settings()) ? PAUSE_MILLIS : Math.min(2 * pause, MAX_PAUSE_MILLIS);
+          failures = hold(needy.settings()) ? 0 : failures + 1;
         }
       }
     } catch (InterruptedException e) {
