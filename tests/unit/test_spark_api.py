@@ -6,7 +6,6 @@ import json
 import re
 import subprocess
 import sys
-import uuid
 from dataclasses import FrozenInstanceError, replace
 from pathlib import Path
 from typing import Any

@@ -80,7 +80,10 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
             + "?query="
             + URLEncoder.encode(request.sql(), StandardCharsets.UTF_8)
             + "&count=true";
-    uri += request.limit() == null ? "" : "&limit=" + URLEncoder.encode(request.limit(), StandardCharsets.UTF_8);
+    uri +=
+        request.limit() == null
+            ? ""
+            : "&limit=" + URLEncoder.encode(request.limit(), StandardCharsets.UTF_8);
     FullHttpRequest get = new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, uri);
     get.headers().set(headers);
     return ctx.writeAndFlush(get);

@@ -75,7 +75,9 @@ public final class ServerWatch {
     try {
       long failures = 0;
       while (hasStreams()) {
-        EngineContext.shared().clock().sleep(Backoff.doubled(PAUSE_MILLIS, MAX_PAUSE_MILLIS, failures));
+        EngineContext.shared()
+            .clock()
+            .sleep(Backoff.doubled(PAUSE_MILLIS, MAX_PAUSE_MILLIS, failures));
         Stream needy = streams.stream().filter(Stream::needsWatch).findFirst().orElse(null);
         if (needy != null) {
           failures = hold(needy.settings()) ? 0 : failures + 1;
