@@ -1,5 +1,6 @@
 package org.questdbsf.config;
 
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Optional;
 import org.apache.commons.text.similarity.LevenshteinDistance;
@@ -27,8 +28,11 @@ public final class EditDistance {
     return Optional.ofNullable(best);
   }
 
-  /** Returns the number of insertions, deletions and substitutions between two texts. */
+  /** Returns the edit distance. Two swapped letters count once, so "tsl" is close to "tls". */
   public static int between(String a, String b) {
-    return LevenshteinDistance.getDefaultInstance().apply(a, b);
+    int edits = LevenshteinDistance.getDefaultInstance().apply(a, b);
+    boolean swapped =
+        edits == 2 && Arrays.equals(a.chars().sorted().toArray(), b.chars().sorted().toArray());
+    return swapped ? 1 : edits;
   }
 }

@@ -182,4 +182,12 @@ class ConnectStringTest {
             SfException.class, () -> ConnectString.of("ws::addr=h;tabel=t", Set.of("table")));
     assertTrue(e.getMessage().contains("did you mean table"), e.getMessage());
   }
+
+  @Test
+  void distances() {
+    assertEquals(0, EditDistance.between("abc", "abc"));
+    assertEquals(1, EditDistance.between("abc", "acb"));
+    assertEquals(3, EditDistance.between("", "abc"));
+    assertEquals(3, EditDistance.between("kitten", "sitting"));
+  }
 }

@@ -1,6 +1,5 @@
 package org.questdbsf.spark.options;
 
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -162,19 +161,13 @@ public final class OptionDraft {
         note("if an unknown option limits an overwrite, set replaceWhere in its place.");
       }
     } else if (key.length() >= MIN_MISTYPED_LENGTH
-        && isOneTypo(ForeignOption.squeezed(key), ForeignOption.squeezed(nearest))) {
+        && EditDistance.between(ForeignOption.squeezed(key), ForeignOption.squeezed(nearest))
+            <= 1) {
       offer(nearest, value);
     } else {
       doubtConnection();
       leaveToUser();
     }
-  }
-
-  /** Whether one letter is wrong, missing, added or out of place. */
-  private static boolean isOneTypo(String typed, String name) {
-    boolean sameLetters =
-        Arrays.equals(typed.chars().sorted().toArray(), name.chars().sorted().toArray());
-    return EditDistance.between(typed, name) <= (sameLetters ? 2 : 1);
   }
 
   Use use() {
