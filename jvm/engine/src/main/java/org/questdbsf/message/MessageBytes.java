@@ -77,6 +77,7 @@ final class MessageBytes {
     return bytes.length > 1 && bytes[0] == (byte) first && bytes[1] == (byte) second;
   }
 
+  /** Jackson reads UTF-16 too, but silently replaces an invalid character. */
   private static byte[] ofUtf16(byte[] message) {
     try {
       var text = StandardCharsets.UTF_16.newDecoder().decode(ByteBuffer.wrap(message));
