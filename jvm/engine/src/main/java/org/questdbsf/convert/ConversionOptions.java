@@ -2,7 +2,6 @@ package org.questdbsf.convert;
 
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
@@ -19,10 +18,6 @@ import org.questdbsf.qwp.QwpType;
 /** Reads the options about values, for the sink and for a replay of its dead letters. */
 public final class ConversionOptions {
   private static final Pattern QUOTED_NAME = Pattern.compile("\\s*+([`\"])(.+?)\\1");
-  private static final Pattern PLAIN_NAME = Pattern.compile("(?s)(.*\\S)\\s");
-
-  /** What follows a name: a separator, and the unit with or without quotes. */
-  private static final Pattern UNIT = Pattern.compile("(?s)[^\\w'\"]?+\\s*+(['\"]?)(.+)\\1");
 
   private ConversionOptions() {}
 
@@ -82,27 +77,16 @@ public final class ConversionOptions {
 
   /** Reads {@code timestamp_units}, by column name as written. */
   public static Map<String, String> units(String text) {
-    Map<String, String> units = new LinkedHashMap<>();
-    for (String entry : entries(text)) {
-      Matcher name = QUOTED_NAME.matcher(entry);
-      boolean hasName = name.lookingAt() || name.usePattern(PLAIN_NAME).lookingAt();
-      Matcher unit = UNIT.matcher(hasName ? entry.substring(name.end()) : "");
-      if (!unit.matches()) {
-        throw new SfException(
-            ErrorCode.CONFIG_INVALID_VALUE,
-            "timestamp_units: '%s' needs a column and a unit, as in \"created ms\"."
-                .formatted(Escaping.excerpt(entry)));
-      }
-      String column = name.group(name.groupCount());
-      String place = "timestamp_units, column '" + column + "'";
-      if (units.put(column, checkedUnit(place, unit.group(2))) != null) {
-        throw namedTwice("timestamp_units", column);
-      }
-    }
+    Map<String, String> units =
+        OptionTexts.words("timestamp_units", text, "unit, as in \"created ms\"");
+    units.forEach((column, unit) -> checkedUnit("timestamp_units, column '" + column + "'", unit));
     return units;
   }
 
-  /** Splits a list. A name may have commas within quotes or brackets, as {@code round(v, 2)}. */
+  /**
+   * Splits a list of names. A name may have commas within quotes or brackets, as {@code round(v,
+   * 2)}.
+   */
   private static List<String> entries(String text) {
     List<String> entries = new ArrayList<>();
     Matcher quoted = QUOTED_NAME.matcher(text);

@@ -10,7 +10,8 @@
  * to an encoded frame. {@code SpelledNumbers} and {@code TimeText} read numbers and times from
  * text, also for JSON messages. {@link org.questdbsf.convert.TooWide} names a type that would hold
  * a rejected value, and {@code ColumnRole} limits the changes that are advised. {@link
- * org.questdbsf.convert.NotATime} marks a text that is no timestamp.
+ * org.questdbsf.convert.NotATime} marks a text that is no timestamp. {@link
+ * org.questdbsf.convert.OptionTexts} reads the lists in options.
  *
  * <p>No disk, no network, no threads. May depend on: {@code error}, {@code qwp} and its packages.
  */

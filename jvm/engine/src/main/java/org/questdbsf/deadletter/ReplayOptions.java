@@ -11,12 +11,12 @@ import java.util.stream.Stream;
 import org.questdbsf.config.PythonLiteral;
 import org.questdbsf.convert.ConversionOptions;
 import org.questdbsf.convert.ConversionRules;
+import org.questdbsf.convert.OptionTexts;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
 import org.questdbsf.message.MessageLayout;
 import org.questdbsf.message.MessageParser;
-import org.questdbsf.message.OptionTexts;
 import org.questdbsf.qwp.Names;
 
 /**

@@ -3,8 +3,8 @@ package org.questdbsf.spark.options;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.questdbsf.convert.OptionTexts;
 import org.questdbsf.message.MessagePaths;
-import org.questdbsf.message.OptionTexts;
 import org.questdbsf.message.PathStep;
 
 /** Reads the options that say where a JSON message has its values, and how it spells them. */

@@ -1,4 +1,4 @@
-package org.questdbsf.message;
+package org.questdbsf.convert;
 
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -10,7 +10,11 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
 
-/** Reads the lists in the options for messages, which both the sink and a replay take. */
+/**
+ * Reads the lists in options, for the sink and for a replay. All lists of names with values have
+ * one grammar: {@code dev UUID, `unit price` DECIMAL(10, 2), at 'MMM d, yyyy'}. A comma ends an
+ * entry unless it is within quotes or brackets.
+ */
 public final class OptionTexts {
   /** What follows a name in {@code json_formats}. */
   public static final String FORMAT = "format, as in \"born days\"";
@@ -18,13 +22,22 @@ public final class OptionTexts {
   /** What follows a name in {@code json_fields}. */
   public static final String PATH = "path, as in \"bid b\"";
 
+  private static final String IN_QUOTES = "\"[^\"]*\"|'(?:[^']|'(?!\\s*(?:,|$)))*'";
+
   /** A name or a text, in any quotes or without. */
-  private static final String QUOTED = "`[^`]*`|\"[^\"]*\"|'(?:[^']|'(?!\\s*(?:,|$)))*'";
+  private static final String QUOTED = "`[^`]*`|" + IN_QUOTES;
+
+  private static final String IN_BRACKETS = "\\((?:[^()]++|\\([^()]*+\\))*+\\)";
+
+  /** Group 1 is a quoted name, and group 2 a plain one, which is as short as the value allows. */
+  private static final String NAME =
+      "[\\s,]*+(?:(`[^`]+`|\"[^\"]+\")[=:]?\\s*+|((?>" + IN_BRACKETS + "|[^,`]){1,255}?)\\s++)";
+
+  private static final String END = "\\s*+(?:,[\\s,]*+|$)";
 
   private static final Pattern PAIR =
-      Pattern.compile(
-          "\\s*(`[^`]+`|[^\\s,`]+)\\s+(%s(?=\\s*(?:,|$))|(?:`[^`]*`|[^,`])+?)\\s*(?:,|$)"
-              .formatted("(?:\"[^\"]*\"|'(?:[^']|'(?!\\s*(?:,|$)))*')"));
+      Pattern.compile(NAME + "(" + IN_QUOTES + "|(?:`[^`]*`|" + IN_BRACKETS + "|[^,`])++)" + END);
+  private static final Pattern PAIR_WITH_WORD = Pattern.compile(NAME + "([^\\s,(]++)" + END);
 
   private static final Pattern TEXT = Pattern.compile("\\s*(" + QUOTED + "|[^,]*?)\\s*(?:,|$)");
 
@@ -37,9 +50,17 @@ public final class OptionTexts {
    * @throws SfException CONFIG_INVALID_VALUE, CONFIG_CONFLICT
    */
   public static Map<String, String> pairs(String option, String given, String value) {
-    String text = given.strip();
+    return pairs(PAIR, option, given.strip(), value);
+  }
+
+  /** As {@link #pairs}, if each value is one word. A name with spaces then needs no quotes. */
+  static Map<String, String> words(String option, String given, String value) {
+    return pairs(PAIR_WITH_WORD, option, given.strip(), value);
+  }
+
+  private static Map<String, String> pairs(Pattern pair, String option, String text, String value) {
     Map<String, String> pairs = new LinkedHashMap<>();
-    Matcher found = PAIR.matcher(text);
+    Matcher found = pair.matcher(text);
     for (int at = 0; at < text.length(); at = found.end()) {
       if (!found.region(at, text.length()).lookingAt()) {
         throw new SfException(
@@ -47,8 +68,8 @@ public final class OptionTexts {
             "%s: '%s' needs a name and a %s."
                 .formatted(option, Escaping.excerpt(text.substring(at).strip()), value));
       }
-      String name = unquoted(found.group(1), "`");
-      if (pairs.put(name, unquoted(found.group(2), "'\"")) != null) {
+      String name = found.group(1) == null ? found.group(2) : unquoted(found.group(1), "`\"");
+      if (pairs.put(name, unquoted(found.group(3).strip(), "'\"")) != null) {
         throw new SfException(
             ErrorCode.CONFIG_CONFLICT, option + " names '" + name + "' twice; keep one.");
       }
