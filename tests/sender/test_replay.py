@@ -77,7 +77,7 @@ def test_the_command_that_doctor_names_frees_a_halted_slot(
     (finding,) = (one for one in doctor.examine(tmp_path).findings if one.about == "default")
     assert finding.level == doctor.ACTION
     capfd.readouterr()
-    assert cli.main(shlex.split(finding.todo.split("`")[-2])[1:]) == 0
+    assert cli.main([*shlex.split(finding.todo.split("`")[-2])[1:], "--json"]) == 0
     assert json.loads(capfd.readouterr().out)["rows_dropped"] == 2
     server.assert_rows(table, "n", [[1], [3]])
 
