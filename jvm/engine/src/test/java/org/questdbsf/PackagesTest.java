@@ -60,7 +60,7 @@ class PackagesTest {
       target         admission config convert error metadata net qwp runtime slot.dir slot.io
       reject         config error net net.ws runtime slot.io
       status         config error reject runtime
-      replay         error qwp qwp.encode qwp.frame slot.log
+      replay         error net qwp qwp.encode qwp.frame slot.log
       order          error qwp qwp.frame slot.dir slot.files slot.io slot.log
       ack            metadata net.ws qwp qwp.frame
       deliver.core   ack admission config convert error metadata net net.ws order qwp qwp.encode qwp.frame reject replay runtime slot.log status

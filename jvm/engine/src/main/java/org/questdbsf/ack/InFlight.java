@@ -35,12 +35,17 @@ public final class InFlight {
 
   /**
    * Records that the next frame takes this many messages before the one that {@link #sentFrame}
-   * counts. All earlier frames must be acknowledged.
+   * counts. All earlier frames must be acknowledged, except in a transaction.
    */
   public void sentParts(int parts) {
     partsFrom = nextSequence;
     nextSequence += parts;
     partsTo = nextSequence;
+  }
+
+  /** Records a message that commits the frames before it. An OK for it covers the last of them. */
+  public void sentCommit() {
+    nextSequence++;
   }
 
   /** Returns the FSN of the frame that a refused message belongs to. */

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.qwp.Names;
 
 /**
  * The latest transactions that servers have acknowledged to a group of senders. With them, somebody
@@ -46,7 +47,11 @@ public final class Receipts {
     }
   }
 
-  synchronized void add(Endpoint host, TableDescription table, long transaction, long now) {
+  /** Records a transaction, unless its table is a temporary one. */
+  public synchronized void add(Endpoint host, TableDescription table, long transaction, long now) {
+    if (Names.isOfAppends(table.name())) {
+      return;
+    }
     Entry oldest = entries[0];
     for (Entry entry : entries) {
       if (entry.table == null) {

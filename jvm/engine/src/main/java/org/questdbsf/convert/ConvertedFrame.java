@@ -167,7 +167,7 @@ public final class ConvertedFrame {
     List<byte[]> messages = new ArrayList<>(List.of(message(dictionary, 0, 0)));
     split(noSymbols, 0, block.rows(), maxBytes, messages);
     for (int i = 1; i < messages.size() - 1; i++) {
-      MessageHeader.defer(messages.get(i));
+      MessageHeader.defer(messages.get(i), 0);
     }
     return messages;
   }

@@ -17,6 +17,7 @@ import org.questdbsf.error.WarningCode;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.FrameRefusal.Retryability;
 import org.questdbsf.reject.SenderError;
+import org.questdbsf.replay.Transaction;
 import org.questdbsf.runtime.WarningLog;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.status.SenderCounters;
@@ -458,5 +459,23 @@ public final class Delivery implements AutoCloseable {
   private SfException closeFailure(Throwable e) {
     return new SfException(
         ErrorCode.INTERNAL_FAULT, "sender '" + context.name() + "' could not be closed: " + e, e);
+  }
+
+  /**
+   * Waits until a transaction is acknowledged or has a turn, at most this long.
+   *
+   * @throws SfException the terminal error, or SENDER_CLOSED
+   */
+  public void awaitTurn(Transaction transaction, long nanos) throws InterruptedException {
+    context
+        .progress()
+        .await(() -> ring.ackedFsn() >= transaction.last() || transaction.turn() != null, nanos);
+  }
+
+  /** Makes a transaction of the next frames. All earlier ones must be acknowledged. */
+  public Transaction beginTransaction(int frames) {
+    var begun = new Transaction(outbox.nextFsn(), outbox.nextFsn() + frames - 1, loop::wake);
+    context.transaction().set(begun);
+    return begun;
   }
 }

@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.questdbsf.admission.AdmissionCheck;
 import org.questdbsf.config.ClearCredentials;
@@ -253,6 +254,7 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
             ring,
             symbols,
             plan,
+            new AtomicReference<>(),
             order,
             config,
             policyDefaults,

@@ -194,7 +194,12 @@ public final class Outbox {
 
   /** Announces rows of a table that go into the next frame, or into one that soon follows it. */
   public void expect(String table, long oldestMicros) {
-    context.admission().expect(table, nextFsn(), oldestMicros);
+    expect(table, nextFsn(), oldestMicros);
+  }
+
+  /** Announces rows of a table that wait until this frame is acknowledged. */
+  public void expect(String table, long fsn, long oldestMicros) {
+    context.admission().expect(table, fsn, oldestMicros);
   }
 
   /**

@@ -304,6 +304,11 @@ final class SendLoop {
     }
   }
 
+  /** Has the machine look at its work again. Any thread. */
+  void wake() {
+    mailbox.wake();
+  }
+
   /** Asks the loop to stop; returns at once. Any thread. */
   void stop(StopSignal.Stop how) {
     stopSignal.stop(how);

@@ -2,6 +2,7 @@ package org.questdbsf.deliver;
 
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.questdbsf.admission.AdmissionCheck;
 import org.questdbsf.config.ConfigPreset;
@@ -18,6 +19,7 @@ import org.questdbsf.reject.ErrorPolicy;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.replay.ReplayPlan;
 import org.questdbsf.replay.SymbolEpochs;
+import org.questdbsf.replay.Transaction;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.log.SegmentRing;
@@ -48,6 +50,7 @@ record SendLoopContext(
     SegmentRing ring,
     SymbolEpochs symbols,
     ReplayPlan plan,
+    AtomicReference<Transaction> transaction,
     SlotOrder order,
     SenderConfig config,
     ConfigPreset defaults,
@@ -106,6 +109,7 @@ record SendLoopContext(
         ring,
         symbols,
         plan,
+        transaction::get,
         order,
         config,
         defaults,

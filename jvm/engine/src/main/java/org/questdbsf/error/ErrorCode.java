@@ -111,6 +111,11 @@ public enum ErrorCode {
   DURABLE_ACK_UNAVAILABLE(
       "No server supports the requested durable acknowledgements.",
       "Set `request_durable_ack` to a tier that the servers support, or use `commit_on=ack`."),
+  ATOMIC_UNAVAILABLE(
+      "A write to a table without deduplication keys cannot be exactly once, because the user may"
+          + " not use the marker tables, or the driver cannot reach QuestDB. No row was stored.",
+      "Grant the permissions that the message names, or give the table deduplication keys. To"
+          + " accept duplicates after a retry, set `atomic=off`."),
   OUTAGE_BUDGET_EXHAUSTED(
       "No server was reachable, or none accepted the next frame, within"
           + " `reconnect_max_duration_millis`.",
@@ -186,17 +191,19 @@ public enum ErrorCode {
           + " the connector.",
       "Keep only one version. The message names both versions and their locations."),
   OUTCOME_UNKNOWN(
-      "The connector cannot tell whether a statement took effect, because the server's response was"
-          + " lost. The statement was not retried. After an atomic append, the table has either all"
+      "The connector cannot tell whether a write or a statement took effect, as when the server's"
+          + " response was lost. It was not retried. After `atomic=on`, the table has either all"
           + " of the new rows or none; this code is also raised if the server confirmed the append,"
           + " but the table does not show the rows. A large first `saveAsTable` may have added only"
           + " some of its rows, if another writer created the table at the same time. If the"
           + " response to the last step of creating a table was lost, the rows are either in that"
           + " table or still in the staging table.",
-      "Compare the table with the staging table that the message names. If only some rows are"
-          + " missing, copy them from the staging table. Then drop the staging table, and run the"
-          + " job again only if all of its rows are missing. After `execute` or `questdb-sf sql`,"
-          + " check whether the statement took effect before you repeat it."),
+      "Follow the message, which may name an [alert"
+          + " file](exactly-once.md#resolve-an-unknown-outcome). If it names a staging table,"
+          + " compare the table with that. If only some rows are missing, copy them from the"
+          + " staging table. Then drop the staging table, and run the job again only if all of its"
+          + " rows are missing. After `execute` or `questdb-sf sql`, check whether the statement"
+          + " took effect before you repeat it."),
   ROWS_NOT_VISIBLE(
       "`await_visible` or `execute` could not confirm that a change is visible to queries, or"
           + " `check_files` found [files that a stream has skipped](sources.md#folders).",

@@ -48,7 +48,7 @@ public enum WarningCode {
       "Raise the server's connection limit, and `max_connections` if you have set it."),
   SMALL_TASKS(
       Kind.RISK,
-      "Many tasks wrote few rows each, and each task is a transaction in QuestDB.",
+      "Many tasks wrote few rows each directly to a table, each in its own transaction.",
       "Call `coalesce` before the write, or lower `spark.sql.shuffle.partitions`. See"
           + " `performance.md`."),
   JAR_VERSIONS_DIFFER(
@@ -60,16 +60,15 @@ public enum WarningCode {
   // Duplicates and deduplication keys
   NO_DEDUP_KEYS(
       Kind.RISK,
-      "A stream appends to a table without deduplication keys, so a restart or a retry can"
-          + " duplicate rows.",
-      "Write to a new table with `exactly_once=on`, or give the table keys that identify each row."
-          + " See `exactly-once.md`."),
+      "An at-least-once stream has no deduplication keys, so a restart or a retry can duplicate"
+          + " rows.",
+      "Remove the [setting that makes it at least once](exactly-once.md#at-least-once-writes), or"
+          + " write to a new table with `exactly_once=on`."),
   POSSIBLE_DUPLICATES(
       Kind.RISK,
-      "Rows were sent again, or a rerun would send them again, and the table does not deduplicate"
-          + " them.",
-      "Check the table for duplicates. To prevent them, use deduplication keys or `atomic=on`. See"
-          + " `exactly-once.md`."),
+      "An at-least-once write sent rows again, or its rerun would, and the table does not"
+          + " deduplicate them.",
+      "Check the table for duplicates. To prevent them, see `exactly-once.md`."),
   ROWS_MERGED(
       Kind.LOSS,
       "New rows replaced each other, because they have the same timestamp and deduplication keys.",

@@ -47,8 +47,8 @@ public final class MessageHeader {
     return b[off + 6] & 0xFF | (b[off + 7] & 0xFF) << 8;
   }
 
-  /** Makes the message at the start of the array defer its commit. */
-  public static void defer(byte[] message) {
-    message[5] |= FLAG_DEFER_COMMIT;
+  /** Makes a message defer its commit. */
+  public static void defer(byte[] b, int off) {
+    b[off + 5] |= FLAG_DEFER_COMMIT;
   }
 }

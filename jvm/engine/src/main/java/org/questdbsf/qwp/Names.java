@@ -3,11 +3,15 @@ package org.questdbsf.qwp;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
 /** Validates table and column names by QuestDB's rules ({@code TableUtils.isValid*Name}). */
 public final class Names {
+  private static final Pattern OF_APPENDS =
+      Pattern.compile("questdb_sf_begun|questdb_sf_commits|questdb_sf_fenced_|questdb_sf_append_");
+
   /** The column by which {@code exactly_once} identifies each row. */
   public static final String ROW_ID = "sf_row_id";
 
@@ -120,5 +124,10 @@ public final class Names {
           ErrorCode.NAME_INVALID, what + " name '" + name + "' " + fault + "; rename it");
     }
     return name.getBytes(StandardCharsets.UTF_8);
+  }
+
+  /** Whether a table is a marker table or a staging table of exactly-once appends. */
+  public static boolean isOfAppends(String table) {
+    return OF_APPENDS.matcher(table).lookingAt();
   }
 }

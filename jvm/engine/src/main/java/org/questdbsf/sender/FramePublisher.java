@@ -1,6 +1,7 @@
 package org.questdbsf.sender;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -15,6 +16,8 @@ import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.RowSize;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.qwp.frame.FrameCopy;
+import org.questdbsf.qwp.frame.StoredFrame;
 import org.questdbsf.replay.SymbolEpochs;
 
 /**
@@ -304,5 +307,76 @@ final class FramePublisher {
                 + " %s %s. Make the value smaller, or raise sf_max_segment_bytes and the server's"
                 + " http.recv.buffer.size")
             .formatted(label, block.table(), bytes, largest, limit, basis));
+  }
+
+  /** Encodes a block's rows as frames that carry their own symbols, and clears the block. */
+  List<byte[]> encodeApart(TableBlock block) {
+    List<byte[]> frames = new ArrayList<>();
+    for (int from = block.published(); from < block.rows(); from += config.frameRows()) {
+      encodeApart(block, from, Math.min(block.rows(), from + config.frameRows()), frames);
+    }
+    block.clear();
+    return frames;
+  }
+
+  /**
+   * A frame leaves room for what a {@link FrameCopy} adds. {@link #checkRow} has judged one row.
+   */
+  private void encodeApart(TableBlock block, int from, int to, List<byte[]> frames) {
+    boolean isOneRow = to - from == 1;
+    if (isOneRow || block.encodedBytes(from, to) <= outbox.frameLimit()) {
+      SymbolDictionary known = block.dictionary();
+      encoder.encode(block, from, to, known, known.size(), known.size());
+      StoredFrame frame =
+          StoredFrame.of(encoder.array(), 0, encoder.length(), known::utf8).orElseThrow();
+      byte[] message =
+          new FrameCopy(frame, SymbolEpochs.dictionary(), block.table(), null).message(0);
+      if (isOneRow || message.length + FrameCopy.growthOf(frame) <= outbox.frameLimit()) {
+        frames.add(message);
+        return;
+      }
+    }
+    int middle = (from + to) >>> 1;
+    encodeApart(block, from, middle, frames);
+    encodeApart(block, middle, to, frames);
+  }
+
+  /** Publishes a frame of {@link #encodeApart} for another table, with numbered rows. */
+  void publishCopy(StoredFrame frame, String table, FrameCopy.Numbers numbers)
+      throws InterruptedException {
+    if (retiring || isFull(publishedSymbols)) {
+      retireSymbols();
+    }
+    FrameCopy copy = new FrameCopy(frame, symbols.current(), table, numbers);
+    byte[] message = copy.message(publishedSymbols);
+    if (message.length
+        > outbox.frameLimit()) { // with the symbols of rows that were never published
+      appendSymbols(copy.symbolLimit());
+      message = copy.message(publishedSymbols);
+    }
+    outbox.expect(table, frame.oldestMicros());
+    appendEncoded(List.of(ByteBuffer.wrap(message)), frame.rows(), copy.symbolLimit());
+  }
+
+  /**
+   * Publishes frames of {@link #encodeApart}, each as one frame, or else one frame without rows.
+   * They begin an empty dictionary, and so a new connection.
+   */
+  void publishTogether(List<StoredFrame> frames) throws InterruptedException {
+    retireSymbols();
+    for (StoredFrame frame : frames) { // so that one lookup covers all tables
+      outbox.expect(frame.table(), outbox.nextFsn() + frames.size() - 1, frame.oldestMicros());
+    }
+    for (StoredFrame frame : frames) {
+      FrameCopy copy = new FrameCopy(frame, symbols.current(), frame.table(), null);
+      appendEncoded(
+          List.of(ByteBuffer.wrap(copy.message(publishedSymbols))),
+          frame.rows(),
+          copy.symbolLimit());
+    }
+    if (frames.isEmpty()) {
+      encoder.encodeDictionary(symbols.current(), 0, 0);
+      appendEncoded(List.of(ByteBuffer.wrap(encoder.array(), 0, encoder.length())), 0, 0);
+    }
   }
 }

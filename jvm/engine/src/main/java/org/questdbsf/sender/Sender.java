@@ -61,6 +61,14 @@ public final class Sender implements AutoCloseable {
     this.cellRows = new CellRows(rows, tables, context.warnOnce());
   }
 
+  Delivery delivery() {
+    return delivery;
+  }
+
+  FramePublisher publisher() {
+    return publisher;
+  }
+
   /** Attaches the drainers, which close with this sender. */
   void adopt(Adoption started) {
     adoption = started;

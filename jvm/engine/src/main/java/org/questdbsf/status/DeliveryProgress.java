@@ -157,7 +157,8 @@ public final class DeliveryProgress {
     wakeWaiters();
   }
 
-  private void wakeWaiters() {
+  /** Lets those who {@link #await} test their conditions again. */
+  public void wakeWaiters() {
     // Orders earlier writes before the read of the waiters; pairs with await.
     VarHandle.fullFence();
     if (waiters > 0) {

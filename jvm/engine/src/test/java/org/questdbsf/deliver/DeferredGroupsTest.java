@@ -8,6 +8,7 @@ import static org.questdbsf.fixture.Database.assertTrueEventually;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.admission.AdmissionCheck;
@@ -80,6 +81,7 @@ class DeferredGroupsTest {
             ring,
             plan.epochs(false),
             plan,
+            new AtomicReference<>(),
             null,
             builder.config,
             ConfigPreset.ENGINE,

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.questdbsf.net.ws.ServerReply;
 import org.questdbsf.net.ws.ServerReply.TableTxn;
+import org.questdbsf.qwp.MessageHeader;
 import org.questdbsf.qwp.decode.ConnectionSymbols;
 import org.questdbsf.qwp.decode.DecodedColumn;
 import org.questdbsf.qwp.decode.DecodedTable;
@@ -25,6 +26,9 @@ import org.questdbsf.testserver.Release;
  * columns goes to the old ones. From 10.1 on, the server checks the writer before each frame, and
  * frames that arrive together share a commit. If their table is dropped in between, 10.2 refuses
  * them. Whether 10.1 does is unknown, so here it loses them in silence.
+ *
+ * <p>Deferred messages get no OK, and are committed by the next one that is not deferred. That
+ * commit takes the tables in the order of their first use, and ends at one that was renamed.
  */
 final class ModelConnection {
   private static final long FRAME_NANOS = 100_000;
@@ -38,7 +42,11 @@ final class ModelConnection {
   record Row(Map<String, Object> values, long sentAt) {}
 
   /** A message that waits to be read; a close frame if it has no bytes. */
-  private record Arrived(byte[] bytes, long sentAt) {}
+  private record Arrived(byte[] bytes, long sentAt) {
+    boolean isDeferred() {
+      return bytes != null && (bytes[5] & MessageHeader.FLAG_DEFER_COMMIT) != 0;
+    }
+  }
 
   private static final class Refused extends Exception {
     final int status;
@@ -80,6 +88,7 @@ final class ModelConnection {
   private long read = -1;
   private long committed = -1;
   private long answered = -1;
+  private boolean inGroup; // from a deferred message until its commit
   private boolean deaf; // after a refusal or the end
 
   ModelConnection(ModelServer server, Consumer<ServerReply> replies, Runnable onClosed) {
@@ -135,14 +144,16 @@ final class ModelConnection {
 
   private void read(Arrived message) {
     read++;
-    boolean isLast = unread.isEmpty() || unread.peek().bytes == null;
-    boolean answers = isLast || read - answered >= FRAMES_PER_OK;
+    inGroup |= message.isDeferred();
+    boolean isLast = unread.isEmpty() || unread.peek().bytes == null || unread.peek().isDeferred();
+    boolean answers = isLast || inGroup || read - answered >= FRAMES_PER_OK;
     try {
       refuseIfTold(message);
       long outcome = ModelServer.Message.REFUSED;
       try {
         write(message);
-        outcome = answers || server.release == Release.JULY ? commit() : 0;
+        outcome =
+            !message.isDeferred() && (answers || server.release == Release.JULY) ? commit() : 0;
       } finally {
         server.inputs.add(new ModelServer.Message(number, message.bytes, outcome));
       }
@@ -154,7 +165,8 @@ final class ModelConnection {
       deaf = true;
       server.oracle.broken(this, "refusal");
       String text = refused.getMessage();
-      replies.accept(new ServerReply.Nack(refused.status, committed + 1, text, text));
+      long sequence = inGroup ? read : committed + 1;
+      replies.accept(new ServerReply.Nack(refused.status, sequence, text, text));
     }
   }
 
@@ -162,8 +174,10 @@ final class ModelConnection {
     String reason = server.nextRefusal;
     server.nextRefusal = null;
     if (reason != null) {
-      commit();
-      committed = read - 1; // this frame is not among those just committed
+      if (!inGroup) {
+        commit();
+        committed = read - 1; // this frame is not among those just committed
+      }
       throw switch (reason) {
         case "busy" -> new Refused(WRITE_ERROR, "table busy [reason=test]");
         case "replica" -> new Refused(NOT_WRITABLE, "replica access is read-only");
@@ -316,7 +330,11 @@ final class ModelConnection {
       }
       writer.rows.clear();
       writer.cells.clear();
+      if (inGroup && server.failsAfterTables > 0 && --server.failsAfterTables == 0) {
+        throw new Refused(WRITE_ERROR, "table busy [reason=test]");
+      }
     }
+    inGroup = false;
     committed = read;
     return transaction;
   }

@@ -38,6 +38,7 @@ final class ModelServer {
   long busyUntil;
   boolean commitsEarly;
   String nextRefusal; // null for none
+  int failsAfterTables; // an error ends the next deferred commit after so many; 0 for none
 
   private final int prior;
   private final Map<String, ModelTable> byName = new TreeMap<>();

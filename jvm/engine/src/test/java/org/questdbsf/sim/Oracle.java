@@ -99,7 +99,7 @@ final class Oracle {
   }
 
   void written(Map<String, Object> values, String table, int writer, long batch) {
-    rows.put((Long) values.get("n"), new Written(values, table, writer, batch));
+    rows.putIfAbsent((Long) values.get("n"), new Written(values, table, writer, batch));
   }
 
   void created(ModelTable table) {
@@ -123,7 +123,11 @@ final class Oracle {
 
   /** Records that the server has refused a row's frame for its values. */
   void refused(Map<String, Object> values) {
-    rows.get((Long) values.get("n")).refused = true;
+    Optional.ofNullable(rows.get((Long) values.get("n"))).ifPresent(row -> row.refused = true);
+  }
+
+  boolean isLettered(long number) {
+    return rows.get(number).lettered;
   }
 
   /** Checks a dead letter, which the writer has asked to save at {@code decidedAt}. */

@@ -16,11 +16,12 @@ final class SimSocket {
 
   private final Simulation world;
   private final Scheduler time;
-  private final Consumer<Event> client;
   private final ArrayDeque<Runnable> held = new ArrayDeque<>();
+  private Consumer<Event> client;
   private long stalledUntil;
   private long answered = -1;
   private boolean open = true;
+  private boolean lingers; // the client has lost it, and the server has not
 
   SimSocket(Simulation world, Endpoint host, Consumer<Event> client) {
     this.world = world;
@@ -96,9 +97,25 @@ final class SimSocket {
 
   /** Breaks the connection. What is on its way is lost. */
   void cut(String cause) {
-    if (open) {
+    if (open && !lingers) {
       world.oracle.broken(server, cause);
       end(CloseInfo.NONE, cause);
+    }
+  }
+
+  /** Breaks the client's end. What is on its way reaches the server later, as through a proxy. */
+  void cutAndDelay(long nanos) {
+    if (open && !lingers) {
+      lingers = true;
+      stall(nanos);
+      end(CloseInfo.NONE, "cut");
+      client = event -> {};
+      time.after(
+          nanos + Scheduler.SECOND,
+          () -> {
+            lingers = false;
+            abort();
+          });
     }
   }
 
@@ -108,6 +125,9 @@ final class SimSocket {
   }
 
   void abort() {
+    if (lingers) {
+      return;
+    }
     if (open) {
       // The OKs of the frames that a stall has held take another round trip.
       if (stalledUntil > 0 && time.now() <= stalledUntil + 2 * world.latency) {

@@ -28,6 +28,7 @@ import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.replay.ReplayPlan;
 import org.questdbsf.replay.SymbolEpochs;
+import org.questdbsf.replay.Transaction;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.sim.History.Kind;
 import org.questdbsf.sim.History.Verb;
@@ -42,12 +43,16 @@ final class SimWriter implements AutoCloseable {
   private static final long REOPEN_NANOS = 50 * Scheduler.MILLI;
   private static final Map<String, SenderConfig> CONFIGS = new ConcurrentHashMap<>();
 
+  /** The rows from a number on, with a further column, or "-" for none. */
+  record Frame(String table, long first, String extra) {}
+
   final Kind kind;
   final int number;
   final String name;
   final SegmentRing ring;
   SimProcess process;
   SimLoop loop;
+  Runnable onStep = () -> {};
 
   private final Simulation world;
   private final SenderConfig config;
@@ -63,6 +68,7 @@ final class SimWriter implements AutoCloseable {
   private final NavigableMap<Long, Stamp> stamps = new TreeMap<>();
 
   private SlotOrder order; // null in a history without corrections
+  private Transaction transaction; // the newest one, or null
   private SymbolEpochs symbols;
   private int publishedSymbols;
   private int checked; // how many released frames the oracle has seen
@@ -133,6 +139,7 @@ final class SimWriter implements AutoCloseable {
             ring,
             symbols,
             plan,
+            () -> transaction,
             order,
             config,
             kind == Kind.PLAIN ? ConfigPreset.ENGINE : ConfigPreset.SINK,
@@ -192,33 +199,50 @@ final class SimWriter implements AutoCloseable {
       return;
     }
     String extra = kind == Kind.PLAIN ? wanted : wanted.split(":", -1)[0]; // a query has one schema
-    if (extras.computeIfAbsent(table, key -> new TreeSet<>()).add(extra)) {
-      loop.check.require(spec(table));
-    }
+    require(table, extra);
     if (order != null) {
       order.begin(new Stamp(1, world.batch, world.batch));
     }
     for (int i = 0; i < count; i++) {
       long first = world.nextRows();
-      long time = times.applyAsLong(first);
-      TableBlock block = new TableBlock(table, symbols.current(), 127);
-      for (long n = first; n < first + Rows.PER_FRAME; n++) {
-        world.oracle.written(Rows.add(block, n, extra, time), table, number, world.batch);
-      }
-      int end = symbols.current().size();
-      int start = symbols.inEachFrame() ? 0 : publishedSymbols;
-      encoder.encode(block, 0, block.rows(), symbols.current(), start, end);
-      publishedSymbols = end;
-      loop.check.expect(table, frames.size(), time);
-      if (order != null) {
-        order.add(frames.size(), table, time, time);
-      }
-      frames.add(first);
-      try {
-        ring.append(encoder.array(), 0, encoder.length(), -1, () -> "");
-      } catch (InterruptedException e) {
-        throw new AssertionError(e);
-      }
+      publish(new Frame(table, first, extra), times.applyAsLong(first), frames.size());
+    }
+  }
+
+  /** Publishes frames as {@code HeldFrames} does. All earlier ones must be acknowledged. */
+  Transaction begin(List<Frame> held) {
+    transaction = new Transaction(frames.size(), frames.size() + held.size() - 1, loop::wake);
+    symbols.retire(frames.size());
+    publishedSymbols = 0;
+    held.forEach(frame -> require(frame.table, frame.extra));
+    held.forEach(frame -> publish(frame, Rows.time(frame.first), transaction.last()));
+    return transaction;
+  }
+
+  private void require(String table, String extra) {
+    if (extras.computeIfAbsent(table, key -> new TreeSet<>()).add(extra)) {
+      loop.check.require(spec(table));
+    }
+  }
+
+  private void publish(Frame frame, long time, long acknowledgedWith) {
+    TableBlock block = new TableBlock(frame.table, symbols.current(), 127);
+    for (long n = frame.first; n < frame.first + Rows.PER_FRAME; n++) {
+      world.oracle.written(Rows.add(block, n, frame.extra, time), frame.table, number, world.batch);
+    }
+    int end = symbols.current().size();
+    int start = symbols.inEachFrame() ? 0 : publishedSymbols;
+    encoder.encode(block, 0, block.rows(), symbols.current(), start, end);
+    publishedSymbols = end;
+    loop.check.expect(frame.table, acknowledgedWith, time);
+    if (order != null) {
+      order.add(frames.size(), frame.table, time, time);
+    }
+    frames.add(frame.first);
+    try {
+      ring.append(encoder.array(), 0, encoder.length(), -1, () -> "");
+    } catch (InterruptedException e) {
+      throw new AssertionError(e);
     }
   }
 
@@ -284,6 +308,7 @@ final class SimWriter implements AutoCloseable {
     } else if (closingSince >= 0 && isDrained()) {
       stop(current);
     }
+    onStep.run();
   }
 
   /** A slot that has stopped is soon opened again. One that has failed is out of reach. */

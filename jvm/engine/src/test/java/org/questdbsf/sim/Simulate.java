@@ -26,6 +26,9 @@ import org.questdbsf.sim.Oracle.Failure;
  * </ul>
  */
 public final class Simulate {
+  /** One seed in so many also plays {@link HeldCommits}. */
+  private static final int HELD_EVERY = 20;
+
   private Simulate() {}
 
   public static void main(String[] arguments) throws Exception {
@@ -61,6 +64,16 @@ public final class Simulate {
       played.history.steps().forEach(step -> met.add("step " + step.verb()));
       played.oracle.reached.forEach(hazard -> met.add("hazard " + hazard));
       played.oracle.findings.forEach(finding -> met.add(key(finding.failure())));
+      if (seed % HELD_EVERY == 0) {
+        HeldCommits held = HeldCommits.play(seed, /* fences= */ true, null);
+        held.world.states.forEach(state -> met.add("state " + state));
+        held.reached.forEach(what -> met.add("held commit " + what));
+        held.findings.forEach(finding -> met.add(key(finding.failure())));
+        if (!held.findings.isEmpty()) {
+          failures++;
+          System.out.println(HeldCommits.describe(seed));
+        }
+      }
       met.forEach(key -> counts.merge(key, 1, Integer::sum));
       if (!played.oracle.findings.isEmpty()) {
         failures++;

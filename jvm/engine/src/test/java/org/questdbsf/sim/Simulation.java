@@ -60,7 +60,7 @@ final class Simulation {
   private boolean loginExpired;
   private boolean inStep;
 
-  private Simulation(History history, String prefix, Consumer<String> log) {
+  Simulation(History history, String prefix, Consumer<String> log) {
     this.history = history;
     this.prefix = prefix;
     this.log = log;

@@ -31,7 +31,8 @@ class SimulatorTest {
       states.addAll(played.states);
       hazards.addAll(played.oracle.reached);
     }
-    assertEquals(EnumSet.allOf(State.class), states);
+    // Only transactions reach that state; see HeldCommitsTest.
+    assertEquals(EnumSet.complementOf(EnumSet.of(State.AWAITING_VERDICT)), states);
     assertTrue(hazards.contains("acknowledged and discarded"), hazards.toString());
   }
 

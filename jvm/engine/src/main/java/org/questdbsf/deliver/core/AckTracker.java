@@ -164,12 +164,18 @@ final class AckTracker {
   private void acknowledge(long fsn) {
     long before = ring.ackedFsn();
     if (fsn > before) {
-      context.counters.framesAcked.add(fsn - before);
+      context.counters.framesAcked.add(fsn - before - history.takeLeftOut());
       context.parts.times().acknowledged(before + 1, fsn, context.now(), context.counters);
       context.counters.bytesSettled.add(inFlight.releaseBytes(fsn));
       ring.acknowledge(fsn);
       history.release(fsn);
     }
+  }
+
+  /** Drops one frame of a transaction, whose other frames are sent again. */
+  void leaveOut(long fsn) {
+    context.counters.framesDropped.increment();
+    history.leaveOut(fsn);
   }
 
   /** Drops the head frames through {@code lastFsn} by advancing the watermark. */

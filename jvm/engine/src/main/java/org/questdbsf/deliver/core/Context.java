@@ -13,6 +13,7 @@ import org.questdbsf.reject.Category;
 import org.questdbsf.reject.ErrorPolicy;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.replay.ReplayPlan;
+import org.questdbsf.replay.Transaction;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.status.DeliveryProgress;
 import org.questdbsf.status.SenderCounters;
@@ -75,6 +76,17 @@ final class Context {
   /** The FSN of the first unacknowledged frame. */
   long head() {
     return ring.ackedFsn() + 1;
+  }
+
+  /** Whether a frame belongs to a {@link Transaction}. */
+  boolean isInTransaction(long fsn) {
+    Transaction newest = parts.transaction().get();
+    return newest != null && newest.contains(fsn);
+  }
+
+  /** Whether earlier frames can still be acknowledged without this one. */
+  boolean followsOthers(long fsn) {
+    return fsn > head() && !isInTransaction(fsn);
   }
 
   /** Copies and inspects a published, unacknowledged frame. */

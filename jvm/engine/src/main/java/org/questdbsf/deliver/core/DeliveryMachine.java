@@ -40,6 +40,7 @@ public final class DeliveryMachine {
   private Session session; // from admission until the connection's end is judged
   private Ending ending; // of the session; null while its socket is open
   private Letters letters; // while SAVING_LETTERS
+  private long lastUnheld; // the last poll before a wait for a verdict
   private Event.Stop stop; // null until one is requested
 
   /**
@@ -70,6 +71,7 @@ public final class DeliveryMachine {
    */
   public boolean isStalled(long now) {
     return state == State.AWAITING_ORDER
+        || state == State.AWAITING_VERDICT && now - lastUnheld >= LookupWait.NOTICEABLE
         || state == State.AWAITING_LOOKUP && wait.onConnection(now) >= LookupWait.NOTICEABLE;
   }
 
@@ -143,6 +145,7 @@ public final class DeliveryMachine {
       session.recallPermit();
       state = State.LEAVING;
     } else if (event instanceof Event.Poll poll) {
+      lastUnheld = state == State.AWAITING_VERDICT ? lastUnheld : context.now();
       state = session.poll(poll);
     }
   }

@@ -119,7 +119,7 @@ final class FrameConverter {
       return null; // another client's frame: the server checks it
     }
     Map<String, ColumnType> newColumns = match.newColumns(frame);
-    if (!newColumns.isEmpty() && !tables.mayAdd(table, newColumns, fsn <= context.head())) {
+    if (!newColumns.isEmpty() && !tables.mayAdd(table, newColumns, !context.followsOthers(fsn))) {
       taken.clear();
       return Replacement.PREMATURE;
     }
@@ -313,7 +313,7 @@ final class FrameConverter {
 
       @Override
       void failed(Exception cause) throws Disconnect, TerminalFailure {
-        if (fsn > context.head()) {
+        if (context.followsOthers(fsn)) {
           unsaved = fsn; // ending the connection now would send the frames in flight again
           return;
         }

@@ -20,6 +20,7 @@ final class FrameHistory {
 
   private long highestSent = -1;
   private int headRejections;
+  private int leftOut;
 
   /** The last frame whose rows an ended connection may have stored. */
   private long lastInDoubt = -1;
@@ -65,6 +66,19 @@ final class FrameHistory {
   /** Whether sending a frame may duplicate its rows. */
   boolean isInDoubt(long fsn) {
     return fsn <= lastInDoubt;
+  }
+
+  /** Records that a dropped frame stays in the ring until its transaction is acknowledged. */
+  void leaveOut(long fsn) {
+    markStored(fsn);
+    leftOut++;
+  }
+
+  /** How many frames were left out since the last call. */
+  int takeLeftOut() {
+    int count = leftOut;
+    leftOut = 0;
+    return count;
   }
 
   void markStored(long fsn) {

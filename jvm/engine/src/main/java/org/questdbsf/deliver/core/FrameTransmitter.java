@@ -44,6 +44,10 @@ final class FrameTransmitter {
     EARLIER_FRAMES,
     /** An earlier batch in another slot must be delivered first. */
     ORDER,
+    /** The producer must say what its transaction sends. */
+    VERDICT,
+    /** The server must have taken the earlier frames of its transaction. */
+    FLUSH,
     /** Its table's frames in flight must get their OK first; see {@link #isWindowFull}. */
     WINDOW
   }
@@ -61,6 +65,7 @@ final class FrameTransmitter {
   private final KeepaliveMonitor keepalive;
   private final SymbolEpochs symbols;
   private final RepeatedRows repeated;
+  private final Bracket bracket;
   private final FramePeek peek = new FramePeek();
 
   private Hold hold = Hold.NONE;
@@ -77,7 +82,9 @@ final class FrameTransmitter {
       LookupWait wait,
       FrameConverter converter,
       HeldOks held,
-      KeepaliveMonitor keepalive) {
+      KeepaliveMonitor keepalive,
+      Bracket bracket) {
+    this.bracket = bracket;
     this.context = context;
     this.link = wire.link();
     this.tables = wire.tables();
@@ -128,6 +135,11 @@ final class FrameTransmitter {
     return hold == Hold.OBSTACLE;
   }
 
+  /** Whether the next frame waits for its transaction to be opened. */
+  boolean awaitsOpening() {
+    return hold == Hold.VERDICT;
+  }
+
   boolean awaitsOrder() {
     return hold == Hold.ORDER;
   }
@@ -139,7 +151,7 @@ final class FrameTransmitter {
           case OBSTACLE -> wait.untilRetry();
           case WINDOW -> pongsAtPing < 0 ? windowUntil - context.now() : PONG_POLL_NANOS;
           case ORDER -> ORDER_POLL_NANOS;
-          case NONE, LOOKUP, EARLIER_FRAMES -> 0;
+          case NONE, LOOKUP, EARLIER_FRAMES, VERDICT, FLUSH -> 0;
         };
     return nanos > 0 ? nanos : Long.MAX_VALUE;
   }
@@ -153,13 +165,16 @@ final class FrameTransmitter {
     long fsn = inFlight.nextFsn();
     if (open && fsn <= context.ring.publishedFsn() && !context.plan.isRetired(fsn) && !waits(fsn)) {
       hold = attempt(fsn);
+    } else if (open && bracket.awaitsCommit() && bracket.isFlushed()) {
+      bracket.commit();
     }
     lookups.expireApproval();
     return switch (hold) {
       case NONE -> State.SENDING;
       case LOOKUP, OBSTACLE -> State.AWAITING_LOOKUP;
       case ORDER -> State.AWAITING_ORDER;
-      case EARLIER_FRAMES, WINDOW -> State.AWAITING_OKS;
+      case VERDICT -> State.AWAITING_VERDICT;
+      case EARLIER_FRAMES, WINDOW, FLUSH -> State.AWAITING_OKS;
     };
   }
 
@@ -171,6 +186,8 @@ final class FrameTransmitter {
       case OBSTACLE -> lookups.isAwaitedBy(fsn) || wait.untilRetry() > 0;
       case EARLIER_FRAMES -> fsn > context.head();
       case ORDER -> context.parts.order().stillHolds(fsn);
+      case VERDICT -> bracket.awaitsVerdict();
+      case FLUSH -> !bracket.isFlushed();
       case WINDOW -> okComesSoon;
     };
   }
@@ -178,11 +195,15 @@ final class FrameTransmitter {
   /** A frame that needs a new connection waits to be the head, so that no other is sent twice. */
   private Hold attempt(long fsn) throws Disconnect, TerminalFailure, Letters {
     int length = context.ring.frameLength(fsn);
-    if (fsn > context.head() && (altered || link.isTooLarge(length) || symbols.begins(fsn))) {
+    if (context.followsOthers(fsn) && (altered || link.isTooLarge(length) || symbols.begins(fsn))) {
       return Hold.EARLIER_FRAMES;
     }
     if (link.isTooLarge(length) && !context.parts.neverFitted().test(length)) {
       throw Disconnect.of(Disconnect.Kind.CAP, link.describeTooLarge(length));
+    }
+    if (context.isInTransaction(fsn)) {
+      enterDictionary(
+          fsn); // first, because a lookup on the last transaction's connection is wasted
     }
     Link.Buffer buffer = link.buffers().apply(length);
     Action.Send original = new Action.Send(buffer, length);
@@ -199,8 +220,7 @@ final class FrameTransmitter {
 
   private Hold attempt(long fsn, Action.Send original) throws Disconnect, TerminalFailure, Letters {
     final String table = peek.table();
-    final boolean isStored = history.isStored(fsn);
-    final boolean hasRows = peek.tableCount() > 0 && !isStored;
+    final boolean hasRows = peek.tableCount() > 0 && !history.isStored(fsn);
     Hold byTable = hasRows ? checkTable(fsn, table) : Hold.NONE;
     if (byTable != Hold.NONE) {
       return byTable;
@@ -208,24 +228,34 @@ final class FrameTransmitter {
       return Hold.ORDER;
     }
     enterDictionary(fsn);
-    if (isStored) { // later frames still need its symbols, and its number needs an OK
+    if (context.isInTransaction(fsn) && !bracket.open()) {
+      return Hold.VERDICT;
+    }
+    // Later frames still need its symbols, and its number needs an OK.
+    if (history.isStored(fsn)) {
       sendDictionary();
       sendInstead(List.of(peek.withoutTables()));
-      sent(original.length());
+      sent(fsn, original.length());
       return Hold.NONE;
     }
     byte[] bytes = original.buffer().array();
     int offset = original.buffer().offset();
     FrameConverter.Replacement replacement =
         converter.convert(fsn, bytes, offset, original.length());
-    if (replacement != null && converter.goesAlone(replacement) && fsn > context.head()) {
+    if (replacement != null && converter.goesAlone(replacement) && context.followsOthers(fsn)) {
       return Hold.EARLIER_FRAMES;
     }
     if (replacement != null && replacement.isPremature()) {
       lookups.expireApproval();
+      if (bracket.isOpen() && !bracket.isFlushed()) {
+        return Hold.FLUSH; // or the lookup might not show the columns of the earlier frames
+      }
       // The converter has made a lookup due, for which the next attempt waits. Without SQL it has
       // forgotten the earlier types instead, and the next attempt sends the frame.
       return attempt(fsn, original);
+    }
+    if (bracket.isOpen()) {
+      MessageHeader.defer(bytes, offset); // only now, because the converter takes no deferred frame
     }
     audit.next(bytes, offset, original.length());
     if (isWindowFull(table)) {
@@ -240,7 +270,9 @@ final class FrameTransmitter {
     if (hasRows) {
       tables.sending(table);
     }
-    repeated.sending(fsn, peek);
+    if (!bracket.isOpen()) {
+      repeated.sending(fsn, peek);
+    }
     if (replacement == null) {
       audit.sent(context.now());
       context.emit(original);
@@ -250,7 +282,7 @@ final class FrameTransmitter {
         history.markInDoubt(fsn);
       }
     }
-    sent(original.length());
+    sent(fsn, original.length());
     count(fsn);
     return Hold.NONE;
   }
@@ -274,7 +306,7 @@ final class FrameTransmitter {
       }
     } catch (AdmissionDenied denied) {
       // The server acknowledges a deferred group only at its end.
-      if (fsn == context.head() || audit.isInGroup()) {
+      if (!context.followsOthers(fsn) || audit.isInGroup()) {
         throw context.admissionDenied(denied, link.host());
       }
       return Hold.EARLIER_FRAMES;
@@ -325,8 +357,9 @@ final class FrameTransmitter {
     }
   }
 
-  private void sent(int length) {
+  private void sent(long fsn, int length) {
     inFlight.sentFrame(length);
+    bracket.sent(fsn);
     keepalive.sent(context.now());
     if (audit.isInGroup()) {
       keepalive.progressed(context.now()); // the server acknowledges a group only at its end
@@ -345,19 +378,16 @@ final class FrameTransmitter {
 
   private void sendInstead(List<byte[]> messages) {
     for (byte[] bytes : messages) {
+      if (bracket.isOpen()) {
+        MessageHeader.defer(bytes, 0);
+      }
       audit.next(bytes, 0, bytes.length);
       audit.sent(context.now());
-      send(bytes, bytes.length);
+      context.emit(link.sendOf(bytes));
     }
     if (messages.size() > 1) {
       inFlight.sentParts(messages.size() - 1);
     }
-  }
-
-  private void send(byte[] bytes, int length) {
-    Link.Buffer buffer = link.buffers().apply(length);
-    System.arraycopy(bytes, 0, buffer.array(), buffer.offset(), length);
-    context.emit(new Action.Send(buffer, length));
   }
 
   /**
@@ -390,7 +420,7 @@ final class FrameTransmitter {
         to++;
       }
       encoder.encodeDictionary(dictionary, from, to);
-      send(encoder.array(), encoder.length());
+      context.emit(link.sendOf(encoder.array(), encoder.length()));
       inFlight.sentDictionary();
       audit.sentDictionary(context.now());
       from = to;

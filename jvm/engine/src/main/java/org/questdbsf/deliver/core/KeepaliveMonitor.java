@@ -35,6 +35,7 @@ final class KeepaliveMonitor {
   private long confirmingSince;
   private long lastOutbound;
   private long lastPing;
+  private int pings;
 
   KeepaliveMonitor(long ackTimeoutMillis, long keepaliveMillis, long now) {
     this.ackTimeout = TimeUnit.MILLISECONDS.toNanos(ackTimeoutMillis);
@@ -51,6 +52,7 @@ final class KeepaliveMonitor {
 
   /** Records that a PING was sent. */
   void pinged(long now) {
+    pings++;
     lastOutbound = now;
     lastPing = now;
   }
@@ -133,5 +135,10 @@ final class KeepaliveMonitor {
 
   private static long later(long a, long b) {
     return a - b > 0 ? a : b;
+  }
+
+  /** How many PINGs the connection has sent. */
+  int pings() {
+    return pings;
   }
 }

@@ -34,4 +34,15 @@ public record Link(Endpoint endpoint, int cap, boolean durable, IntFunction<Buff
   String describeTooLarge(long bytes) {
     return "the next frame has " + bytes + " bytes, but the server's cap is " + cap;
   }
+
+  /** The action that sends a copy of a whole message. */
+  Action.Send sendOf(byte[] message) {
+    return sendOf(message, message.length);
+  }
+
+  Action.Send sendOf(byte[] bytes, int length) {
+    Buffer buffer = buffers.apply(length);
+    System.arraycopy(bytes, 0, buffer.array(), buffer.offset(), length);
+    return new Action.Send(buffer, length);
+  }
 }

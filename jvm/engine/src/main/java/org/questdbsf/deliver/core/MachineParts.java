@@ -3,12 +3,14 @@ package org.questdbsf.deliver.core;
 import java.util.SplittableRandom;
 import java.util.function.IntPredicate;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.net.Server;
 import org.questdbsf.order.SlotOrder;
 import org.questdbsf.replay.ReplayPlan;
 import org.questdbsf.replay.SymbolEpochs;
+import org.questdbsf.replay.Transaction;
 import org.questdbsf.runtime.WarnOnce;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.status.DeliveryProgress;
@@ -22,6 +24,7 @@ import org.questdbsf.status.SenderCounters;
  *
  * @param name the name of the slot or lane
  * @param plan the replay plan for the frames that were in the ring when it was opened
+ * @param transaction gives the newest transaction of the ring, or null
  * @param order the order of its frames among those of other slots, or null
  * @param keepsLetters whether dropped rows are written as dead letters
  * @param frameLimit the size that a converted message may have if the server tells no cap
@@ -36,6 +39,7 @@ public record MachineParts(
     SegmentRing ring,
     SymbolEpochs symbols,
     ReplayPlan plan,
+    Supplier<Transaction> transaction,
     SlotOrder order,
     SenderConfig config,
     ConfigPreset defaults,

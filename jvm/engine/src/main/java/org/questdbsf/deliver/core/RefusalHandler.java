@@ -40,6 +40,13 @@ final class RefusalHandler {
   private static final int ABNORMAL = 1006;
   private static final int ROLE_CHANGE = 4001;
 
+  /**
+   * The frame that a refusal stops.
+   *
+   * @param isDroppable false if the server has refused another message that the frame needs
+   */
+  record Culprit(long fsn, boolean isDroppable) {}
+
   private final Context context;
   private final FrameHistory history;
   private final StopAndWait stopAndWait;
@@ -80,16 +87,14 @@ final class RefusalHandler {
    */
   Disconnect onNack(
       ServerReply.Nack nack,
-      InFlight inFlight,
+      Culprit culprit,
       String host,
       LongConsumer dropThrough,
       UnaryOperator<byte[]> asLetter)
       throws TerminalFailure, Letters {
     context.counters.serverErrors.increment();
     long head = context.head();
-    boolean ofDictionary = inFlight.isDictionary(nack.sequence());
-    // A refused dictionary message stops the oldest frame, which needs its symbols.
-    long fsn = ofDictionary ? head : inFlight.refusedFsn(nack.sequence());
+    long fsn = culprit.fsn();
     if (fsn < head) {
       return Disconnect.transport(
           "the server refused frame " + fsn + ", which it had acknowledged");
@@ -98,8 +103,7 @@ final class RefusalHandler {
     Category category = Category.ofStatus(nack.status());
     FrameRefusal refusal = FrameRefusal.of(category, nack.rawMessage());
     Policy policy = context.errorPolicy.of(category, refusal);
-    if (ofDictionary && policy == Policy.DROP) {
-      // Dropping the frame would not help: the next one needs the same symbols.
+    if (!culprit.isDroppable() && policy == Policy.DROP) {
       policy = Policy.RETRY;
     }
     FramePeek peek = context.peek(fsn);
@@ -113,13 +117,20 @@ final class RefusalHandler {
     if (policy == Policy.RETRY_OTHER && refusal.retryability() != Retryability.PERMANENT) {
       return refused(error, refusal.retryability());
     }
-    stopAndWait.upTo(unit.last());
-    if (unit.first() > head) {
+    suspect(unit.last());
+    if (context.followsOthers(unit.first())) {
       return Disconnect.of(Disconnect.Kind.FRAME, error.describe());
     }
     return policy == Policy.DROP
         ? drop(error, dropThrough, asLetter)
         : refused(error, refusal.retryability());
+  }
+
+  /** The server answers no part of a transaction, so its frames cannot be tried one at a time. */
+  private void suspect(long lastFsn) {
+    if (!context.isInTransaction(lastFsn)) {
+      stopAndWait.upTo(lastFsn);
+    }
   }
 
   private Disconnect drop(
@@ -129,7 +140,7 @@ final class RefusalHandler {
     }
     LongFunction<byte[]> letter =
         fsn -> asLetter.apply(context.peek(fsn).selfContained(context.parts.symbols().shipping()));
-    throw new Letters(new Action.SaveLetters(context.head(), error.toFsn(), letter, error)) {
+    throw new Letters(new Action.SaveLetters(error.fromFsn(), error.toFsn(), letter, error)) {
       private static final long serialVersionUID = 1L;
 
       @Override
@@ -145,7 +156,7 @@ final class RefusalHandler {
   }
 
   private Disconnect dropped(SenderError error, LongConsumer dropThrough) {
-    for (long fsn = context.head(); fsn <= error.toFsn(); fsn++) {
+    for (long fsn = error.fromFsn(); fsn <= error.toFsn(); fsn++) {
       int alreadyCounted = history.droppedRows(fsn).cardinality();
       context.counters.rowsDropped.add(context.peek(fsn).rows() - alreadyCounted);
     }
@@ -209,7 +220,7 @@ final class RefusalHandler {
       return Disconnect.transport(text);
     }
     // Only sending the in-flight frames one by one can identify the culprit.
-    stopAndWait.upTo(inFlight.nextFsn() - 1);
+    suspect(inFlight.nextFsn() - 1);
     Disconnect disconnect = refused(headError(head, text, host), Retryability.UNCLEAR);
     return new Disconnect(
         Disconnect.Kind.TRANSPORT, disconnect.getMessage(), disconnect.pauseMillis);

@@ -26,6 +26,7 @@ final class Session {
   private final FrameConverter converter;
   private final FrameTransmitter transmitter;
   private final KeepaliveMonitor keepalive;
+  private final Bracket bracket;
   private final long firstFsn;
 
   private boolean timedOut; // a missing OK casts no doubt on the held ones
@@ -63,12 +64,14 @@ final class Session {
     this.acks = new AckTracker(context, wire, held, history, refusals);
     this.lookups = new Lookups(context, wire, held);
     this.converter = new FrameConverter(context, wire, history);
+    this.bracket = new Bracket(context, wire, history, keepalive);
     this.transmitter =
-        new FrameTransmitter(context, wire, history, lookups, wait, converter, held, keepalive);
+        new FrameTransmitter(
+            context, wire, history, lookups, wait, converter, held, keepalive, bracket);
   }
 
   boolean isInGroup() {
-    return audit.isInGroup();
+    return audit.isInGroup() || bracket.isOpen();
   }
 
   void recallPermit() {
@@ -79,7 +82,7 @@ final class Session {
   void accepted(ServerReply reply) throws Disconnect, TerminalFailure {
     if (reply instanceof ServerReply.DurableAck durable) {
       acks.onDurableAck(durable);
-    } else if (reply instanceof ServerReply.Ok ok) {
+    } else if (reply instanceof ServerReply.Ok ok && bracket.counts(ok)) {
       boolean isNews = !audit.isAnswered(ok.sequence());
       acks.onOk(ok);
       if (isNews && !held.isEmpty()) {
@@ -127,6 +130,7 @@ final class Session {
     }
     lookups.askForOks(acks.confirmationsPending() && wait.untilRetry() <= 0);
     transmitter.checkWindow(poll.pongs());
+    bracket.countPongs(poll.pongs());
     long sentBefore = inFlight.lastSequence();
     State state =
         permitRecalled || held.isLeaving()
@@ -171,6 +175,7 @@ final class Session {
     long now = context.now();
     long counted = Math.max(context.ring.ackedFsn(), inFlight.okFsn());
     boolean owesOk = inFlight.sent(counted + 1) && !held.coverAllSent();
+    owesOk |= bracket.isOpen() && transmitter.awaitsOpening(); // it owes a PONG
     owesOk &= !(audit.isInGroup() && lookups.isAsking()); // a group is answered only at its end
     keepalive.unacknowledged(owesOk || wait.isWaiting() && pongsAtPing == pongs, now);
     boolean confirming = acks.confirmationsPending();
@@ -225,6 +230,7 @@ final class Session {
    * @param decides whether the held OKs may still count
    */
   void end(boolean decides) {
+    bracket.end();
     lookups.end(decides || timedOut);
     timedOut = false;
   }
@@ -253,8 +259,21 @@ final class Session {
 
   /** Judges a refusal; see {@link RefusalHandler#onNack}. */
   Disconnect refused(ServerReply.Nack nack) throws TerminalFailure, Letters {
-    history.rejected(inFlight.refusedFsn(nack.sequence()));
-    return refusals.onNack(nack, inFlight, link.host(), acks::drop, converter::asLetter);
+    if (bracket.isOpen()) {
+      try {
+        return refusals.onNack(
+            nack, bracket.culprit(nack), link.host(), acks::leaveOut, converter::asLetter);
+      } catch (Disconnect repairable) {
+        return repairable;
+      }
+    }
+    long fsn = inFlight.refusedFsn(nack.sequence());
+    history.rejected(fsn);
+    // A refused dictionary message stops the oldest frame, which needs its symbols. Dropping that
+    // frame would not help, because the next one needs the same symbols.
+    boolean ofDictionary = inFlight.isDictionary(nack.sequence());
+    var culprit = new RefusalHandler.Culprit(ofDictionary ? context.head() : fsn, !ofDictionary);
+    return refusals.onNack(nack, culprit, link.host(), acks::drop, converter::asLetter);
   }
 
   /** Judges the end of the socket. */

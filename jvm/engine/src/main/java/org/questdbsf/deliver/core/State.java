@@ -11,7 +11,7 @@ package org.questdbsf.deliver.core;
  *   │   ┌─ connected ───────────────────────────────────────────────┐
  *   │   │  AWAITING_LOOKUP ◀─▶ SENDING ◀─▶ AWAITING_OKS             │
  *   │   │   AWAITING_ORDER ◀──▶ ▲   │                               │
- *   │   │                       │   │                               │
+ *   │   │ AWAITING_VERDICT ◀──▶ │   │                               │
  *   │   │             explained │   │ an OK falls short             │
  *   │   │                       │   ▼                               │
  *   │   │                     EXPLAINING ─▶ LEAVING ◀─ a table is   │
@@ -46,6 +46,8 @@ public enum State {
   AWAITING_OKS,
   /** The next frame waits for an earlier batch in another slot; see {@code BatchOrder}. */
   AWAITING_ORDER,
+  /** A transaction waits until its producer has said what to send; see {@code Transaction}. */
+  AWAITING_VERDICT,
   /** An OK does not account for its rows. Nothing is sent until a lookup has shown why. */
   EXPLAINING,
   /** Sends nothing more, and collects the remaining OKs before it gives the connection up. */

@@ -72,6 +72,7 @@ final class FrameHandler extends ChannelDuplexHandler {
         onPing(frame);
       } else if (message instanceof PongWebSocketFrame) {
         connection.pongReceived();
+        events.onWritable(); // wakes a commit that waits for the PONG
       } else if (message instanceof CloseWebSocketFrame frame) {
         onClose(frame);
       } else if (message instanceof TextWebSocketFrame) {

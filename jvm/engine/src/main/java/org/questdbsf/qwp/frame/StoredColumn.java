@@ -7,11 +7,13 @@ import java.math.BigInteger;
 import java.util.Arrays;
 import java.util.List;
 import java.util.LongSummaryStatistics;
+import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import org.questdbsf.qwp.LittleEndian;
 import org.questdbsf.qwp.MessageHeader;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.qwp.Varint;
 
 /**
  * One column of a {@link StoredFrame} (docs/internals/protocol.md, "Columns"). Each getter takes a
@@ -27,6 +29,8 @@ public final class StoredColumn {
   private final QwpType type;
   private final int rows;
   private final byte[] bytes;
+  private final int startAt;
+  private final int endAt;
   private final int bitmapAt;
   private final int values;
   private final int valuesAt;
@@ -44,6 +48,7 @@ public final class StoredColumn {
     this.type = type;
     this.rows = rows;
     this.bytes = in.bytes;
+    this.startAt = in.at;
     this.bitmapAt = in.u8() == 0 ? NO_BITMAP : in.at;
     int nulls = 0;
     for (int left = rows; bitmapAt != NO_BITMAP && left > 0; left -= 8) {
@@ -99,6 +104,7 @@ public final class StoredColumn {
           GEOHASH ->
           in.take(encoding == 0 ? (long) values * width : compressedBytes(in));
     }
+    endAt = in.at;
   }
 
   /** Two plain times are followed by a code for each change of the interval. */
@@ -261,5 +267,23 @@ public final class StoredColumn {
     double[] flat = new double[Arrays.stream(shape).reduce(1, (a, b) -> a * b)];
     Arrays.setAll(flat, i -> Double.longBitsToDouble(LittleEndian.getLong(bytes, at + 8 * i)));
     return flat;
+  }
+
+  /** The most bytes that {@link #copyTo} writes. */
+  int mostBytes() {
+    return endAt - startAt + (type == QwpType.SYMBOL ? FrameCopy.ID_GROWTH * values : 0);
+  }
+
+  /** Writes the column's data with other ids for its symbols, and returns where it ends. */
+  int copyTo(byte[] out, int at, IntUnaryOperator newId) {
+    int unchanged = (type == QwpType.SYMBOL ? valuesAt : endAt) - startAt;
+    System.arraycopy(bytes, startAt, out, at, unchanged);
+    int next = at + unchanged;
+    for (int value = 0; type == QwpType.SYMBOL && value < values; value++) {
+      int id = newId.applyAsInt(entries[value]);
+      Varint.put(out, next, id);
+      next += Varint.size(id);
+    }
+    return next;
   }
 }

@@ -43,6 +43,22 @@ public final class StoredFrame {
         .filter(frame -> frame.columns().stream().noneMatch(c -> c.type() == QwpType.LONG_ARRAY));
   }
 
+  /** Indexes a message of this client that carries all its symbols. */
+  public static StoredFrame selfContained(byte[] message) {
+    return of(message, 0, message.length, id -> null).orElseThrow();
+  }
+
+  /** The earliest designated timestamp in microseconds; the largest long if the server sets it. */
+  public long oldestMicros() {
+    for (StoredColumn column : columns()) {
+      if (column.name().isEmpty()) {
+        return Math.floorDiv(
+            column.range().getMin(), column.type() == QwpType.TIMESTAMP_NANOS ? 1000 : 1);
+      }
+    }
+    return Long.MAX_VALUE;
+  }
+
   public String table() {
     return block.name();
   }
