@@ -104,6 +104,15 @@ class NewestReleaseTest extends WithSharedServer {
     }
   }
 
+  @Test
+  void theServerShowsItsRowLimit() throws IOException {
+    server.script().maxUncommittedRows(50);
+    String sql =
+        "SELECT value FROM (SHOW PARAMETERS) WHERE property_path = 'qwp.max.uncommitted.rows'";
+    String shown = get("/exec?query=" + URLEncoder.encode(sql, StandardCharsets.UTF_8));
+    assertTrue(shown.contains("[[\"50\"]]"), shown);
+  }
+
   @ParameterizedTest
   @CsvSource({
     "july, true, QuestDB, 9.4.4-SNAPSHOT",

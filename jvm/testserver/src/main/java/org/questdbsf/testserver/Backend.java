@@ -67,7 +67,7 @@ final class Backend extends ChannelInboundHandlerAdapter {
     if (piece instanceof HttpRequest request) {
       head = request.method().equals(HttpMethod.HEAD);
       keepClient = HttpUtil.isKeepAlive(request);
-      request.setUri(script.identity().inUri(request.uri()));
+      request.setUri(Statements.adaptUri(request.uri(), script));
       settings = !head && request.uri().matches("/settings(\\?.*)?") ? new StringBuilder() : null;
     }
     boolean last = piece instanceof LastHttpContent;

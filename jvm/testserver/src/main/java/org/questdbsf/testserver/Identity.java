@@ -1,11 +1,6 @@
 package org.questdbsf.testserver;
 
-import java.net.URLDecoder;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.questdbsf.lexer.SqlLexer;
 import org.questdbsf.lexer.SqlToken;
 
@@ -19,8 +14,6 @@ import org.questdbsf.lexer.SqlToken;
 record Identity(String name, String version) {
   /** What a QuestDB says whose jar has no manifest. */
   static final Identity UNTOLD = new Identity("unknown", "[DEVELOPMENT]");
-
-  private static final Pattern QUERY = Pattern.compile("(?<=[?&]query=)[^&]*+");
 
   /** Replaces each call of {@code build()} with its value. Only a lone call keeps its heading. */
   String inStatement(String sql) {
@@ -41,21 +34,6 @@ record Identity(String name, String version) {
       }
     }
     return told.append(sql, copied, sql.length()).toString();
-  }
-
-  /** Applies {@link #inStatement} to the parameter {@code query}. */
-  String inUri(String uri) {
-    return QUERY.matcher(uri).replaceFirst(q -> Matcher.quoteReplacement(inParameter(q.group())));
-  }
-
-  private String inParameter(String encoded) {
-    try {
-      String sql = URLDecoder.decode(encoded, StandardCharsets.UTF_8);
-      String told = inStatement(sql);
-      return told.equals(sql) ? encoded : URLEncoder.encode(told, StandardCharsets.UTF_8);
-    } catch (IllegalArgumentException e) {
-      return encoded; // QuestDB refuses a bad escape in its own words
-    }
   }
 
   /** Replaces the version in the reply to {@code /settings}. */

@@ -55,7 +55,7 @@ final class ReadQuery {
     this.port = port;
     this.connection = connection;
     this.id = id;
-    this.sql = port.script().identity().inStatement(sql);
+    this.sql = Statements.adapt(sql, port.script());
     this.metered = credit != 0;
     this.credit = credit;
     this.breaker = new Breaker();

@@ -50,8 +50,14 @@ public final class BareConnection implements AutoCloseable {
 
   /** Sends a row that only the next frame commits, and waits until the server has read it. */
   public void sendDeferred(String table, Tick row) throws SqlFailure, InterruptedException {
-    encode(table, row::putInto);
-    MessageHeader.defer(encoder.array());
+    sendDeferred(table, row::putInto);
+  }
+
+  /** The same for a row whose columns a function sets. */
+  public void sendDeferred(String table, Consumer<TableBlock> row)
+      throws SqlFailure, InterruptedException {
+    encode(table, row);
+    MessageHeader.defer(encoder.array(), 0);
     connection.sendCopy(encoder.array(), encoder.length());
     ping();
   }
@@ -99,6 +105,14 @@ public final class BareConnection implements AutoCloseable {
     return (ServerReply.Ok) reply;
   }
 
+  /** Requires a refusal. */
+  public ServerReply.Nack refusal(String what) throws InterruptedException {
+    if (!(reply() instanceof ServerReply.Nack refusal)) {
+      throw new Unexpected("a rejection of " + what, "an acknowledgement");
+    }
+    return refusal;
+  }
+
   /** Requires a refusal that the connector knows to be final. */
   public ServerReply.Nack finalRefusal(String what) throws InterruptedException {
     String expected = "a rejection of " + what + " that the connector recognizes as permanent";
@@ -127,6 +141,11 @@ public final class BareConnection implements AutoCloseable {
 
   public static String describe(ServerReply.Nack refusal) {
     return Category.ofStatus(refusal.status()) + ": " + refusal.message();
+  }
+
+  /** Resets the connection, as a network fault does. */
+  public void cut() {
+    connection.abort();
   }
 
   @Override

@@ -44,8 +44,9 @@ final class LookupTrials {
             LookupTrials::longStatements),
         new Trial(
             "limits",
-            "the server reports its connection and writer limits",
-            "the default of max_connections; set it below the server's limit",
+            "the server reports its limits of connections, writers and uncommitted rows",
+            "the default of max_connections; set it below the server's limit, and keep"
+                + " qwp.max.uncommitted.rows at its default",
             LookupTrials::limits));
   }
 
@@ -149,7 +150,8 @@ final class LookupTrials {
 
   private static void limits(Sandbox box) throws SqlFailure, InterruptedException {
     OptionalInt allowed = ServerLimits.ask(box.sql(), box.host());
-    for (String name : List.of(ConnectionLimit.SETTING, ServerLimits.WRITERS)) {
+    for (String name :
+        List.of(ConnectionLimit.SETTING, ServerLimits.WRITERS, "qwp.max.uncommitted.rows")) {
       String value = setting(box, name).orElse("no such setting");
       Expect.that(value.matches("[0-9_]+"), "a number for " + name + " in SHOW PARAMETERS", value);
     }

@@ -42,6 +42,7 @@ public final class Trials {
         Stream.of(
                 TypeTrials.all(),
                 WriteTrials.all(),
+                TransactionTrials.all(),
                 ChangeTrials.all(),
                 LookupTrials.all(),
                 LogTrials.all(),

@@ -1,0 +1,39 @@
+package org.questdbsf.exact;
+
+/**
+ * How a later attempt recognizes a write.
+ *
+ * @param stream the query's id, or the {@code txnAppId}; null for a plain append
+ * @param batch the micro-batch, or the {@code txnVersion}
+ * @param writer a hash of the {@code sender_id}; 0 without one
+ * @param input a hash of the micro-batch's offsets; 0 if they are unknown
+ */
+public record AppendKey(Kind kind, String stream, long batch, long writer, long input) {
+  /** A batch append, which no later attempt can recognize. */
+  public static final AppendKey PLAIN = new AppendKey(Kind.PLAIN, null, 0, 0, 0);
+
+  /** Who makes the write. */
+  public enum Kind {
+    PLAIN,
+    /** The streaming sink, which has one write in each micro-batch. */
+    SINK,
+    FOREACH_BATCH,
+    /** A batch append with {@code txnAppId} and {@code txnVersion}. */
+    VERSION
+  }
+
+  /** The prefix keeps an application from using the id of a query. */
+  public static AppendKey ofVersion(String application, long version) {
+    return new AppendKey(Kind.VERSION, "app:" + application, version, 0, 0);
+  }
+
+  /** Names the write at the start of a sentence. */
+  String describe() {
+    return switch (kind) {
+      case PLAIN -> "The append";
+      case SINK -> "Micro-batch " + batch;
+      case FOREACH_BATCH -> "A write of micro-batch " + batch;
+      case VERSION -> "The append with txnVersion=" + batch;
+    };
+  }
+}

@@ -1,0 +1,405 @@
+package org.questdbsf.exact;
+
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.questdbsf.audit.StatementCount;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.error.SfException;
+import org.questdbsf.exact.Marker.State;
+import org.questdbsf.exact.StagedRows.Presence;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOnce;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.replay.Transaction;
+import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.Wait;
+import org.questdbsf.sender.HeldFrames;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+import org.slf4j.Logger;
+
+/**
+ * Commits the rows of one write, each exactly once.
+ *
+ * <p>The send loop finds a server, waits out outages, and offers a turn on each connection. At a
+ * turn, this class first settles any attempt that may have stored the rows. It then lets the
+ * connection send what is left, or inserts that from the staging tables. A step that fails is
+ * repeated at the same or the next turn. An instance serves one call of {@link #run}.
+ */
+public final class ExactAppend {
+  private static final Logger LOG = EscapingLogger.of(ExactAppend.class);
+  private static final long POLL_MILLIS = 250;
+  private static final long SLOW_MILLIS = 1_000;
+
+  /** How long an interrupted write waits for the answer to its commit. */
+  private static final long GRACE_MILLIS = 5_000;
+
+  private final SqlOverHttp sql;
+  private final ConnectSettings settings;
+  private final long timeoutMillis;
+  private final AppendKey key;
+  private final BatchHistory history;
+  private final HeldRows rows;
+  private final Clock clock;
+
+  private final Set<Part> pending;
+
+  private Transaction transaction;
+  private boolean isStaged;
+  private boolean hasLookedBack;
+  private int refusals;
+  private Set<Part> skipped = Set.of(); // an earlier write has stored them
+  private String commitsTable;
+
+  /** The markers of the last verdict. They are in doubt once its commit is sent. */
+  private List<Marker> intents = List.of();
+
+  private int settledCommits;
+
+  /** The markers of an INSERT whose answer is missing; otherwise empty. */
+  private final List<Marker> insertInDoubt = new ArrayList<>();
+
+  /**
+   * Touches no server yet.
+   *
+   * @param timeoutMillis how long SQL may fail; 0 for no limit
+   */
+  public ExactAppend(
+      SqlOverHttp sql,
+      ConnectSettings settings,
+      long timeoutMillis,
+      AppendKey key,
+      BatchHistory history,
+      HeldRows rows) {
+    this.sql = sql;
+    this.settings = settings;
+    this.timeoutMillis = timeoutMillis;
+    this.key = key;
+    this.history = history;
+    this.rows = rows;
+    this.clock = sql.context().clock();
+    this.pending = new LinkedHashSet<>(rows.parts());
+  }
+
+  /**
+   * Stores the rows. Unless the sender is drained afterwards, the caller must discard it.
+   *
+   * @return how many rows an earlier write had stored
+   * @throws SfException OUTCOME_UNKNOWN if rows may be stored; after any other error, only whole
+   *     tables of a staged write are
+   */
+  public long run() throws InterruptedException {
+    try {
+      isStaged = !rows.fitTransaction();
+      transaction = rows.begin(!isStaged);
+      takeTurns();
+    } catch (SfException | InterruptedException e) {
+      endEarly(e);
+    }
+    synchronized (history) {
+      history.sent.addAll(rows.parts().stream().filter(part -> !skipped.contains(part)).toList());
+    }
+    if (key.kind() == AppendKey.Kind.SINK) {
+      history.forgetAnswers();
+    }
+    return skipped.stream().mapToLong(Part::rows).sum();
+  }
+
+  private void takeTurns() throws InterruptedException {
+    HeldFrames frames = new HeldFrames(rows.sender());
+    Wait total = Wait.every(clock, POLL_MILLIS);
+    Wait failing = null;
+    while (!isAcknowledged()) {
+      Transaction.Turn turn = transaction.turn();
+      if (turn == null) {
+        if (total.millis() >= SLOW_MILLIS) {
+          rows.waiting(null);
+        }
+        frames.awaitTurn(transaction, POLL_MILLIS);
+        continue;
+      }
+      try {
+        transaction.answer(turn, decide(turn));
+        failing = null;
+        if (pending.isEmpty()) {
+          awaitQuietly(SLOW_MILLIS); // only so that the sender can be used again
+          return;
+        }
+      } catch (SqlFailure e) {
+        failing = failing != null ? failing : Wait.every(clock, POLL_MILLIS).atMost(timeoutMillis);
+        requireHope(e, failing);
+        rows.waiting(e);
+        failing.pause();
+      }
+    }
+  }
+
+  private boolean isAcknowledged() {
+    return transaction != null && rows.sender().ackedFsn() >= transaction.last();
+  }
+
+  private void awaitQuietly(long millis) {
+    try {
+      rows.sender().awaitAcked(transaction.last(), millis);
+    } catch (SfException e) {
+      LOG.debug("The sender has failed after its last verdict.", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void requireHope(SqlFailure e, Wait failing) {
+    if (MarkerTables.isForbidden(e)) {
+      throw MarkerTables.unavailable(tables(), e.describe());
+    }
+    if (e.isStatementError()) {
+      throw new SfException(
+          ErrorCode.SERVER_REJECTED,
+          "Cannot commit the write to %s: %s.".formatted(tables(), e.describe()),
+          e);
+    }
+    if (failing.isOver()) {
+      throw new SfException(
+          ErrorCode.OUTAGE_BUDGET_EXHAUSTED,
+          "The SQL that commits the write to %s has failed for %s ms (reconnect_max_duration_millis): %s."
+              .formatted(tables(), timeoutMillis, e.describe()),
+          e);
+    }
+  }
+
+  private String tables() {
+    int count = rows.parts().size();
+    return count == 1 ? "table '%s'".formatted(rows.parts().get(0).table()) : count + " tables";
+  }
+
+  private Transaction.Verdict decide(Transaction.Turn turn)
+      throws SqlFailure, InterruptedException {
+    StagingSql db = new StagingSql(sql, turn.host(), timeoutMillis);
+    MarkerTables markers = new MarkerTables(db);
+    if (turn.refusals() > refusals) {
+      markers.prepare();
+      refusals = turn.refusals();
+    }
+    commitsTable = markers.commits();
+    Outcomes outcomes = new Outcomes(db, markers, key);
+    var repeats = new Repeats(markers, outcomes, key, history, part -> compare(db, part));
+    if (!hasLookedBack && history.mayBeRepeated) {
+      skipped = repeats.storedEarlier(List.copyOf(pending));
+      pending.removeAll(skipped);
+    }
+    hasLookedBack = true;
+    if (turn.last() != null && turn.last().number() > settledCommits) {
+      settleCommit(turn, outcomes, repeats);
+    }
+    isStaged |= pending.stream().anyMatch(part -> part.rows() >= markers.rowLimit());
+    while (isStaged && !pending.isEmpty()) {
+      rows.waiting(null);
+      if (insertInDoubt.isEmpty()) {
+        insert(db, markers, pending.iterator().next());
+      } else {
+        settle(outcomes.ofAttempt(insertInDoubt, /* mayBeOnItsWay= */ true), repeats, db);
+        insertInDoubt.clear();
+      }
+    }
+    intents = intents(markers, List.copyOf(pending));
+    Set<String> leftOut =
+        rows.parts().stream()
+            .filter(part -> !pending.contains(part))
+            .map(Part::table)
+            .collect(Collectors.toSet());
+    return markers.enclose(key, intents, leftOut);
+  }
+
+  /** Each attempt has its own number, so that the markers of one cannot stand for another. */
+  private List<Marker> intents(MarkerTables markers, List<Part> parts)
+      throws SqlFailure, InterruptedException {
+    Map<String, StatementCount> counts = markers.counts(parts.stream().map(Part::table).toList());
+    long attempt = UUID.randomUUID().getLeastSignificantBits() & Long.MAX_VALUE;
+    history.ownAttempts.add(attempt);
+    return parts.stream()
+        .map(part -> Marker.intent(key, attempt, part, counts.get(part.table())))
+        .toList();
+  }
+
+  private void settleCommit(Transaction.Turn turn, Outcomes outcomes, Repeats repeats)
+      throws SqlFailure, InterruptedException {
+    Transaction.Commit last = turn.last();
+    List<Marker> found = new ArrayList<>(outcomes.ofAttempt(intents, !last.answered()));
+    if (!last.host().equals(turn.host())) { // this server may not have got the markers yet
+      Set<Marker.Id> known = found.stream().map(Marker::id).collect(Collectors.toSet());
+      intents.stream()
+          .filter(intent -> !known.contains(intent.id()))
+          .forEach(intent -> found.add(intent.as(State.BEGUN)));
+    }
+    settle(found, repeats, new StagingSql(sql, turn.host(), timeoutMillis));
+    settledCommits = last.number();
+  }
+
+  private void settle(List<Marker> outcomes, Repeats repeats, StagingSql db)
+      throws SqlFailure, InterruptedException {
+    for (Marker marker : outcomes) {
+      Part part =
+          pending.stream().filter(one -> one.table().equals(marker.table())).findAny().orElse(null);
+      if (part != null && repeats.confirm(marker, part)) {
+        noteStored(db, part);
+      }
+    }
+  }
+
+  private void noteStored(StagingSql db, Part part) throws SqlFailure, InterruptedException {
+    TableDescription table = db.require(part.table());
+    rows.stored(db.host(), table, db.transactionCount(table.name()));
+    pending.remove(part);
+  }
+
+  private Presence compare(StagingSql db, Part part) throws SqlFailure, InterruptedException {
+    TableDescription found = db.find(part.table()).orElse(null);
+    if (found != null && !Outcomes.awaitLogged(db, found.name())) {
+      return Presence.UNKNOWN;
+    }
+    if (found == null || db.countVisibleNow(found, TimeRanges.all()) == 0) {
+      return Presence.EMPTY_TABLE;
+    }
+    StagedRows staged = rows.stage(part);
+    TableDescription staging =
+        staged.find(db).orElseThrow(() -> staged.lost("it was dropped or suspended"));
+    return staged
+        .verified(db, staging)
+        .presenceIn(db, staging, db.require(part.table()), part.times().isEmpty());
+  }
+
+  private void insert(StagingSql db, MarkerTables markers, Part part)
+      throws SqlFailure, InterruptedException {
+    StagedRows staged = rows.stage(part);
+    TableDescription staging =
+        staged.find(db).orElseThrow(() -> staged.lost("it was dropped or suspended"));
+    StagedRows checked = staged.verified(db, staging);
+    rows.checkTable(part);
+    StagedInsert insert = StagedInsert.plan(db, checked, staging, part.table());
+    markers.forgetCount(part.table()); // the witnesses need a count from just before the statement
+    Marker marker = intents(markers, List.of(part)).get(0).staged(insert);
+    markers.record(key, marker);
+    try {
+      insert.send(db, settings, staging, part.table(), () -> noteSent(markers, marker));
+    } catch (SqlOnce.SentFailure e) {
+      SqlFailure failure = e.failure();
+      if (failure != null && !failure.mayHaveRun()) {
+        markers.record(key, marker.as(State.VOID));
+        throw failure;
+      }
+      insertInDoubt.addAll(List.of(marker, marker.as(State.SENT)));
+      if (Thread.interrupted()) {
+        throw new InterruptedException();
+      }
+      return;
+    }
+    insertInDoubt.addAll(List.of(marker, marker.as(State.COMMITTED)));
+    markers.record(key, marker.as(State.COMMITTED));
+    noteStored(db, part);
+    insertInDoubt.clear();
+  }
+
+  /** Without this marker, a restart could mistake another writer's rows for those of the INSERT. */
+  private void noteSent(MarkerTables markers, Marker marker) {
+    try {
+      markers.record(key, marker.as(State.SENT));
+    } catch (SqlFailure e) {
+      LOG.debug("Cannot record that the INSERT was sent.", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Returns only if the rows are stored after all. A write that has taken effect must not fail. */
+  private void endEarly(Exception error) throws InterruptedException {
+    boolean isInterrupt = error instanceof InterruptedException;
+    if (isInterrupt && commitInDoubt() != null) {
+      awaitQuietly(GRACE_MILLIS);
+    }
+    if (transaction != null) {
+      rows.discard();
+    }
+    boolean isLastInsertAnswered =
+        pending.size() == 1
+            && insertInDoubt.stream().anyMatch(one -> one.state() == State.COMMITTED);
+    if (isAcknowledged() || isLastInsertAnswered) {
+      if (isInterrupt) {
+        Thread.currentThread().interrupt();
+      }
+      return;
+    }
+    Transaction.Commit commit = commitInDoubt();
+    List<Marker> inDoubt = commit != null ? intents : insertInDoubt;
+    inDoubt.forEach(marker -> history.ownAttempts.remove(marker.attempt()));
+    history.mayBeRepeated |= !inDoubt.isEmpty();
+    SfException known = isInterrupt ? null : (SfException) error;
+    // A server that has rejected the commit, or has lost the table, has said all there is to say.
+    boolean isExplained =
+        known != null
+            && (known.code() == ErrorCode.OUTCOME_UNKNOWN
+                || commit != null
+                    && commit.answered()
+                    && (known.code() == ErrorCode.SERVER_REJECTED
+                        || known.code() == ErrorCode.TABLE_MISSING));
+    if (!inDoubt.isEmpty()
+        && !isExplained
+        && (known != null || key.kind() != AppendKey.Kind.SINK)) {
+      if (isInterrupt) {
+        Thread.currentThread().interrupt();
+      }
+      throw unknown(known, commit != null);
+    }
+    if (known == null) {
+      throw (InterruptedException) error;
+    }
+    boolean isOfMarkers =
+        known.code() == ErrorCode.SERVER_REJECTED
+            && transaction != null
+            && transaction.refusals() > refusals;
+    throw isOfMarkers ? MarkerTables.unavailable(tables(), known.detail()) : known;
+  }
+
+  private Transaction.Commit commitInDoubt() {
+    Transaction.Commit last = transaction == null ? null : transaction.lastCommit();
+    return last != null && last.number() > settledCommits && !intents.isEmpty() ? last : null;
+  }
+
+  private SfException unknown(SfException cause, boolean hasMarker) {
+    String step =
+        switch (key.kind()) {
+          case SINK, FOREACH_BATCH ->
+              "Restart the stream, which stores the rows unless they are there.";
+          case VERSION ->
+              "Run the write again with the same txnVersion, which stores the rows unless they are"
+                  + " there.";
+          case PLAIN ->
+              hasMarker
+                  ? "They are stored if this query returns a row: SELECT * FROM %s WHERE attempt = %s. Otherwise run the write again."
+                      .formatted(commitsTable, intents.get(0).attempt())
+                  : "Check whether the table has them before you run the write again.";
+        };
+    return new SfException(
+        ErrorCode.OUTCOME_UNKNOWN,
+        "The commit of the write to %s was sent, but not confirmed: %s. The table has all of its rows or none. %s"
+            .formatted(
+                tables(),
+                cause == null
+                    ? "the write was interrupted"
+                    : cause.detail().replaceFirst("\\.$", ""),
+                step),
+        cause);
+  }
+
+  /** Whether a later attempt needs the staging tables to find out what this one has stored. */
+  public boolean keepsStagingTables() {
+    return !insertInDoubt.isEmpty() && key.stream() != null;
+  }
+}

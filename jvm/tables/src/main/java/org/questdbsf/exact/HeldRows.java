@@ -1,0 +1,48 @@
+package org.questdbsf.exact;
+
+import java.util.List;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.replay.Transaction;
+import org.questdbsf.sender.Sender;
+
+/** The rows of all tasks of a write, on the driver, with the sender that commits them. */
+public interface HeldRows {
+  List<Part> parts();
+
+  /** Whether all rows are in memory, and few enough for one connection. */
+  boolean fitTransaction();
+
+  /**
+   * Publishes a transaction.
+   *
+   * @param withRows false for one that only waits for a server
+   */
+  Transaction begin(boolean withRows) throws InterruptedException;
+
+  /** The sender of that transaction. */
+  Sender sender();
+
+  /** Stops that sender. Nothing leaves it after this call. */
+  void discard();
+
+  /** Sends a part's rows to its staging table, unless they are there, and waits for their OKs. */
+  StagedRows stage(Part part) throws InterruptedException;
+
+  /** Creates a part's table if the write may, and checks it, if a server answers. */
+  void checkTable(Part part) throws InterruptedException;
+
+  /**
+   * Hears that a table has the rows, in a transaction up to this one, although no OK has named it.
+   */
+  void stored(Endpoint host, TableDescription table, long transaction);
+
+  /**
+   * Hears that the commit goes on for a while.
+   *
+   * @param failure why SQL does not answer; null if it does
+   * @throws InterruptedException if the write is cancelled
+   */
+  void waiting(SqlFailure failure) throws InterruptedException;
+}

@@ -1,0 +1,426 @@
+package org.questdbsf.exact;
+
+import static org.questdbsf.metadata.Sql.literal;
+import static org.questdbsf.staged.server.StagingSql.statement;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.questdbsf.audit.StatementCount;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.error.SfException;
+import org.questdbsf.exact.Marker.State;
+import org.questdbsf.metadata.WalMetadata;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.MessageHeader;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.QwpType;
+import org.questdbsf.qwp.encode.MessageEncoder;
+import org.questdbsf.qwp.encode.SymbolDictionary;
+import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.qwp.frame.FrameHash;
+import org.questdbsf.replay.Transaction;
+import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.LruMap;
+import org.questdbsf.runtime.Wait;
+import org.questdbsf.staged.server.StagingSql;
+import org.slf4j.Logger;
+
+/**
+ * The two tables in which a server keeps {@link Marker}s. A connection writes to {@code begun}
+ * first and to {@code commits} last, and the server commits in that order.
+ *
+ * <p>A server rejects the commit of a connection whose first table was renamed. So renaming {@code
+ * begun} <i>fences</i> all commits that are on their way, for as long as the renamed table exists.
+ */
+public final class MarkerTables {
+  /** How long the evidence of an unfinished attempt is kept. */
+  public static final Duration DOUBT_RETENTION = Duration.ofDays(1);
+
+  /** The default of the server's {@code qwp.max.uncommitted.rows}. */
+  public static final long USUAL_ROW_LIMIT = 1_000_000;
+
+  private static final Logger LOG = EscapingLogger.of(MarkerTables.class);
+  private static final String PREFIX = "questdb_sf_";
+  private static final int BEGUN_DAYS = 2;
+  private static final int COMMITS_DAYS = 90;
+  private static final long REFRESH_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long COUNT_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final int MAX_COUNTS = 10_000;
+  private static final long FENCE_MILLIS = 30_000;
+  private static final StatementCount UNKNOWN_COUNT = new StatementCount(-1, 0, 0);
+
+  /** The names of temporary tables, with the second of their creation. */
+  private static final Pattern TEMPORARY =
+      Pattern.compile(PREFIX + "(?:fenced|append)_(\\d{1,18})_.*");
+
+  private record Prepared(String suffix, long rowLimit, long at) {}
+
+  private record Counted(StatementCount count, long at) {}
+
+  /** What a process remembers for one host and login. */
+  private static final class Known {
+    final Map<String, Counted> counts = Collections.synchronizedMap(new LruMap<>(MAX_COUNTS));
+    volatile Prepared prepared;
+  }
+
+  private final StagingSql db;
+  private final Known known;
+  private Prepared prepared;
+
+  /** Creates the tables if they may be missing, and drops outdated temporary tables. */
+  MarkerTables(StagingSql db) throws SqlFailure, InterruptedException {
+    this.db = db;
+    this.known = db.sql().server().host(db.host()).part(Known.class, Known::new);
+    this.prepared = known.prepared;
+    if (prepared == null || db.clock().nanoTime() - prepared.at > REFRESH_NANOS) {
+      prepare();
+    }
+  }
+
+  /** Creates the tables ahead of a commit. */
+  public static void prepare(SqlOverHttp sql, Endpoint host)
+      throws SqlFailure, InterruptedException {
+    new MarkerTables(new StagingSql(sql, host, FENCE_MILLIS));
+  }
+
+  /** Whether the login lacks a permission, or has never been able to run SQL. */
+  public static boolean isForbidden(SqlFailure e) {
+    return e.isDenied() || e.isNoSql() && !e.isWithdrawn();
+  }
+
+  /** The error for a login that cannot use these tables, or the staging tables. */
+  public static SfException unavailable(String target, String cause) {
+    return new SfException(
+        ErrorCode.ATOMIC_UNAVAILABLE,
+        "Cannot write to %s exactly once: %s. No row was stored. Grant the user CREATE TABLE, and SELECT on the table. A table with deduplication keys needs only SELECT. To accept duplicates after a retry, set atomic=off."
+            .formatted(target, cause.replaceFirst("\\.$", "")));
+  }
+
+  /** Looks at the server again, because a table may be missing. */
+  void prepare() throws SqlFailure, InterruptedException {
+    known.prepared = null;
+    String listing =
+        "SELECT table_name, ttlValue FROM tables() WHERE starts_with(table_name, '%s')";
+    Map<String, Boolean> hasTtl = new HashMap<>();
+    for (List<Object> row : db.rows(listing.formatted(PREFIX))) {
+      hasTtl.put((String) row.get(0), row.get(1) instanceof Long ttl && ttl > 0);
+    }
+    prepared = new Prepared(suffix(), askRowLimit(), db.clock().nanoTime());
+    for (String table : List.of(begun(), commits())) {
+      if (!hasTtl.containsKey(table)) {
+        create(table);
+      } else if (!hasTtl.get(table)) { // the server has created it from a marker
+        runIfPossible(statement("ALTER TABLE %s SET", table) + ttl(table));
+      }
+    }
+    for (WalMetadata.Status status :
+        WalMetadata.statusOfSome(db.sql(), db.host(), List.of(begun(), commits())).values()) {
+      if (status
+          .suspended()) { // as by a full disk, after which a user resumes only their own tables
+        resume(status.table());
+      }
+    }
+    for (String table : hasTtl.keySet()) {
+      dropIfOutdated(table);
+    }
+    known.prepared = prepared;
+  }
+
+  /**
+   * Only its owner may rename a table, so where users have permissions, each has its own tables.
+   */
+  private String suffix() throws SqlFailure, InterruptedException {
+    if (!db.mayBeEnterprise()) {
+      return "";
+    }
+    String user = String.valueOf(db.rows("SELECT current_user()").get(0).get(0));
+    return user.equals("admin") ? "" : "_" + Long.toHexString(FrameHash.of(Names.fold(user)));
+  }
+
+  private long askRowLimit() throws SqlFailure, InterruptedException {
+    return runIfPossible(
+            "SELECT value FROM (SHOW PARAMETERS) WHERE property_path = 'qwp.max.uncommitted.rows'")
+        .stream()
+        .map(row -> String.valueOf(row.get(0)).replace("_", ""))
+        .filter(text -> text.matches("[1-9][0-9]{0,17}"))
+        .mapToLong(Long::parseLong)
+        .findAny()
+        .orElse(USUAL_ROW_LIMIT);
+  }
+
+  private List<List<Object>> runIfPossible(String statement)
+      throws SqlFailure, InterruptedException {
+    try {
+      return db.rows(statement);
+    } catch (SqlFailure e) {
+      if (!e.isOfServer()) {
+        throw e;
+      }
+      LOG.debug("The server has rejected {}: {}", statement, e.describe());
+      return List.of();
+    }
+  }
+
+  private void resume(String table) throws SqlFailure, InterruptedException {
+    runIfPossible(statement("ALTER TABLE %s RESUME WAL", table));
+  }
+
+  private String ttl(String table) {
+    return " TTL %s DAYS".formatted(table.equals(begun()) ? BEGUN_DAYS : COMMITS_DAYS);
+  }
+
+  private void create(String table) throws SqlFailure, InterruptedException {
+    String ddl =
+        statement(
+            "CREATE TABLE IF NOT EXISTS %s (stream SYMBOL, batch_id LONG, attempt LONG, table_name"
+                + " SYMBOL, detail VARCHAR, timestamp TIMESTAMP) TIMESTAMP(timestamp) PARTITION BY"
+                + " DAY",
+            table);
+    try {
+      db.rows(ddl + ttl(table) + " WAL");
+    } catch (SqlFailure e) {
+      if (!e.isStatementError()) {
+        throw e;
+      }
+      db.rows(ddl + " WAL"); // a server with storage policies may allow no TTL
+    }
+  }
+
+  private void dropIfOutdated(String table) throws SqlFailure, InterruptedException {
+    Matcher name = TEMPORARY.matcher(table);
+    long limit = DOUBT_RETENTION.toMillis();
+    if (name.matches() && db.nowMillis() / 1000 - Long.parseLong(name.group(1)) > limit / 1000) {
+      long now = db.nowMicros();
+      for (List<Object> row : runIfPossible(WalMetadata.lastWriteMicrosSql(table))) {
+        if (now - (Long) row.get(0) > 1000 * limit) {
+          runIfPossible(statement("DROP TABLE IF EXISTS %s", table));
+        }
+      }
+    }
+  }
+
+  /**
+   * A new name for a temporary table, which is dropped a day after its last write at the latest.
+   */
+  static String temporaryName(String kind, Clock clock) {
+    return "%s%s_%s_%016x"
+        .formatted(
+            PREFIX, kind, clock.epochMillis() / 1000, UUID.randomUUID().getLeastSignificantBits());
+  }
+
+  private String begun() {
+    return PREFIX + "begun" + prepared.suffix;
+  }
+
+  String commits() {
+    return PREFIX + "commits" + prepared.suffix;
+  }
+
+  /** The server commits a table's rows early once a connection has sent so many. */
+  long rowLimit() {
+    return prepared.rowLimit;
+  }
+
+  /**
+   * The counts of these tables at a recent moment. An older count only leads to a comparison of
+   * rows. A commit that is under way can pass for a statement, which could hide a later one, so the
+   * lower of two readings counts.
+   */
+  Map<String, StatementCount> counts(List<String> tables) throws SqlFailure, InterruptedException {
+    long now = db.clock().nanoTime();
+    Map<String, StatementCount> counts = new HashMap<>();
+    for (String table : tables) {
+      Counted last = known.counts.get(table);
+      if (last != null && now - last.at < COUNT_NANOS) {
+        counts.put(table, last.count);
+      }
+    }
+    if (counts.size() < tables.size()) {
+      Map<String, StatementCount> first = StatementCount.of(db.sql(), db.host(), tables);
+      Map<String, StatementCount> second = StatementCount.of(db.sql(), db.host(), tables);
+      for (String table : tables) {
+        StatementCount one = first.getOrDefault(table, UNKNOWN_COUNT);
+        StatementCount two = second.getOrDefault(table, UNKNOWN_COUNT);
+        counts.put(table, one.statements() < two.statements() ? one : two);
+        known.counts.put(table, new Counted(counts.get(table), now));
+      }
+    }
+    return counts;
+  }
+
+  /** Makes the next count of a table a new one, because the table has had a statement. */
+  void forgetCount(String table) {
+    known.counts.remove(table);
+  }
+
+  /** What a connection sends around the frames of these intents. */
+  Transaction.Verdict enclose(AppendKey key, List<Marker> intents, Set<String> leftOut) {
+    List<byte[]> opening = new ArrayList<>();
+    if (!intents.isEmpty()) {
+      if (key.stream() != null) { // no other process looks for a plain append
+        opening.add(message(begun(), key, intents, State.INTENT));
+      }
+      opening.add(message(begun(), key, intents, State.BEGUN));
+      MessageHeader.defer(opening.get(opening.size() - 1), 0);
+    }
+    return new Transaction.Verdict(
+        leftOut, opening, message(commits(), key, intents, State.COMMITTED));
+  }
+
+  /** Texts travel as VARCHAR, so that the message does not touch the connection's dictionary. */
+  private static byte[] message(String table, AppendKey key, List<Marker> markers, State state) {
+    SymbolDictionary none = new SymbolDictionary();
+    TableBlock block = new TableBlock(table, none, table.length());
+    for (Marker marker : markers) {
+      block.column("stream", QwpType.VARCHAR).putText(Objects.toString(key.stream(), ""));
+      block.column("batch_id", QwpType.LONG).putLong(key.batch());
+      block.column("attempt", QwpType.LONG).putLong(marker.attempt());
+      block.column("table_name", QwpType.VARCHAR).putText(marker.table());
+      block.column("detail", QwpType.VARCHAR).putText(marker.as(state).detail());
+      block.endRow();
+    }
+    MessageEncoder encoder = new MessageEncoder(MessageHeader.SIZE);
+    encoder.encode(List.of(block), none, 0, 0);
+    return Arrays.copyOf(encoder.array(), encoder.length());
+  }
+
+  /** Adds a marker to {@code commits} by SQL. A copy of it does no harm. */
+  void record(AppendKey key, Marker marker) throws SqlFailure, InterruptedException {
+    if (key.stream() == null) {
+      return;
+    }
+    String insert =
+        statement(
+                "INSERT INTO %s (stream, batch_id, attempt, table_name, detail, timestamp)",
+                commits())
+            + " VALUES (%s, %s, %s, %s, %s, systimestamp())"
+                .formatted(
+                    literal(key.stream()),
+                    key.batch(),
+                    marker.attempt(),
+                    literal(marker.table()),
+                    literal(marker.detail()));
+    try {
+      db.rows(insert);
+    } catch (SqlFailure e) {
+      if (!e.isTableMissing()) {
+        throw e;
+      }
+      prepare();
+      db.rows(insert);
+    }
+  }
+
+  /** The condition for the markers of a batch. */
+  static String ofBatch(AppendKey key) {
+    return "stream = %s AND batch_id = %s".formatted(literal(key.stream()), key.batch());
+  }
+
+  /** The markers in {@code commits} that meet a condition. */
+  List<Marker> readCommits(String condition) throws SqlFailure, InterruptedException {
+    return read(commits(), condition);
+  }
+
+  /**
+   * The same for {@code begun}, under all its names. The listing comes last, so it sees any rename.
+   */
+  List<Marker> readBegun(String condition) throws SqlFailure, InterruptedException {
+    List<Marker> found = new ArrayList<>(read(begun(), condition));
+    for (String table : startingWith(db, PREFIX + "fenced_")) {
+      if (table.endsWith("_of" + prepared.suffix)) {
+        found.addAll(read(table, condition));
+      }
+    }
+    return found;
+  }
+
+  static List<String> startingWith(StagingSql db, String prefix)
+      throws SqlFailure, InterruptedException {
+    return db
+        .rows(
+            "SELECT table_name FROM tables() WHERE starts_with(table_name, %s)"
+                .formatted(literal(prefix)))
+        .stream()
+        .map(row -> (String) row.get(0))
+        .toList();
+  }
+
+  private List<Marker> read(String table, String condition)
+      throws SqlFailure, InterruptedException {
+    return select("attempt, table_name, detail, timestamp::long", table, condition).stream()
+        .map(
+            row ->
+                Marker.parse(
+                    (Long) row.get(0), (String) row.get(1), (String) row.get(2), (Long) row.get(3)))
+        .toList();
+  }
+
+  /** The batch that a stream has committed most recently. */
+  OptionalLong latestBatch(String stream) throws SqlFailure, InterruptedException {
+    String condition =
+        "stream = %s AND starts_with(detail, '%s') LIMIT -1"
+            .formatted(literal(stream), State.COMMITTED.word());
+    return select("batch_id", commits(), condition).stream()
+        .mapToLong(row -> (Long) row.get(0))
+        .findAny();
+  }
+
+  /** Sees all rows that were committed before the call, and none if the table is missing. */
+  private List<List<Object>> select(String columns, String table, String condition)
+      throws SqlFailure, InterruptedException {
+    try {
+      if (!Outcomes.awaitLogged(db, table)) {
+        throw new SfException(
+            ErrorCode.OUTCOME_UNKNOWN,
+            "Marker table '%s' is suspended or stuck, so it cannot show which writes are stored. Fix the cause in the server's log, and run %s in QuestDB. Then restart the stream, or check whether the table has the rows of the batch write."
+                .formatted(table, statement("ALTER TABLE %s RESUME WAL", table)));
+      }
+      return db.sql()
+          .queryAside(
+              db.host(), "SELECT " + columns + statement(" FROM %s WHERE ", table) + condition)
+          .rows();
+    } catch (SqlFailure e) {
+      if (e.isTableMissing()) {
+        return List.of();
+      }
+      throw e;
+    }
+  }
+
+  /** Makes every commit that is on its way fail. Other writers may do so at the same time. */
+  void fence() throws SqlFailure, InterruptedException {
+    for (Wait wait = db.newWait().atMost(FENCE_MILLIS); ; wait.pause()) {
+      String renamed = temporaryName("fenced", db.clock()) + "_of" + prepared.suffix;
+      try {
+        create(begun());
+        db.rows(statement("RENAME TABLE %s TO %s", begun(), renamed));
+        LOG.info(
+            "A commit to {} is in doubt, so table '{}' was renamed to '{}'.",
+            db.host(),
+            begun(),
+            renamed);
+        create(begun());
+        return;
+      } catch (SqlFailure e) {
+        if (!e.isOfServer() || e.isDenied() || wait.isOver()) {
+          throw e;
+        }
+      }
+    }
+  }
+}

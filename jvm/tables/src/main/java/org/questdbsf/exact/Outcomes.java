@@ -1,0 +1,196 @@
+package org.questdbsf.exact;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BinaryOperator;
+import org.questdbsf.audit.StatementCount;
+import org.questdbsf.exact.Marker.State;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.WalMetadata;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.runtime.Wait;
+import org.questdbsf.staged.server.StagingSql;
+
+/** Finds out what has become of attempts. Once it has answered, none of them can store any rows. */
+final class Outcomes {
+  /** A server that makes no progress for so long, in a commit or with a log, has failed. */
+  private static final long STALL_MILLIS = 60_000;
+
+  private final StagingSql db;
+  private final MarkerTables markers;
+  private final AppendKey key;
+
+  Outcomes(StagingSql db, MarkerTables markers, AppendKey key) {
+    this.db = db;
+    this.markers = markers;
+    this.key = key;
+  }
+
+  /**
+   * Waits until the transactions that a table has now are visible. False if it is suspended or
+   * stuck.
+   */
+  static boolean awaitLogged(StagingSql db, String table) throws SqlFailure, InterruptedException {
+    long last = Long.MAX_VALUE;
+    long applied = -1;
+    for (Wait wait = Wait.doubling(db.clock(), 1, StagingSql.POLL_MILLIS).atMost(STALL_MILLIS);
+        ;
+        wait.pause()) {
+      WalMetadata.Status now = WalMetadata.status(db.sql(), db.host(), table).orElse(null);
+      if (now == null) {
+        return true;
+      }
+      last = Math.min(last, now.logged());
+      if (now.applied() > applied) {
+        applied = now.applied();
+        wait.extend();
+      }
+      if (now.applied() >= last || now.suspended() || wait.isOver()) {
+        return now.applied() >= last;
+      }
+    }
+  }
+
+  /**
+   * The attempts of earlier writes with this key that may have stored rows.
+   *
+   * @return a marker for each, whose state is COMMITTED if it certainly has
+   */
+  List<Marker> ofBatch(Set<Long> except) throws SqlFailure, InterruptedException {
+    return settle(MarkerTables.ofBatch(key), List.of(), except, /* mayBeOnItsWay= */ true);
+  }
+
+  /** The same for one attempt of this write, whose markers the server may lack. */
+  List<Marker> ofAttempt(List<Marker> own, boolean mayBeOnItsWay)
+      throws SqlFailure, InterruptedException {
+    return settle("attempt = " + own.get(0).attempt(), own, Set.of(), mayBeOnItsWay);
+  }
+
+  private List<Marker> settle(
+      String condition, List<Marker> own, Set<Long> except, boolean mayBeOnItsWay)
+      throws SqlFailure, InterruptedException {
+    List<Marker> found = new ArrayList<>(own);
+    found.addAll(markers.readCommits(condition));
+    if (own.isEmpty() || has(State.INTENT, found, except)) {
+      found.addAll(markers.readBegun(condition));
+    }
+    if (mayBeOnItsWay && has(State.INTENT, found, except)) {
+      markers.fence();
+      found.addAll(markers.readBegun(condition));
+    }
+    for (Wait wait = db.newWait().atMost(STALL_MILLIS);
+        has(State.BEGUN, found, except);
+        wait.pause()) {
+      found.addAll(markers.readCommits(condition));
+      if (!mayBeOnItsWay || wait.isOver() || !mayBeCommitting(lastSteps(found, except))) {
+        break;
+      }
+    }
+    List<Marker> outcomes = new ArrayList<>();
+    for (Marker last : lastSteps(found, except)) {
+      Marker outcome = outcomeOf(last, found);
+      if (outcome.state() != last.state() && outcome.state().compareTo(State.COMMITTED) >= 0) {
+        markers.record(key, outcome); // so that no later attempt needs another fence
+        dropStaging(last.id(), found, own.isEmpty());
+      }
+      if (outcome.state() != State.VOID) {
+        outcomes.add(outcome);
+      }
+    }
+    return outcomes;
+  }
+
+  /** No fence stops a commit that has begun, but a restart of the server does. */
+  private boolean mayBeCommitting(Collection<Marker> steps)
+      throws SqlFailure, InterruptedException {
+    long begun =
+        steps.stream()
+            .filter(step -> step.state() == State.BEGUN)
+            .mapToLong(Marker::micros)
+            .max()
+            .orElse(0);
+    return begun > 0
+        && begun > (Long) db.rows("SELECT pg_postmaster_start_time()::long").get(0).get(0);
+  }
+
+  /** The furthest step of each attempt, oldest first. */
+  private static Collection<Marker> lastSteps(List<Marker> markers, Set<Long> except) {
+    Map<Marker.Id, Marker> last = new LinkedHashMap<>();
+    markers.stream()
+        .filter(marker -> !except.contains(marker.attempt()))
+        .forEach(
+            marker ->
+                last.merge(
+                    marker.id(),
+                    marker,
+                    BinaryOperator.maxBy(Comparator.comparing(Marker::state))));
+    return last.values();
+  }
+
+  private static boolean has(State state, List<Marker> markers, Set<Long> except) {
+    return lastSteps(markers, except).stream().anyMatch(marker -> marker.state() == state);
+  }
+
+  private static Optional<StagedInsert> insertOf(Marker.Id id, List<Marker> markers) {
+    return markers.stream()
+        .filter(marker -> marker.id().equals(id) && marker.state() == State.STAGED)
+        .findAny()
+        .map(marker -> StagedInsert.parse(marker.insert()));
+  }
+
+  private Marker outcomeOf(Marker last, List<Marker> all) throws SqlFailure, InterruptedException {
+    return switch (last.state()) {
+      case COMMITTED, VOID -> last;
+      case INTENT -> last.as(State.VOID);
+      case BEGUN -> hasTransactionSince(last) ? last : last.as(State.VOID);
+      case STAGED, SENT ->
+          last.as(
+              insertOf(last.id(), all).orElseThrow().outcome(db, last, () -> isUntouched(last)));
+    };
+  }
+
+  /** An earlier write's staging table is of no further use. This write may need its own again. */
+  private void dropStaging(Marker.Id id, List<Marker> all, boolean isOfEarlierWrite)
+      throws SqlFailure, InterruptedException {
+    StagedInsert insert = insertOf(id, all).orElse(null);
+    if (insert != null && isOfEarlierWrite) {
+      for (String table : MarkerTables.startingWith(db, insert.rows().stem())) {
+        db.drop(table);
+      }
+    }
+  }
+
+  private boolean hasTransactionSince(Marker marker) throws SqlFailure, InterruptedException {
+    TableDescription table = db.find(marker.table()).orElse(null);
+    return table != null
+        && (table.id() != marker.count().tableId()
+            || (Long) db.rows(WalMetadata.lastCommitMicros(table.name())).get(0).get(0)
+                >= marker.micros());
+  }
+
+  /**
+   * Whether the table is the one of this marker, and no row can have been removed from it since.
+   */
+  boolean isUntouched(Marker marker) throws SqlFailure, InterruptedException {
+    StatementCount now =
+        StatementCount.of(db.sql(), db.host(), List.of(marker.table())).get(marker.table());
+    return now != null
+        && now.tableId() == marker.count().tableId()
+        && !now.mayShowRemoval(db.sql(), db.host(), marker.table(), marker.count(), Long.MAX_VALUE);
+  }
+
+  /**
+   * Whether a marker proves that its table has the rows now. A power failure can separate the two.
+   */
+  boolean proves(Marker marker) throws SqlFailure, InterruptedException {
+    return marker.state() == State.COMMITTED
+        && isUntouched(marker)
+        && db.transactionCount(db.require(marker.table()).name()) > marker.count().logged();
+  }
+}

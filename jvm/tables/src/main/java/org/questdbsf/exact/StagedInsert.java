@@ -1,0 +1,215 @@
+package org.questdbsf.exact;
+
+import static org.questdbsf.metadata.Sql.identifier;
+import static org.questdbsf.staged.server.StagingSql.statement;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.exact.Marker.State;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOnce;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.staged.rows.Numbering;
+import org.questdbsf.staged.server.Checksums;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+
+/**
+ * The statement that copies {@link StagedRows} to their table in one transaction.
+ *
+ * <p>SQL cannot commit a marker with the rows. So a few staged rows serve as <i>witnesses</i>:
+ * their copies in the table are counted before the statement, and again if its answer is lost.
+ *
+ * @param witnesses their numbers
+ * @param before their copies in the table; negative if the table was suspended
+ */
+record StagedInsert(StagedRows rows, List<Long> witnesses, long before) {
+  private static final int WITNESSES = 8;
+
+  /** After this time without an answer, the outcome is looked up. The statement may go on. */
+  private static final int ANSWER_MILLIS = 600_000;
+
+  /** Gives the target the columns that it lacks, and counts the witnesses. */
+  static StagedInsert plan(StagingSql db, StagedRows rows, TableDescription staging, String table)
+      throws SqlFailure, InterruptedException {
+    TableDescription target = db.require(table);
+    for (String column : StagedRows.columns(staging)) {
+      if (target.columnType(column).isEmpty()) {
+        db.addColumn(target.name(), column, staging.columns().get(column));
+      }
+    }
+    boolean isApplied = Outcomes.awaitLogged(db, target.name());
+    target = db.require(table);
+    requireSameTypes(staging, target);
+    List<Long> attempts = List.copyOf(rows.accepted().keySet());
+    Set<Long> chosen = new TreeSet<>();
+    for (long i = 0; i < WITNESSES; i++) {
+      long attempt = attempts.get((int) (i * attempts.size() / WITNESSES));
+      chosen.add(
+          StagedRows.number(attempt, i * (rows.accepted().get(attempt) - 1) / (WITNESSES - 1)));
+    }
+    StagedInsert uncounted = new StagedInsert(rows, List.copyOf(chosen), -1);
+    return isApplied
+        ? new StagedInsert(rows, uncounted.witnesses, uncounted.copiesIn(db, staging, target))
+        : uncounted;
+  }
+
+  /** The server would cast values without a check. */
+  private static void requireSameTypes(TableDescription staging, TableDescription target) {
+    for (String column : StagedRows.columns(staging)) {
+      String staged = staging.columns().get(column);
+      String now = target.columnType(column).orElse(staged);
+      boolean areTexts = Set.of("STRING", "VARCHAR", "SYMBOL").containsAll(List.of(staged, now));
+      if (!areTexts && !now.equals(staged)) {
+        throw new SfException(
+            ErrorCode.TABLE_MISMATCH,
+            "Column '%s' of table '%s' has changed from %s to %s during the write. No row was stored. Run the write again, or restart the stream."
+                .formatted(column, target.name(), staged, now));
+      }
+    }
+  }
+
+  /** Sends the statement once. */
+  void send(
+      StagingSql db,
+      ConnectSettings settings,
+      TableDescription staging,
+      String table,
+      Runnable whenSent)
+      throws SqlFailure, SqlOnce.SentFailure, InterruptedException {
+    List<String> columns = StagedRows.columns(staging).stream().map(Sql::identifier).toList();
+    String insert =
+        "INSERT ATOMIC INTO %s (%s) SELECT s.%s FROM %s%s"
+            .formatted(
+                identifier(table),
+                String.join(", ", columns),
+                String.join(", s.", columns),
+                db.joinThatFailsDuringReplay(staging.name()),
+                rows.from(staging, "true"));
+    new SqlOnce(db.sql(), db.host(), settings, ANSWER_MILLIS).whenSent(whenSent).run(insert);
+  }
+
+  private String witnessRows(TableDescription staging) {
+    String numbers =
+        witnesses.stream().map(number -> number + "L").collect(Collectors.joining(","));
+    return statement("(SELECT * FROM %s WHERE %s IN (", staging.name(), Numbering.COLUMN)
+        + numbers
+        + ")) s";
+  }
+
+  /** How many rows of a table equal a witness. */
+  private long copiesIn(StagingSql db, TableDescription staging, TableDescription table)
+      throws SqlFailure, InterruptedException {
+    String time = identifier(staging.designated().orElseThrow());
+    List<TimeRanges> moments = new ArrayList<>();
+    for (List<Object> row :
+        db.readAfterReplay(
+            "SELECT cast(%s AS long) FROM %s".formatted(time, witnessRows(staging)))) {
+      moments.add(
+          TimeRanges.of(
+              TimeRanges.time((Long) row.get(0), staging),
+              TimeRanges.time((Long) row.get(0) + 1, staging)));
+    }
+    return moments.isEmpty()
+        ? -1
+        : StagedRows.matches(
+            db,
+            "m",
+            witnessRows(staging),
+            staging,
+            table,
+            TimeRanges.union(moments).sql(table),
+            false);
+  }
+
+  /**
+   * Stops the statement from beginning, waits for its end, and judges it.
+   *
+   * @param isUntouched tells whether the table has lost no rows since the marker
+   * @return COMMITTED, VOID, or the marker's state if that cannot be told
+   */
+  State outcome(StagingSql db, Marker last, SqlOverHttp.Statements<Boolean> isUntouched)
+      throws SqlFailure, InterruptedException {
+    TableDescription found = rows.find(db).orElse(null);
+    if (found == null) {
+      return last.state();
+    }
+    String fenced = rows.stem() + "_" + Long.toHexString(last.attempt());
+    if (!found.name().equals(fenced)) {
+      db.rows(statement("RENAME TABLE %s TO %s", found.name(), fenced));
+    }
+    db.awaitInsertsFrom(rows.stem());
+    TableDescription staging = found.named(fenced);
+    TableDescription target = db.find(last.table()).orElse(null);
+    if (target == null || before < 0 || !Outcomes.awaitLogged(db, target.name())) {
+      return last.state();
+    }
+    target = db.require(last.table()); // with the columns that its log has added
+    long rise = copiesIn(db, staging, target) - before;
+    // Another writer may have added copies of the witnesses, but hardly of all rows.
+    if (rise > 0
+        && rows.presenceIn(db, staging, target, false) == StagedRows.Presence.ALL
+        && rise >= copiesAmongAccepted(db, staging)) {
+      return last.state() == State.SENT ? State.COMMITTED : last.state();
+    }
+    return target.ttl().isEmpty() && isUntouched.run() ? State.VOID : last.state();
+  }
+
+  private long copiesAmongAccepted(StagingSql db, TableDescription staging)
+      throws SqlFailure, InterruptedException {
+    String hash = Checksums.hash(staging, StagedRows.columns(staging));
+    return db.countFrom(
+        "(SELECT %1$s h FROM %2$s) t JOIN (SELECT DISTINCT %1$s h FROM %3$s) w ON t.h = w.h"
+            .formatted(hash, rows.from(staging, "true"), witnessRows(staging)));
+  }
+
+  /**
+   * The stored form: the staging table, the accepted and the repeated attempts, and the witnesses.
+   */
+  String text() {
+    return String.join(
+        " ",
+        rows.stem(),
+        text(rows.accepted().keySet()),
+        text(rows.repeated()),
+        text(Set.copyOf(witnesses)),
+        Long.toString(before));
+  }
+
+  private static String text(Set<Long> numbers) {
+    return StagedRows.ranges(numbers).stream()
+        .map(range -> range[0] + "-" + range[1])
+        .collect(Collectors.joining(","));
+  }
+
+  /** The result does not know how many rows each attempt has sent. */
+  static StagedInsert parse(String text) {
+    String[] words = text.split(" ", -1);
+    SortedMap<Long, Long> accepted = new TreeMap<>();
+    numbers(words[1]).forEach(attempt -> accepted.put(attempt, 0L));
+    StagedRows rows = new StagedRows(words[0], accepted, 0, Set.copyOf(numbers(words[2])));
+    return new StagedInsert(rows, numbers(words[3]), Long.parseLong(words[4]));
+  }
+
+  private static List<Long> numbers(String text) {
+    return Stream.of(text.split(","))
+        .filter(range -> !range.isEmpty())
+        .map(range -> range.split("-"))
+        .flatMap(
+            ends ->
+                LongStream.rangeClosed(Long.parseLong(ends[0]), Long.parseLong(ends[1])).boxed())
+        .toList();
+  }
+}

@@ -1,0 +1,255 @@
+package org.questdbsf.exact;
+
+import static org.questdbsf.metadata.Sql.identifier;
+import static org.questdbsf.staged.server.StagingSql.statement;
+
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.frame.FrameHash;
+import org.questdbsf.runtime.Clock;
+import org.questdbsf.staged.rows.Numbering;
+import org.questdbsf.staged.server.Checksums;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+import org.slf4j.Logger;
+
+/**
+ * The rows of a {@link Part} in a staging table. Each has the number of its task attempt and its
+ * position in that attempt; see {@link Numbering}. The table has no deduplication keys, which would
+ * slow every write, so it may also hold rows of failed attempts and copies of resent frames.
+ *
+ * @param stem the table's name, or its start after a fence has renamed the table
+ * @param accepted the attempts that count, with the rows that each has sent
+ * @param dropped the most rows that their senders have dropped
+ * @param repeated the attempts of which the table may have copies
+ */
+public record StagedRows(
+    String stem, SortedMap<Long, Long> accepted, long dropped, Set<Long> repeated) {
+  private static final Logger LOG = EscapingLogger.of(StagedRows.class);
+  private static final long DROP_MILLIS = 5_000;
+
+  /** A server hashes so many rows well within its time limit for a query. */
+  private static final long SLICE_ROWS = 1_000_000;
+
+  /** The copies of a row that both tables have; see {@link #matches}. */
+  private static final String COMMON = "CASE WHEN n < m THEN n ELSE m END";
+
+  private static final long POSITIONS = 1L << Integer.SIZE;
+  private static final String ATTEMPT = Numbering.COLUMN + " / " + POSITIONS;
+
+  /** How many of a part's rows its table has. */
+  enum Presence {
+    EMPTY_TABLE,
+    NONE,
+    SOME,
+    ALL,
+    UNKNOWN
+  }
+
+  /** Takes the attempts before the table is checked. */
+  public StagedRows(String stem, Map<Long, Long> accepted, long dropped) {
+    this(stem, new TreeMap<>(accepted), dropped, Set.of());
+  }
+
+  /** The start of the names of one write's staging tables. */
+  public static String newPrefix(Clock clock) {
+    return MarkerTables.temporaryName("append", clock);
+  }
+
+  /** The staging table of one table of a write. */
+  public static String name(String prefix, String table) {
+    return "%s_%016x".formatted(prefix, FrameHash.of(Names.fold(table)));
+  }
+
+  /**
+   * Drops the staging tables of a write. What it cannot drop now, a later write drops after a day.
+   */
+  public static void drop(SqlOverHttp sql, List<Endpoint> hosts, String prefix) {
+    boolean wasInterrupted = Thread.interrupted();
+    for (Endpoint host : hosts) {
+      try {
+        StagingSql db = new StagingSql(sql.within(DROP_MILLIS), host, DROP_MILLIS);
+        for (String table : MarkerTables.startingWith(db, prefix)) {
+          db.rows(statement("DROP TABLE IF EXISTS %s", table));
+        }
+      } catch (SqlFailure e) {
+        LOG.info("Cannot drop the staging tables {}* on {}: {}", prefix, host, e.describe());
+      } catch (InterruptedException e) {
+        wasInterrupted = true;
+      }
+    }
+    if (wasInterrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** The number of an attempt's row at a position. */
+  public static long number(long attempt, long position) {
+    return attempt * POSITIONS + position;
+  }
+
+  /** Describes the table once all its rows are visible; empty if it is missing or suspended. */
+  Optional<TableDescription> find(StagingSql db) throws SqlFailure, InterruptedException {
+    // A failed task may have created the table again, after a fence had renamed it.
+    String name =
+        MarkerTables.startingWith(db, stem).stream()
+            .max(Comparator.comparing(String::length))
+            .orElse(null);
+    return name != null && db.awaitApplied(name) ? db.findAfterReplay(name) : Optional.empty();
+  }
+
+  /** Checks that the table has every row, and finds the attempts with copies. */
+  StagedRows verified(StagingSql db, TableDescription table)
+      throws SqlFailure, InterruptedException {
+    Set<Long> irregular = new TreeSet<>(accepted.keySet());
+    String query =
+        "SELECT %s, count(), sum(%s %% %s) FROM %s"
+            .formatted(ATTEMPT, Numbering.COLUMN, POSITIONS, identifier(table.name()));
+    for (List<Object> row : db.readAfterReplay(query)) {
+      long rows = accepted.getOrDefault((Long) row.get(0), 0L);
+      // The sum shows copies that make up for lost rows.
+      if (row.get(1).equals(rows) && row.get(2).equals(rows * (rows - 1) >>> 1)) {
+        irregular.remove((Long) row.get(0));
+      }
+    }
+    StagedRows checked = new StagedRows(stem, accepted, dropped, irregular);
+    long sent = accepted.values().stream().mapToLong(Long::longValue).sum();
+    long found = irregular.isEmpty() ? sent : db.countFrom(checked.from(table, "true"));
+    if (found < sent - dropped) {
+      throw lost("it has %s of the %s rows that were sent".formatted(found, sent - dropped));
+    }
+    return checked;
+  }
+
+  SfException lost(String why) {
+    return new SfException(
+        ErrorCode.TABLE_MISSING,
+        "Cannot copy the rows from staging table '%s', because %s. They were not stored. Run the write again, or restart the stream."
+            .formatted(stem, why));
+  }
+
+  /**
+   * The SQL after FROM for each accepted row that meets a condition, once. Its alias is {@code s}.
+   */
+  String from(TableDescription table, String condition) {
+    String rows = statement("SELECT * FROM %s WHERE ", table.name()) + condition + " AND ";
+    Set<Long> plain = new TreeSet<>(accepted.keySet());
+    plain.removeAll(repeated);
+    List<String> parts = new ArrayList<>();
+    if (!plain.isEmpty()) {
+      parts.add(rows + among(plain));
+    }
+    if (!repeated.isEmpty()) { // only these need memory for each row
+      String once =
+          statement(
+              " LATEST ON %s PARTITION BY %s", table.designated().orElseThrow(), Numbering.COLUMN);
+      parts.add("SELECT * FROM (" + rows + among(repeated) + once + ")");
+    }
+    return "(" + String.join(" UNION ALL ", parts) + ") s";
+  }
+
+  private static String among(Set<Long> attempts) {
+    return ranges(attempts).stream()
+        .map(
+            range ->
+                "%1$s >= %2$sL AND %1$s < %3$sL"
+                    .formatted(Numbering.COLUMN, number(range[0], 0), number(range[1] + 1, 0)))
+        .collect(Collectors.joining(" OR ", "(", ")"));
+  }
+
+  /** The first and the last of each run of consecutive attempts. */
+  static List<long[]> ranges(Set<Long> attempts) {
+    List<long[]> ranges = new ArrayList<>();
+    for (long attempt : new TreeSet<>(attempts)) {
+      if (ranges.isEmpty() || ranges.get(ranges.size() - 1)[1] != attempt - 1) {
+        ranges.add(new long[] {attempt, attempt});
+      }
+      ranges.get(ranges.size() - 1)[1] = attempt;
+    }
+    return ranges;
+  }
+
+  /** The columns of the user's rows. */
+  static List<String> columns(TableDescription staging) {
+    return staging.columns().keySet().stream()
+        .filter(name -> !name.equals(Numbering.COLUMN))
+        .toList();
+  }
+
+  /**
+   * Counts how many of these rows the target has. Identical rows count as often as both have them.
+   *
+   * @param timedByServer whether each attempt gives the rows other timestamps
+   */
+  Presence presenceIn(
+      StagingSql db, TableDescription table, TableDescription target, boolean timedByServer)
+      throws SqlFailure, InterruptedException {
+    long rows = db.countFrom(from(table, "true"));
+    long found = 0;
+    if (timedByServer) {
+      found = matches(db, COMMON, from(table, "true"), table, target, "true", true);
+    } else {
+      long all = db.count(table, TimeRanges.all());
+      Instant first = db.timeOfRow(table, TimeRanges.all(), 0).orElse(Instant.EPOCH);
+      Instant end = db.newest(table, TimeRanges.all()).orElse(first).plus(1, ChronoUnit.MICROS);
+      for (TimeRanges slice : db.slices(table, TimeRanges.of(first, end), all, SLICE_ROWS)) {
+        found +=
+            matches(
+                db, COMMON, from(table, slice.sql(table)), table, target, slice.sql(target), false);
+      }
+    }
+    return found == 0 ? Presence.NONE : found < rows ? Presence.SOME : Presence.ALL;
+  }
+
+  /**
+   * Sums an expression over the distinct rows that both tables have.
+   *
+   * @param each of {@code n}, a row's copies among the staged ones, and {@code m}, those in the
+   *     target
+   */
+  static long matches(
+      StagingSql db,
+      String each,
+      String staged,
+      TableDescription table,
+      TableDescription target,
+      String inTarget,
+      boolean withoutTime)
+      throws SqlFailure, InterruptedException {
+    String time = table.designated().orElseThrow();
+    List<String> common =
+        columns(table).stream()
+            .filter(
+                name -> target.columnType(name).isPresent() && !(withoutTime && name.equals(time)))
+            .toList();
+    String query =
+        ("SELECT coalesce(sum(%s), 0L) FROM (SELECT a.h, a.n n, count() m FROM (SELECT %s h FROM %s"
+                + " s WHERE %s) t JOIN (SELECT %s h, count() n FROM %s) a ON t.h = a.h)")
+            .formatted(
+                each,
+                Checksums.hash(target, common),
+                identifier(target.name()),
+                inTarget,
+                Checksums.hash(table, common),
+                staged);
+    return (Long) db.readAfterReplay(query).get(0).get(0);
+  }
+}

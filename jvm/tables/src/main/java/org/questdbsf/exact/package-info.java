@@ -1,0 +1,18 @@
+/**
+ * Exactly-once appends to tables without deduplication keys. Tasks do not write to the table. The
+ * driver commits all their rows in one transaction, and marker rows record that it has.
+ *
+ * <p>Read {@link org.questdbsf.exact.ExactAppend} first. It takes the {@code HeldRows} of a write,
+ * in one {@code Part} for each table. Small writes go through the send loop, between two {@code
+ * Marker}s in the {@code MarkerTables}. Larger ones are {@code StagedRows}, which a {@code
+ * StagedInsert} copies.
+ *
+ * <p>If a write may be stored already, {@code Outcomes} finds out what has become of each attempt,
+ * and {@code Repeats} decides whether one of them is this write. It knows the write by its {@code
+ * AppendKey}, shares a {@code BatchHistory} with the other writes of a micro-batch, and leaves what
+ * it cannot decide to the user, through {@code Alerts}.
+ *
+ * <p>Must not depend on: Spark.
+ */
+@org.questdbsf.Internal
+package org.questdbsf.exact;
