@@ -5,7 +5,7 @@ import pytest
 from integration.proofs.mistakes import advice, kafka_tables, stories, streams
 from integration.proofs.mistakes.cures import CURES
 
-OLDER_MESSAGES = 143
+OLDER_MESSAGES = 142
 """The number of listed messages without a trial. It may only fall."""
 
 

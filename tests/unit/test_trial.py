@@ -53,13 +53,15 @@ def test_the_comparison_finds_each_kind_of_difference() -> None:
     assert source.compare([*same[1:], changed, stranger]) == rows.Difference(1, 1, 1, 1)
 
 
+WITHOUT_KEYS = {"rows_in_questdb": 2, "missing": 0, "differing": 0, "duplicates": 0}
+
+
 @pytest.mark.parametrize(
     "fault",
     [
         *({name: 1} for name in ("duplicates", "differing", "rows_in_questdb", "rows_received")),
         *({name: 0} for name in ("unacked_at_kill", "reconnects", "frames_replayed")),
-        {"without_keys": {"rows_in_questdb": 3, "missing": 1, "differing": 0}},
-        {"without_keys": {"rows_in_questdb": 3, "missing": 0, "differing": 1}},
+        *({"without_keys": WITHOUT_KEYS | {name: 3}} for name in WITHOUT_KEYS),
     ],
     ids=str,
 )
@@ -67,7 +69,7 @@ def test_the_demo_fails_if_a_promise_is_broken(fault: dict) -> None:
     good = {
         **{"rows_read": 2, "rows_in_questdb": 2, "rows_received": 3, "duplicates": 0},
         **{"differing": 0, "unacked_at_kill": 1, "reconnects": 1, "frames_replayed": 1},
-        "without_keys": {"rows_in_questdb": 3, "missing": 0, "differing": 0},
+        "without_keys": WITHOUT_KEYS,
     }
     assert demo.promises_held(good, killed=True)
     assert not demo.promises_held(good | fault, killed=True)

@@ -193,8 +193,8 @@ def test_a_day_is_repaired_beside_rows_for_another(spark, days):
 
 def test_each_refusal_names_what_works(spark, days):
     days.create(rest="DEDUP UPSERT KEYS(ts)")
-    with pytest.raises(Exception, match=r"CONFIG_UNKNOWN_KEY.*dedup_keys"):
-        days.row(1).write.saveAsTable(days.name, mode="overwrite", txnAppId="x")
+    with pytest.raises(Exception, match=r"CONFIG_CONFLICT.*Remove them from an overwrite"):
+        days.row(1).write.saveAsTable(days.name, mode="overwrite", txnAppId="x", txnVersion=1)
     merge = f"MERGE INTO {days.name} t USING {days.name} s ON t.ts = s.ts WHEN MATCHED THEN DELETE"
     with pytest.raises(Exception, match=r"Use INSERT INTO.*dedup_keys \[ts\].*REPLACE WHERE"):
         spark.sql(merge)

@@ -142,8 +142,7 @@ def test_each_reader_sees_each_writer(spark, server, table, tmp_path, spark_log)
             brake.run({"writer": writer})
             assert brake.run(readers) == dict.fromkeys(READERS, total), name
             brake.release()
-    [of_stream] = re.findall(f"WARN.*{table}.*", spark_log())
-    assert "[NO_DEDUP_KEYS]" in of_stream
+    assert re.findall(f"WARN.*{table}.*", spark_log()) == []
 
 
 def test_await_visible_covers_the_views(spark, server, table, spark_log):

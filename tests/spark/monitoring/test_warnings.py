@@ -307,6 +307,8 @@ def test_a_warning_of_the_start_is_logged_once_and_is_an_event(spark, options, s
 
 @pytest.mark.parametrize("in_foreach_batch", [False, True])
 def test_a_warning_names_its_stream(spark, options, tmp_path, spark_log, in_foreach_batch):
+    options["atomic"] = "off"
+
     def save(rows, _):
         rows.write.format("questdb-sf").mode("append").save(**options)
 

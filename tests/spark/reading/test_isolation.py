@@ -152,7 +152,7 @@ def test_rows_that_spark_has_lost_are_not_read_again(spark, read, server, table,
             eventually("one core is left", jobs.getActiveJobsIds)
             shuffle = spark.sparkContext._jsc.sc().newShuffleId() + 1
             writer = read().write.format("questdb-sf").mode("append").option("timestamp", "ts")
-            job = pool.submit(writer.options(addr=relay.addr, table=table).save)
+            job = pool.submit(writer.options(addr=relay.addr, table=table, atomic="off").save)
             eventually("all is read", lambda: tracker.getNumAvailableOutputs(shuffle) == 6, 30)
             eventually("the first of two tasks waits for the server", waits.is_set, 30)
             tracker.unregisterAllMapAndMergeOutput(shuffle)

@@ -150,7 +150,7 @@ def test_columns_are_corrected_too_and_the_user_chooses_among_times(df, server):
     "option",
     [
         {"dedup_keys": "id"},
-        {"txnAppId": "a"},
+        {"transactional.id": "a"},
         {"replaceWhere": "id = 1"},
         {"at": "absent"},
         {"require_dedup": "on"},
@@ -201,7 +201,7 @@ def test_replace_where_stays_in_the_catalogs_statement(df, server, old_rows, cat
     server.assert_rows("t", "id", [*IDS, [9]])
 
 
-@pytest.mark.parametrize("way", ["shortest", "no checkpoint", "txnAppId", "toTable"])
+@pytest.mark.parametrize("way", ["shortest", "no checkpoint", "transactional", "toTable"])
 def test_a_first_stream(spark, server, catalog, tmp_path, way):
     rows = feed(tmp_path / "feed", 1, 3).stream(spark)
     writer = rows.writeStream.format("questdb-sf").trigger(availableNow=True)
@@ -209,7 +209,7 @@ def test_a_first_stream(spark, server, catalog, tmp_path, way):
     start = {
         "shortest": lambda: writer.start(table="t"),
         "no checkpoint": lambda: rows.writeStream.start("t", "questdb-sf", addr=server.addr),
-        "txnAppId": lambda: writer.start(topic="t", txnAppId="a"),
+        "transactional": lambda: writer.start(topic="t", **{"transactional.id": "a"}),
         "toTable": lambda: writer.toTable(f"{catalog}.t", autoEvolve=True),
     }[way]
     query = run_shown(
@@ -362,8 +362,9 @@ def test_the_sql_of_delta_and_of_questdb(configured, old_rows):
     assert configured.table("questdb.trades").columns == ["id", "side", "ts"]
 
 
-def test_deltas_idempotent_batch_stays_one(df, server):
-    error = refusal(df.write.format("questdb-sf").save, "t", addr=server.addr, txnAppId="a")
+def test_kafkas_idempotent_batch_stays_one(df, server):
+    writer = df.write.format("questdb-sf").option("transactional.id", "a")
+    error = refusal(writer.save, "t", addr=server.addr)
     for _ in range(2):
         run_shown(error, df=df, dedup_keys="id")
     server.assert_rows("t", "id", IDS)
@@ -388,4 +389,4 @@ def test_windows_in_complete_mode(spark, server, tmp_path):
 def test_sink_options_name_each_equivalent():
     for make in (SinkOptions.of, lambda given: SinkOptions(**given)):
         with pytest.raises(ConfigError, match=r"use timestamp.*exactly_once=on.*mean table"):
-            make({"at": "ts", "txnAppId": "a", "tabel": "t"})
+            make({"at": "ts", "transactional.id": "a", "tabel": "t"})

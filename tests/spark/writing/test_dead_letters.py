@@ -98,7 +98,7 @@ def test_a_repeated_micro_batch_leaves_each_letter_once(spark, server, options, 
     if way == "frames":
         options |= {"on_row_error": "fail", "on_schema_error": "drop"}
         widen(server, options["table"])
-        server.script(nack={"status": 3, "message": "no", "times": None})
+        server.script(nack={"status": 3, "message": "no", "times": None, "table": options["table"]})
 
     def run(tasks):
         frame = source.stream(spark).select("id", "ts").repartition(tasks)

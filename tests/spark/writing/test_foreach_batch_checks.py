@@ -110,7 +110,8 @@ def test_complete_mode(job):
 
 def test_rows_that_are_emitted_once_need_no_grouping(job):
     def write(batch):
-        job.save(batch, "plain")
+        job.save(batch, "default")
+        job.save(batch, "plain", atomic="off")
         job.save(batch, "with_ids", **ONCE)
 
     job.check(job.trades.dropDuplicates(), "update", write, {"plain": (RESTART, "foreachBatch")})

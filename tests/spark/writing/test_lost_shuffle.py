@@ -93,6 +93,7 @@ def lose_shuffle_of_second_batch(spark, server, table, work, in_foreach, second,
     sent = 1 if options else ROWS // 2
     relay = Relay(server)
     options = dict(options, addr=relay.addr, table=table, timestamp="ts", create_table="on")
+    options["atomic"] = "off"  # an exactly-once append is not shuffled
 
     def append(batch, _):
         batch.write.format("questdb-sf").mode("append").save(**options)

@@ -124,12 +124,20 @@ def test_larger_batches_without_keys_have_two_writers_with_equal_shares(
     short_job, spark, spark_log
 ):
     short_job.create(keys="")
-    query = short_job.run(short_job.frame(32, "id % 3000", 3000))
+    query = short_job.run(short_job.frame(32, "id % 3000", 3000), atomic="off")
     assert _rows_of_the_last_tasks(spark, query) == [16 * 3000] * 2
     assert short_job.transactions() < 2 * 32
     last = f"SELECT second(ts), k, count(), last(v) FROM {short_job.table} ORDER BY 1, 2"
     assert short_job.server.sql(last) == [[b, k, 3000, 2999] for b in range(2) for k in range(32)]
     assert f"{CHOICE}, now 2." in spark_log()
+
+
+@pytest.mark.parametrize("way", [_ack, _each_batch])
+def test_batches_without_keys_are_one_transaction_and_need_no_advice(short_job, spark_log, way):
+    short_job.create(keys="")
+    way(short_job)
+    assert short_job.transactions() == 2
+    assert not logged(spark_log(), "SMALL_TASKS")
 
 
 class Corrections(Job):
@@ -202,7 +210,8 @@ def test_a_later_task_corrects_an_earlier_one(spark, server, table, tmp_path, sp
 @pytest.mark.parametrize("columns", [63, 64, 65])
 def test_texts_and_nulls_of_wide_rows_pass_the_shuffle(short_job, columns):
     texts = [f"if(k % 3 = {n % 3}, null, k || '-{n}') c{n}" for n in range(columns - 2)]
-    short_job.run(short_job.frame(versions=1).selectExpr("ts", "k", *texts), create_table="on")
+    frame = short_job.frame(versions=1).selectExpr("ts", "k", *texts)
+    short_job.run(frame, create_table="on", atomic="off")
     assert short_job.transactions() == TASKS + 1
     names = ", ".join(f"c{n}" for n in range(columns - 2))
     assert short_job.server.sql(f"SELECT {names} FROM {short_job.table} ORDER BY k") == [

@@ -2,7 +2,12 @@
 
 import pytest
 
-from integration.proofs.far.statements import MOST_FOR_BATCH, MOST_FOR_SMALL, Statements
+from integration.proofs.far.statements import (
+    MOST_FOR_BATCH,
+    MOST_FOR_EXACT,
+    MOST_FOR_SMALL,
+    Statements,
+)
 from integration.proofs.ledger import Ledger
 from tests.harness.gateway import Gateway
 from tests.harness.spark import end_writes, time_zone
@@ -20,12 +25,13 @@ def statements(spark, server, ledger):
         end_writes(spark)
 
 
-@pytest.mark.parametrize("name", ["small_write", "small_read", "insert"])
+@pytest.mark.parametrize("name", ["small_write", "small_exact_write", "small_read", "insert"])
 def test_a_small_statement_makes_few_requests(statements, ledger, name):
     # On a slow machine, a periodic lookup may fall into some of the runs.
     fewest, *_ = getattr(statements, name)()
     ledger.assert_exact()
-    assert len(fewest) <= MOST_FOR_SMALL, "\n".join(fewest)
+    most = MOST_FOR_EXACT if name == "small_exact_write" else MOST_FOR_SMALL
+    assert len(fewest) <= most, "\n".join(fewest)
 
 
 def test_a_batch_makes_fewer_requests_than_it_has_tables(statements, ledger):

@@ -197,6 +197,7 @@ def test_an_aborted_task_leaves_no_dead_letters(
             timestamp="ts",
             on_row_error="dead_letter",
             dead_letter_dir=str(letters),
+            atomic="off",
         ).save()
     assert [path.name for path in letters.iterdir() if not path.name.endswith(".crc")] == []
 
@@ -211,6 +212,7 @@ def test_frames_that_the_server_refuses_go_to_files(
         nack={
             "status": SCHEMA_MISMATCH,
             "message": "column nine is odd",
+            "table": "t",
             "after_messages": 1,
             "times": 1,
         }

@@ -83,13 +83,21 @@ def test_dropping_a_finished_table_stops_nothing(spark, server, table, tmp_path,
 
 @pytest.mark.scripted
 @pytest.mark.parametrize(
-    ("at", "each_batch"),
-    [(None, False), (None, True), (datetime(2020, 1, 1, tzinfo=timezone.utc), False)],
+    ("at", "each_batch", "options", "most"),
+    [
+        (None, False, {"atomic": "off"}, 1),
+        (None, True, {"atomic": "off"}, 1),
+        (None, False, {}, 2),  # each commit has a new connection, which looks its table up
+        (None, True, {}, 2),
+        (datetime(2020, 1, 1, tzinfo=timezone.utc), False, {"atomic": "off"}, 1),
+    ],
 )
-def test_a_micro_batch_takes_one_statement(spark, server, gateway, table, tmp_path, at, each_batch):
+def test_a_micro_batch_takes_few_statements(
+    spark, server, gateway, table, tmp_path, at, each_batch, options, most
+):
     server.script(like="10.2")
     create(server, table)
-    stream = Stream(spark, tmp_path, gateway.addr, each_batch=each_batch, table=table)
+    stream = Stream(spark, tmp_path, gateway.addr, each_batch=each_batch, table=table, **options)
 
     def cost():
         server.await_applied(table)
@@ -98,7 +106,7 @@ def test_a_micro_batch_takes_one_statement(spark, server, gateway, table, tmp_pa
         return len(statements(gateway)) - before
 
     # On a slow machine, the driver's answer may be too old for a task.
-    assert any(cost() == 1 for _ in range(8)), "\n".join(gateway.requests[-6:])
+    assert any(0 < cost() <= most for _ in range(8)), "\n".join(gateway.requests[-6:])
     asked_about_history = any("table_partitions" in one for one in gateway.requests)
     assert asked_about_history == (at is not None)
 

@@ -1,8 +1,8 @@
 """Streams rows from Spark into QuestDB, kills the server midway, and compares every row.
 
-Two streaming queries write the same files with ``commit_on=store``: one to a table with deduplication keys, one to a
-table without. The demo hands the files to Spark one by one, so the kill always meets unacknowledged rows. Windows
-has no slots, so there the queries use ``commit_on=ack``, and their micro-batch waits for the server.
+Two streaming queries write the same files. One has default options and a table without deduplication keys, so it waits
+for the server. The other has ``commit_on=store`` and keys, so it continues and replays its slots. The demo hands the
+files to Spark one by one, so the kill always meets unacknowledged rows. On Windows, both queries wait.
 
 Progress goes to standard error, and standard output has one JSON line unless it is a terminal.
 """
@@ -67,7 +67,7 @@ def main(
     keep: bool = False,
     as_json: bool = False,
 ) -> int:
-    """Runs the demo. Returns 0 if every row arrived unchanged.
+    """Runs the demo. Returns 0 if every row arrived once, and unchanged.
 
     :param target: makes a server in a directory; or the connect string of one that is not to be killed
     :param keep: whether to keep the tables and files
@@ -82,7 +82,7 @@ def main(
         return interrupted.status
     result["seconds"] = round(time.monotonic() - started, 1)
     held = promises_held(result, killed=not isinstance(target, str))
-    say("every row arrived unchanged" if held else "FAILED: see the counts below")
+    say("every row arrived once, and unchanged" if held else "FAILED: see the counts below")
     if as_json or not sys.stdout.isatty():
         print(json.dumps(result))
     elif not held:
@@ -91,12 +91,12 @@ def main(
 
 
 def promises_held(result: dict[str, Any], killed: bool) -> bool:
-    """Whether no row was lost or changed, and a kill really made the sink send rows again."""
+    """Whether no row was lost, duplicated or changed, and a kill really made the sink send rows again."""
     plain, received = result["without_keys"], result["rows_received"]
     whole = (
-        result["rows_in_questdb"] == result["rows_read"] <= plain["rows_in_questdb"]
+        result["rows_in_questdb"] == result["rows_read"] == plain["rows_in_questdb"]
         and result["duplicates"] == result["differing"] == 0
-        and plain["missing"] == plain["differing"] == 0
+        and plain["missing"] == plain["duplicates"] == plain["differing"] == 0
     )
     replayed = min(result["unacked_at_kill"], result["reconnects"], result["frames_replayed"]) > 0
     repeated = received is None or received > result["rows_read"]
@@ -176,7 +176,8 @@ class _Run:
         """Starts the queries on a directory that is still empty."""
         source = self._source
         (work / "source").mkdir()
-        say(f"streaming to {self._keyed}, which has deduplication keys, and {self._plain}")
+        say(f"streaming to {self._keyed}, with deduplication keys")
+        say(f"streaming to {self._plain}, with default options")
         port = spark.sparkContext.uiWebUrl.rpartition(":")[2]
         say(f"watch it in Spark's UI at http://{LOOPBACK}:{port}/questdb/")
         options = {
@@ -186,8 +187,10 @@ class _Run:
             "create_table": "on",
             "partition_by": "MONTH",
         }
+        keyed = {"dedup_keys": ",".join(source.keys)}
         if _platform.supports_slots():
-            options |= {
+            say(f"{self._keyed} uses store-and-forward, and the counts below are of that stream")
+            keyed |= {
                 "commit_on": "store",
                 "sf_dir": str(work / "slots"),
                 "sf_min_free_bytes": "64m",
@@ -197,14 +200,13 @@ class _Run:
             say("Windows has no slots, so the streams wait for the server (commit_on=ack)")
         folder = "file:/" + work.as_posix().removeprefix("/")
         schema = ", ".join(f"`{name}` {kind}" for name, kind in source.columns.items())
-        stream = spark.readStream.schema(schema).csv(f"{folder}/source")
-        for table, keys in (
-            (self._keyed, {"dedup_keys": ",".join(source.keys)}),
-            (self._plain, {}),
-        ):
+        # A query that has waited would otherwise take several files at once.
+        reader = spark.readStream.schema(schema).option("maxFilesPerTrigger", 1)
+        stream = reader.csv(f"{folder}/source")
+        for table, own in ((self._keyed, keyed), (self._plain, {})):
             self._queries.append(
                 stream.writeStream.format(FORMAT)
-                .options(table=table, **options, **keys)
+                .options(table=table, **options, **own)
                 .option("checkpointLocation", f"{folder}/checkpoint-{table}")
                 .trigger(processingTime="100 milliseconds")
                 .queryName(table)
@@ -226,7 +228,7 @@ class _Run:
             if server and not down and index == _KILL_AT:
                 self._kill(server, before, rows)
                 _restart(server)
-            self._await_batch(index, rows)
+            self._await_batch(self._queries[:1] if index in down else self._queries, index, rows)
             if server and down and index == _KILL_AT:
                 self._kill(server, before, rows)
             if index == _FILES - 1:
@@ -243,14 +245,14 @@ class _Run:
 
         signals.wait(what, done_or_failed)
 
-    def _await_batch(self, index: int, rows: int) -> None:
+    def _await_batch(self, queries: list[Any], index: int, rows: int) -> None:
         def committed(query: Any) -> bool:
             progress = query._jsq.lastProgress()
             return progress is not None and progress.batchId() >= index
 
         self._await(
             f"Spark to write {rows:,} rows",
-            lambda: all(committed(q) and counters(q).rows_written >= rows for q in self._queries),
+            lambda: all(committed(q) and counters(q).rows_written >= rows for q in queries),
         )
 
     def _await_delivery(self) -> None:
@@ -265,6 +267,10 @@ class _Run:
             return now.frames_sent > now.frames_acked and self._received(table) in (None, written)
 
         self._await("unacknowledged rows", lambda: all(map(sent, self._queries, self._tables)))
+        if isinstance(server, LocalServer):
+            # A kill inside a commit can leave an outcome that only the user can decide.
+            marker = f"SELECT attempt FROM questdb_sf_commits WHERE batch_id = {_KILL_AT}"
+            self._await("a commit without an answer", lambda: self._sql.rows(marker))
         self._rows_at_kill = self._received(self._keyed) or acknowledged
         self._unacked_at_kill = written - acknowledged
         server.kill()
@@ -298,8 +304,7 @@ class _Run:
         rows = [[f"{c:.1f}" if isinstance(c, float) else c for c in row] for row in frame.collect()]
         for line in ("", summary, *aligned([frame.columns, *rows], numbers=True), ""):
             say(line)
-        if plain.duplicates:
-            say(f"{self._plain} has {plain.duplicates:,} rows twice: that is what keys prevent")
+        say(f"{self._plain} has {plain_rows:,} rows, with {plain.duplicates:,} duplicates")
         return {
             "rows_read": len(source.rows),
             "rows_in_questdb": keyed_rows,

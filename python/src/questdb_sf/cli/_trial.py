@@ -67,7 +67,7 @@ def _announce(local: server.LocalServer, as_json: bool) -> None:
 
 
 def show_demo(options: argparse.Namespace) -> int:
-    """Returns 0 if every row arrived unchanged, else 1."""
+    """Returns 0 if every row arrived once and unchanged, else 1."""
     from questdb_sf._trial import demo, rows
 
     if options.addr is None:

@@ -290,14 +290,25 @@ class OptionFields:
     """
 
     atomic: bool | None = None
-    """Make an append atomic: a staging table ensures that either all rows are stored, each
-    exactly once, or none. Cannot be combined with sf_dir or table_column. Batch writes only.
-    Default: off.
+    """By default, an append to a table without deduplication keys is one transaction, and is
+    exactly once. With off, tasks write to the table directly, so a retry can duplicate rows.
+    With on, a batch append goes through a staging table, also if the table has keys; on cannot
+    be combined with sf_dir or table_column.
+    """
+
+    txn_app_id: str | None = None
+    """Name of the job that makes an idempotent append, as in Delta Lake. Requires txn_version.
+    Also spelled txnAppId. Batch writes only.
+    """
+
+    txn_version: str | None = None
+    """Whole number that identifies an append of that job. An append with the same txn_app_id,
+    version, table and rows is skipped for 90 days. Also spelled txnVersion. Batch writes only.
     """
 
     atomic_max_bytes: int | str | None = None
-    """Maximum size of an atomic append, in encoded bytes. The server merges the whole append in
-    memory, as one transaction. Batch writes only. Default: 1g.
+    """Maximum size of an append with atomic=on, in encoded bytes. The server merges the whole
+    append in memory, as one transaction. Batch writes only. Default: 1g.
     """
 
     version_column: str | None = None
@@ -307,10 +318,10 @@ class OptionFields:
     """
 
     exactly_once: bool | None = None
-    """Store each row of an append-mode stream exactly once, even if the rows have no unique key.
-    The connector adds the column sf_row_id, which must be the table's deduplication key together
-    with the designated timestamp. Spark shuffles and sorts each micro-batch. Also works for
-    appends in foreachBatch. Default: off.
+    """Give each row of an append-mode stream an ID, for store-and-forward or repairs. Other
+    streams are exactly once without it. The column sf_row_id must be the table's deduplication
+    key together with the designated timestamp. Spark shuffles and sorts each micro-batch. Also
+    works in foreachBatch. The option gets no new features. Default: off.
     """
 
     update_keys: str | Sequence[str] | None = None
@@ -344,8 +355,8 @@ class OptionFields:
     sender_id: str | None = None
     """Prefix for slot names, made of letters, digits, _ and -. Default: spark- followed by the
     query ID. Required for a batch write with sf_dir, except in foreachBatch, or if drain_orphans
-    is off and commit_on is not store. In foreachBatch, it also distinguishes several
-    exactly_once writes to the same table. Only with sf_dir or exactly_once.
+    is off and commit_on is not store. In foreachBatch, it also identifies a write among several
+    to the same table.
     """
 
     target_id: str | None = None
@@ -711,6 +722,6 @@ class MetricFields:
 
     possible_duplicates: int = 0
     """Upper bound on the duplicates that task retries, speculative execution and lost
-    connections created in tables without deduplication keys. For a batch that did not commit,
-    includes the rows that a rerun would duplicate. (rows)
+    connections created in at-least-once writes. For a batch that did not commit, includes the
+    rows that a rerun would duplicate. (rows)
     """

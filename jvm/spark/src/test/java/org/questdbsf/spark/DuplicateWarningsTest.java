@@ -25,7 +25,7 @@ import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.WriteSummary;
 import org.questdbsf.testserver.CutRule;
 
-/** Tests that a batch write reports the duplicates of its retries. */
+/** Tests that a batch write with atomic=off reports the duplicates of its retries. */
 @ExtendWith(TestSpark.class)
 class DuplicateWarningsTest {
   private static final int ROWS = 2000;
@@ -55,7 +55,9 @@ class DuplicateWarningsTest {
   }
 
   private DataFrameWriter<Row> writer(Dataset<Row> rows) {
-    return TestSpark.batch(rows, TestSpark.SERVER.port(), table).option("frame_rows", 100);
+    return TestSpark.batch(rows, TestSpark.SERVER.port(), table)
+        .option("frame_rows", 100)
+        .option("atomic", "off");
   }
 
   private WriteSummary summary() throws InterruptedException {
@@ -79,7 +81,7 @@ class DuplicateWarningsTest {
     long bound = summary().possibleDuplicates();
     assertTrue(0 < duplicates && duplicates <= bound && bound <= most, duplicates + ", " + bound);
     assertEquals(List.of(WarningCode.POSSIBLE_DUPLICATES), Warnings.codes(warnings()));
-    assertNames(warnings().get(0).message(), cause, "up to " + bound + " duplicates", "atomic=on");
+    assertNames(warnings().get(0).message(), cause, "up to " + bound + " duplicates", "atomic=off");
   }
 
   private void assertExactAndQuiet() throws InterruptedException {
@@ -108,6 +110,7 @@ class DuplicateWarningsTest {
         .option("table", table)
         .option("server_timestamp", "on")
         .option("frame_rows", 100)
+        .option("atomic", "off")
         .save();
     assertReported(TestSpark.count(table) - ROWS, 2 * ROWS, "lost connection");
     assertEquals(-1, warnings().get(0).message().indexOf("keys"), warnings()::toString);
@@ -139,7 +142,9 @@ class DuplicateWarningsTest {
     events.clear();
     TestSpark.SERVER.sql("TRUNCATE TABLE " + table);
     TestSpark.SERVER.script().drop(new CutRule(0, null, 1, 2));
-    writer(TestSpark.rows(ROWS)).option("atomic", "on").save();
+    TestSpark.batch(TestSpark.rows(ROWS), TestSpark.SERVER.port(), table)
+        .option("frame_rows", 100)
+        .save();
     assertExactAndQuiet();
   }
 

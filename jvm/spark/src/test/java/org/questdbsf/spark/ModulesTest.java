@@ -34,11 +34,12 @@ class ModulesTest {
       COMMON
           + "sender status reject order orphan admission check message qwp.encode slot.dir "
           + "slot.log.SegmentBudget deliver.OutageClock target.SlotTarget "
-          + "qwp.frame.FramePeek qwp.frame.StoredFrame";
+          + "qwp.frame replay.Transaction";
 
-  private static final String ENGINE_FOR_TABLES = COMMON + "lexer net.query";
+  private static final String ENGINE_FOR_TABLES =
+      COMMON + "lexer net.query qwp.encode qwp.frame.FrameHash replay sender";
   private static final String TABLES_FOR_SPARK =
-      "audit filter read statement views staged staged.request staged.server.RowFilter"
+      "audit exact filter read statement views staged staged.request staged.server.RowFilter"
           + " staged.server.TimeRanges staged.rows.Committed staged.rows.Numbering"
           + " staged.commit.TableCreation staged.recovery.SwapRecovery"
           + " staged.recovery.UnfinishedRewrite staged.ending.Rollback staged.ending.StagedFailure"

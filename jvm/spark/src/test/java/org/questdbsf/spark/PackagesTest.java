@@ -40,7 +40,7 @@ class PackagesTest {
       ui         driver internals internals.ui options report state
       correction driver driver.check internals options plan
       rowid      driver internals options plan report
-      write      advice correction deadletter driver driver.check driver.commit driver.watch encode internals json lane options plan read report rowid state ui
+      write      advice correction deadletter driver driver.check driver.commit driver.watch encode internals json lane ledger options plan read report rowid state ui
       catalog    correction driver driver.check driver.commit internals options plan read report rowid state ui write
       repair     deadletter internals json ledger options plan report rowid
       parse      driver encode internals json options plan

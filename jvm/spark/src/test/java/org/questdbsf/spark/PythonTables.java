@@ -155,7 +155,7 @@ final class PythonTables {
             case BATCH -> " Batch writes only.";
             case STORE -> " Only with commit_on=store.";
             case SF_DIR -> " Only with sf_dir.";
-            case SLOTS_OR_IDS -> " Only with sf_dir or exactly_once.";
+
             case CREATE_TABLE -> " Only with create_table or on_missing_table=create.";
           };
       String byDefault =

@@ -288,7 +288,7 @@ public final class ReferencePages {
       case BATCH -> " *Batch writes only.*";
       case STORE -> " *Only with `commit_on=store`.*";
       case SF_DIR -> " *Only with `sf_dir`.*";
-      case SLOTS_OR_IDS -> " *Only with `sf_dir` or `exactly_once=on`.*";
+
       case CREATE_TABLE -> " *Only with `create_table=on` or `on_missing_table=create`.*";
     };
   }

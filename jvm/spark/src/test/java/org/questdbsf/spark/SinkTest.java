@@ -163,7 +163,7 @@ class SinkTest {
   void refusedFramesAreKeptAsDeadLetters() throws Exception {
     TestSpark.create(table, "");
     Path dir = TestSpark.temporary("dead");
-    SERVER.script().nack(NackRule.once(0x03, "not this one"));
+    SERVER.script().nack(new NackRule(0x03, "not this one", table, 0, 1));
     TestSpark.batch(TestSpark.rows(100).coalesce(1), SERVER.port(), table)
         .option("on_schema_error", "drop")
         .option("dead_letter_dir", dir.toUri().toString())

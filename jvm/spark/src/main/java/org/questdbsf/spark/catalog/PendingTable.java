@@ -31,6 +31,7 @@ import org.questdbsf.spark.internals.PlanLookup;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.internals.WriteTarget;
+import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.OptionDraft;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
@@ -173,6 +174,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
 
   private SfWrite open(LogicalWriteInfo info, WritePlan plan, SfOptions ofWrite) {
     SparkRules.checkReplacement(ofWrite); // here, so that the error names no staging table
+    ExactWrites.checkVersion(ofWrite, /* appends= */ false);
     boolean hasCondition = ofWrite.isSet(SfOption.REPLACE_WHERE);
     if (replaced == null && !orCreates) {
       OptionRules.checkAppend(ofWrite);

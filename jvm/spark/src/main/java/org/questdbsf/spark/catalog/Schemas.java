@@ -40,7 +40,7 @@ public record Schemas(CatalogOptions options) {
   public List<Identifier> tablesIn(String[] schema) {
     return options.server().list().stream()
         .filter(table -> !table.equalsIgnoreCase(RecordedTypes.TABLE))
-        .filter(table -> !ReadMark.isName(table))
+        .filter(table -> !ReadMark.isName(table) && !Names.isOfAppends(table))
         .flatMap(table -> TableNames.inSchema(schema, table).stream())
         .toList();
   }

@@ -55,6 +55,8 @@ public final class BatchJob {
   /** How long a staged write waits for killed tasks, which may be stuck in the user's code. */
   private static final long TASKS_TIMEOUT_SECONDS = 10;
 
+  private static final String UNCHANGED = "The table is unchanged.";
+
   private final SparkContext context;
   private final QueryRegistry registry;
   private final String queryId;
@@ -64,7 +66,7 @@ public final class BatchJob {
   private final long batch;
   private final long began;
   @Nullable private final StagedRun staged;
-  @Nullable private Throwable stagedError; // of the staged write itself, and not of a task
+  @Nullable private Throwable stagedError; // of the driver's own steps, and not of a task
   private JobWatch watch; // null until the tasks are about to start
 
   private BatchJob(SparkContext context, QueryRegistry registry, WriteRun run, StagedRun staged) {
@@ -93,6 +95,9 @@ public final class BatchJob {
     }
     registry.register(session, run);
     run.batchBegins(context);
+    if (staged != null && staged.write().request().isCreation() && run.watch != null) {
+      run.watch.commits.writesUnmarked();
+    }
     context.setLocalProperty(WRITE_ID, run.queryId());
     run.begin();
     return begun;
@@ -159,6 +164,13 @@ public final class BatchJob {
           "{} failed. {}",
           this,
           stagedError == null ? tableState() : causeOf(stagedError));
+    } else if (run.settings().holdsAllRows()) {
+      WarningLog.warn(
+          LOG,
+          WarningCode.WRITE_FAILED,
+          "{} failed. {}",
+          this,
+          stagedError == null ? UNCHANGED : causeOf(stagedError));
     } else {
       WarningLog.warn(
           LOG,
@@ -234,6 +246,16 @@ public final class BatchJob {
     }
   }
 
+  /** Runs the commit of held rows. If it throws, Spark aborts the write. */
+  public void commitHeld(Runnable commit) {
+    try {
+      commit.run();
+    } catch (Exception e) { // Spark's cancellation is checked and undeclared
+      stagedError = e;
+      throw e;
+    }
+  }
+
   /** Moves the staged rows to the table. If it throws, Spark aborts the write. */
   public void commitStaged(Committed sent) {
     try {
@@ -280,7 +302,9 @@ public final class BatchJob {
   private void failed(String cause, WriteSummary summary) {
     String text = cause.endsWith(".") ? cause : cause + ".";
     WriteFailure failure;
-    if (staged == null) {
+    if (run.settings().holdsAllRows()) {
+      failure = WriteFailure.of(stagedError == null ? text + " " + UNCHANGED : text);
+    } else if (staged == null) {
       failure = WriteFailure.of(text + " Written before the failure: " + summary.describe());
     } else {
       // From its commit on, and in a StagedFailure, the write's own error says what it has done.
@@ -298,9 +322,7 @@ public final class BatchJob {
     if (staged.write().targetState() != TargetState.UNCHANGED) {
       return "The table may have the new rows.";
     }
-    return staged.write().request().isCreation()
-        ? "The table was not created."
-        : "The table is unchanged.";
+    return staged.write().request().isCreation() ? "The table was not created." : UNCHANGED;
   }
 
   /** The warnings of a staged write, after a separator; empty if there are none. */

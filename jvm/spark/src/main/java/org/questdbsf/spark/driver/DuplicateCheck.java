@@ -34,7 +34,7 @@ public final class DuplicateCheck {
    */
   public static void committed(WriteRun run, JobWatch job, Set<Long> tasks, boolean anyRetried) {
     job.jobReturned();
-    if (run.settings().mayDuplicate()) {
+    if (run.settings().mayDuplicate() && !run.settings().holdsRows()) {
       if (anyRetried || SparkEnv.get().conf().getBoolean("spark.speculation", false)) {
         JobWatch.await(job.tasksEnded, WAIT_SECONDS);
       }
@@ -64,7 +64,7 @@ public final class DuplicateCheck {
   public static void aborted(WriteRun run, JobWatch job, CompletableFuture<?> pending) {
     job.jobReturned();
     CompletableFuture<?> checked = CompletableFuture.completedFuture(null);
-    if (run.settings().mayDuplicate()) {
+    if (run.settings().mayDuplicate() && !run.settings().holdsRows()) {
       checked =
           job.tasksEnded
               .completeOnTimeout(null, BACKGROUND_SECONDS, TimeUnit.SECONDS)

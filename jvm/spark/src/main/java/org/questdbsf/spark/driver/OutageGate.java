@@ -212,6 +212,24 @@ public final class OutageGate implements AutoCloseable {
     return waitedInVain;
   }
 
+  /**
+   * Whether the executors reach the server, and the driver has never done so. The gate alone cannot
+   * tell, because a server may return between its attempt and that of an executor.
+   */
+  public boolean isRouteless() throws InterruptedException {
+    if (routeless && !hasRoute && run.wasUnreachableAtStart()) {
+      hasRoute = ServerProbe.tried(config.connectSettings()).outage().isEmpty();
+      return !hasRoute;
+    }
+    hasRoute = true;
+    return false;
+  }
+
+  /** Whether the write's stream has been stopped. */
+  public boolean isStopped() {
+    return status.stopped();
+  }
+
   /** Records that the tasks of the micro-batch have ended. */
   public synchronized void leave() {
     inBatch = false;

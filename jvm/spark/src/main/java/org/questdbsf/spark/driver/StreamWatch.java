@@ -29,6 +29,7 @@ import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.ui.QueryStatus;
 import org.questdbsf.spark.ledger.BatchStart;
+import org.questdbsf.spark.ledger.CommitHistory;
 import org.questdbsf.spark.ledger.Findings;
 import org.questdbsf.spark.ledger.LedgerFiles;
 import org.questdbsf.spark.ledger.RemovalCheck;
@@ -59,6 +60,7 @@ final class StreamWatch {
   final long beganNanos;
   final SlotLookout lookout;
   final QueryState query;
+  final CommitHistory commits;
   volatile WriteRun newest;
 
   /** Whether Spark has announced the end. */
@@ -88,6 +90,11 @@ final class StreamWatch {
         status.query().flatMap(Streams::checkpoint).map(path -> ledgerFiles(session, path));
     this.checks = files.map(this::newChecks).orElse(null);
     this.removals = files.map(this::newRemovalCheck).orElse(null);
+    this.commits =
+        new CommitHistory(
+            files.orElse(null),
+            registry.clock(),
+            () -> status.query().flatMap(Streams::triggerBegan));
     if (checks != null) {
       openLedger();
     }

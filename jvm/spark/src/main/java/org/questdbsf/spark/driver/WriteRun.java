@@ -33,6 +33,7 @@ import org.questdbsf.spark.driver.check.RowIdClaims;
 import org.questdbsf.spark.driver.watch.TargetWatch;
 import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.internals.HookWarnings;
+import org.questdbsf.spark.ledger.CommitHistory;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.EnclosingBatch;
@@ -146,6 +147,15 @@ public final class WriteRun {
     return enclosing == null ? MicroBatches.microBatch(context) : enclosing.number();
   }
 
+  /** What is known of earlier attempts of this write's micro-batch; empty outside a stream. */
+  public Optional<CommitHistory.Batch> commitHistory(SparkContext context) {
+    // A pool's thread keeps the number of the micro-batch in which it was created.
+    boolean isCurrent = stream != null || MicroBatches.streamAt(enclosing).isPresent();
+    return watch != null && isCurrent
+        ? Optional.of(watch.commits.of(microBatch(context)))
+        : Optional.empty();
+  }
+
   /** Queues an event about this write. Any thread. */
   void post(BiConsumer<DriverState, WriteState> event) {
     registry.loop.post(driver -> event.accept(driver, state));
@@ -159,6 +169,10 @@ public final class WriteRun {
   public void unreachableAtStart(HostRound failures) {
     outageAtStart = failures.describe();
     kindOfOutage = failures.causeKind();
+  }
+
+  boolean wasUnreachableAtStart() {
+    return outageAtStart != null;
   }
 
   /** Announces a registered run that has passed its checks. */

@@ -228,6 +228,7 @@ public final class Lane {
     boolean isDictionaryFull = sender.mustRetire();
     return isDictionaryFull
         || tables.needsNewLaneToCastTimestamps()
+        || tables.hasStaged()
         || tables.count() > MANY_TABLES
         || sender.state().kind() == SenderState.Kind.FAILED;
   }

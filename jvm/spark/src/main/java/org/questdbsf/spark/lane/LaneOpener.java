@@ -341,7 +341,7 @@ final class LaneOpener {
     builder.connections(shared.connections().of(settings));
     DeadLetterSink sink = shared.deadLetters().ofLane(settings, frameRows, services.warnings());
     if (sink != null) {
-      builder.deadLetters(sink);
+      builder.deadLetters(StagingWriter.forUser(sink, frameRows));
     }
     if (config.sfDir().isEmpty()) {
       return openInMemory(builder, check, frameRows);

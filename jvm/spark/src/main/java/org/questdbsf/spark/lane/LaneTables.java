@@ -1,6 +1,7 @@
 package org.questdbsf.spark.lane;
 
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,6 +17,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ReadOnlyPartitions;
 import org.questdbsf.metadata.TableState;
+import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.sender.Sender;
@@ -99,6 +101,9 @@ final class LaneTables {
 
   /** Tables with equal plans share an encoder. */
   private final Map<RowPlan, RowEncoder> encoders = new HashMap<>();
+
+  /** The staging tables that the lane has written to. */
+  private final Set<String> stagingTables = new HashSet<>();
 
   /** Whether each row names its table. Only then are idle tables forgotten. */
   private boolean usesTableColumn;
@@ -361,6 +366,41 @@ final class LaneTables {
     }
     var castZonesByColumn = settings.recorded().zones(settings.plan(), settings.options());
     return spec.withUncast(castZonesByColumn);
+  }
+
+  /** Has the send loop create a table's staging table, with the types that the table has now. */
+  void declareStaging(String table, String staging, LaneSettings settings)
+      throws InterruptedException {
+    if (stagingTables.add(staging)) {
+      RowPlan plan = binding(table, settings).encoder().plan();
+      TableState state =
+          lookups.fetch(table, settings, /* bypassCache= */ true, /* withPartitions= */ false);
+      check.require(
+          SenderSettings.staging(
+              settings.options(), plan, staging, state == null ? null : state.table()));
+    }
+  }
+
+  /** The server cannot free a dropped staging table while a connection has written to it. */
+  boolean hasStaged() {
+    return !stagingTables.isEmpty();
+  }
+
+  /** Creates or checks a table as the send loop does before a frame. */
+  void checkNow(String table, LaneSettings settings) throws InterruptedException {
+    beginIfNewRun(settings);
+    check.checkNow(settings.table(table));
+  }
+
+  /** Shows in the lane's health that SQL fails; null if it no longer does. */
+  void awaitSql(@Nullable SqlFailure failure) {
+    if (failure == null) {
+      check.endWait();
+    } else {
+      check.awaited(
+          "the write cannot be committed: " + failure.describe() + failure.doubt(),
+          failure.causeKind());
+    }
   }
 
   /** Saves the tables' columns beside a log on disk. Call this before a block goes to the log. */

@@ -227,6 +227,10 @@ final class MeteredPool {
     return receipts.latest();
   }
 
+  Receipts receiptBook() {
+    return receipts;
+  }
+
   PoolHistory history() {
     return history;
   }

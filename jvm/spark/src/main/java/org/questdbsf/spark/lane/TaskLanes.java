@@ -3,6 +3,7 @@ package org.questdbsf.spark.lane;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
+import org.questdbsf.admission.Receipts;
 import org.questdbsf.error.SfException;
 import org.questdbsf.runtime.StandIns;
 import org.questdbsf.spark.plan.LaneSettings;
@@ -87,6 +88,11 @@ public final class TaskLanes {
   /** Runs a non-blocking check of the task on the executor's timer, until it is cancelled. */
   public Future<?> every(long millis, Runnable check) {
     return pools.housekeeper().every(millis, check);
+  }
+
+  /** The transactions that the pool's reports bring to the ledger. */
+  Receipts receipts() {
+    return pool.receiptBook();
   }
 
   /** Counts how long the task waited for acknowledgements. */

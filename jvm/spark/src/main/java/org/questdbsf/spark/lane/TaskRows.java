@@ -86,6 +86,8 @@ public final class TaskRows {
 
   @Nullable private LongSupplier stagingRowIds; // see numberWith
 
+  @Nullable private HeldOutput held; // see holdIn
+  private boolean hasPublishedDirectly;
   private long dictionaryBytesAtLastCheck;
 
   private boolean wantsNewLane;
@@ -219,6 +221,11 @@ public final class TaskRows {
   public void numberWith(LongSupplier ids) {
     stagingRowIds = ids;
     onlyBuffer.binding.encoder().numberWith(ids);
+  }
+
+  /** Leaves the rows for tables without deduplication keys to the driver. */
+  public void holdIn(HeldOutput output) {
+    held = output;
   }
 
   public Lane lane() {
@@ -442,10 +449,15 @@ public final class TaskRows {
     RowRange rowRange = new RowRange(task, buffer.block.table(), buffer.firstRow, buffer.lastRow);
     lane.tables().saveSpecs(); // a later process needs the columns to send a log on disk
     buffer.noteTimes();
-    if (lacksKeys(buffer.block.table())) {
-      buffer.keylessRows += rows; // first, because a failure may leave some of them in the log
+    if (isHeld(buffer.block.table())) {
+      sender.checkError();
+      lastFsn = held.add(lane, buffer.block, rowRange) ? sender.publishedFsn() : lastFsn;
+    } else {
+      // First, because a failure may leave some of the rows in the log.
+      buffer.keylessRows += lacksKeys(buffer.block.table()) ? rows : 0;
+      hasPublishedDirectly = true;
+      appendToLog(buffer.block, rowRange);
     }
-    appendToLog(buffer.block, rowRange);
     publishedBytes += bytes;
     unpublishedRows = Math.max(0, unpublishedRows - rows);
     bufferedBytes -= buffer.bufferedBytes;
@@ -532,6 +544,10 @@ public final class TaskRows {
     lane.moveRepeatedRowsTo(sent.again());
   }
 
+  private boolean isHeld(String table) {
+    return held != null && (settings.holdsAllRows() || lacksKeys(table));
+  }
+
   private boolean lacksKeys(String table) {
     return settings.mayDuplicate()
         && lane.tables().keys(table).map(List::isEmpty).orElseGet(() -> !settings.expectsKeys());
@@ -593,6 +609,6 @@ public final class TaskRows {
 
   /** Whether the server is known to have acknowledged any of this task's frames. */
   public boolean partlyAcknowledged() {
-    return lastFsn >= 0 && sender.ackedFsn() >= firstFsn;
+    return hasPublishedDirectly && lastFsn >= 0 && sender.ackedFsn() >= firstFsn;
   }
 }

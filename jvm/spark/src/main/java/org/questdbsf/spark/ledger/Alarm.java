@@ -55,7 +55,7 @@ public record Alarm(Verdict.State state, long sinceMillis, String cause, BatchSt
 
   private String advice(String file) {
     String repair =
-        "the source again from the offsets in %s, with the program that questdb-sf manual losses shows, and keep the checkpoint. Then delete that file."
+        "the source again from the offsets in %s, with the program that questdb-sf manual losses shows, and keep the checkpoint. Then delete that file. If the table has neither deduplication keys nor row IDs, use an overwrite with all rows of the affected time range instead of that program."
             .formatted(file);
     if (state == Verdict.State.LOST) {
       return "Read " + repair;

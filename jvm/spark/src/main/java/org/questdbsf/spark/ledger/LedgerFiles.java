@@ -273,7 +273,7 @@ public final class LedgerFiles implements LedgerStorage {
    * @param createIfMissing whether a missing local file may be created. Remote files are always
    *     created anew
    */
-  private void write(String name, String text, boolean createIfMissing) throws IOException {
+  void write(String name, String text, boolean createIfMissing) throws IOException {
     Path file = new Path(folder, name);
     deleteChecksum(name);
     boolean overwritten = isLocal() && overwrite(local(name), text);
@@ -337,6 +337,16 @@ public final class LedgerFiles implements LedgerStorage {
   private void deleteChecksum(String name) throws IOException {
     if (isLocal()) {
       Files.deleteIfExists(local("." + name + ".crc"));
+    }
+  }
+
+  /** The text of a small file; empty if it is missing. */
+  Optional<String> readText(String name) throws IOException {
+    if (!exists(name)) {
+      return Optional.empty();
+    }
+    try (InputStream in = files.open(new Path(folder, name))) {
+      return Optional.of(new String(in.readNBytes(MAX_BYTES), UTF_8));
     }
   }
 }

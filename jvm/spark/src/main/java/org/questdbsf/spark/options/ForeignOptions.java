@@ -184,17 +184,6 @@ public final class ForeignOptions {
                 + " allow_truncate=on",
             ForeignOptions::mode),
         new ForeignOption(
-            DELTA,
-            "txnAppId",
-            "in a stream or in foreachBatch, use exactly_once=on. Elsewhere, or if the rows have a"
-                + " key, give the table dedup_keys, and then remove the option",
-            ForeignOptions::once),
-        new ForeignOption(
-            DELTA,
-            "txnVersion",
-            "exactly_once=on and dedup_keys need no version",
-            ForeignOptions::once),
-        new ForeignOption(
             KAFKA,
             "enable.idempotence transactional.id",
             "use exactly_once=on in a stream, or give the table dedup_keys",

@@ -57,6 +57,9 @@ public final class OptionRules {
   /** Checks the additional rules for a stream. */
   public static void checkStream(SfOptions options) {
     refuseScope(options, SfOption.Where.BATCH, "batch writes");
+    if (options.on(SfOption.ATOMIC)) {
+      throw conflict("atomic=on applies only to batch writes; remove it.");
+    }
     if (!options.isSet(SfOption.TIMESTAMP) && !options.on(SfOption.SERVER_TIMESTAMP)) {
       throw missing(
           "timestamp is not set; set it to the designated timestamp column. Without it, resent rows"

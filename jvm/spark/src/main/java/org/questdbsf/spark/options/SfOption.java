@@ -247,16 +247,29 @@ public enum SfOption {
           + " on a single write, not on a catalog or in a connect string."),
   ATOMIC(
       bool(),
-      "off",
+      null,
+      "By default, an append to a table without deduplication keys is one transaction, and is"
+          + " exactly once. With off, tasks write to the table directly, so a retry can duplicate"
+          + " rows. With on, a batch append goes through a staging table, also if the table has"
+          + " keys; on cannot be combined with sf_dir or table_column."),
+  TXN_APP_ID(
+      of(STRING),
+      null,
       Where.BATCH,
-      "Make an append atomic: a staging table ensures that either all rows are stored, each"
-          + " exactly once, or none. Cannot be combined with sf_dir or table_column."),
+      "Name of the job that makes an idempotent append, as in Delta Lake. Requires txn_version."
+          + " Also spelled txnAppId."),
+  TXN_VERSION(
+      of(STRING),
+      null,
+      Where.BATCH,
+      "Whole number that identifies an append of that job. An append with the same txn_app_id,"
+          + " version, table and rows is skipped for 90 days. Also spelled txnVersion."),
   ATOMIC_MAX_BYTES(
       ValueType.size(1),
       "1g",
       Where.BATCH,
-      "Maximum size of an atomic append, in encoded bytes. The server merges the whole append in"
-          + " memory, as one transaction."),
+      "Maximum size of an append with atomic=on, in encoded bytes. The server merges the whole"
+          + " append in memory, as one transaction."),
   VERSION_COLUMN(
       of(STRING),
       null,
@@ -267,10 +280,10 @@ public enum SfOption {
   EXACTLY_ONCE(
       bool(),
       "off",
-      "Store each row of an append-mode stream exactly once, even if the rows have no unique key."
-          + " The connector adds the column sf_row_id, which must be the table's deduplication key"
-          + " together with the designated timestamp. Spark shuffles and sorts each micro-batch."
-          + " Also works for appends in foreachBatch."),
+      "Give each row of an append-mode stream an ID, for store-and-forward or repairs. Other"
+          + " streams are exactly once without it. The column sf_row_id must be the table's"
+          + " deduplication key together with the designated timestamp. Spark shuffles and sorts"
+          + " each micro-batch. Also works in foreachBatch. The option gets no new features."),
   UPDATE_KEYS(
       of(LIST),
       null,
@@ -305,11 +318,11 @@ public enum SfOption {
       ConnectKey.SENDER_ID,
       of(STRING),
       null,
-      Where.SLOTS_OR_IDS,
+      Where.ANY,
       "Prefix for slot names, made of letters, digits, _ and -. Default: spark- followed by the"
           + " query ID. Required for a batch write with sf_dir, except in foreachBatch, or if"
           + " drain_orphans is off and commit_on is not store. In foreachBatch, it also"
-          + " distinguishes several exactly_once writes to the same table."),
+          + " identifies a write among several to the same table."),
   TARGET_ID(ConnectKey.TARGET_ID, Where.SF_DIR),
   SF_DURABILITY(
       ConnectKey.SF_DURABILITY,
@@ -455,7 +468,7 @@ public enum SfOption {
     BATCH,
     STORE("commit_on=store"),
     SF_DIR("sf_dir"),
-    SLOTS_OR_IDS("sf_dir", "exactly_once=on"),
+
     CREATE_TABLE("create_table=on", "on_missing_table=create");
 
     private final List<String> settings;
@@ -600,6 +613,8 @@ public enum SfOption {
     return switch (this) {
       case PARTITION_OVERWRITE_MODE -> List.of("partitionoverwritemode", "overwrite-mode");
       case REPLACE_WHERE -> List.of("replacewhere");
+      case TXN_APP_ID -> List.of("txnappid");
+      case TXN_VERSION -> List.of("txnversion");
       default -> List.of();
     };
   }

@@ -349,7 +349,7 @@ public final class SfOptions implements Serializable {
   }
 
   private void merge(SfOption option, String value, String source) {
-    if (option == SfOption.REPLACE_WHERE) {
+    if (option == SfOption.REPLACE_WHERE || option == SfOption.TXN_VERSION) {
       throw OptionRules.conflict(
           "%s cannot be set in %s, which other writes may share. Set it as an option of the write."
               .formatted(option, source));
@@ -459,7 +459,7 @@ public final class SfOptions implements Serializable {
 
   /** The value of a boolean option. */
   public boolean on(SfOption option) {
-    return !setting(option).orElseThrow().value().equals(false);
+    return setting(option).filter(setting -> !setting.value().equals(false)).isPresent();
   }
 
   /** The value of a number, size or time; empty if it is not set and has no default. */
@@ -532,7 +532,9 @@ public final class SfOptions implements Serializable {
 
   /** All set options, secrets included. Queries with equal identities may share connections. */
   public String identity() {
-    return format(Setting::text) + slotPrefix("");
+    // The writes of all versions share their lanes.
+    SfOptions shared = isSet(SfOption.TXN_VERSION) ? without(SfOption.TXN_VERSION) : this;
+    return shared.format(Setting::text) + slotPrefix("");
   }
 
   private String format(Function<Setting, String> text) {

@@ -5,6 +5,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
+import org.questdbsf.spark.options.Cures;
+import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.SfOption;
 
 /**
@@ -76,6 +78,9 @@ public record DuplicateWarning(Map<String, Long> rows) {
 
   /** Only the user knows which columns identify a row, and wrong keys would merge rows. */
   private static String prevention(LaneSettings write) {
+    if (ExactWrites.areTurnedOff(write.options())) {
+      return Cures.useExactWrites();
+    }
     boolean canBeAtomic = !write.isInStream() && !write.options().isSet(SfOption.TABLE_COLUMN);
     if (write.plan().designated() == null) {
       return canBeAtomic

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.questdbsf.admission.RetentionFloor;
 import org.questdbsf.admission.TableSpec;
@@ -19,6 +20,7 @@ import org.questdbsf.qwp.frame.FramePeek;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
+import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.staged.PlannedWrite;
@@ -135,6 +137,42 @@ public record LaneSettings(
     return staged == null && keys.isEmpty();
   }
 
+  /** Whether tasks leave their rows to the driver, unless they find that their table has keys. */
+  public boolean holdsRows() {
+    return staged == null && keys.isEmpty() && ExactWrites.apply(options);
+  }
+
+  /** Whether the table is known to get no row before the driver commits. */
+  public boolean holdsAllRows() {
+    return holdsRows() && times != null && !expectsKeys();
+  }
+
+  /**
+   * These settings for the lanes on which the driver commits. A transaction is acknowledged only as
+   * a whole, so they must wait neither for space nor for each other. The held rows limit both.
+   *
+   * @param segmentBytes enough for the largest frame
+   */
+  public LaneSettings forCommits(long segmentBytes) {
+    return new LaneSettings(
+        options
+            .with(SfOption.MAX_LANES, "4096")
+            .with(SfOption.SF_MAX_SEGMENT_BYTES, Long.toString(segmentBytes)),
+        config.with(ConnectKey.SF_MAX_TOTAL_BYTES, Long.toString(1L << 50)),
+        plan,
+        streaming,
+        queryId,
+        run,
+        senderId,
+        onMissing,
+        times,
+        keys,
+        staged,
+        recorded,
+        letters,
+        enclosing);
+  }
+
   /** Whether the options ask for deduplication keys, which counts if a table is unknown. */
   public boolean expectsKeys() {
     return options.on(SfOption.EXACTLY_ONCE)
@@ -193,6 +231,10 @@ public record LaneSettings(
 
   /** As {@link #forUser(String)}, for a refusal. */
   public SenderError forUser(SenderError error) {
+    return renamed(error, this::forUser);
+  }
+
+  private static SenderError renamed(SenderError error, UnaryOperator<String> names) {
     return new SenderError(
         error.category(),
         error.policy(),
@@ -200,9 +242,9 @@ public record LaneSettings(
         error.messageSequence(),
         error.fromFsn(),
         error.toFsn(),
-        forUser(error.table()),
+        names.apply(error.table()),
         error.rows(),
-        forUser(error.message()),
+        names.apply(error.message()),
         error.endpoint(),
         error.at(),
         error.deadLetter());
@@ -213,13 +255,18 @@ public record LaneSettings(
     if (staged == null) {
       return sink;
     }
+    return ofStaging(sink, plan.table(), forUser(plan.table()));
+  }
+
+  /** Saves the frames of a staging table as frames of the user's table. */
+  public static DeadLetterSink ofStaging(DeadLetterSink sink, String staging, String table) {
     return (slot, fsn, frame, error) -> {
-      byte[] renamed = FramePeek.at(frame, 0, frame.length).withTable(forUser(plan.table()));
+      byte[] renamed = FramePeek.at(frame, 0, frame.length).withTable(table);
       return sink.store(
           slot,
           fsn,
           FramePeek.at(renamed, 0, renamed.length).withoutColumn(Numbering.COLUMN),
-          forUser(error));
+          renamed(error, text -> text == null ? null : text.replace(staging, table)));
     };
   }
 

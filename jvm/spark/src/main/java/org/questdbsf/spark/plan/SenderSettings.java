@@ -3,22 +3,28 @@ package org.questdbsf.spark.plan;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
+import javax.annotation.Nullable;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.config.Setting;
+import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ConversionOptions;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.options.CommitOn;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
+import org.questdbsf.staged.rows.Numbering;
 
 /** Converts the sink's options to the engine's settings. */
 public final class SenderSettings {
@@ -173,6 +179,47 @@ public final class SenderSettings {
             .sparkTypes(TypesToRecord.of(plan, options))
             .build();
     return plan.designated() == null ? built.with(built.columns(), null) : built;
+  }
+
+  /**
+   * The staging table of an exactly-once append, which the first lane creates. Its columns have the
+   * types of the user's table, so the send loop converts rows as it would for that table.
+   *
+   * @param target the user's table; null if it is missing
+   */
+  public static TableSpec staging(
+      SfOptions options, RowPlan plan, String name, @Nullable TableDescription target) {
+    Optional<TableDescription> known = Optional.ofNullable(target);
+    BiFunction<String, ColumnType, ColumnType> typeOf =
+        (column, otherwise) ->
+            known
+                .flatMap(table -> table.columnType(column))
+                .flatMap(ColumnType::find)
+                .orElse(otherwise);
+    TableSpec.Builder spec = TableSpec.builder(name);
+    for (ColumnPlan column : plan.columns()) {
+      ColumnType type = typeOf.apply(column.name(), column.target());
+      spec.column(column.name(), type.type(), type.ddl());
+    }
+    ColumnPlan own = plan.designated();
+    String time =
+        known.flatMap(TableDescription::designated).orElse(own == null ? "timestamp" : own.name());
+    TableSpec built =
+        spec.column(Numbering.COLUMN, QwpType.LONG)
+            .designated(
+                time,
+                typeOf
+                    .apply(time, own == null ? ColumnType.of(QwpType.TIMESTAMP) : own.target())
+                    .type())
+            .partitionBy(
+                known
+                    .filter(TableDescription::isPartitioned)
+                    .map(TableDescription::partitionBy)
+                    .orElse(options.get(SfOption.PARTITION_BY)))
+            .rules(rules(options).ignoringRecord(true))
+            .onMissing(OnMissingTable.CREATE)
+            .build();
+    return own == null ? built.with(built.columns(), null) : built;
   }
 
   /** Builds the engine's conversion rules from the sink's options. */

@@ -146,7 +146,7 @@ public enum SfMetric {
       "rows",
       Kind.COUNTER,
       "Upper bound on the duplicates that task retries, speculative execution and"
-          + " lost connections created in tables without deduplication keys. For a batch"
+          + " lost connections created in at-least-once writes. For a batch"
           + " that did not commit, includes the rows that a rerun would duplicate.");
 
   /** Counters only grow within a query run; gauges show the current state. */

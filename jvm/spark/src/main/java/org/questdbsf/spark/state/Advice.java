@@ -187,8 +187,8 @@ public final class Advice {
         isStream ? " Then restart from the same checkpoint." : " Then run the write again.";
     if (failure.table() == null) {
       return repeat
-          + " Rows that the failed batch has already written are then duplicated, unless"
-          + " the table has deduplication keys.";
+          + " Only an at-least-once write, as with atomic=off or commit_on=store, can then leave"
+          + " rows duplicated, unless the table has deduplication keys.";
     }
     return failure.table() == TargetState.UNCHANGED
         ? repeat + " The failed write changed no rows, so a rerun creates no duplicates."

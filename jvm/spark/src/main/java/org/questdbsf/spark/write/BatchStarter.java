@@ -12,6 +12,7 @@ import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.driver.check.RowIdClaims;
 import org.questdbsf.spark.driver.check.SparkRules;
 import org.questdbsf.spark.driver.check.StartCheck;
+import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -77,6 +78,7 @@ record BatchStarter(
   }
 
   private void checkSaveMode(SfOptions options) {
+    ExactWrites.checkVersion(options, !replaces());
     if (replaces()) {
       SparkRules.checkReplacement(options);
     }

@@ -1,12 +1,15 @@
 package org.questdbsf.spark.write;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 import javax.annotation.Nullable;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.encode.RowFault;
 import org.questdbsf.spark.encode.RowRun;
+import org.questdbsf.spark.lane.HeldOutput;
+import org.questdbsf.spark.lane.Holding;
 import org.questdbsf.spark.lane.Lane;
 import org.questdbsf.spark.lane.TaskLanes;
 import org.questdbsf.spark.lane.TaskRows;
@@ -24,6 +27,7 @@ final class LaneWriter {
   private final TaskKeys keys;
   private final LaneOrder order;
   private final LaneTotals totals;
+  private final HeldOutput held; // null if the task writes to its tables itself
   private TaskRows rows; // null without a lane
   private long written;
   private long bytesOfEarlierLanes;
@@ -38,6 +42,14 @@ final class LaneWriter {
     this.keys = new TaskKeys(settings, task.ref().partition());
     this.order = new LaneOrder(task.stamp());
     this.totals = new LaneTotals(task);
+    Holding holding = task.holding();
+    this.held =
+        holding == null
+            ? null
+            : new HeldOutput(
+                settings,
+                holding,
+                holding.attemptOf(task.ref().partition(), task.id(), task.isRetry()));
   }
 
   /** How many rows the next {@link #appendRun} may take. */
@@ -91,6 +103,7 @@ final class LaneWriter {
     lane.take(task.digests());
     order.enter(lane);
     rows = new TaskRows(task.settings(), lane, task.ref(), task.clock());
+    rows.holdIn(held);
     if (rowNumbers != null) {
       rows.numberWith(rowNumbers);
     }
@@ -172,6 +185,11 @@ final class LaneWriter {
 
   long bytes() {
     return bytesOfEarlierLanes + (rows == null ? 0 : rows.bytes());
+  }
+
+  /** After the commit: the rows that are left to the driver. */
+  Optional<HeldOutput.Result> held() {
+    return Optional.ofNullable(held).map(output -> output.result(totals.unsent()));
   }
 
   LaneTotals totals() {

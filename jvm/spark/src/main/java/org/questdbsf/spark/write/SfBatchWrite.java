@@ -38,6 +38,7 @@ final class SfBatchWrite implements BatchWrite {
   private final Arrangement arrangement; // null if the rows may arrive in any way
   private final TaskResults results;
   private final Runnable afterCommit;
+  private final ExactCommit exact;
   private BatchJob job;
   private Set<String> retriedWrites;
 
@@ -59,6 +60,7 @@ final class SfBatchWrite implements BatchWrite {
     this.schema = schema;
     this.withIds = withIds;
     this.results = new TaskResults(session.sparkContext());
+    this.exact = new ExactCommit(session.sparkContext(), run, results);
   }
 
   /** Called once, after the jobs that the rows depend on and before the first task. */
@@ -70,6 +72,7 @@ final class SfBatchWrite implements BatchWrite {
   private DataWriterFactory writerFactory(PhysicalWriteInfo info) {
     job = BatchJob.begin(session, registry, run, staged);
     QuestDbTab.show(session.sparkContext(), registry);
+    exact.identify();
     job.awaitServer(session);
     retriedWrites = job.claimRowIds();
     if (staged != null) {
@@ -84,6 +87,7 @@ final class SfBatchWrite implements BatchWrite {
     run.awaitViewCheck();
     ConnectionBudget budget = run.budget(info.numPartitions());
     long waited = run.gate() == null ? 0 : run.gate().waitedInVainMillis();
+
     SfWriterFactory factory =
         new SfWriterFactory(
                 run.settings(), schema, budget, results, run.digests(budget), run.place(), waited)
@@ -92,11 +96,12 @@ final class SfBatchWrite implements BatchWrite {
       factory.fillingIds(withIds, staged.expectFreshIds(TableSpec.ROW_ID));
     }
     job.starts(results.watchJob(session.sparkContext()));
-    return factory;
+    return factory.holding(exact.begin(info.numPartitions(), budget));
   }
 
   /**
-   * At-least-once needs no coordinator. With one, a slow commit under speculation fails the job.
+   * Spark accepts one result of each task without a coordinator. With one, a slow commit under
+   * speculation fails the job.
    */
   @Override
   public boolean useCommitCoordinator() {
@@ -108,20 +113,30 @@ final class SfBatchWrite implements BatchWrite {
     try (var scope = logContext().open()) {
       var messages = results.receiveAll(tasks.length);
       SfCommitMessage.checkArrangement(run, messages);
-      SfCommitMessage.removeRepeatedLetters(
-          run.settings(), SfWriterFactory.NO_EPOCH, messages, retriedWrites);
+      BadMessages.refuseIfMost(run.settings(), messages);
       SfCommitMessage.watchFields(registry, run, messages);
       SfCommitMessage.settle(run, messages);
-      String destination = staged == null ? run.options().target() : null;
-      TinyTasks.judge(session.sparkContext(), run, destination, TaskShape.of(messages));
       if (staged == null) {
-        committed(messages);
+        job.commitHeld(() -> exact.commit(SfCommitMessage.mayHaveOtherAttempts(messages)));
+        StagedRun.afterCommit(
+            () -> {
+              review(messages, run.options().target());
+              committed(messages);
+            });
       } else {
+        review(messages, null);
         run.omitted().ifPresent(columns -> columns.beforeCommit(timesOf(messages)));
         job.commitStaged(SfCommitMessage.sent(messages));
         StagedRun.afterCommit(() -> committed(messages));
       }
     }
+  }
+
+  private void review(List<SfCommitMessage> messages, String destination) {
+    SfCommitMessage.removeRepeatedLetters(
+        run.settings(), SfWriterFactory.NO_EPOCH, messages, retriedWrites);
+    TaskShape shape = TaskShape.of(messages);
+    TinyTasks.judge(session.sparkContext(), run, destination, shape, exact.hasHeld(shape));
   }
 
   private void committed(List<SfCommitMessage> messages) {
@@ -146,11 +161,11 @@ final class SfBatchWrite implements BatchWrite {
         .reduce(TimeSpan.NONE, TimeSpan::plus);
   }
 
-  /** Never throws. The rows of an append stay: it is not rolled back. */
+  /** Never throws. The rows that tasks have written to the table themselves stay. */
   @Override
   public void abort(WriterCommitMessage[] messages) {
     try (var scope = logContext().open()) {
-      job.aborted(SfCommitMessage.reports(results.receive()));
+      job.aborted(exact.abort(SfCommitMessage.reports(results.receive())));
       if (staged == null) {
         run.omitted().ifPresent(OmittedColumns::wroteAtAnyTime);
       }

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.apache.spark.SparkEnv;
 import org.apache.spark.TaskContext;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.questdbsf.admission.TextColumn;
@@ -231,15 +232,14 @@ record SfCommitMessage(
   }
 
   /**
-   * Leaves each dead letter of a batch once, or fails a batch that has too many. Call it only when
-   * all its tasks have committed.
+   * Leaves each dead letter of a batch once. Call it only when all its tasks have committed, and
+   * the driver has sent their held rows.
    */
   static void removeRepeatedLetters(
       LaneSettings settings,
       long epoch,
       List<SfCommitMessage> messages,
       Set<String> retriedWrites) {
-    BadMessages.refuseIfMost(settings, messages);
     boolean anyRetried = messages.stream().anyMatch(SfCommitMessage::retried);
     boolean stored = settings.options().commitOn().onDisk();
     RepeatedLetters.remove(settings.letters(), stored, epoch, anyRetried, retriedWrites);
@@ -267,6 +267,12 @@ record SfCommitMessage(
   static void checkDuplicates(WriteRun run, JobWatch job, List<SfCommitMessage> messages) {
     Set<Long> tasks = messages.stream().map(SfCommitMessage::taskId).collect(Collectors.toSet());
     DuplicateCheck.committed(run, job, tasks, messages.stream().anyMatch(SfCommitMessage::retried));
+  }
+
+  /** Whether a task may have had an attempt that does not count. */
+  static boolean mayHaveOtherAttempts(List<SfCommitMessage> messages) {
+    return messages.stream().anyMatch(SfCommitMessage::retried)
+        || SparkEnv.get().conf().getBoolean("spark.speculation", false);
   }
 
   /** Returns the task reports of one batch. */

@@ -14,6 +14,7 @@ import org.questdbsf.error.WarningCode;
 import org.questdbsf.runtime.WarningLog;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.internals.HookWarnings;
+import org.questdbsf.spark.lane.HeldOutput;
 import org.questdbsf.spark.lane.TaskLanes;
 import org.questdbsf.spark.report.SentRows;
 import org.questdbsf.spark.report.SfEvent;
@@ -217,6 +218,10 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   /** What the task may have stored, once it has committed or aborted. */
   SentRows sentRows() {
     return output.totals().sent();
+  }
+
+  Optional<HeldOutput.Result> held() {
+    return output.held();
   }
 
   Optional<TaskReport> reportOfFailure() {

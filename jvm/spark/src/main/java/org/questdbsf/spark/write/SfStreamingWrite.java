@@ -18,18 +18,20 @@ import org.questdbsf.spark.driver.DuplicateCheck;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.WriteRun;
+import org.questdbsf.spark.driver.commit.StagedRun;
 import org.questdbsf.spark.internals.GatherRule;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.rowid.NullIds;
 import org.slf4j.Logger;
 
-/** One micro-batch on the driver. The tasks' commits do all the work of storing its rows. */
+/** One micro-batch on the driver. */
 record SfStreamingWrite(
     SparkContext context,
     WriteRun run,
     StructType schema,
     @Nullable Arrangement arrangement,
     TaskResults results,
+    ExactCommit exact,
     Runnable afterCommit)
     implements StreamingWrite {
   private static final Logger LOG = EscapingLogger.of(SfStreamingWrite.class);
@@ -45,20 +47,23 @@ record SfStreamingWrite(
     if (arrangement != null) {
       arrangement.random().warn(run);
     }
+    exact.identify();
     run.gate().enter();
     run.checkRemovals();
     run.awaitViewCheck();
     ConnectionBudget budget = run.budget(info.numPartitions());
+
     SfWriterFactory factory =
         new SfWriterFactory(
                 run.settings(), schema, budget, results, run.digests(budget), run.place(), 0)
             .expecting(arrangement, info.numPartitions());
     results.watchJob(context); // last, because Spark aborts only a job that has a factory
-    return factory;
+    return factory.holding(exact.begin(info.numPartitions(), budget));
   }
 
   /**
-   * At-least-once needs no coordinator. With one, a slow commit under speculation fails the job.
+   * Spark accepts one result of each task without a coordinator. With one, a slow commit under
+   * speculation fails the job.
    */
   @Override
   public boolean useCommitCoordinator() {
@@ -74,30 +79,38 @@ record SfStreamingWrite(
 
   private void commit(long epochId, List<SfCommitMessage> messages) {
     SfCommitMessage.checkArrangement(run, messages);
-    SfCommitMessage.removeRepeatedLetters(run.settings(), epochId, messages, Set.of());
+    BadMessages.refuseIfMost(run.settings(), messages);
     SfCommitMessage.watchFields(QueryRegistry.shared(), run, messages);
     SfCommitMessage.settle(run, messages);
+    exact.commit(SfCommitMessage.mayHaveOtherAttempts(messages));
+    SfCommitMessage.removeRepeatedLetters(run.settings(), epochId, messages, Set.of());
+    StagedRun.afterCommit(() -> committed(messages));
+  }
+
+  private void committed(List<SfCommitMessage> messages) {
     SfCommitMessage.warnIfBlank(QueryRegistry.shared(), run, messages);
     NullIds.warn(run, results.nullIds());
     SfCommitMessage.checkDuplicates(run, results.job(), messages);
-    end(messages);
-    TinyTasks.judge(context, run, GatherRule.SINK, TaskShape.of(messages));
+    end(messages, SfCommitMessage.reports(messages));
+    TaskShape shape = TaskShape.of(messages);
+    TinyTasks.judge(context, run, GatherRule.SINK, shape, exact.hasHeld(shape));
     afterCommit.run();
   }
 
-  private void end(List<SfCommitMessage> messages) {
+  private void end(List<SfCommitMessage> messages, List<TaskReport> reports) {
     run.gate().leave();
     run.lookup().wrote(messages.stream().map(SfCommitMessage::tables).toList());
-    List<TaskReport> reports = SfCommitMessage.reports(messages);
+
     messages.forEach(message -> run.wrote(message.tables()));
     run.commit(context, reports);
   }
 
-  /** Never throws. Committed rows stay, and are written again when the query restarts. */
+  /** Never throws. */
   @Override
   public void abort(long epochId, WriterCommitMessage[] messages) {
     try {
-      end(results.receive());
+      List<SfCommitMessage> finished = results.receive();
+      end(finished, exact.abort(SfCommitMessage.reports(finished)));
       DuplicateCheck.aborted(run, results.job(), CompletableFuture.completedFuture(null));
     } catch (RuntimeException e) { // rethrowing would hide why the batch failed
       WarningLog.warn(
@@ -109,10 +122,12 @@ record SfStreamingWrite(
           e);
     }
     LOG.info(
-        "Batch {} to {} was aborted. Rows of its finished tasks stay, and a restart sends them"
-            + " again.",
+        "Batch {} to {} was aborted. {}",
         epochId,
-        run.options().target());
+        run.options().target(),
+        run.settings().holdsAllRows()
+            ? "A restart stores its rows once."
+            : "Rows of its finished tasks stay, and a restart sends them again.");
   }
 
   @Override

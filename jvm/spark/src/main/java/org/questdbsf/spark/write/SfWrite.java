@@ -84,12 +84,15 @@ public final class SfWrite implements SinkWrite {
 
   @Override
   public StreamingWrite toStreaming() {
+    WriteRun run = new StreamStarter(request, checks).runOfBatch();
+    TaskResults results = new TaskResults(request.context());
     return new SfStreamingWrite(
         request.context(),
-        new StreamStarter(request, checks).runOfBatch(),
+        run,
         request.schema(),
         arrangement,
-        new TaskResults(request.context()),
+        results,
+        new ExactCommit(request.context(), run, results),
         afterCommit);
   }
 

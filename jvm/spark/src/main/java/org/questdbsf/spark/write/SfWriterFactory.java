@@ -25,6 +25,7 @@ import org.questdbsf.spark.internals.Hook;
 import org.questdbsf.spark.internals.OwnShuffle;
 import org.questdbsf.spark.internals.ShuffleKeys;
 import org.questdbsf.spark.json.MessageRows;
+import org.questdbsf.spark.lane.Holding;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.lane.RowDeadLetters;
 import org.questdbsf.spark.lane.TaskLanes;
@@ -56,6 +57,7 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
   private long highHalfOfIds;
   private Arrangement arrangement; // null if the rows may arrive in any way
   private int tasks;
+  private Holding holding; // null if the tasks write to their tables themselves
 
   SfWriterFactory(
       LaneSettings settings,
@@ -79,6 +81,11 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
   SfWriterFactory fillingIds(StructType written, long highHalf) {
     highHalfOfIds = highHalf;
     withIds = written;
+    return this;
+  }
+
+  SfWriterFactory holding(@Nullable Holding forDriver) {
+    holding = forDriver;
     return this;
   }
 
@@ -107,7 +114,8 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
     StructType written = withIds == null ? schema : withIds;
     Stamp stamp = place == null ? null : place.stamp();
     WriteTask task =
-        WriteTask.current(pools, settings, written, partitionId, taskId, epochId, digests, stamp);
+        WriteTask.current(pools, settings, written, partitionId, taskId, epochId, digests, stamp)
+            .with(holding);
     TaskIds ids =
         settings.options().on(SfOption.EXACTLY_ONCE)
             ? TaskIds.exactlyOnce(new RowIds(settings, schema, epochId))

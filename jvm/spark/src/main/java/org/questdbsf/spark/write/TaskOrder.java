@@ -1,5 +1,7 @@
 package org.questdbsf.spark.write;
 
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
@@ -50,22 +52,37 @@ final class TaskOrder {
         || clock.nanoTime() - nextLookupAt < 0) {
       return true;
     }
-    if (hasNoKeys(options.get(SfOption.TABLE))) {
+    if (keys().filter(List::isEmpty).isPresent()) {
       return false;
     }
     nextLookupAt = clock.nanoTime() + ASSUME_KEYS_NANOS;
     return true;
   }
 
-  private boolean hasNoKeys(String table) {
+  /** Whether the next write of a {@code foreachBatch} will find keys. May ask the server. */
+  boolean hasGainedKeys() {
+    if (settings.streaming()
+        || settings.options().isSet(SfOption.TABLE_COLUMN)
+        || clock.nanoTime() - nextLookupAt < 0) {
+      return false;
+    }
+    Optional<List<String>> keys = keys();
+    if (keys.isEmpty()) {
+      nextLookupAt = clock.nanoTime() + ASSUME_KEYS_NANOS;
+    }
+    return !keys.orElse(List.of()).isEmpty();
+  }
+
+  /** The table's keys; empty if they are unknown. */
+  private Optional<List<String>> keys() {
+    String table = settings.options().get(SfOption.TABLE);
     try {
       return new ServerTables(settings.config().connectSettings().within(LOOKUP_TIMEOUT_MILLIS))
           .describe(table)
-          .filter(found -> found.dedupKeys().isEmpty())
-          .isPresent();
+          .map(found -> List.copyOf(found.dedupKeys()));
     } catch (SfException e) {
       LOG.debug("Cannot look up the keys of {}.", table, e);
-      return false;
+      return Optional.empty();
     }
   }
 }

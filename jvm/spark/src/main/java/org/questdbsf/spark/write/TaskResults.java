@@ -16,6 +16,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.spark.driver.watch.JobWatch;
 import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.internals.Sessions;
+import org.questdbsf.spark.lane.HeldOutput;
 import org.questdbsf.spark.report.Parcel;
 import org.questdbsf.spark.report.SentRows;
 
@@ -30,6 +31,7 @@ final class TaskResults implements Serializable {
   private final CollectionAccumulator<Object> ofCommitted;
   private final CollectionAccumulator<Object> ofFailed;
   private final CollectionAccumulator<Object> sent;
+  private final CollectionAccumulator<Object> held;
   private final LongAccumulator nullIds;
   private final boolean jarIsLate = Sessions.isJarLate();
   private transient JobWatch job; // only on the driver
@@ -38,6 +40,7 @@ final class TaskResults implements Serializable {
     ofCommitted = context.collectionAccumulator();
     ofFailed = Accumulators.ofFailedTasks(context);
     sent = Accumulators.ofFailedTasks(context);
+    held = context.collectionAccumulator();
     nullIds = context.longAccumulator();
   }
 
@@ -67,6 +70,7 @@ final class TaskResults implements Serializable {
       @Override
       public WriterCommitMessage commit() throws IOException {
         ofCommitted.add(Parcel.of(writer.commit()));
+        innermost.held().ifPresent(rows -> held.add(Parcel.of(rows)));
         tellSentRows();
         return null;
       }
@@ -108,6 +112,19 @@ final class TaskResults implements Serializable {
               .formatted(messages.size(), tasks));
     }
     return messages;
+  }
+
+  /** On the driver: removes the rows that the tasks have held, since Spark keeps this object. */
+  List<HeldOutput.Result> takeHeld() {
+    try {
+      return Parcel.open(held.value(), HeldOutput.Result.class);
+    } finally {
+      forgetHeld();
+    }
+  }
+
+  void forgetHeld() {
+    held.reset();
   }
 
   private void readObject(ObjectInputStream in) throws IOException, ClassNotFoundException {

@@ -34,8 +34,10 @@ final class TinyTasks {
    * Call it on the thread that commits a batch.
    *
    * @param destination see {@link GatherRule#choice}; null if its rows must not be shuffled
+   * @param wasHeld whether the driver has committed the rows of all tasks at once
    */
-  static void judge(SparkContext context, WriteRun run, String destination, TaskShape batch) {
+  static void judge(
+      SparkContext context, WriteRun run, String destination, TaskShape batch, boolean wasHeld) {
     if (context.isStopped()) {
       return; // it would throw, and so fail a batch that is written
     }
@@ -53,8 +55,9 @@ final class TinyTasks {
                 .map(Choice.class::cast);
     String target = run.options().target();
     if (choice.isPresent()) {
-      choice.get().add(run, batch, cores);
-    } else if (batch.tasks() >= MANY_TASKS
+      choice.get().add(run, batch, cores, wasHeld);
+    } else if (!wasHeld
+        && batch.tasks() >= MANY_TASKS
         && batch.rows() < (long) FEW_ROWS * batch.tasks()
         && isFirst(target)) {
       WarningLog.warn(
@@ -115,6 +118,7 @@ final class TinyTasks {
     private final String target;
     private final IgnoredWarnings ignored;
     private TaskShape reason; // the last batch that a shuffle would have suited
+    private boolean wasHeld;
 
     Choice(WriteRun first) {
       this.order = new TaskOrder(first.settings(), EngineContext.shared().clock());
@@ -123,7 +127,8 @@ final class TinyTasks {
       this.ignored = first.options().ignoredWarnings();
     }
 
-    synchronized void add(WriteRun run, TaskShape batch, int cores) {
+    synchronized void add(WriteRun run, TaskShape batch, int cores, boolean wasHeld) {
+      this.wasHeld = wasHeld;
       count.add(batch, cores);
       order.wroteWith(run.options());
       if (WriterCount.suiting(batch, cores) > 0) {
@@ -133,7 +138,7 @@ final class TinyTasks {
 
     @Override
     public synchronized int next() {
-      return count.next(order::matters);
+      return wasHeld && !order.hasGainedKeys() ? 0 : count.next(order::matters);
     }
 
     @Override

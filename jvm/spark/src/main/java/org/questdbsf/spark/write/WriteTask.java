@@ -8,6 +8,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.order.Stamp;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.spark.driver.check.SparkRules;
+import org.questdbsf.spark.lane.Holding;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.lane.RowDeadLetters;
 import org.questdbsf.spark.plan.LaneSettings;
@@ -22,6 +23,7 @@ import org.questdbsf.spark.report.TaskRef;
  * @param context null outside Spark
  * @param digests null if the driver has not looked the tables up
  * @param stamp null if the batch's order does not matter
+ * @param holding null if the task writes to its tables itself
  */
 record WriteTask(
     LaneSettings settings,
@@ -31,7 +33,8 @@ record WriteTask(
     LanePools pools,
     @Nullable TaskContext context,
     @Nullable TableDigests digests,
-    @Nullable Stamp stamp) {
+    @Nullable Stamp stamp,
+    @Nullable Holding holding) {
   private static final String BATCH_ID = "streaming.sql.batchId";
 
   /**
@@ -59,7 +62,16 @@ record WriteTask(
         ofBatch == null || context == null
             ? ofBatch
             : ofBatch.ofAttempt(context.attemptNumber() + context.stageAttemptNumber());
-    return new WriteTask(settings, schema, ref, taskId, pools, context, digests, stamp);
+    return new WriteTask(settings, schema, ref, taskId, pools, context, digests, stamp, null);
+  }
+
+  WriteTask with(@Nullable Holding forDriver) {
+    return new WriteTask(settings, schema, ref, id, pools, context, digests, stamp, forDriver);
+  }
+
+  /** Whether another attempt may have run for its partition. */
+  boolean isRetry() {
+    return context != null && context.attemptNumber() + context.stageAttemptNumber() > 0;
   }
 
   Clock clock() {

@@ -60,7 +60,7 @@ class OptionDraftTest {
           dbtable | public.t | {table=t}
           at | ts | {timestamp=ts}
           at | ServerTimestamp | {server_timestamp=on}
-          txnAppId | job | {exactly_once=on}
+          transactional.id | job | {exactly_once=on}
           mergeSchema | false | {new_columns=error}
           createTable | on | {create_table=on}
           tabel | t | {table=t}
@@ -91,7 +91,9 @@ class OptionDraftTest {
   void oneErrorNamesEachProblem() {
     Errors.of(
         ErrorCode.CONFIG_UNKNOWN_KEY,
-        () -> SfOptions.of(new TreeMap<>(Map.of("at", "ts", "max_lanes", "0", "txnAppId", "a"))),
+        () ->
+            SfOptions.of(
+                new TreeMap<>(Map.of("at", "ts", "max_lanes", "0", "transactional.id", "a"))),
         "use timestamp",
         "max_lanes=0",
         "exactly_once=on");
@@ -140,7 +142,7 @@ class OptionDraftTest {
             "mode",
             "pipeline",
             "operationType",
-            "txnAppId",
+            "transactional.id",
             "sslcert")) {
       OptionDraft draft = new OptionDraft(Map.of(key, "x"), OptionDraft.Use.BATCH);
       assertFalse(shown(draft).contains("run:"), key);

@@ -346,7 +346,6 @@ class SfOptionsTest {
     refused(ErrorCode.CONFIG_MISSING, set("commit_on", "store"), "sf_dir");
     refused(
         ErrorCode.CONFIG_CONFLICT, set("sf_durability", "flush"), "sf_durability", "commit_on=ack");
-    refused(ErrorCode.CONFIG_CONFLICT, set("sender_id", "x"), "sf_dir");
     refused(ErrorCode.CONFIG_CONFLICT, set("dedup_keys", "x"), "create_table");
     SfOptions store = of("commit_on", "store", "sf_dir", "/d");
     Errors.of(ErrorCode.CONFIG_MISSING, () -> OptionRules.checkBatch(store), "sender_id");

@@ -9,6 +9,7 @@ import org.questdbsf.error.WarningCode;
 import org.questdbsf.spark.internals.BatchResults;
 import org.questdbsf.spark.internals.StreamPlan.Grouping;
 import org.questdbsf.spark.options.Cures;
+import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 
@@ -28,7 +29,10 @@ record ForeachBatchRules(
 
   /** The warnings for rows that the stream emits once, or whose origin is unknown. */
   List<Warning> ofRows() {
-    if (!isKeyless() || options.on(SfOption.EXACTLY_ONCE) || !SparkRules.canHaveKeys(options)) {
+    if (!isKeyless()
+        || ExactWrites.apply(options)
+        || options.on(SfOption.EXACTLY_ONCE)
+        || !SparkRules.canHaveKeys(options)) {
       return List.of();
     }
     return List.of(

@@ -22,6 +22,7 @@ import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.Streams.CheckpointKind;
 import org.questdbsf.spark.options.CommitOn;
 import org.questdbsf.spark.options.Cures;
+import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.OptionErrors;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
@@ -217,6 +218,7 @@ public final class SparkRules {
             ? options.isSet(SfOption.DEDUP_KEYS) || options.on(SfOption.REQUIRE_DEDUP)
             : !tableKeys.isEmpty();
     if (keyed
+        || ExactWrites.apply(options)
         || !canHaveKeys(options)
         || stream.updateMode() == Answer.NO
         || updates(options, stream)) {
@@ -249,6 +251,7 @@ public final class SparkRules {
             ? options.createsTable() && !options.isSet(SfOption.DEDUP_KEYS)
             : table.dedupKeys().isEmpty();
     if (!keyless
+        || ExactWrites.apply(options)
         || stream.updateMode() != Answer.NO
         || options.on(SfOption.EXACTLY_ONCE)
         || !canHaveKeys(options)) {

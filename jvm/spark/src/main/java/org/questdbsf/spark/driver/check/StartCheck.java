@@ -335,6 +335,14 @@ public final class StartCheck {
     }
     spec = SenderSettings.table(options, plan, table, onMissing());
     if (answers) {
+      if (reach == Reach.CREATE && !staged) {
+        MarkerCheck.run(
+            options,
+            new SqlOverHttp(probe.bounded()),
+            server,
+            live,
+            tableState.equals(WritePreview.MISSING));
+      }
       admit(reach);
     }
     if (live != null) {

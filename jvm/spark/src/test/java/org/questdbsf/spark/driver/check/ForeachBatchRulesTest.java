@@ -26,7 +26,8 @@ class ForeachBatchRulesTest {
   /** No keys stand for a table that is unknown, and "-" for one that has none. */
   @ParameterizedTest
   @CsvSource({
-    "append,   -,       timestamp=ts,                       false, [NO_DEDUP_KEYS]",
+    "append,   -,       timestamp=ts,                       false,",
+    "append,   -,       timestamp=ts atomic=off,            false, [NO_DEDUP_KEYS]",
     "append,   -,       timestamp=ts atomic=on,             false, [NO_DEDUP_KEYS]",
     "append,   -,       exactly_once=on timestamp=ts,       false,",
     "append,   -,       ,                                   false,",

@@ -54,8 +54,8 @@ class SparkRulesTest {
     List<String> keys =
         tableKeys == null ? null : tableKeys.equals("-") ? List.of() : List.of(tableKeys);
     StreamPlan running = stream(mode, Answer.YES, Answer.YES);
-    assertEquals(
-        warns, SparkRules.duplicatesWarning(options(keysOption), running, keys).isPresent());
+    SfOptions lingering = SparkRules.withLinger(options(keysOption), running);
+    assertEquals(warns, SparkRules.duplicatesWarning(lingering, running, keys).isPresent());
   }
 
   @ParameterizedTest
@@ -66,10 +66,12 @@ class SparkRulesTest {
         options ->
             SparkRules.duplicatesWarning(options, running, null)
                 .or(() -> SparkRules.appendWarning(options, running, null));
-    Warning given = warning.apply(options(null)).orElseThrow();
+    assertEquals(Optional.empty(), warning.apply(options(null)));
+    SfOptions direct = options(null).with(SfOption.ATOMIC, "off");
+    Warning given = warning.apply(direct).orElseThrow();
     assertEquals(WarningCode.NO_DEDUP_KEYS, given.code());
     assertTrue(given.message().split(" ").length <= 50, given::message);
-    SfOptions timeless = options(null).without(SfOption.TIMESTAMP);
+    SfOptions timeless = direct.without(SfOption.TIMESTAMP);
     assertEquals(Optional.empty(), warning.apply(timeless.with(SfOption.SERVER_TIMESTAMP, "on")));
   }
 

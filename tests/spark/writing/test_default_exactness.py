@@ -1,0 +1,91 @@
+"""With default options, a table without keys gets each row once. JUnit has the rules and the faults."""
+
+from collections import Counter
+
+import pytest
+
+from questdb_sf.spark import failure
+from tests.compat.later_writer import catalog as define_catalog
+from tests.harness.gateway import Gateway
+from tests.harness.spark import Feed, finish
+
+pytestmark = pytest.mark.spark
+ROWS = [(second, value) for second in (1, 2) for value in (1, 1, None)]
+COLUMNS = ("timestamp_seconds(second) ts", "v")
+
+
+@pytest.fixture
+def options(server, table):
+    server.sql(f"CREATE TABLE {table} (ts TIMESTAMP, v LONG) TIMESTAMP(ts) PARTITION BY DAY WAL")
+    return {"addr": server.addr, "table": table, "timestamp": "ts"}
+
+
+def append(frame, **options):
+    frame.write.format("questdb-sf").mode("append").save(**options)
+
+
+def stored(server, table):
+    server.settle(table)
+    return Counter(map(tuple, server.sql(f"SELECT second(ts), v FROM {table}")))
+
+
+@pytest.mark.oldest_spark
+@pytest.mark.parametrize("way", ["sink", "foreachBatch"])
+def test_a_repeated_micro_batch_is_skipped(spark, server, table, options, tmp_path, way):
+    feed = Feed(tmp_path / "in", "second LONG, v LONG")
+
+    def run():
+        feed.add({"second": second, "v": value} for second, value in ROWS)
+        writer = feed.stream(spark).selectExpr(*COLUMNS).writeStream
+        if way == "sink":
+            writer = writer.format("questdb-sf").options(**options)
+        else:
+            writer = writer.foreachBatch(lambda batch, _: append(batch, **options))
+        finish(writer.trigger(availableNow=True).start(checkpointLocation=str(tmp_path / "ck")))
+
+    run()
+    for file in (tmp_path / "ck/commits").iterdir():
+        file.unlink()
+    run()
+    assert stored(server, table) == Counter(2 * ROWS)
+    assert server.sql("SELECT table_name FROM tables() WHERE table_name LIKE '%fenced%'") == []
+
+
+def test_a_version_makes_an_append_idempotent(spark, server, table, options):
+    frame = spark.createDataFrame(ROWS, "second LONG, v LONG").selectExpr(*COLUMNS)
+    for partitions, version in ((1, 7), (2, 7), (1, 8)):
+        append(frame.coalesce(partitions), txnAppId=table, txnVersion=version, **options)
+    with pytest.raises(Exception, match=r"CONFIG_CONFLICT.*txnVersion=7"):
+        append(frame.limit(1), txnAppId=table, txnVersion=7, **options)
+    assert stored(server, table) == Counter(2 * ROWS)
+
+
+def test_a_large_append_is_all_or_nothing(spark, server, table, options):
+    rows = 1_100_000
+    frame = spark.range(0, rows, 1, 1).selectExpr("timestamp_micros(id) ts", "id v")
+    with pytest.raises(Exception, match="the last row"):
+        append(frame.where(f"v < {rows - 1} OR raise_error('the last row') IS NULL"), **options)
+    assert server.settled_count(table) == 0
+    append(frame, **options)
+    server.assert_count(table, rows)
+    assert server.sql("SELECT table_name FROM tables() WHERE table_name LIKE '%_append_%'") == []
+
+
+def test_the_catalog_hides_the_marker_tables(spark, server, table, options):
+    catalog = define_catalog(spark, table, server.addr)
+    spark.sql(f"INSERT INTO {catalog}.{table} VALUES (now(), 1)")
+    server.assert_count("questdb_sf_commits", 1)
+    assert [one.tableName for one in spark.sql(f"SHOW TABLES IN {catalog}").collect()] == [table]
+
+
+def test_a_user_who_may_not_create_tables_is_rejected_before_any_row(spark, server, table, options):
+    frame = spark.sql("SELECT timestamp_seconds(1) ts, 1L v")
+    with Gateway(server) as gateway:
+        gateway.sql_error = "Access denied for writer [CREATE TABLE]"
+        gateway.status = lambda request: 403 if "CREATE TABLE" in request else None
+        options["addr"] = gateway.addr
+        with pytest.raises(Exception, match=r"CREATE TABLE.*atomic=off") as error:
+            append(frame, **options)
+        assert failure(error.value).code == "ATOMIC_UNAVAILABLE"
+        append(frame, atomic="off", **options)
+    assert stored(server, table) == {(1, 1): 1}
